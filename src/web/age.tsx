@@ -2,7 +2,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { counted } from './parts.tsx';
 
 const DAY_MS = 86_400_000;
-/** Each with the age from which it is used; milliseconds. */
+/** Each unit's name, its length, and the minimum age for which it is used, both in milliseconds. */
 const UNITS = [
   ['year', 365 * DAY_MS, 730 * DAY_MS],
   ['month', 30 * DAY_MS, 90 * DAY_MS],

@@ -1,9 +1,8 @@
 const UNITS = ['M', 'B', 'T'] as const;
 
 /**
- * Numbers of addresses: exact up to six digits, then short, and beyond trillions as IPv6 prefixes, such as `3 × /64`.
- *
- * It writes what `Intl.NumberFormat` does in English. The first use of that loads its data, which takes as long as to draw a page.
+ * Formats a number of addresses: exactly up to six digits, then abbreviated, and beyond trillions as IPv6 prefixes, such as `3 × /64`. The
+ * output matches `Intl.NumberFormat` in English, which is avoided because its first use takes as long as rendering a page.
  */
 export function amount(value: number | string): string {
   const number = Number(value);
@@ -16,12 +15,12 @@ export function amount(value: number | string): string {
   return `${amount(Math.round(number / 2 ** bits))} × /${128 - bits}`;
 }
 
-/** Whether so many addresses never run out, as in an IPv6 /64. Their number, or a percentage of it, tells a reader nothing. */
+/** Whether a number of addresses is too large ever to run out, as in an IPv6 /64. Such a count or percentage tells the user nothing. */
 export function isPlenty(addresses: number | string): boolean {
   return Number(addresses) > 2 ** 31;
 }
 
-/** A number of free addresses. */
+/** Formats a number of free addresses, as `plenty` if it is huge. */
 export function freeAmount(addresses: number | string): string {
   return isPlenty(addresses) ? 'plenty' : amount(addresses);
 }

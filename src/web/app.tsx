@@ -1,3 +1,12 @@
+/*
+ * The console is a single-page Preact application. `main.tsx` creates the `Store`, which loads the session, opens the stream of changes
+ * (`connection.ts`), and renders `App` whenever its state changes. `App` shows the sidebar and the page that the URL's fragment selects
+ * (`route.ts`, `shown-page.tsx`).
+ *
+ * Every page receives `PageProps`, and loads its data with `useLoaded` (`live.ts`); `load.ts` decides when to reload it. Most pages are
+ * built from `table/` and from the dialogs and fields in `parts.tsx`. A prop called `look` holds CSS classes.
+ */
+
 import { useEffect, useState } from 'preact/hooks';
 import { Login } from './login.tsx';
 import { commandsFor, PAGES } from './navigation/pages.ts';
@@ -10,7 +19,7 @@ import type { Session } from './session.ts';
 import { ShownPage } from './shown-page.tsx';
 import { type Store, StoreContext } from './store.ts';
 
-/** The console: the page in the URL, once the store knows who is signed in. */
+/** The root component. Once the session has loaded, it shows the sign-in page or the page that the URL selects. */
 export function App({ store }: { readonly store: Store }) {
   const { error, session, live } = store;
   if (error !== undefined) return <Problem error={error} />;

@@ -1,7 +1,7 @@
 /**
- * Colors of the style sheet as an element has them, in light or dark, for what a script draws.
+ * Resolves the style sheet's colors for an element in the current light or dark theme, for drawing on a canvas.
  *
- * @param names of custom properties, without the dashes
+ * @param names the names of CSS custom properties, without the leading dashes
  */
 export function colorsOf<Name extends string>(
   element: HTMLElement,

@@ -1,15 +1,15 @@
 import type { Activity } from '../client/client.ts';
 import { urlOf } from './root.ts';
 
-/** A proxy that buffers the stream must not keep the pages empty; milliseconds. */
+/** How long pages wait for the stream to open, in milliseconds. Without a limit, a proxy that buffers it would keep them empty. */
 const CONNECT_MS = 2000;
-/** After the service has refused the stream; milliseconds. */
+/** The delay before reconnecting after the service has refused the stream, in milliseconds. */
 const RETRY_MS = 2000;
 
-/** @param activity undefined: the connection is back, and anything may have changed meanwhile */
+/** @param activity undefined when the stream has opened or reopened, so anything may have changed in the meantime */
 type Listener = (activity: Activity | undefined) => void;
 
-/** The stream in which the service sums up what changes. It connects again until it is closed. */
+/** The stream of server-sent events in which the service summarizes changes. It reconnects until it is closed. */
 export class Connection {
   /** Resolves when the first attempt to connect has succeeded, failed, or taken too long. */
   readonly started: Promise<unknown>;
@@ -34,7 +34,7 @@ export class Connection {
     });
   }
 
-  /** @returns ends it */
+  /** @returns a function that removes the listener */
   listen(listener: Listener): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);

@@ -1,7 +1,6 @@
 /**
- * Writes times as the reader's language does. `toLocaleString` makes a formatter for each; this makes one, with the first.
- *
- * @returns throws a RangeError for an invalid date
+ * Returns a function that formats times in the user's locale, and throws a RangeError for an invalid date. It creates one formatter on
+ * first use, whereas `toLocaleString` creates one for every call.
  */
 export function timeFormat(options: Intl.DateTimeFormatOptions): (date: Date) => string {
   let format: Intl.DateTimeFormat | undefined;
@@ -9,9 +8,8 @@ export function timeFormat(options: Intl.DateTimeFormatOptions): (date: Date) =>
 }
 
 /**
- * A day of the API, such as `2026-01-31`, as `Jan 31`. These are days in UTC, so the reader's time zone does not shift them.
- *
- * It writes what `Intl.DateTimeFormat` does in English. The first use of that takes longer than drawing the overview.
+ * Formats an API date such as `2026-01-31` as `Jan 31`. These dates are in UTC, so the user's time zone does not shift them. The output
+ * matches `Intl.DateTimeFormat` in English, which is avoided because its first use takes longer than rendering the overview.
  */
 export function formatDayOfYear(day: string): string {
   const date = new Date(day);
@@ -19,7 +17,7 @@ export function formatDayOfYear(day: string): string {
   return `${month ?? ''} ${date.getUTCDate()}`;
 }
 
-/** The same with its year: `Jan 31, 2026`. */
+/** Formats an API date with its year, such as `Jan 31, 2026`. */
 export function formatDay(day: string): string {
   return `${formatDayOfYear(day)}, ${new Date(day).getUTCFullYear()}`;
 }

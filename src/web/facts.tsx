@@ -2,7 +2,11 @@ import type { ComponentChildren } from 'preact';
 
 export type Fact = readonly [name: string, value: ComponentChildren];
 
-/** Names with their values. Those without a value are left out. @param props.look further classes */
+/**
+ * A list of names and values that omits empty values.
+ *
+ * @param props.look additional CSS classes
+ */
 export function FactList({ facts, look = '' }: { readonly facts: readonly Fact[]; readonly look?: string }) {
   const known = facts.filter(([, value]) => value !== null && value !== undefined && value !== '' && value !== false);
   return (

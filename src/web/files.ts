@@ -1,4 +1,4 @@
-/** A file that browsers get. */
+/** A static file that is served to browsers. */
 interface WebFile {
   readonly path: string;
   readonly type: string;
@@ -6,5 +6,5 @@ interface WebFile {
   readonly gzip: string;
 }
 
-/** The files of the console. scripts/bundle.mjs puts them here: the sources alone have none. */
+/** The files of the console. The list is empty in the source; scripts/bundle.mjs fills it during the build. */
 export const FILES: readonly WebFile[] = [];

@@ -1,6 +1,6 @@
 import { NEARLY_FULL } from '../api/percent.ts';
 
-/** The class of a row or a heading that is about a network, by which a full one stands out. */
+/** Returns the CSS class that highlights the row or heading of a full or nearly full network. */
 export function fillLook(percent = 0): string {
   return percent >= 100 ? 'is-full' : percent >= NEARLY_FULL ? 'is-nearly-full' : '';
 }

@@ -6,10 +6,10 @@ import { type Concerns, StoreContext } from './store.ts';
 export type { Connection as Live, Loaded };
 
 /**
- * What the service says now: loaded at first, whenever a key changes, and soon after a change that concerns it.
+ * Loads data from the service, and reloads it whenever a key changes and soon after each relevant change on the server.
  *
- * @param live undefined: no change concerns it
- * @param concerns undefined: every change does
+ * @param live undefined if changes on the server should not cause a reload
+ * @param concerns selects the relevant changes; by default, all are relevant
  */
 export function useLoaded<T>(
   live: Connection | undefined,
@@ -21,7 +21,7 @@ export function useLoaded<T>(
   const [state, setState] = useState<Loaded<T>>({});
   // Unlike useEffect, it does not wait for the next paint.
   useLayoutEffect(() => {
-    // With an error, the value before stays.
+    // After an error, the previous value is kept.
     const load = new Load(read, (next) =>
       setState(({ value }) => ({ ...(value !== undefined && { value }), ...next })),
     );

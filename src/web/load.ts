@@ -1,17 +1,17 @@
 import { Unreachable } from '../client/errors.ts';
 
-/** While changes go on, each pause is twice the one before, between these; milliseconds. */
+/** While changes keep arriving, the pause before a reload doubles each time, within these limits, in milliseconds. */
 const SHORTEST_MS = 500;
 const LONGEST_MS = 8000;
-/** And each change of a message adds this to its pause: a busy service has better things to do; milliseconds. */
+/** Each further change in a message lengthens the pause by this many milliseconds, to spare a busy service. */
 const PER_CHANGE_MS = 20;
-/** That alone may make a pause as long as this, which takes 2,000 changes a second; milliseconds. */
+/** The maximum pause that the number of changes alone can cause, in milliseconds. It is reached at 2,000 changes a second. */
 const BUSIEST_MS = 20_000;
-/** Without a message for so long, the changes have ended. The service sends one every 500 ms, and one may be late; milliseconds. */
+/** After this many milliseconds without a message, changes count as ended. The service sends one every 500 ms, and one may be late. */
 const QUIET_MS = 1200;
-/** After a response, it rests so many times as long as that took: a long list is loaded less often. */
+/** After a response, the next request waits this many times as long as the last one took, so a slow list is reloaded less often. */
 const RESTS = 5;
-/** After a request without a response; milliseconds. */
+/** The delay before a retry when the service is unreachable, in milliseconds. */
 const RETRY_MS = 2000;
 
 type Timer = ReturnType<typeof setTimeout> | undefined;
@@ -22,13 +22,13 @@ export interface Loaded<T> {
 }
 
 /**
- * Something that a page shows, and when it is loaded again: at once after a single change, ever less often while changes go on,
- * and once more when they end.
+ * Schedules the reloads of one piece of a page's data: at once after a single change, with growing pauses while changes continue, and once
+ * more when they end.
  */
 export class Load<T> {
   readonly #load: () => Promise<T>;
   readonly #show: (loaded: Loaded<T>) => void;
-  /** One request at a time: otherwise, a slow response could replace a newer one. */
+  /** Only one request runs at a time, because a slow response could otherwise overwrite a newer one. */
   #isBusy = false;
   #isDue = false;
   #isAwaited = false;
@@ -42,7 +42,7 @@ export class Load<T> {
     this.#show = show;
   }
 
-  /** Loads it now, or as soon as the request before is over. */
+  /** Loads the data now, or as soon as the previous request and the rest after it are over. */
   run(): void {
     clearTimeout(this.#waiting);
     [this.#waiting, this.#isDue] = [undefined, this.#isBusy];
@@ -65,7 +65,7 @@ export class Load<T> {
     );
   }
 
-  /** A message says that it has changed. @param count how many times */
+  /** Schedules a reload because the stream has reported changes to the data. @param count the number of changes */
   changed(count: number): void {
     const isCalm = this.#quiet === undefined;
     clearTimeout(this.#quiet);
@@ -81,7 +81,7 @@ export class Load<T> {
     this.#waiting = setTimeout(() => this.run(), this.#pause);
   }
 
-  /** The reader has changed something, and waits to see it: the pause ends, or the next one is left out. */
+  /** Ends the current pause, or skips the next one, because the user has made a change and is waiting to see it. */
   hurry(): void {
     if (this.#waiting === undefined) this.#isAwaited = true;
     else this.run();

@@ -3,7 +3,7 @@ import { Field, Problem } from './parts.tsx';
 import { urlOf } from './root.ts';
 import { type Session, signIn } from './session.ts';
 
-/** The page for somebody whom the service does not know yet. */
+/** The sign-in page. */
 export function Login({ session, onDone }: { readonly session: Session; readonly onDone: () => void }) {
   const [token, setToken] = useState('');
   const [error, setError] = useState<unknown>();
@@ -13,7 +13,7 @@ export function Login({ session, onDone }: { readonly session: Session; readonly
     setError(undefined);
     signIn(token.trim()).then(onDone, setError);
   };
-  // Otherwise, everybody between here and the service could read the token, and the browser would store no session.
+  // Over plain HTTP, anyone on the network path could read the token, and the browser would not store the session cookie.
   if (!isSecureContext) {
     return (
       <main class="login">

@@ -16,7 +16,7 @@ import { VmPage } from './vm/page.tsx';
 import { VmsPage } from './vms/page.tsx';
 import type { PageProps } from './page.ts';
 
-/** The pages that are not in the first script: all but the overview and the page of a network. */
+/** Routes to the pages that are loaded on demand: all except the overview and the page of a network. */
 export function OtherPage(props: PageProps) {
   const { page, id } = props.route;
   if (page === 'networks') return <NetworksPage {...props} />;

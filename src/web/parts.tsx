@@ -15,7 +15,7 @@ const ofToday = timeFormat({ hour: '2-digit', minute: '2-digit', second: '2-digi
 const ofThisYear = timeFormat(DAY_AND_TIME);
 const ofAnotherYear = timeFormat({ ...DAY_AND_TIME, year: 'numeric' });
 
-/** An error in the words of the API. */
+/** Shows an error's message, and its request ID if it came from the API. */
 export function Problem({ error }: { readonly error: unknown }) {
   if (error === undefined) return null;
   return (
@@ -38,12 +38,12 @@ export function curlOf({ method = 'GET', path, body }: Call): string {
   return `curl${method === 'GET' || (method === 'POST' && body) ? '' : ` -X ${method}`}${data} ${shellQuoted(urlOf(path))}`;
 }
 
-/** The same action as a command, to copy. A page or a dialog has at most one. */
+/** Shows an API call as a curl command that the user can copy. A page or a dialog has at most one. */
 export function Command(call: Call) {
   return <CommandLine text={curlOf(call)} />;
 }
 
-/** Any command, to copy. */
+/** Shows any shell command in a collapsed section, with a button that copies it. */
 export function CommandLine({ text }: { readonly text: string }) {
   return (
     <details class="command">
@@ -64,7 +64,7 @@ export function CommandText({ text, look = '' }: { readonly text: string; readon
   );
 }
 
-/** Copies a text, and says whether it has. */
+/** A button that copies a text, and then shows whether that succeeded. */
 export function CopyButton({ text }: { readonly text: string }) {
   const [result, setResult] = useState<{ readonly text: string; readonly title: string }>();
   const copy = () =>
@@ -80,9 +80,9 @@ export function CopyButton({ text }: { readonly text: string }) {
 }
 
 /**
- * A time in the reader's time zone; the exact one is in the tooltip.
+ * Shows a time in the user's time zone, with the exact time in the tooltip.
  *
- * @param props.hasDay names the day even if it is today, as the end of a period must
+ * @param props.hasDay includes the date even if it is today, which the end of a period needs
  */
 export function Time({ at, hasDay = false }: { readonly at: string; readonly hasDay?: boolean }) {
   const [date, now] = [new Date(at), new Date()];
@@ -107,7 +107,7 @@ export function counted(count: number, noun: string): string {
   return `${amount(count)} ${noun}${count === 1 ? '' : 's'}`;
 }
 
-/** Free space is never shown as 0 % or as full unless it is. */
+/** Formats a percentage. It is rounded to 0 % or 100 % only if it is exactly that. */
 export function percent(value: number): string {
   return `${roundPercent(value)} %`;
 }
@@ -138,15 +138,19 @@ export function UseBar({ stats }: { readonly stats: NetworkStats }) {
   );
 }
 
-/** The result of a form that has a further step. */
+/** A dialog's `onSubmit` returns this to keep the dialog open, for example for a further step. */
 export const STAY_OPEN = Symbol('stay open');
 
-/** A window with a form. Escape closes it. @param onSubmit an error that it throws is shown; otherwise, the window closes */
+/**
+ * A modal dialog with a form. Escape closes it.
+ *
+ * @param onSubmit if it throws, the error is shown; otherwise the dialog closes, unless the result is {@link STAY_OPEN}
+ */
 export function Dialog(props: {
   readonly title: string;
   readonly action: string;
   readonly isDangerous?: boolean;
-  /** False: it cannot be sent yet. */
+  /** If false, the submit button is disabled. */
   readonly isReady?: boolean;
   /** Stays in view above the buttons, however long the form is. */
   readonly note?: ComponentChildren;
@@ -160,7 +164,7 @@ export function Dialog(props: {
   const [isBusy, setBusy] = useState(false);
   useEffect(() => {
     dialog.current?.showModal();
-    dialog.current?.querySelector<HTMLElement>(':is(input, textarea):invalid')?.focus(); // those before it are filled in
+    dialog.current?.querySelector<HTMLElement>(':is(input, textarea):invalid')?.focus(); // the first field that needs input
   }, []);
   const refuse = (problem: unknown) => {
     setError(problem);
@@ -206,7 +210,7 @@ function focusField(form: HTMLElement, name: unknown): void {
 export function Check(props: {
   readonly name?: string;
   readonly label: string;
-  /** A line of help below it. */
+  /** A line of help below the label. */
   readonly hint?: string | undefined;
   readonly isChecked: boolean;
   readonly onChange: (isChecked: boolean) => void;
@@ -229,13 +233,13 @@ export function Check(props: {
 
 /** A labelled text field. */
 export function Field(props: {
-  /** Its name in the API, by which an error finds it. */
+  /** The field's name in the API, which is used to focus the field when an error names it. */
   readonly name?: string;
   readonly label: string;
   readonly value: string;
   readonly onInput: (value: string) => void;
   readonly placeholder?: string | undefined;
-  /** A line of help below it. */
+  /** A line of help below the field. */
   readonly hint?: string | undefined;
   readonly isRequired?: boolean;
   readonly isSecret?: boolean;
@@ -276,7 +280,7 @@ export function Field(props: {
   );
 }
 
-/** In the place of something that has not loaded yet, or could not. */
+/** A placeholder for data that is still loading, or the error if loading has failed. */
 export function Pending({ error }: { readonly error: unknown }) {
   return error === undefined ? (
     <p class="empty pending" role="status">
@@ -287,7 +291,11 @@ export function Pending({ error }: { readonly error: unknown }) {
   );
 }
 
-/** A labelled choice. @param props.options titles by value */
+/**
+ * A labelled drop-down list.
+ *
+ * @param props.options the title of each option, keyed by its value
+ */
 export function Select<Value extends string>(props: {
   readonly name?: string;
   readonly label: string;

@@ -1,4 +1,4 @@
-/** The page in the URL, such as `#/networks/net_1?filter=web`. It is behind the #, so that the server has one page only. */
+/** The page that a URL selects, such as `#/networks/net_1?filter=web`. It is in the fragment, so the server serves only one page. */
 export interface Route {
   readonly page: string;
   readonly id: string | undefined;

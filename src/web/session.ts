@@ -2,19 +2,19 @@ import { urlOf } from './root.ts';
 
 /** The response to GET /login/session. */
 export interface Session {
-  /** Null: nobody is signed in, and the service requires it. */
+  /** The user's name. It is null if the service requires a sign-in and nobody is signed in. */
   readonly actor: string | null;
   readonly role: string | null;
-  /** A person who has the role `approver` besides that one. */
+  /** Set if the user has the role `approver` in addition to `role`. */
   readonly is_approver?: true;
-  /** Null: the service requires no one to sign in. */
+  /** Null if the service does not require a sign-in. */
   readonly csrf_token: string | null;
-  /** Whether people can sign in with the provider of the site. */
+  /** Whether users can sign in through an OpenID Connect provider. */
   readonly has_provider: boolean;
   readonly is_demo?: true;
-  /** The site reads a cloud or a hypervisor. */
+  /** Set if the site has a provider, that is, a cloud or a hypervisor that ippool reads. */
   readonly has_clouds?: true;
-  /** A proposal waits for approval. */
+  /** Set if a proposal is waiting for approval. */
   readonly has_proposals?: true;
 }
 
@@ -23,7 +23,7 @@ export function isSameSession(a: Session, b: Session): boolean {
   return (['actor', 'role', 'is_approver', 'csrf_token'] as const).every((name) => a[name] === b[name]);
 }
 
-/** A response in which the service says what is wrong. */
+/** Returns a successful response, and otherwise throws the service's error message. */
 async function checked(response: Response): Promise<Response> {
   if (response.ok) return response;
   const { error } = (await response.json()) as { readonly error: string };
@@ -40,11 +40,11 @@ export async function signIn(token: string): Promise<void> {
   await checked(await fetch(urlOf('/login/token'), { method: 'POST', headers: { Authorization: `Bearer ${token}` } }));
 }
 
-/** Ends the session here, and with the provider if there is one. */
+/** Ends the session in ippool, and at the OpenID Connect provider if there is one. */
 export async function signOut({ csrf_token }: Session): Promise<void> {
   const headers = { 'X-CSRF-Token': csrf_token ?? '' };
   const response = await checked(await fetch(urlOf('/logout'), { method: 'POST', headers }));
   const { location: next } = (await response.json()) as { readonly location: string };
-  // The service does not know its own path behind a proxy that does not name it.
+  // Behind a proxy that does not pass on its path prefix, the service does not know that prefix, so the URL is built here.
   location.assign(next.startsWith('/') ? urlOf('/') : next);
 }

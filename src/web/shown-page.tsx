@@ -5,7 +5,7 @@ import type { PageProps } from './page.ts';
 import type { Route } from './route.ts';
 
 const loadOthers = () => import('./other-pages.tsx');
-/** The first script has only the pages that people keep open: on a slow machine, the others would delay them. */
+/** The first script contains only the pages that people keep open, because the others would delay them on a slow machine. */
 const isInFirstScript = ({ page, id }: Route) => page === '' || (page === 'networks' && id !== undefined);
 const keyOf = ({ page, id = '' }: Route) => `${page}/${id}`;
 
@@ -14,7 +14,7 @@ export function preloadPage(route: Route): void {
   if (!isInFirstScript(route)) loadOthers().catch(() => undefined);
 }
 
-/** The page in the URL. */
+/** Renders the page that the URL selects. */
 export function ShownPage(props: PageProps) {
   const { route } = props;
   if (!isInFirstScript(route)) return <OnDemand {...props} />;

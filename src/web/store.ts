@@ -9,11 +9,11 @@ import { urlOf } from './root.ts';
 import { routeOf } from './route.ts';
 import { isSameSession, loadSession, type Session } from './session.ts';
 
-/** After the service could not say who is signed in; milliseconds. */
+/** The delay before a retry when the session could not be loaded, in milliseconds. */
 const RETRY_MS = 2000;
 const MAX_WARNINGS = 5;
 
-/** Whether a change concerns what is loaded. @param activity the message that has it */
+/** Whether a change affects the loaded data. @param activity the stream message that reports the change */
 export type Concerns = (change: Change, activity: Activity) => boolean;
 
 type Follower = Pick<Load<unknown>, 'run' | 'changed' | 'hurry'>;
@@ -22,16 +22,16 @@ type Follower = Pick<Load<unknown>, 'run' | 'changed' | 'hurry'>;
 export class Store {
   /** Undefined until the service has said who is signed in. */
   session: Session | undefined;
-  /** Why the service has not. */
+  /** The error from the last attempt to load the session, if it failed. */
   error: unknown;
   route = routeOf(location.hash);
-  /** Undefined: nobody is signed in. */
+  /** The stream of changes, or undefined if nobody is signed in. */
   live: Connection | undefined;
-  /** What the service has warned of in its responses to changes, until the reader dismisses it. */
+  /** The warnings from the service's responses to changes. Each stays until the user dismisses it. */
   warnings: readonly string[] = [];
   readonly client = this.createClient();
   readonly #onChange: (store: Store) => void;
-  /** Those that follow the changes. */
+  /** The loads that are rerun after changes, each with its test for relevant changes. */
   readonly #loads = new Map<Follower, Concerns>();
 
   /** @param onChange called when one of the public members has changed */
@@ -53,14 +53,14 @@ export class Store {
       { permission },
     );
 
-  /** Asks the service who is signed in, until it says so. Another session gets another connection. */
+  /** Loads the session, and retries until that succeeds. If the session has changed, the stream is opened anew. */
   readonly identify = (): void => {
     loadSession().then(
       async (session) => {
         if (this.session && isSameSession(session, this.session)) this.session = session;
         else this.#begin(session);
         this.error = undefined;
-        // Pages wait for it anyway. This way, their requests are on the way while the browser draws its slow first frame.
+        // Pages wait for the stream anyway. Waiting here lets their requests go out while the browser draws its slow first frame.
         await this.live?.started;
         this.#onChange(this);
       },
@@ -72,10 +72,14 @@ export class Store {
     );
   };
 
-  /** Runs a load, and again after the changes that concern it. @returns ends that */
+  /**
+   * Runs a load, and reruns it after each relevant change.
+   *
+   * @returns a function that stops following changes
+   */
   follow(load: Follower, concerns: Concerns): () => void {
     let isCurrent = true;
-    // What changes between a response and the start of the stream would never be shown.
+    // Wait for the stream, because a change between the response and the start of the stream would otherwise never be shown.
     void this.live?.started.then(() => {
       if (!isCurrent) return;
       this.#loads.set(load, concerns);
@@ -112,7 +116,7 @@ export class Store {
   }
 
   #receive(activity: Activity | undefined): void {
-    // The session says whether the site has providers and proposals.
+    // Reload the session after these events, because it says whether the site has providers and proposals.
     const concernsSession = this.session?.has_clouds ? /^provider_removed$/ : /^(?:provider_|proposal_(?:made|ended))/;
     if (this.can('read') && activity?.changes.some(({ type }) => concernsSession.test(type))) this.identify();
     for (const [load, concerns] of this.#loads) {

@@ -3,10 +3,10 @@ import type { Permission } from '../access/permissions.ts';
 import type { PageProps } from './page.ts';
 import { linkTo } from './route.ts';
 
-/** A part of a page: its id in the URL (none for the first), its title, its content, and what a role must permit to see it. */
+/** A tab's ID in the URL (undefined for the first tab), title, component, and required permission. */
 export type Tab = readonly [string | undefined, string, ComponentType<PageProps>, Permission];
 
-/** A page with several parts, of which the URL selects one. */
+/** A page with tabs. The URL selects the current tab. */
 export function Tabs({ label, tabs, ...props }: PageProps & { readonly label: string; readonly tabs: readonly Tab[] }) {
   const { route, can } = props;
   const shown = tabs.filter(([, , , permission]) => can(permission));

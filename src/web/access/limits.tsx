@@ -1,6 +1,6 @@
 import { Field } from '../parts.tsx';
 
-/** What a token or a tenant may have at most, as somebody types it. */
+/** The quotas of a token or a tenant, as typed into a form. */
 export interface Limits {
   readonly addresses: string;
   readonly prefixes: string;
@@ -15,7 +15,7 @@ const LIMITS = [
 
 export const NO_LIMITS: Limits = { addresses: '', prefixes: '', requests: '' };
 
-/** The quotas that are set. What is no number goes to the service as it is: its error says what is wrong. */
+/** Returns the quotas that are filled in. A text that is not a number is sent unchanged, so that the service reports the mistake. */
 export function quotasOf(limits: Limits): Partial<Record<keyof Limits, number>> {
   const set = Object.entries(limits).filter(([, text]) => (text as string).trim() !== '');
   return Object.fromEntries(set.map(([name, text]) => [name, Number.isNaN(Number(text)) ? text : Number(text)]));
@@ -43,7 +43,7 @@ export function LimitFields({
   );
 }
 
-/** Names in a text, separated by commas. */
+/** Splits a comma-separated list, and drops blank entries. */
 export function listOf(text: string): string[] {
   return text
     .split(',')

@@ -4,7 +4,7 @@ import { networksMatching } from '../networks/matching.ts';
 
 type Filters = Readonly<Record<string, string>>;
 
-/** The tenants that have a network which passes the filters. */
+/** Returns the tenants that own a network which matches the filters. */
 export async function tenantsMatching(client: Client, filters: Filters): Promise<readonly Tenant[]> {
   const tenants = await client.tokens.tenants();
   if (Object.keys(filters).length === 0) return tenants;
@@ -12,7 +12,7 @@ export async function tenantsMatching(client: Client, filters: Filters): Promise
   return tenants.filter((tenant) => networks.some((network) => has(tenant, network)));
 }
 
-/** The tokens that reach a network which passes the filters. One without a tenant and without networks reaches all. */
+/** Returns the tokens that can access a network which matches the filters. A token with no tenant and no networks can access all. */
 export async function tokensMatching(client: Client, filters: Filters): Promise<readonly Token[]> {
   const tokens = await client.tokens.list();
   if (Object.keys(filters).length === 0) return tokens;

@@ -1,7 +1,7 @@
 import { ALL_ROLES } from '../../access/roles.ts';
 import { isPermitted, type Permission } from '../../access/permissions.ts';
 
-/** What people do, and the permission that it takes. */
+/** Common tasks, each with the permission that it requires. */
 const TASKS: readonly (readonly [string, Permission])[] = [
   ['Read networks and allocations', 'read'],
   ['Read the audit log and the history', 'audit'],

@@ -1,12 +1,15 @@
-/** A secret with 256 random bits. It is made here, so that it is in sight before it counts, and never comes back from the service. */
+/**
+ * Generates a secret with 256 random bits. The browser generates it so that the user sees it before it takes effect, and the service never
+ * has to send it back.
+ */
 export function newSecret(prefix: string): string {
   const bytes = crypto.getRandomValues(new Uint8Array(32));
   const text = btoa(String.fromCharCode(...bytes));
-  // Tokens are in headers and URLs of other programs; webhooks want plain Base64.
+  // Tokens end up in other programs' headers and URLs, so they use URL-safe Base64. Webhook secrets need standard Base64.
   return prefix + (prefix === 'ipp_' ? text.replaceAll('+', '-').replaceAll('/', '_').replace(/=+$/, '') : text);
 }
 
-/** Shows a secret that nobody can see again. */
+/** Shows a secret that cannot be retrieved later. */
 export function Secret({ value, hint }: { readonly value: string; readonly hint: string }) {
   return (
     <div class="secret">

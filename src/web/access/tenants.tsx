@@ -9,9 +9,9 @@ import { Table } from '../table/table.tsx';
 import { LimitFields, type Limits, listOf, quotasOf } from './limits.tsx';
 import { tenantsMatching } from './reach.ts';
 
-/** Tenants: what belongs to each, and how much each may have. */
+/** The list of tenants, with their VRFs, networks, and quotas. */
 export function Tenants({ client, live, route }: PageProps) {
-  /** An empty name: a new one. */
+  /** The tenant in the edit dialog. Its name is empty if it is being added. */
   const [edited, setEdited] = useState<Tenant>();
   const [removed, setRemoved] = useState<Tenant>();
   const columns: readonly Column<Tenant>[] = [

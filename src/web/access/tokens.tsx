@@ -27,7 +27,7 @@ type Form =
   | { readonly kind: 'rotate' | 'revoke'; readonly token: Token }
   | { readonly kind: 'show'; readonly name: string; readonly secret: string };
 
-/** Tokens: created once, and shown once. */
+/** The list of tokens, with dialogs to create, rotate, and revoke them. A secret is shown only once. */
 export function Tokens({ client, live, route }: PageProps) {
   const [form, setForm] = useState<Form>();
   const columns: readonly Column<Token>[] = [
@@ -56,10 +56,10 @@ export function Tokens({ client, live, route }: PageProps) {
       ),
     },
   ];
-  // A form that another one has replaced closes without it.
+  // If another dialog has replaced this one, as after a rotation, closing this one leaves the new dialog open.
   const close = () => setForm((now) => (now === form ? undefined : now));
   const create = async () => setForm({ kind: 'create', isFirst: (await client.tokens.list()).length === 0 });
-  // The palette opens the form by its link.
+  // The command palette opens the dialog by linking to `?add=1`.
   useEffect(() => {
     if (!route.query.has('add')) return;
     setQuery({});
@@ -145,7 +145,7 @@ function CreateToken({ client, isFirst, onClose }: CreateProps) {
   };
   const create = async () => {
     await client.tokens.create({ ...body, secret });
-    // From now on, this page needs a token too.
+    // The first token turns authentication on, so this page has to sign in with it.
     if (!isFirst) return;
     await signIn(secret);
     location.reload();

@@ -16,7 +16,7 @@ interface Form {
   readonly webhook: Webhook;
 }
 
-/** Programs outside that get each event, and what they did not get. */
+/** The list of webhooks, with the number of events that could not be delivered to each. */
 export function Webhooks({ client, live, route }: PageProps) {
   const [isAdding, setAdding] = useState(false);
   const [form, setForm] = useState<Form>();
@@ -116,7 +116,7 @@ function AddWebhook({ client, onClose }: FormProps) {
   );
 }
 
-/** What a webhook did not get within a day. */
+/** Lists the events that could not be delivered to a webhook within a day, and offers to send them again. */
 function Failed({ client, webhook, onClose }: FormProps & { readonly webhook: Webhook }) {
   const { value = [], error } = useLoaded<FailedEvent[]>(undefined, () => client.webhooks.failed(webhook.id), [
     webhook,

@@ -29,7 +29,7 @@ export function EditAllocation({ client, allocation, onClose }: FormProps) {
   );
 }
 
-/** Gives an allocation to a VM: one that has no VM is claimed, and one of another VM moves only if that is confirmed. */
+/** The dialog that assigns an allocation to a VM. Taking it from another VM requires the user's confirmation. */
 export function GiveTo({ client, allocation, onClose }: FormProps) {
   const { id, vm_id: owner } = allocation;
   const [vm, setVm] = useState('');

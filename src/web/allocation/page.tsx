@@ -12,7 +12,7 @@ import { Release, Renew } from '../allocations/forms.tsx';
 import { addressesOf } from '../allocations/addresses.ts';
 import { Timeline } from '../allocations/timeline.tsx';
 
-/** One allocation: what is known about it, who had the address before, and what else its VM had. */
+/** The page of an allocation: its details, the earlier owners of its address, and the address history of its VM. */
 export function AllocationPage({ client, live, id, can }: PageProps & { readonly id: string }) {
   const { value: allocation, error } = useLoaded(
     live,

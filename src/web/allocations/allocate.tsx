@@ -4,10 +4,10 @@ import { useLoaded } from '../live.ts';
 import { Command, Dialog, Field, Problem } from '../parts.tsx';
 import { useSettled } from './dry-run.tsx';
 
-/** Networks that are suggested. */
+/** The maximum number of networks that the network field suggests. */
 const SUGGESTIONS = 10;
 
-/** Allocates addresses for one VM or several, and shows before what will happen. */
+/** The dialog that allocates addresses for one or more VMs, with a preview of the result. */
 export function Allocate({ client, onClose }: { readonly client: Client; readonly onClose: () => void }) {
   const [network, setNetwork] = useState('');
   const [vms, setVms] = useState('');
@@ -51,7 +51,7 @@ export function Allocate({ client, onClose }: { readonly client: Client; readonl
   );
 }
 
-/** The id, name, or CIDR of a network, with suggestions. */
+/** A text field for a network's ID, name, or CIDR, with suggestions. */
 function NetworkField(props: {
   readonly client: Client;
   readonly value: string;
@@ -87,7 +87,7 @@ function NetworkField(props: {
   );
 }
 
-/** What the service would do: a dry run, once nobody types any more. */
+/** Shows the result of a dry run, which is sent when the user pauses typing. */
 function Outcome({ client, requests }: { readonly client: Client; readonly requests: readonly BulkItem[] }) {
   const asked = useSettled(JSON.stringify(requests), '[]');
   const allocations = JSON.parse(asked) as readonly BulkItem[];

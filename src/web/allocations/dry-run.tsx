@@ -5,10 +5,10 @@ import { useLoaded } from '../live.ts';
 import { Pending } from '../parts.tsx';
 import { addressesOf } from './addresses.ts';
 
-/** How long nobody types before the service is asked what would happen; milliseconds. */
+/** How long the user must pause typing before a dry run is sent, in milliseconds. */
 const PAUSE_MS = 300;
 
-/** A text, once nobody has changed it for a moment. */
+/** Debounces a text: the result changes only after the text has stayed the same for {@link PAUSE_MS}. */
 export function useSettled(text: string, first = text): string {
   const [settled, settle] = useState(first);
   useEffect(() => {
@@ -20,9 +20,9 @@ export function useSettled(text: string, first = text): string {
 
 interface DryRunProps {
   readonly of: readonly NetworkAllocation[];
-  /** What has been typed: the dry run is repeated when it changes. */
+  /** The form's input. The dry run is repeated when it changes. */
   readonly input?: string;
-  /** Asks the service what would happen to one, and says that. */
+  /** Sends the dry run for one allocation, and returns a description of its result. */
   readonly effect: (allocation: NetworkAllocation) => Promise<ComponentChildren>;
 }
 
@@ -31,7 +31,7 @@ export function DryRun({ of, input = '', effect }: DryRunProps) {
   const settled = useSettled(input);
   const load = async () => {
     const effects: ComponentChildren[] = [];
-    // One at a time: 200 at once would queue before the requests of hooks.
+    // The requests are sent one at a time, because 200 at once would delay the requests of hooks.
     for (const allocation of of) effects.push(await effect(allocation).catch(refusalOf));
     return { input, effects };
   };
@@ -50,7 +50,7 @@ export function DryRun({ of, input = '', effect }: DryRunProps) {
   );
 }
 
-/** Whether an error says that the allocation has ended meanwhile. */
+/** Whether an error says that the allocation no longer exists. */
 export function isGone(error: unknown): boolean {
   return error instanceof ApiError && error.code === 'allocation_not_found';
 }

@@ -11,7 +11,7 @@ interface FormProps {
   readonly onClose: () => void;
 }
 
-/** Changes one after the other. Those that are gone are done: so it can be repeated after an error. */
+/** Changes the allocations one at a time. It skips any that no longer exist, so it can be retried after an error. */
 async function each(
   client: Client,
   allocations: readonly NetworkAllocation[],

@@ -1,3 +1,9 @@
+/*
+ * This folder has the list of allocations. `search.ts` loads its rows, and `allocate.tsx` and `forms.tsx` have the dialogs that allocate,
+ * release, renew, and tag, each with a dry run. `timeline.tsx` shows the history of an address or a VM, and other pages reuse it. The page
+ * of a single allocation is in `../allocation/`.
+ */
+
 import { useState } from 'preact/hooks';
 import type { NetworkAllocation } from '../../client/client.ts';
 import { parseAddress } from '../../net/address.ts';
@@ -80,7 +86,7 @@ const COLUMNS: readonly Column<NetworkAllocation>[] = [
   { name: 'id', value: ({ id }) => id },
 ];
 
-/** What is allocated, and to which VM. */
+/** The page that lists and searches allocations, with their VMs. */
 export function AllocationsPage({ client, live, route, can }: PageProps) {
   const [form, setForm] = useState<{ name: 'release' | 'renew' | 'tag'; of: readonly NetworkAllocation[] }>();
   const [isAllocating, setAllocating] = useState(false);

@@ -6,7 +6,7 @@ import { idsMatching } from '../networks/matching.ts';
 import { pageOf, type RowsRequest } from '../table/rows.ts';
 import { addressesOf } from './addresses.ts';
 
-/** Most matches that the index of the service returns. */
+/** The maximum number of matches that the service's search index returns. */
 export const MATCHES = 100;
 
 interface Found extends Page<NetworkAllocation> {
@@ -15,8 +15,9 @@ interface Found extends Page<NetworkAllocation> {
 }
 
 /**
- * A page of the allocations that pass the filters. A search asks the index, which keeps up with typing but has no pages. The list
- * has pages but reads every allocation, so it searches only for what the index cannot give, such as an export of many matches.
+ * Returns a page of the allocations that match the filters. A search normally uses the search index, which is fast enough for typing but
+ * has no paging. The list route has paging but scans every allocation, so a search uses it only when the index is not enough, as for an
+ * export of many matches.
  */
 export async function findAllocations(client: Client, request: RowsRequest): Promise<Found> {
   const { text: typed = '', every, ...filters } = request.filters;
@@ -36,7 +37,10 @@ function filterFor(text: string): Readonly<Record<string, string>> {
   return parseMac(text) === undefined ? { q: text } : { mac: text };
 }
 
-/** The matches that pass the filters. An address finds itself only, so that its timeline stays in view. */
+/**
+ * Applies the filters to search results. A search for an address keeps only the allocations that contain that address, so that the timeline
+ * below the list stays in view.
+ */
 async function narrow(client: Client, matches: readonly NetworkAllocation[], text: string, request: RowsRequest) {
   const { account, platform, tier, region, ...filters } = request.filters;
   let allocations = matches;

@@ -5,9 +5,9 @@ import { Problem, Time } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { readableId, VmLink } from '../vms/vm-link.tsx';
 
-/** Entries of a timeline at most. */
+/** The maximum number of entries that a timeline shows. */
 const MAX_ENTRIES = 50;
-/** Entries among which a day is looked for. */
+/** How many of the latest entries are searched when the user picks a day. */
 const SEARCHED = 1000;
 const REASONS: Readonly<Record<string, string>> = {
   expired: 'the lease ended',
@@ -20,13 +20,13 @@ const REASONS: Readonly<Record<string, string>> = {
 interface TimelineProps {
   readonly client: Client;
   readonly live: Live;
-  /** An address, or a VM. */
+  /** The address or the VM whose history is shown. */
   readonly of: Pick<HistoryQuery, 'ip' | 'vm_id' | 'vrf'>;
-  /** Absent: it names the address or the VM. */
+  /** The heading. By default, it names the address or the VM. */
   readonly title?: string;
 }
 
-/** Who had an address, or what a VM had; newest first. Nothing, if nobody ever had it. */
+/** Lists the owners of an address, or the addresses of a VM, newest first. Renders nothing if there is no history. */
 export function Timeline({ client, live, of, title }: TimelineProps) {
   const [day, setDay] = useState('');
   const limit = day === '' ? MAX_ENTRIES : SEARCHED;
@@ -88,7 +88,7 @@ export function Timeline({ client, live, of, title }: TimelineProps) {
   );
 }
 
-/** The seven days before today by their names, because people remember "last Tuesday" rather than its date. */
+/** Buttons for the past seven days, labelled by weekday, because people remember "last Tuesday" rather than its date. */
 function Weekdays({ day, onChoose }: { readonly day: string; readonly onChoose: (day: string) => void }) {
   const dates = [7, 6, 5, 4, 3, 2, 1].map((ago) => {
     const date = new Date();
@@ -116,7 +116,7 @@ function Weekdays({ day, onChoose }: { readonly day: string; readonly onChoose: 
   );
 }
 
-/** @param day in the reader's time zone, such as `2026-01-31` */
+/** Whether a tenure overlaps a day, which is given in the user's time zone, such as `2026-01-31`. */
 function isOn({ from, until }: Tenure, day: string): boolean {
   return (
     Date.parse(from) <= Date.parse(`${day}T23:59:59.999`) &&
@@ -124,7 +124,7 @@ function isOn({ from, until }: Tenure, day: string): boolean {
   );
 }
 
-/** The other half of a tenure: the VM of an address, or the address of a VM. A click shows its own timeline. */
+/** Links to a tenure's VM in the timeline of an address, or to its address in the timeline of a VM. */
 function Subject({ tenure, isVm }: { readonly tenure: Tenure; readonly isVm: boolean }) {
   const { ip, end_ip, vm_id, nic, hostname } = tenure;
   if (isVm && vm_id === null) return <span>no VM {hostname}</span>;

@@ -1,4 +1,4 @@
-/** A schema of the OpenAPI document, as far as the page shows it. */
+/** The parts of an OpenAPI schema that the page shows. */
 export interface Schema {
   readonly type?: string;
   readonly description?: string;
@@ -49,14 +49,14 @@ export function withoutReferences(document: ApiDocument): ApiDocument {
   return inline(document) as ApiDocument;
 }
 
-/** An operation with what calls it. */
+/** An operation with its HTTP method and path. */
 export interface Call {
   readonly method: string;
   readonly path: string;
   readonly operation: Operation;
 }
 
-/** The operations by what they are about, such as `networks`, in the order of the document. */
+/** Groups the operations that match a search text by topic, such as `networks`, in the order of the document. */
 export function callsByTopic({ paths }: ApiDocument, text: string): ReadonlyMap<string, readonly Call[]> {
   const words = text.toLowerCase().split(/\s+/);
   const topics = new Map<string, Call[]>();
@@ -82,21 +82,21 @@ export function typeOf(schema: Schema): string {
   return { string: 'text', integer: 'whole number', boolean: 'true or false' }[type ?? ''] ?? type ?? 'any value';
 }
 
-/** The object that a schema describes, or that its list consists of. */
+/** Returns the schema itself if it describes an object, or else the first object schema in its items or alternatives. */
 export function objectIn(schema: Schema): Schema | undefined {
   if (schema.properties) return schema;
   const inner = [schema.items, ...(schema.anyOf ?? [])].flatMap((each) => (each ? (objectIn(each) ?? []) : []));
   return inner[0];
 }
 
-/** The first example in the description of a body: `a JSON object such as {"cidr":"10.1.0.0/16"}`. */
+/** Extracts the first JSON example from a body's description, such as `a JSON object such as {"cidr":"10.1.0.0/16"}`. */
 export function exampleOf({ description = '' }: Schema): object | undefined {
   const start = description.indexOf('{');
   for (let end = description.indexOf('}', start); start >= 0 && end >= 0; end = description.indexOf('}', end + 1)) {
     try {
       return JSON.parse(description.slice(start, end + 1)) as object;
     } catch {
-      // This brace ends an object within the example.
+      // This brace closes a nested object, so try the next one.
     }
   }
   return undefined;

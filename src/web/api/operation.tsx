@@ -2,7 +2,7 @@ import type { ComponentChildren } from 'preact';
 import { CommandText, CopyButton, curlOf } from '../parts.tsx';
 import { type Call, exampleOf, objectIn, type Schema, typeOf } from './document.ts';
 
-/** One operation: a line, and when it is open, everything about it. */
+/** Shows an operation as one line that expands to its parameters, body, and responses. */
 export function OperationView({ call: { method, path, operation } }: { readonly call: Call }) {
   const body = operation.requestBody?.content['application/json']?.schema;
   const example = curlOf({ method, path, body: body && exampleOf(body) });

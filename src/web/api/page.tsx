@@ -6,7 +6,7 @@ import { Command, Problem } from '../parts.tsx';
 import { urlOf } from '../root.ts';
 import { setQuery } from '../route.ts';
 
-/** The description of the API, from the document that it also gives to programs. */
+/** The API reference, rendered from the OpenAPI document that the service also serves to programs. */
 export function ApiPage({ client, route }: PageProps) {
   const load = async () => withoutReferences((await client.openApi()) as ApiDocument);
   const { value, error } = useLoaded(undefined, load, [client]);

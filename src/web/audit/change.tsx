@@ -10,7 +10,7 @@ import { labelOf } from '../../api/field-labels.ts';
 
 type Facts = Readonly<Record<string, unknown>>;
 
-/** After which changes one has all settings again, so that the one before shows what they were. */
+/** For each kind of update, the actions whose audit entries record all settings. The latest earlier one supplies the old values. */
 const EARLIER: Readonly<Record<string, readonly string[]>> = {
   network_updated: ['network_updated', 'network_added'],
   container_updated: ['container_updated', 'container_added'],
@@ -19,7 +19,7 @@ const EARLIER: Readonly<Record<string, readonly string[]>> = {
   account_set: ['account_set'],
   tenant_set: ['tenant_set'],
 };
-/** Entries to look through for the one before: others may have changed in the same millisecond. */
+/** How many entries are loaded to find the previous one. One is not enough, because several may share the same millisecond. */
 const NEAR = 20;
 
 interface ChangeProps {
@@ -27,7 +27,7 @@ interface ChangeProps {
   readonly entry: AuditEntry;
 }
 
-/** A change as a sentence, with a link to what has changed, and with its details on request. */
+/** Shows an audit entry as a sentence, with a link to the changed object and expandable details. */
 export function Change({ client, entry }: ChangeProps) {
   const [isOpen, setOpen] = useState(false);
   const { resource, action, details } = entry;
@@ -53,7 +53,7 @@ function linkOf({ action, resource, details: { network } }: AuditEntry): string 
   return typeof network === 'string' && !action.endsWith('_removed') ? linkTo('networks', network) : undefined;
 }
 
-/** What has changed and what it was, or all that is known if nothing is known of before. */
+/** Shows the old and new value of each changed setting, or all of the entry's details if the old values are unknown. */
 function Details({ client, entry }: ChangeProps) {
   const { value, error } = useLoaded(undefined, () => entryBefore(client, entry), [client, entry.id]);
   if (!value) return <Problem error={error} />;
@@ -81,7 +81,7 @@ function Fact({ name, children }: { readonly name: string; readonly children: Co
   );
 }
 
-/** The last change before an entry that has all settings of the same thing; an empty list if there is none. */
+/** Finds the latest earlier entry that records all settings of the same object. Returns a list with that entry, or an empty list. */
 async function entryBefore(client: Client, entry: AuditEntry): Promise<AuditEntry[]> {
   const { action, id, resource, timestamp: until, details } = entry;
   const { network, vrf } = details as Readonly<Record<string, string | undefined>>;
@@ -96,7 +96,7 @@ async function entryBefore(client: Client, entry: AuditEntry): Promise<AuditEntr
   return all.sort((a, b) => (a.timestamp < b.timestamp ? 1 : -1)).slice(0, 1);
 }
 
-/** Metadata is beside the other settings, as in the rest of the API. What the sentence has already is left out. */
+/** Flattens metadata into the other settings, as the rest of the API does. Omits empty values and fields that the sentence shows. */
 function factsOf({ network: _, vrf: __, ip: ___, changed: ____, meta, ...facts }: Facts): Facts {
   const all = { ...facts, ...(meta as Facts | undefined) };
   return Object.fromEntries(Object.entries(all).filter(([, value]) => textOf(value) !== 'none'));

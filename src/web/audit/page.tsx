@@ -61,7 +61,7 @@ const columnsOf = (client: Client): readonly Column<AuditEntry>[] => [
   },
 ];
 
-/** Who did what, and when; newest first. */
+/** The page of the audit log, which shows who did what and when, newest first. */
 export function AuditPage({ client, live, route }: PageProps) {
   return (
     <Table

@@ -11,7 +11,10 @@ const MAX_LENGTH = 60;
 
 const UPDATES: ReadonlySet<string> = new Set(['ip_updated', 'network_updated', 'container_updated']);
 
-/** The API's sentence for an entry, followed by what an update has changed. Programs parse the API's, so it cannot grow. */
+/**
+ * Returns the API's sentence for an entry, followed by the changes that an update made. The changes are added here because programs parse
+ * the API's sentence, so it cannot be extended.
+ */
 export function sentenceOf(entry: Pick<AuditEntry, 'action' | 'resource' | 'details'>): string {
   const { action, details } = entry;
   if (action === 'reservation_removed' && details.reason === 'removed') return auditText({ ...entry, details: {} });

@@ -1,6 +1,6 @@
 import UPlot from 'uplot';
 
-/** What a chart shows, from the past into the future. */
+/** The data of a usage chart: past values, followed by the forecast. */
 export interface Series {
   /** Seconds since 1970, ascending. */
   readonly times: readonly number[];
@@ -25,9 +25,9 @@ const COUNT_STEPS: readonly number[] = Array.from({ length: 20 }, (_, power) =>
 const DAY_STEPS: readonly number[] = [1, 2, 3, 5, 7, 14, 30, 60, 90, 180, 365].map((days) => days * DAY);
 
 /**
- * Draws the use of a network over time. This module is loaded when a reader sees the first chart.
+ * Draws the usage of a network over time. This module is loaded when the first chart is shown.
  *
- * @param onPoint called with the index of the time that one points at; undefined: none
+ * @param onPoint called with the index of the time under the pointer, or with undefined if there is none
  */
 export function drawChart(
   parent: HTMLElement,
@@ -36,7 +36,7 @@ export function drawChart(
   onPoint: (index: number | undefined) => void,
 ): UPlot {
   const most = Math.max(0, ...[...used, ...high].map((value) => value ?? 0));
-  // The capacity of a network that is nearly empty would press everything else to the bottom.
+  // In a nearly empty network, scaling the axis to the capacity would flatten the other lines.
   const top = capacity <= 4 * most ? 1.1 * capacity : most;
   const line = { points: { show: false } };
   return new UPlot(
@@ -89,7 +89,7 @@ export function drawLines(
 /** What the axes must cover. */
 interface Extent {
   readonly times: readonly number[];
-  /** Absent: any, down to minutes. */
+  /** The allowed distances between time ticks, in seconds. By default, any distance is allowed, down to minutes. */
   readonly timeSteps?: readonly number[];
   readonly top: number;
 }

@@ -4,14 +4,14 @@ import { Problem } from '../parts.tsx';
 import type * as Draw from './draw.ts';
 
 interface PlotProps {
-  /** What it shows, for those who do not see it. */
+  /** A description of the chart for screen readers. */
   readonly label: string;
-  /** It is drawn again when this changes. */
+  /** The chart is redrawn when this value changes. */
   readonly data: unknown;
   readonly draw: (module: typeof Draw, parent: HTMLElement) => { readonly destroy: () => void };
 }
 
-/** A chart on a canvas. The library that draws it is loaded with the first one. */
+/** A chart on a canvas. The chart library is loaded on first use. */
 export function Plot({ label, data, draw }: PlotProps) {
   const place = useRef<HTMLDivElement>(null);
   const width = useWidth(place);

@@ -114,7 +114,7 @@ export function Accounts({ client, live, route, can }: PageProps) {
 
 interface FormProps {
   readonly client: Client;
-  /** Undefined: a new one. */
+  /** The account to edit, or undefined to add one. */
   readonly account: Account | undefined;
   readonly all: readonly Account[];
   readonly onClose: () => void;
@@ -135,7 +135,7 @@ function AccountForm({ client, account, all, onClose }: FormProps) {
     ...(labels && { labels }),
   };
   const save = async () => {
-    // The API would replace it.
+    // The API would silently replace an existing account with the same key.
     if (!account && all.some((each) => each.key === body.key))
       throw new Error(`There is an account ${body.key} already: edit it`);
     await client.accounts.set(body);

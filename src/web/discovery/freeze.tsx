@@ -5,12 +5,12 @@ import { linkTo } from '../route.ts';
 
 interface FreezeProps {
   readonly client: Client;
-  /** Undefined: all. */
+  /** The provider to freeze or unfreeze, or undefined for all providers. */
   readonly provider?: { readonly name: string } | undefined;
   readonly onClose: () => void;
 }
 
-/** The kill switch. */
+/** The dialog that freezes a provider: an emergency stop, after which ippool begins no further change there. */
 export function FreezeProvider({ client, provider, onClose }: FreezeProps) {
   const [reason, setReason] = useState('');
   const body = { ...(provider && { provider: provider.name }), ...(reason.trim() !== '' && { reason: reason.trim() }) };

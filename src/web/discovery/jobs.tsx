@@ -43,7 +43,7 @@ const STATUS = {
   options: ['running', 'succeeded', 'partial', 'failed', 'cancelled'],
 } as const;
 
-/** The last sync of each provider, or the last ones of a single provider. */
+/** Lists the last sync of each provider, or the recent syncs of the selected provider. */
 export function Jobs(props: PageProps) {
   const { client, route } = props;
   const { value: providers, error } = useProviders(props);

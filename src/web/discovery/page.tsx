@@ -1,3 +1,9 @@
+/*
+ * The discovery page has four tabs, each in its own file: the providers that ippool reads, their accounts, the resources that they have
+ * reported, and their syncs (`jobs.tsx`). `use-providers.ts` polls the state of the syncs. The dialogs that act on a provider are in
+ * `provider-form.tsx`, `provider-actions.tsx`, and `freeze.tsx`.
+ */
+
 import type { PageProps } from '../page.ts';
 import { type Tab, Tabs } from '../tabs.tsx';
 import { Accounts } from './accounts.tsx';

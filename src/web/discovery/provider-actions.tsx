@@ -8,7 +8,7 @@ interface ActionProps {
   readonly onClose: () => void;
 }
 
-/** Tries the settings and the credentials as soon as it opens. */
+/** A dialog that tests a provider's settings and credentials as soon as it opens. */
 export function TestProvider({ client, provider: { name }, onClose }: ActionProps) {
   const { value, error } = useLoaded(undefined, () => client.providers.test(name), [client, name]);
   return (
@@ -29,7 +29,7 @@ export function TestProvider({ client, provider: { name }, onClose }: ActionProp
   );
 }
 
-/** Begins a sync before its time. */
+/** The dialog that starts a sync now, ahead of its schedule. */
 export function StartSync({ client, provider: { name }, onClose }: ActionProps) {
   return (
     <Dialog title={`Sync ${name} now?`} action="Sync" onClose={onClose} onSubmit={() => client.providers.sync(name)}>

@@ -4,7 +4,7 @@ import { useLoaded } from '../live.ts';
 import { Command, Dialog, Field, Problem, Select } from '../parts.tsx';
 import { labelOf } from '../../api/field-labels.ts';
 
-/** By seconds. */
+/** The labels of the sync intervals, keyed by seconds. */
 const INTERVALS = {
   0: 'on request only',
   60: 'every minute',
@@ -15,9 +15,9 @@ const INTERVALS = {
 
 interface FormProps {
   readonly client: Client;
-  /** Undefined: a new one. */
+  /** The provider to edit. It is absent when one is being added. */
   readonly provider?: Provider;
-  /** Names that a new one must not have, because the API would replace that provider. */
+  /** The names of existing providers. A new provider must not reuse one, because the API would replace the existing provider. */
   readonly taken?: readonly string[];
   readonly onClose: () => void;
 }

@@ -100,7 +100,7 @@ export function Providers(props: PageProps) {
   if (!value) return <Pending error={error} />;
   const isAdmin = can('admin');
   const { value: freezes = [] } = frozen;
-  /** What the reader can do about the freeze of a provider; null: of all. */
+  /** Returns the action that the user may take on a provider's freeze, if any. A null name stands for all providers. */
   const switchOf = (name: string | null) => {
     const isFrozen = freezes.some(({ provider }) => provider === name);
     if (isFrozen) return can('admin') ? 'Unfreeze' : undefined;
@@ -163,7 +163,7 @@ export function Providers(props: PageProps) {
 }
 
 function actionsFor(provider: Provider, isAdmin: boolean, freezing: Action | undefined): Action[] {
-  // The server does not read a provider that is pushed.
+  // A push provider sends its data to the server, so there is nothing to test or sync.
   if (provider.type === 'push') return isAdmin ? ['Remove'] : [];
   const operating: Action[] = ['Test', isSyncing(provider) ? 'Cancel sync' : 'Sync', ...(freezing ? [freezing] : [])];
   return isAdmin ? [...operating, 'Edit', 'Remove'] : operating;

@@ -55,7 +55,7 @@ const COLUMNS: readonly Column<Row>[] = [
   { name: 'key', value: ({ key }) => key },
 ];
 
-/** The name of a resource, and behind it all else that its provider has said. */
+/** Shows the name of a resource, which expands to the other details that its provider has reported. */
 function Facts({ row: { key, provider, status, first_seen, resource } }: { readonly row: Row }) {
   const { name, tags, cidrs: _, ip: __, ...rest } = resource;
   const network = resource.kind === 'network' ? resource.id : resource.network;
@@ -86,7 +86,7 @@ function Facts({ row: { key, provider, status, first_seen, resource } }: { reado
   );
 }
 
-/** What the providers have reported. */
+/** The list of the resources that providers have reported. */
 export function Resources({ client, live, route }: PageProps) {
   const search = new URLSearchParams(searchQuery(filtersIn(route.query, FILTERS))).toString();
   return (

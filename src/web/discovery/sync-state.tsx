@@ -15,7 +15,7 @@ export function changesOf({ counts: { created, updated, stale, reclaimed } }: Sy
   return parts.map(([name, count]) => `${amount(count)} ${name}`).join(', ') || 'no changes';
 }
 
-/** How a sync has ended and why, or how far it is. */
+/** Shows the result and problems of a finished sync, or the progress of a running one. */
 export function SyncState({ sync }: { readonly sync: Sync }) {
   const {
     provider,

@@ -3,9 +3,9 @@ import type { Provider } from '../../client/client.ts';
 import { type Loaded, useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
 
-/** Between two requests while a sync is running; milliseconds. */
+/** The polling interval while a sync is running, in milliseconds. */
 const RUNNING_MS = 1000;
-/** And while none is. */
+/** The polling interval while no sync is running, in milliseconds. */
 const IDLE_MS = 10_000;
 
 /** Whether a provider is being read right now. */

@@ -11,12 +11,12 @@ type Fact = (typeof FACTS)[number];
 /** One side of a drift. */
 interface Side {
   readonly title: string;
-  /** The page about it; undefined: this side has nothing. */
+  /** The link to this side's network or resource. It is absent if the object does not exist on this side. */
   readonly href?: string;
   readonly facts: Readonly<Partial<Record<Fact, string | null | undefined>>>;
 }
 
-/** What each kind is about. Other facts may differ by design: the plan allows fewer characters in a name, for example. */
+/** The facts that each kind of drift highlights. Others may differ by design; for example, the plan allows fewer characters in names. */
 const ABOUT: Readonly<Partial<Record<Drift['kind'], readonly Fact[]>>> = {
   overlap: ['Addresses'],
   cidr_mismatch: ['Addresses'],
@@ -101,7 +101,11 @@ function Sides({ drift }: { readonly drift: Drift }) {
   );
 }
 
-/** One drift: what is wrong, and both of its sides. @param props.children what one can do about it */
+/**
+ * Shows one drift: the problem, and a comparison of its two sides.
+ *
+ * @param props.children the buttons that act on the drift
+ */
 export function Card({ drift, children }: { readonly drift: Drift; readonly children: ComponentChildren }) {
   const { severity, kind, subject, vrf, problem, proposal, ignored } = drift;
   return (

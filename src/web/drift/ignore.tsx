@@ -5,22 +5,22 @@ import { Command, counted, Dialog, Field } from '../parts.tsx';
 /** How long the form suggests to ignore a drift. */
 const USUAL_DAYS = 30;
 
-/** What the forms for some drifts get. */
+/** The props of the dialogs that act on one or more drifts. */
 export interface DriftsProps {
   readonly client: Client;
-  /** At least one. */
+  /** The list is never empty. */
   readonly drifts: readonly Drift[];
   readonly onClose: () => void;
 }
 
-/** The subject of one drift, or how many there are. */
+/** Names drifts in a title: by the subject if there is only one, and otherwise by their number. */
 export function nameOf(drifts: readonly Drift[]): string {
   return drifts.length === 1 ? (drifts[0]?.subject ?? '') : counted(drifts.length, 'drift');
 }
 
 const pathOf = ([first]: readonly Drift[]) => `/api/v1/drift/items/${first?.id ?? ''}/ignore`;
 
-/** Changes one after the other. One that has ended meanwhile needs no change. */
+/** Changes the drifts one at a time, and skips any that have been resolved in the meantime. */
 async function each(drifts: readonly Drift[], change: (id: string) => Promise<unknown>): Promise<void> {
   for (const { id } of drifts) {
     try {
@@ -31,18 +31,19 @@ async function each(drifts: readonly Drift[], change: (id: string) => Promise<un
   }
 }
 
-/** In the reader's time zone, such as `2026-01-31`. */
+/** Returns the date that many days from today, in the user's time zone, such as `2026-01-31`. */
 function dayIn(days: number): string {
   const date = new Date();
   date.setDate(date.getDate() + days);
   return date.toLocaleDateString('sv');
 }
 
-/** Hides drifts for a reason, until a day begins. */
+/** The dialog that hides drifts until the start of a chosen day, and records the reason. */
 export function Ignore({ client, drifts, onClose }: DriftsProps) {
   const [reason, setReason] = useState('');
   const [day, setDay] = useState(() => dayIn(USUAL_DAYS));
-  // Without a zone, this is the reader's midnight; the API would take a bare date as UTC. `toJSON` accepts half a date.
+  // A time without a zone is the user's local midnight, whereas the API would read a bare date as UTC. Unlike `toISOString`, `toJSON` does
+  // not throw while the date is incomplete.
   const body = { reason, until: new Date(`${day}T00:00`).toJSON() };
   return (
     <Dialog
@@ -68,7 +69,7 @@ export function Ignore({ client, drifts, onClose }: DriftsProps) {
   );
 }
 
-/** Shows drifts again before their date. */
+/** The dialog that shows ignored drifts again before their period has ended. */
 export function StopIgnoring({ client, drifts, onClose }: DriftsProps) {
   return (
     <Dialog

@@ -25,7 +25,7 @@ const FILTERS: readonly Filter[] = [
   { name: 'status', title: 'Only ignored', on: 'ignored' },
 ];
 
-/** Only in a CSV file. */
+/** The columns that appear only in a CSV export. */
 const EXPORTED: readonly Column<Drift>[] = [
   ...(['severity', 'kind', 'vrf', 'subject', 'id'] as const).map((name) => ({
     name,
@@ -58,7 +58,7 @@ export function DriftPage(props: PageProps) {
   const [approved, setApproved] = useState<string>();
   const { status, ...filter } = filtersIn(route.query, FILTERS);
   const canChange = can('operate');
-  /** Each button acts on those of the drifts to which it applies. */
+  /** Renders a button for each action. A button acts only on the drifts that support its action. */
   const buttons = (drifts: readonly Drift[], actions: readonly Action[]) =>
     actions.map((action) => {
       const some = drifts.filter((drift) => actionsFor(drift).includes(action));

@@ -8,14 +8,14 @@ import { type DriftsProps, nameOf } from './ignore.tsx';
 
 export type Change = NonNullable<Drift['action']>;
 
-/** What the buttons say that make a provider follow the plan. */
+/** The button labels of the changes that make a provider match the plan. */
 export const CHANGES: Readonly<Record<Change, string>> = {
   create_subnet: 'Create there',
   delete_subnet: 'Delete there',
   tag_subnet: 'Tag there',
 };
 
-/** Shows a dry run, and only then lets somebody propose it. It stays open if a part is refused. */
+/** The dialog that proposes a change after showing its dry run. It stays open if the proposal for any drift is refused. */
 export function Propose({ client, drifts, action, onClose }: DriftsProps & { readonly action: Change }) {
   const [reason, setReason] = useState('');
   const ids = drifts.map(({ id }) => id);

@@ -7,7 +7,7 @@ import { type DriftsProps, nameOf } from './ignore.tsx';
 
 export type Remedy = Drift['remedies'][number];
 
-/** What the buttons of the remedies say. */
+/** The button labels of the remedies. */
 export const TITLES: Readonly<Record<Remedy, string>> = {
   import: 'Import',
   link: 'Link',
@@ -17,18 +17,18 @@ export const TITLES: Readonly<Record<Remedy, string>> = {
   decline: 'Decline',
   release: 'Release',
 };
-/** Results that a form lists. */
+/** The maximum number of dry-run results that the dialog lists. */
 const SHOWN = 200;
 
 type Filter = Readonly<Record<string, string>>;
 
-/** One remedy for the drifts that somebody has chosen. */
+/** The dialog that applies a remedy to the selected drifts. */
 export function RemedySome({ drifts, remedy, ...props }: DriftsProps & { readonly remedy: Remedy }) {
   const request = { remedy, ids: drifts.map(({ id }) => id) };
   return <RemedyForm {...props} title={`${TITLES[remedy]}: ${nameOf(drifts)}`} request={request} filter={{}} />;
 }
 
-/** One remedy for every open drift that the filters select, also beyond the page. */
+/** The dialog that applies a remedy to every open drift that matches the filters, including those on other pages. */
 export function RemedyAll(props: Pick<FormProps, 'client' | 'filter' | 'onClose'>) {
   const [remedy, setRemedy] = useState<Remedy>('import');
   const filters = Object.entries(props.filter).map(([name, value]) => `${name} ${value}`);
@@ -51,13 +51,13 @@ interface FormProps {
   readonly children?: ComponentChildren;
 }
 
-/** Shows a dry run, and only then lets somebody apply it. It stays open if a part is refused. */
+/** Shows a dry run, and only then lets the user apply the remedy. The dialog stays open if the remedy fails for any drift. */
 function RemedyForm({ client, title, request, filter, onClose, children }: FormProps) {
   const [attempt, setAttempt] = useState(0);
   const key = JSON.stringify([request, filter, attempt]);
   const dryRun = async () => ({ key, report: await client.drift.remedy({ ...request, dry_run: true }, filter) });
   const { value, error } = useLoaded(undefined, dryRun, [client, key]);
-  const report = value?.key === key ? value.report : undefined; // never that of the remedy that was chosen before
+  const report = value?.key === key ? value.report : undefined; // ignores the report of an earlier request
   const body = { ...request, dry_run: false };
   const apply = async () => {
     const { applied, failed, results } = await client.drift.remedy(body, filter);

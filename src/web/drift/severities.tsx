@@ -11,7 +11,7 @@ const NOTES = {
   ignored: 'until a date',
 } as const;
 
-/** How much drift there is of each severity, among what the other filters select. A click shows only that. */
+/** Shows the number of drifts of each severity that match the other filters. Clicking a number filters the list by that severity. */
 export function Severities({
   client,
   live,
@@ -19,7 +19,7 @@ export function Severities({
   filter,
 }: PageProps & { readonly filter: Readonly<Record<string, string>> }) {
   const { severity: chosen, ...others } = filter;
-  // The list below shows the same error.
+  // An error is ignored here, because the list below shows it.
   const { value } = useLoaded(live, () => client.drift.summary(others), [client, JSON.stringify(others)]);
   const current = query.has('status') ? 'ignored' : chosen;
   const counts = value && { ...value.by_severity, ignored: value.ignored };

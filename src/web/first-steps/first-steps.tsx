@@ -8,12 +8,15 @@ import { CommandText, CopyButton } from '../parts.tsx';
 import { urlOf } from '../root.ts';
 import { linkTo } from '../route.ts';
 
-/** Between two requests for the hosts; milliseconds. */
+/** The polling interval for the list of hosts, in milliseconds. */
 const POLL_MS = 3000;
 
 type StepsProps = PageProps & { readonly summary: Summary };
 
-/** Leads through a network, a hypervisor, and a VM while a site has no allocation. It then stays until the page is left. */
+/**
+ * Guides the user through adding a network, a hypervisor, and a VM. The guide appears if the site has no allocations, and then stays until
+ * the user leaves the page.
+ */
 export function FirstSteps(props: StepsProps) {
   const hasAllocations = props.summary.addresses.some(({ allocated }) => allocated > 0);
   const [wasEmpty] = useState(!hasAllocations);
@@ -24,7 +27,7 @@ function Steps({ client, can, summary, hasAllocations }: StepsProps & { readonly
   const [isAdding, setAdding] = useState(false);
   const host = useFirstHost(client);
   const networks = summary.fullest.map(({ id, name, stats }) => ({ id, name, cidr: stats.cidr }));
-  // A new installation has one network that nobody chose.
+  // A new installation has a built-in network, which does not count as completing the first step.
   const builtIn = networks.find(({ id }) => id === 'default');
   const network = networks.find((each) => each !== builtIn);
   const setup = `ippool setup libvirt ${network ? '--bridge br0 ' : ''}--server ${urlOf('')}`;
@@ -97,7 +100,7 @@ function Steps({ client, can, summary, hasAllocations }: StepsProps & { readonly
   );
 }
 
-/** It polls, because the registration of an agent is not an event. */
+/** Polls until a host has registered, because the registration of an agent does not produce an event. */
 function useFirstHost(client: Client): Host | undefined {
   const [round, setRound] = useState(0);
   const loaded = useLoaded(undefined, () => client.hosts.list(), [client, round]);

@@ -11,7 +11,7 @@ import { rowsMatching } from './matching.ts';
 import { RuleGroup, SEVERITIES } from './rule-group.tsx';
 import { RULES, titleOfRule } from './rules.ts';
 
-/** What the search looks into, and an export has. */
+/** The fields of a finding that are searched and exported. */
 const COLUMNS: readonly Valued<Finding>[] = [
   { name: 'severity', value: ({ severity }) => severity },
   { name: 'problem', value: ({ problem }) => problem },
@@ -32,7 +32,7 @@ const FILTERS: readonly Filter[] = [
   ...NETWORK_FILTERS,
 ];
 
-/** What the health rules find, grouped by rule, the most severe first. */
+/** Lists the findings of the health rules, grouped by rule, the most severe first. */
 export function Findings({ client, route }: PageProps) {
   const [run, setRun] = useState(0);
   const { value: report, error } = useLoaded(undefined, () => client.check(), [client, run]);
@@ -86,7 +86,7 @@ export function Findings({ client, route }: PageProps) {
   );
 }
 
-/** In the order of each rule's first finding. */
+/** Groups findings by rule, in the order of each rule's first finding. */
 function byRule(findings: readonly Finding[]): [Finding, ...Finding[]][] {
   const groups = new Map<string, [Finding, ...Finding[]]>();
   for (const finding of findings) {

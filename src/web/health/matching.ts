@@ -6,7 +6,10 @@ import { networksMatching } from '../networks/matching.ts';
 type Filters = Readonly<Record<string, string>>;
 export type FindingTarget = Pick<Finding['objects'][number], 'id' | 'vrf' | 'at'>;
 
-/** The rows with a subject that passes the filters of networks: by its own addresses, and by the metadata of its network. */
+/**
+ * Returns the rows that have a subject which matches the network filters. `within` and `containing` test the subject's own addresses; the
+ * other filters test the metadata of its network.
+ */
 export async function rowsMatching<Row>(
   client: Client,
   rows: readonly Row[],
@@ -32,7 +35,10 @@ function placeOf(name: string, text: string | undefined): Range | undefined {
   return range;
 }
 
-/** A finding does not name the network of an address. A network is aligned to its size, so one lookup for each size finds it. */
+/**
+ * Returns a test of whether an object lies in a network that matches the filters. A finding does not name the network of an address, but
+ * every network is aligned to its size, so one lookup for each network size finds it.
+ */
 async function networkTest(
   client: Client,
   metadata: Filters,

@@ -1,3 +1,9 @@
+/*
+ * The health page has three tabs, each in its own file: the findings of the health rules, recommendations, and the integrity check. Each
+ * tab loads a whole report, and filters it in the browser. A row's subjects are the networks and addresses that it is about: `subjects.tsx`
+ * links to them, and `matching.ts` applies the network filters to them.
+ */
+
 import type { PageProps } from '../page.ts';
 import { type Tab, Tabs } from '../tabs.tsx';
 import { Findings } from './findings.tsx';
@@ -10,7 +16,7 @@ const TABS: readonly Tab[] = [
   ['integrity', 'Integrity', Integrity, 'audit'],
 ];
 
-/** What is wrong, and what helps. Its checks read every allocation, so they run on request and not after each change. */
+/** The page of problems and recommendations. Its checks read every allocation, so they run on request instead of after each change. */
 export function HealthPage(props: PageProps) {
   return <Tabs {...props} label="Health" tabs={TABS} />;
 }

@@ -4,18 +4,18 @@ import { amount, CommandText, counted } from '../parts.tsx';
 import { titleOfRule } from './rules.ts';
 import { Subjects } from './subjects.tsx';
 
-/** Findings that a group shows at first, and adds with each click. */
+/** How many findings a group shows at first, and how many each click on "More" adds. */
 const STEP = 25;
-/** The title and the look of each severity. */
+/** The label and the CSS class of each severity. */
 export const SEVERITIES = { error: ['Error', 'alarm'], warning: ['Warning', 'warn'], info: ['Note', ''] } as const;
 
 interface GroupProps {
-  /** Of one rule. */
+  /** The findings, which all come from the same rule. */
   readonly findings: readonly [Finding, ...Finding[]];
   readonly isOpen: boolean;
 }
 
-/** What one rule has found, below a heading that opens and closes it. */
+/** A collapsible section with the findings of one rule. */
 export function RuleGroup({ findings, isOpen }: GroupProps) {
   const [count, setCount] = useState(STEP);
   const [{ rule, severity }] = findings;

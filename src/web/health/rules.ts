@@ -1,6 +1,6 @@
 import { labelOf } from '../../api/field-labels.ts';
 
-/** What each health rule finds. */
+/** The heading for the findings of each health rule. */
 const TITLES: ReadonlyMap<string, string> = new Map([
   ['disputed_address', 'Addresses that were promised to two VMs'],
   ['duplicate_mac', 'VMs that share a MAC'],

@@ -10,7 +10,7 @@ interface SubjectTableProps<Row> extends LocalTableProps<Row> {
   readonly subjectsOf: (row: Row) => readonly FindingTarget[];
 }
 
-/** A table of rows that the page has already. It also has the filters of networks, which apply to what a row is about. */
+/** A table of rows that are already loaded. It adds the network filters, and applies them to the subjects of each row. */
 export function SubjectTable<Row extends object>({ client, rows, subjectsOf, ...props }: SubjectTableProps<Row>) {
   return (
     <Table

@@ -8,7 +8,7 @@ function linkOf({ kind, id, vrf, at }: Subject): string {
   return linkTo(kind === 'allocation' ? 'allocations' : 'networks', id);
 }
 
-/** Links to what a finding is about. */
+/** Links to the networks and addresses that a finding is about. */
 export function Subjects({ objects }: { readonly objects: readonly Subject[] }) {
   return (
     <div class="subjects">

@@ -2,7 +2,7 @@ import { describeHold } from '../../api/hold-words.ts';
 import type { Hold, MissingVm } from '../../api/schemas/hosts.ts';
 import { amount } from '../parts.tsx';
 
-/** The held addresses of a hypervisor, each with what keeps it. */
+/** Lists the held addresses of a hypervisor, each with the reason for its hold. */
 export function Holds({ holds }: { readonly holds: readonly Hold[] }) {
   return (
     <details class="below">
@@ -21,7 +21,7 @@ export function Holds({ holds }: { readonly holds: readonly Hold[] }) {
   );
 }
 
-/** The VMs that keep their addresses although the hypervisor lacks them. */
+/** Lists the VMs that still have addresses although they are missing from the hypervisor. */
 export function MissingVms({ vms }: { readonly vms: readonly MissingVm[] }) {
   return (
     <details class="below">

@@ -24,7 +24,7 @@ const FORMS = { 'Declare dead': DeclareDead, 'Move VMs': MoveAllVms, Remove: Rem
 type Action = keyof typeof FORMS;
 
 interface Row extends Host {
-  /** Undefined while a large site is being counted. */
+  /** The number of VMs. It is undefined while the service is still counting those of a large site. */
   readonly vms: number | undefined;
 }
 

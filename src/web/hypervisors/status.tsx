@@ -1,6 +1,6 @@
 import type { Host } from '../../client/client.ts';
 
-/** The title and the look of each status. */
+/** The label and the CSS class of each status. */
 const STATUSES = {
   online: ['Online', 'good'],
   offline: ['Offline', 'alarm'],

@@ -6,7 +6,7 @@ import type { Row } from '../../input/table.ts';
 import type { Understood } from './preview.ts';
 import { titleOf } from './wording.ts';
 
-/** Rows whose cells serve as examples. */
+/** How many rows supply example values for each column. */
 const EXAMPLES = 3;
 const MAX_COLUMNS = 200;
 
@@ -16,7 +16,7 @@ interface ColumnsProps {
   readonly onChange: (choices: readonly ColumnChoice[]) => void;
 }
 
-/** What each column of a table means, with a way to correct it. */
+/** Shows which field each column of a table is imported as, and lets the user change it. */
 export function Columns({ understood, choices, onChange }: ColumnsProps) {
   const { table, header, layout } = understood;
   const examples = useMemo(() => firstRowsOf(understood), [table, header]);

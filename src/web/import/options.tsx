@@ -12,7 +12,7 @@ const ORDERS = { '': 'Automatic', dmy: 'Day, month, year', mdy: 'Month, day, yea
 
 interface OptionsProps {
   readonly choices: ImportChoices;
-  /** Of a workbook: one for each sheet. */
+  /** The tables in the file. A workbook has one for each sheet. */
   readonly tables: readonly Table[];
   readonly onChange: (change: Partial<ImportChoices>) => void;
 }
@@ -35,11 +35,11 @@ export function Options({ choices, tables, onChange }: OptionsProps) {
   const toggle = (sheet: string, isOn: boolean) => {
     const next = sheets.filter((each) => (each === sheet ? isOn : read.includes(each)));
     const headers = tables.filter((table) => next.includes(table.sheet ?? '')).map(({ header }) => header.cells);
-    // A choice goes with its sheet, because the importer refuses one for a column that it does not read.
+    // Drop the column choices of deselected sheets, because the importer refuses a choice for a column that it does not read.
     const columns = choices.columns.filter((choice) =>
       headers.some((cells) => cells.some((heading, index) => isChoiceOf(choice, heading, index))),
     );
-    // The last sheet stays, because an empty list means the usual sheets.
+    // The last sheet cannot be deselected, because an empty list would mean the default sheets.
     onChange(next.length === 0 ? {} : { sheets: next.join('/') === usual.join('/') ? [] : next, columns });
   };
   return (

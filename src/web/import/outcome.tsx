@@ -14,7 +14,7 @@ const SHOWN_FIELDS = {
   allocations: ['ip', 'prefix', 'vm_id', 'hostname', 'mac', 'vrf'],
 } as const;
 
-/** The rows that are not taken as they are, each with its line and the reason. */
+/** Lists the rows that the import refuses, skips, or changes, each with its line and the reason. */
 export function Notes({ outcome, rows }: { readonly outcome: Outcome; readonly rows: FileRows | undefined }) {
   const kinds: readonly (readonly [string, readonly RowNote[]])[] = [
     ['Refused', outcome.refused],

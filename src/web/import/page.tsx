@@ -1,10 +1,16 @@
+/*
+ * The import page runs the same importer as `ippool import`, in the browser. Once a file is chosen, `review.tsx` holds the user's
+ * `ImportChoices`, and after each change asks `preview.ts` to read the file and send a dry run. The resulting `Preview` supplies the column
+ * mapping (`columns.tsx`), the expected result (`outcome.tsx`), and the function that runs the real import.
+ */
+
 import { useState } from 'preact/hooks';
 import { useLoaded } from '../live.ts';
 import { Icon } from '../navigation/icon.tsx';
 import type { PageProps } from '../page.ts';
 import { Pending } from '../parts.tsx';
 
-/** The importer and its parsers are as large as the rest of the console. */
+/** Loads the importer on demand, because it and its parsers are as large as the rest of the console. */
 const loadReview = () => import('./review.tsx');
 
 /** Imports a file, after showing how it is understood and what will happen. */

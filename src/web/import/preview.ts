@@ -19,11 +19,11 @@ export interface ImportChoices extends ReadChoices {
   readonly isStrict: boolean;
 }
 
-/** The rows below one header. */
+/** How the importer has interpreted the rows below one header. */
 export interface Understood {
   readonly table: Table;
   readonly header: Row;
-  /** Absent: the importer has not come so far. */
+  /** The meaning of the columns. It is absent if the importer stopped before determining it. */
   readonly layout?: Layout;
 }
 
@@ -32,11 +32,11 @@ export interface Checked {
   readonly totals: Totals;
   /** Absent for an export of ippool. */
   readonly rows?: FileRows;
-  /** Imports what was checked. @param warn learns how far it came if it stops partway */
+  /** Imports the data that was checked. @param warn is told how far the import got if it stops partway */
   readonly run: (warn: Warn) => Promise<Totals>;
 }
 
-/** What is known of a file. After an error, that still has the columns, with which the user can correct it. */
+/** The result of reading and checking a file. After an error it still has the columns, so that the user can correct their mapping. */
 export interface Preview {
   readonly choices: ImportChoices;
   format?: Content['format'];

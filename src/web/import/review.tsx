@@ -37,7 +37,7 @@ const NO_CHOICES: ImportChoices = {
 interface Run {
   readonly totals?: Totals;
   readonly error?: unknown;
-  /** How far it came, if it stopped partway. */
+  /** Messages that say how far the import got, if it stopped partway. */
   readonly warnings: readonly string[];
 }
 

@@ -3,7 +3,7 @@ import { IGNORE } from '../../input/columns.ts';
 import { SETTINGS } from '../settings/network-settings.ts';
 import { labelOf } from '../../api/field-labels.ts';
 
-// The importer names fields as the API does, and choices by their flags. The page has words and controls for them.
+// The importer's messages use the API's field names and the CLI's flags. This file translates them to the page's labels and controls.
 
 const TITLES: Readonly<Record<string, string>> = {
   ...Object.fromEntries(SETTINGS.map(({ name, label }) => [name, label])),
@@ -54,7 +54,7 @@ const REMEDIES: readonly (readonly [RegExp, (...found: string[]) => string])[] =
   [/Run the same command again/, () => 'Import the file again'],
 ];
 
-/** A message of the importer, with the controls of the page in place of flags. */
+/** Rewrites an importer message so that it names the page's controls instead of CLI flags. */
 export function reworded(message: string): string {
   return REMEDIES.reduce((text, [flag, control]) => text.replace(flag, control), message);
 }

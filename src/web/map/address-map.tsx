@@ -1,3 +1,10 @@
+/*
+ * The address map draws a part of a network as a grid of cells, each for one address or a block of addresses. The service sends a
+ * `NetworkMap` with one character, called a mark, for each cell. `Part` (`part.ts`) converts between cells and addresses, `grid.ts` lays
+ * the cells out in rows or along a Hilbert curve, and `draw.ts` copies each mark's image (`tiles.ts`) to a canvas. This file handles
+ * selection and zoom.
+ */
+
 import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { NetworkMap } from '../../client/client.ts';
@@ -9,12 +16,12 @@ import { Part } from './part.ts';
 import { type Tiles, tilesFor } from './tiles.ts';
 import { useScheme, useWidth } from './surroundings.ts';
 
-/** Pixels; a map is no wider. */
+/** The maximum width of a map, in pixels. */
 const WIDEST = 640;
-/** How far one scrolls to look closer or from farther away. */
+/** The scroll distance that zooms in or out by one step. */
 const WHEEL_STEP = 100;
 
-/** Some cells of a map, as their first and last address. */
+/** The selected cells, given by an address in the cell where the selection began and in the cell where it ends. */
 interface Selection {
   readonly from: bigint;
   readonly to: bigint;
@@ -22,20 +29,20 @@ interface Selection {
 
 interface MapProps {
   readonly map: NetworkMap;
-  /** Beside the title: what the colors stand for. */
+  /** The control beside the title that selects what the colors stand for. */
   readonly choice: ComponentChildren;
-  /** Shows another part, a CIDR. */
+  /** Called to show another part of the network, given as a CIDR. */
   readonly onMove: (prefix: string) => void;
-  /** Called with a selection of several cells; with empty text when only one is selected. */
+  /** Called with the selected range of addresses, or with an empty string if only one cell is selected. */
   readonly onRange: (addresses: string) => void;
-  /** What is at some addresses. @param isExact whether it is a single one */
+  /** Renders a description of the given addresses. @param isExact whether they are a single address */
   readonly describe: (addresses: string, isExact: boolean) => ComponentChildren;
-  /** What one can do with the selected addresses: an address, a CIDR, or a range. */
+  /** Renders the buttons for the selected addresses, which are given as an address, a CIDR, or a range. */
   readonly actions: (addresses: string, count: bigint) => ComponentChildren;
 }
 
 /**
- * A network as cells. One selects some of them with the mouse, or with the arrow keys and Shift, and looks closer with the wheel, or
+ * Shows a network as a grid of cells. The user selects cells with the mouse, or with the arrow keys and Shift, and zooms with the wheel, or
  * with + and -.
  */
 export function AddressMap({ map, choice, onMove, onRange, describe, actions }: MapProps) {
@@ -69,7 +76,7 @@ export function AddressMap({ map, choice, onMove, onRange, describe, actions }: 
   const scrolled = useRef(0);
   const wheel = (event: WheelEvent) => {
     const next = event.deltaY < 0 ? part.closer(indexOf(event) ?? to) : part.farther();
-    if (next === undefined) return; // the page scrolls
+    if (next === undefined) return; // no further zoom is possible, so let the page scroll
     event.preventDefault();
     scrolled.current += event.deltaY;
     if (Math.abs(scrolled.current) < WHEEL_STEP) return;
@@ -175,7 +182,7 @@ function usePicture(part: Part, side: number) {
   const scale = devicePixelRatio;
   useLayoutEffect(() => {
     if (cells.current) setTiles(() => tilesFor(cells.current as HTMLCanvasElement, Math.round(side * scale), scale));
-  }, [side, scheme, scale]); // the side changes when the canvas appears
+  }, [side, scheme, scale]); // `side` changes when the canvas appears, so the effect runs then
   useLayoutEffect(() => {
     if (!cells.current || !tiles) return undefined;
     const picture = { part, tiles, size: Math.round(side * scale) };

@@ -2,20 +2,20 @@ import type { Grid } from './grid.ts';
 import type { Part } from './part.ts';
 import type { Tiles } from './tiles.ts';
 
-/** How long a change takes to appear; milliseconds. */
+/** How long a changed cell takes to fade in, in milliseconds. */
 const FADE_MS = 400;
 
 export interface Picture {
   readonly part: Part;
   readonly tiles: Tiles;
-  /** Of a cell, in pixels of the canvas. */
+  /** The side length of a cell, in canvas pixels. */
   readonly size: number;
 }
 
 /**
- * Draws all cells. Those that have changed since the picture before fade in, unless the reader prefers less motion.
+ * Draws all cells. Cells that differ from the previous picture fade in, unless the user prefers reduced motion.
  *
- * @returns ends it
+ * @returns a function that cancels the animation
  */
 export function drawCells(canvas: HTMLCanvasElement, picture: Picture, before: Picture | undefined): () => void {
   const { part, tiles, size } = picture;
@@ -28,7 +28,7 @@ export function drawCells(canvas: HTMLCanvasElement, picture: Picture, before: P
   const old = before && before.tiles === tiles && before.part.map.prefix === map.prefix ? before.part.map.marks : '';
   const isStill = matchMedia('(prefers-reduced-motion: reduce)').matches;
   const changed: number[] = [];
-  // One call draws most cells: thousands take longer than a frame.
+  // Fill the canvas with the most common tile in one call, because thousands of calls would take longer than a frame.
   const ground = commonest(map.marks);
   context.fillStyle = context.createPattern(tiles(ground), 'repeat') ?? '';
   context.fillRect(0, 0, canvas.width, canvas.height);

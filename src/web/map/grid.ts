@@ -1,6 +1,6 @@
-/** Cells in a row of a map that is no curve: the last digits of a column are the same in every row, as in a hex dump. */
+/** The number of cells per row in the row layout. As in a hex dump, the addresses in a column then share their low bits. */
 const IN_ROW = 32;
-/** Where the cells of a map are. A place is y × columns + x. */
+/** Maps the index of each cell to its place on the screen, and back. A place is y × columns + x. */
 export interface Grid {
   readonly columns: number;
   readonly rows: number;
@@ -8,7 +8,7 @@ export interface Grid {
   readonly indexAt: Uint16Array;
 }
 
-/** The turn of the curve in each quarter, in their order; see {@link gridOf}. */
+/** How the curve is mirrored in each of the four quarters, in address order; see {@link gridOf}. */
 const TURNS = [1, 0, 0, 2] as const;
 
 /**
@@ -29,7 +29,7 @@ export function gridOf(count: number, turn?: number): Grid {
   return { columns, rows: Math.ceil(count / columns), placeOf, indexAt };
 }
 
-/** The places of a square in the order of the curve. */
+/** Returns the places of a square grid in the order in which the Hilbert curve visits them. */
 function curveOf(columns: number, begin: number): Uint16Array {
   const places = new Uint16Array(columns * columns);
   let index = 0;
@@ -50,9 +50,10 @@ function curveOf(columns: number, begin: number): Uint16Array {
 }
 
 /**
- * The turn of the curve in a part, so that it looks as it did in the whole.
+ * Returns the orientation of the curve in a part of a network, so that the part looks the same as in the map of the whole network. The
+ * sizes of the network and the part are powers of 2.
  *
- * @param offset of the part in the whole; both are powers of 2
+ * @param offset the part's distance from the start of the network, in addresses
  */
 export function turnIn(whole: bigint, offset: bigint, size: bigint): number {
   let turn = 0;

@@ -12,11 +12,11 @@ const AGES = [
 ] as const;
 
 /**
- * A map whose letters say when each cell changed.
+ * Returns a copy of a map whose marks say how long ago each cell last changed.
  *
- * @param map by use
- * @param changes newest first
- * @param now the time that ages are from
+ * @param map a map that is colored by use
+ * @param changes audit entries, newest first
+ * @param now the time from which ages are measured
  */
 export function byLastChange(map: NetworkMap, changes: readonly AuditEntry[], now: Date): NetworkMap {
   const part = new Part(map);

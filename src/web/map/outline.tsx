@@ -3,13 +3,16 @@ import type { Grid } from './grid.ts';
 
 interface OutlineProps {
   readonly grid: Grid;
-  /** Of a cell, in pixels. */
+  /** The side length of a cell, in pixels. */
   readonly side: number;
   readonly first: number;
   readonly last: number;
 }
 
-/** A border around the cells from `first` to `last`. A second canvas would have to be made and copied whole for these few lines. */
+/**
+ * Draws a border around the cells from `first` to `last`. It uses SVG, because a second canvas would have to be created and copied in full
+ * for these few lines.
+ */
 export function Outline(props: OutlineProps) {
   const { grid, side, first, last } = props;
   const path = useMemo(() => pathOf(props), [grid, side, first, last]);

@@ -6,7 +6,7 @@ export function useWidth(element: RefObject<HTMLElement | null>): number {
   const [width, setWidth] = useState(0);
   useLayoutEffect(() => {
     if (!element.current) return undefined;
-    setWidth(element.current.clientWidth); // the observer would tell it only after a frame
+    setWidth(element.current.clientWidth); // the observer would report the width only after a frame
     const observer = new ResizeObserver(([entry]) => entry && setWidth(entry.target.clientWidth));
     observer.observe(element.current);
     return () => observer.disconnect();
@@ -14,7 +14,7 @@ export function useWidth(element: RefObject<HTMLElement | null>): number {
   return width;
 }
 
-/** Whether the system shows light or dark: what is drawn by a script has to be drawn again when that changes. */
+/** Returns the system's color scheme. A canvas has to be redrawn when the scheme changes. */
 export function useScheme(): 'light' | 'dark' {
   const query = matchMedia('(prefers-color-scheme: dark)');
   const [isDark, setDark] = useState(query.matches);

@@ -1,6 +1,6 @@
 import { colorsOf } from '../colors.ts';
 
-/** What each mark of a map looks like. A pattern, a size, or a letter says the same as the color. */
+/** Returns the image for a mark of a map. Marks differ by pattern, size, or letter as well as by color. */
 export type Tiles = (mark: string) => HTMLCanvasElement;
 
 const COLORS = ['free', 'accent', 'cooling', 'reserved', 'text', 'on-accent'] as const;
@@ -8,10 +8,10 @@ const VALUES = ['value-1', 'value-2', 'value-3', 'value-4', 'value-5', 'value-6'
 type Colors = Readonly<Record<(typeof COLORS)[number] | `value-${number}`, string>>;
 
 /**
- * Draws the tiles of a map once, so that thousands of cells are only copied.
+ * Returns tiles that are each drawn once and cached, so that drawing thousands of cells only copies them.
  *
- * @param size of a cell, in pixels of the canvas
- * @param scale pixels of the canvas in a pixel of the page
+ * @param size the side length of a cell, in canvas pixels
+ * @param scale the number of canvas pixels per CSS pixel
  */
 export function tilesFor(element: HTMLElement, size: number, scale: number): Tiles {
   const colors = colorsOf(element, [...COLORS, ...VALUES]);
@@ -28,7 +28,7 @@ export function tilesFor(element: HTMLElement, size: number, scale: number): Til
   };
 }
 
-/** @param side of the cell without the gap to the next */
+/** @param side the side length of the cell, without the gap to the next cell */
 function draw(context: CanvasRenderingContext2D, mark: string, side: number, colors: Colors): void {
   const square = (color: string, length = side) => {
     context.fillStyle = color;

@@ -1,4 +1,4 @@
-/** Outlines on a grid of 16 by 16. */
+/** The SVG paths of the icons, on a 16 × 16 grid. */
 const PATHS = {
   arrows: 'M2 5h11M10.5 2.5 13 5l-2.5 2.5M14 11H3M5.5 8.5 3 11l2.5 2.5',
   blocks: 'M2 2h12v12H2zM8 2v12M8 8h6M11 8v6',

@@ -9,20 +9,20 @@ export interface Page {
   readonly page: string;
   readonly title: string;
   readonly icon: IconName;
-  /** What a role must permit to see it. */
+  /** The permission that a user needs to see the page. */
   readonly permission: Permission;
-  /** Whether the site has a use for it; absent: always. A page without one is left out of the sidebar, but its links work. */
+  /** Whether the site uses the page's feature; true by default. An unused page is hidden in the sidebar, but links to it work. */
   readonly isInUse?: (session: Session) => boolean;
 }
 
 interface Group {
-  /** Absent for the daily pages. */
+  /** The heading of the group. The first group, with the everyday pages, has none. */
   readonly title?: string;
   readonly pages: readonly Page[];
 }
 
 const hasClouds = ({ has_clouds }: Session) => has_clouds === true;
-/** A policy can ask for approval without any provider. */
+/** Proposals can exist without any provider, because a policy can require approval for other requests. */
 const hasProposals = (session: Session) => hasClouds(session) || session.has_proposals === true;
 
 export const GROUPS: readonly Group[] = [
@@ -64,7 +64,7 @@ export const GROUPS: readonly Group[] = [
 
 export const PAGES: readonly Page[] = GROUPS.flatMap(({ pages }) => pages);
 
-/** What the palette offers beside the pages. */
+/** The actions that the command palette offers in addition to the pages. */
 const ACTIONS = [
   ['Which network fills up first', 'forecast of when it is full', linkTo(''), 'read'],
   ['Add a network', 'or a container', linkTo('networks', undefined, { add: '1' }), 'operate'],

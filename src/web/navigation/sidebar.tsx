@@ -12,7 +12,7 @@ interface SidebarProps extends Pick<PageProps, 'live' | 'can'> {
   readonly onSearch: () => void;
 }
 
-/** The search, the pages, and who is signed in. In a narrow window, it is a bar whose button opens the rest. */
+/** The sidebar, with the search button, the pages, and the signed-in user. In a narrow window, it collapses to a bar with a menu. */
 export function Sidebar({ live, can, session, current, onSearch }: SidebarProps) {
   const [isOpen, setOpen] = useState(false);
   const menu = useRef<HTMLButtonElement>(null);

@@ -3,30 +3,30 @@ import type { Client, Network, NetworkMap } from '../../client/client.ts';
 import { take } from '../lists.ts';
 import { readableId } from '../vms/vm-link.tsx';
 
-/** One points at something for so long before it is looked up; milliseconds. */
+/** How long the pointer must rest on a cell before its addresses are looked up, in milliseconds. */
 const PAUSE_MS = 120;
-/** Owners that are named. */
+/** The maximum number of owners that are listed by name. */
 const NAMED = 3;
 
 interface AboutProps {
   readonly client: Client;
   readonly network: Network;
-  /** A new one: it may have changed. */
+  /** The addresses are looked up again whenever this map is reloaded, because they may have changed. */
   readonly map: NetworkMap;
   /** An address, a CIDR, or a range. */
   readonly addresses: string;
-  /** Whether it is a single address. */
+  /** Whether `addresses` is a single address. */
   readonly isExact: boolean;
 }
 
-/** Who has some addresses, or why nobody gets them. */
+/** Shows who uses the given addresses, or why they cannot be allocated. */
 export function About({ client, network: { id }, map, addresses, isExact }: AboutProps) {
   const [found, setFound] = useState({ of: '', text: '' });
   useEffect(() => {
     let isCurrent = true;
     const timer = setTimeout(() => {
       const looked = isExact ? stateOf(client, id, addresses) : ownersIn(client, id, addresses);
-      // An error is not worth a message here: the page shows that of the map.
+      // Errors are ignored here, because the page already shows any error from loading the map.
       void looked.catch(() => '').then((text) => isCurrent && setFound({ of: addresses, text }));
     }, PAUSE_MS);
     return () => {

@@ -15,7 +15,7 @@ interface ChangesProps extends PageProps {
   readonly changes: Loaded<AuditEntry[]>;
 }
 
-/** The latest changes of a network, and on request those of its settings. */
+/** Lists the latest changes in a network, with an expandable list of the changes to its settings. */
 export function Changes(props: ChangesProps) {
   const { id: resource } = props.network;
   const [hasSettings, setSettings] = useState(false);
@@ -36,7 +36,10 @@ export function Changes(props: ChangesProps) {
   );
 }
 
-/** Few among many allocations: to find them, the service may read its whole history. So nobody loads them who does not ask. */
+/**
+ * Lists the changes to a network's settings. They are rare among the allocations, so the service may read its whole history to find them.
+ * They are therefore loaded only when the user expands the list.
+ */
 function SettingsChanges({ client, live, network: { id: resource } }: ChangesProps) {
   const listed = (action: string) => take(client.audit({ resource, action, limit: LISTED }));
   const load = async () => (await Promise.all([listed('network_updated'), listed('network_added')])).flat();
@@ -54,7 +57,7 @@ function SettingsChanges({ client, live, network: { id: resource } }: ChangesPro
   );
 }
 
-/** @param props.hasDifferences whether each entry is followed by the one that has the settings before it */
+/** @param props.hasDifferences whether to compare each entry with the next in the list, which must hold the previous settings */
 function Entries(props: { readonly entries: readonly AuditEntry[]; readonly hasDifferences?: boolean }) {
   const { entries, hasDifferences = false } = props;
   return (
@@ -70,7 +73,7 @@ function Entries(props: { readonly entries: readonly AuditEntry[]; readonly hasD
   );
 }
 
-/** @param props.before the entry before it that has the settings, if it is known */
+/** @param props.before the previous entry that records the settings, if it is known */
 function Differences({ entry, before }: { readonly entry: AuditEntry; readonly before: AuditEntry | undefined }) {
   if (entry.action !== 'network_updated' || !before) return null;
   return (

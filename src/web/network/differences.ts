@@ -7,20 +7,20 @@ export interface Difference {
   readonly after: string;
 }
 
-/** Fields of an event that are no settings. */
+/** The fields of an event that are not settings. */
 const OTHERS: ReadonlySet<string> = new Set([
   ...['network', 'vrf', 'created_at', 'updated_at', 'restored', 'changed', 'before'],
-  // of an allocation
+  // The fields of an allocation's events:
   ...['ip', 'requested', 'selected', 'ttl', 'from', 'allocated_at', 'was_cooling_until', 'pool'],
 ]);
-/** An update has these only if it changes them. */
+/** The settings that an update event includes only if it changes them. */
 const IF_CHANGED: ReadonlySet<string> = new Set(['cidr', 'gateway']);
 
 /**
- * What an update of a network or of an allocation has changed.
+ * Returns the settings that an update of a network or an allocation has changed.
  *
- * @param before the details of the audit entry before it, with all settings
- * @param after its own
+ * @param before the details of the previous audit entry that records all settings
+ * @param after the details of the update's own entry
  */
 export function differencesOf(before: Facts, after: Facts): Difference[] {
   const [old, next] = [flat(before), flat(after)];
@@ -30,7 +30,7 @@ export function differencesOf(before: Facts, after: Facts): Difference[] {
     .filter((difference) => difference.before !== difference.after);
 }
 
-/** The metadata of a network is in an object of its own. */
+/** Merges a network's metadata, which events keep in a nested object, into its other settings. */
 function flat({ meta, ...facts }: Facts): Facts {
   return { ...facts, ...(meta as Facts | undefined) };
 }

@@ -7,11 +7,14 @@ import { StoreContext } from '../store.ts';
 
 interface GrowthProps {
   readonly network: Network;
-  /** As entered in the form. */
+  /** The CIDR that is entered in the form. */
   readonly cidr: string;
 }
 
-/** What the operator must do if a served network gets this CIDR, or what is left to do if it has it already. */
+/**
+ * Lists the steps that the operator must take if a network that DHCP serves grows to this CIDR, or the remaining steps if it has already
+ * grown.
+ */
 export function GrowthSteps({ network, cidr }: GrowthProps) {
   const store = useContext(StoreContext);
   const isSaved = cidr === network.cidr;

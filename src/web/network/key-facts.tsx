@@ -3,7 +3,7 @@ import { type Fact, FactList } from '../facts.tsx';
 import { fillLook } from '../fill.tsx';
 import { amount, isPlenty, percent, UseBar } from '../parts.tsx';
 
-/** What one most often wants to know of a network or a container, above everything else. */
+/** Shows the most important facts about a network or a container at the top of its page. */
 export function KeyFacts({ network, stats }: { readonly network: Network; readonly stats: NetworkStats | undefined }) {
   const { vrf, gateway, subnet_length, vlan, site, domain, dns_servers = [] } = network;
   const hasPlenty = stats && isPlenty(stats.available_ips);

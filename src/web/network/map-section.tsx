@@ -19,11 +19,11 @@ const SUBJECTS = [
   ['purpose', 'Purpose'],
   ['environment', 'Environment'],
 ] as const;
-/** Cells that a finger still hits on a narrow screen: 32 in a row. */
+/** The number of cells on a narrow screen. With 32 in a row, they are still large enough to tap. */
 const FEW_CELLS = 1024;
 const NARROW = 600;
 
-/** How the map is requested that the query of a page asks for. */
+/** Converts the query of the page's URL to the API parameters for the map. */
 export function viewIn(query: URLSearchParams) {
   const [at, by] = [query.get('at') ?? '', query.get('by') ?? 'use'];
   return {
@@ -36,20 +36,20 @@ export function viewIn(query: URLSearchParams) {
 interface SectionProps extends PageProps {
   readonly network: Network;
   readonly map: NetworkMap;
-  /** Newest first; none until they are loaded. */
+  /** The network's audit entries, newest first, or undefined until they have loaded. */
   readonly changes: readonly AuditEntry[] | undefined;
   readonly label_keys: readonly string[];
   readonly onRange: (addresses: string) => void;
   readonly onOpen: (form: RangeForm, addresses: string) => void;
 }
 
-/** The map of a network. What it shows is in the URL. */
+/** The map of a network. The URL holds the zoomed part and the coloring. */
 export function MapSection(props: SectionProps) {
   const { client, route, can, network, changes, label_keys, onRange, onOpen } = props;
   const { id } = network;
   const [at, subject] = [route.query.get('at') ?? '', route.query.get('by') ?? 'use'];
   const hasChanges = can('audit');
-  // The link may come from somebody with another role.
+  // A shared link may ask for coloring by last change although this user may not read the audit log.
   const by = subject === 'change' && !hasChanges ? 'use' : subject;
   const map = useMemo(
     () => (by === 'change' ? byLastChange(props.map, changes ?? [], new Date()) : props.map),
@@ -93,21 +93,21 @@ export function MapSection(props: SectionProps) {
   );
 }
 
-/** A cell may be a whole subnet, which is allocated by the address of its VM. */
+/** In a network with a subnet for each VM, converts the selection to the VM's address, by which the API allocates the subnet. */
 function toAllocate({ subnet_length }: Network, addresses: string): string {
   const [subnets, range] = [subnetsOf(subnet_length, 0n), parseRange(addresses)];
   return subnets && range ? formatAddress(4, subnets.vmAt(range.first)) : addresses;
 }
 
 interface SubjectProps {
-  /** Of labels. */
+  /** The label keys that the network's allocations use. */
   readonly keys: readonly string[];
   readonly by: string;
   readonly hasChanges: boolean;
   readonly onSelect: (by: string) => void;
 }
 
-/** What the colors of the map stand for: also the labels that allocations of the network have. */
+/** The menu that selects what the map is colored by. It includes the labels of the network's allocations. */
 function Subject({ keys, by, hasChanges, onSelect }: SubjectProps) {
   const labels = [...new Set([...keys.map((key) => `label:${key}`), ...(by.startsWith('label:') ? [by] : [])])];
   return (

@@ -1,3 +1,9 @@
+/*
+ * This folder has the page of a single network or container. The page loads the network's summary and shows its key facts. For a container,
+ * it then shows the tree of its children; for a network, the tabs in `tabs.tsx`: addresses, map, usage, settings, and changes.
+ * `range-forms.tsx` has the dialogs that act on addresses, and `realization.tsx` those for the network's subnet at a provider.
+ */
+
 import { useContext, useState } from 'preact/hooks';
 import { FillTag } from '../fill.tsx';
 import { useLoaded } from '../live.ts';
@@ -24,7 +30,7 @@ const FORMS = {
   letGo: LetGo,
 } as const;
 
-/** One network or container: its addresses or its networks, how full it is, and what one can do with it. */
+/** The page of a network or a container: its addresses or child networks, its utilization, and its actions. */
 export function NetworkPage(props: PageProps & { readonly id: string }) {
   const { client, live, id } = props;
   const view = viewIn(props.route.query);

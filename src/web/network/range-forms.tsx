@@ -6,29 +6,29 @@ import { useLoaded } from '../live.ts';
 import { amount, Command, Dialog, Field, STAY_OPEN } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 
-/** What one can do with some addresses. */
+/** The dialogs that act on a range of addresses. */
 export type RangeForm = 'reserve' | 'exclude' | 'allocate';
 
 interface FormProps {
   readonly client: Client;
   readonly network: Network;
-  /** An address, a range, or a CIDR; empty: one enters it. */
+  /** An address, a range, or a CIDR. If it is empty, the user enters one. */
   readonly range: string;
   readonly onClose: () => void;
 }
 
-/** Free ranges that a form names. */
+/** The maximum number of free ranges that a dialog lists. */
 const FREE_SHOWN = 4;
 
 const FORMS = { reserve: Reserve, exclude: Exclude, allocate: Allocate } as const;
 
-/** The form for some addresses of a network. */
+/** Shows the dialog that reserves, excludes, or allocates addresses of a network. */
 export function RangeDialog({ form, ...props }: FormProps & { readonly form: RangeForm }) {
   const Form = FORMS[form];
   return <Form {...props} />;
 }
 
-/** `These 3 addresses`, for the start of a sentence. */
+/** Returns a phrase such as `These 3 addresses`, for the start of a sentence. */
 export function countOf(text: string): string {
   const range = parseRange(text);
   if (!range) return 'These addresses';
@@ -37,7 +37,7 @@ export function countOf(text: string): string {
     : `These ${amount(String(range.last - range.first + 1n))} addresses`;
 }
 
-/** Ranges as people write them: with spaces, with "to", and in IPv4 with only the last number of the end. */
+/** Normalizes a typed range. It may contain spaces or "to", and an IPv4 range may give only the last octet of its end. */
 function toRange(text: string): string {
   return text
     .trim()
@@ -45,7 +45,7 @@ function toRange(text: string): string {
     .replace(/^((?:\d+\.){3})(\d+)-(\d+)$/, '$1$2-$1$3');
 }
 
-/** The first free ranges of a network, so that one need not guess them. */
+/** Shows the first free ranges of a network, so that the user does not have to guess them. */
 function FreeRanges({ client, id }: { readonly client: Client; readonly id: string }) {
   const { value } = useLoaded(undefined, () => client.networks.stats(id, { freeRanges: true }), [id]);
   const ranges = value?.free_ranges;
@@ -63,7 +63,7 @@ function Range({ range, onInput }: { readonly range: string; readonly onInput: (
   return <Field label="Addresses" value={range} onInput={onInput} placeholder={hint} isRequired />;
 }
 
-/** Reserves addresses. Without a network, it finds the one that has them. */
+/** The dialog that reserves addresses. If no network is given, it finds the network that contains them. */
 export function Reserve({
   client,
   network,
@@ -75,7 +75,7 @@ export function Reserve({
   const [chosen, choose] = useState('');
   const range = toRange(text);
   const body = { range, reason };
-  // Until there is a range, one may begin with the network, and see what is free there.
+  // Until a valid range is entered, the networks are not filtered, so the user can pick one first and see its free addresses.
   const containing = parseRange(range) && range;
   const find = async () =>
     network
@@ -94,7 +94,7 @@ export function Reserve({
     const { id } = await client.networks.reserve(target.id, body);
     if (network) return undefined;
     location.hash = linkTo('networks', target.id, { reserved: id });
-    return STAY_OPEN; // it goes with its page; closing it would change the new URL
+    return STAY_OPEN; // the dialog unmounts with its page; closing it would change the new URL
   };
   return (
     <Dialog title="Reserve a range" action="Reserve" onClose={onClose} onSubmit={reserve}>
@@ -174,7 +174,7 @@ function Allocate({ client, network, range: selected, onClose }: FormProps) {
   );
 }
 
-/** The text as it is, if it is not valid: then the service says why. */
+/** Converts a range to the fields of a request. An invalid text is sent unchanged, so that the service reports the mistake. */
 function addressesOf(text: string): { readonly ip: string; readonly end_ip?: string } {
   const range = parseRange(text);
   if (!range || range.first === range.last) return { ip: text.trim() };

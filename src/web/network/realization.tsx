@@ -8,7 +8,7 @@ import { Confirmations } from '../proposals/confirmation.tsx';
 import { ProposingForm, ReasonField, reasonOf } from '../proposals/proposing-form.tsx';
 import { linkTo } from '../route.ts';
 
-/** The look of each state, and what is said about the subnet in it. */
+/** The CSS class of each state, and the words that describe the subnet in that state. */
 const STATES: Readonly<Record<Realization['state'], readonly [look: string, text: string]>> = {
   creating: ['warning', 'is to be created'],
   creation_failed: ['error', 'has not been created'],
@@ -17,7 +17,7 @@ const STATES: Readonly<Record<Realization['state'], readonly [look: string, text
   deletion_failed: ['error', 'has not been deleted'],
 };
 
-/** What leads to a subnet from each state. */
+/** For each state, the label of the button that retries the subnet's creation or cancels its deletion. */
 const REMEDIES: Readonly<Partial<Record<Realization['state'], string>>> = {
   creation_failed: 'Try again',
   deleting: 'Keep it',
@@ -26,11 +26,11 @@ const REMEDIES: Readonly<Partial<Record<Realization['state'], string>>> = {
 
 interface StateProps {
   readonly realization: Realization;
-  /** Undefined: the role of the reader permits no change. */
+  /** Opens a dialog. It is undefined if the user's role permits no changes. */
   readonly onOpen: ((form: 'realize' | 'letGo') => void) | undefined;
 }
 
-/** How far the subnet of a network is, and why it got no further. */
+/** Shows the state of a network's subnet at its provider, and the problem if there is one. */
 export function RealizationState({ realization, onOpen }: StateProps) {
   const { state, provider, account, region, subnet, range_of, proposal, problem } = realization;
   const [look, text] = STATES[state];
@@ -52,7 +52,7 @@ export function RealizationState({ realization, onOpen }: StateProps) {
   );
 }
 
-/** Proposes a subnet for a network that exists, tries again, or ends a deletion. */
+/** The dialog that proposes a subnet for an existing network, retries a failed creation, or cancels a deletion. */
 export function Realize({ client, network: { id, cidr, account, region, realization }, onClose }: FormProps) {
   const [body, setBody] = useState<NonNullable<Subnet>>({
     realize: true,
@@ -91,7 +91,7 @@ export function LetGo({ client, network: { id, cidr }, onClose }: FormProps) {
   );
 }
 
-/** Deletes a realized network: first its subnet, after a dry run and an approval, and then itself. */
+/** The dialog that deletes a network with a subnet at a provider. After a dry run and an approval, the subnet is deleted first. */
 export function Decommission({ client, network: { id, cidr }, onClose }: FormProps) {
   const { value, error } = useLoaded(undefined, () => client.networks.decommission(id), [client, id]);
   const [reason, setReason] = useState('');

@@ -6,10 +6,10 @@ import { amount, Command, freeAmount, Problem } from '../parts.tsx';
 import { SETTINGS } from '../settings/network-settings.ts';
 import { textsOf } from '../settings/setting.ts';
 
-/** The title of the page has these. */
+/** The settings that the page's title already shows. */
 const IN_TITLE: readonly string[] = ['cidr', 'name'];
 
-/** The settings of a network that are set, in the words of its form. */
+/** Lists the settings of a network that have a value, with the same labels as the edit form. */
 export function Settings({ network }: { readonly network: Network }) {
   const texts = textsOf(SETTINGS, network);
   const rows = SETTINGS.flatMap(({ name, label, kind, choices }) => {
@@ -73,7 +73,7 @@ export function Pools({ network, stats }: { readonly network: Network; readonly 
 
 interface ReservationsProps extends PageProps {
   readonly network: Network;
-  /** The first ones. */
+  /** The first reservations of the network. There are `reservation_count` in all. */
   readonly reservations: readonly Reservation[];
   readonly reservation_count: number;
 }

@@ -16,7 +16,7 @@ interface TabProps extends PageProps, NonNullable<NetworkSummary['addresses']> {
   readonly onOpen: (form: RangeForm, addresses: string) => void;
 }
 
-/** Each with its name in the URL, its title, its content, and what a role must permit to see it. */
+/** Each tab's name in the URL, title, component, and required permission. */
 const TABS = [
   ['', 'Addresses', AddressList, 'read'],
   ['map', 'Map', MapTab, 'read'],
@@ -25,7 +25,7 @@ const TABS = [
   ['changes', 'Changes', ChangesTab, 'audit'],
 ] as const;
 
-/** The views of a network, of which the URL selects one. */
+/** The tabs of a network's page. The URL selects the current tab. */
 export function NetworkTabs(props: TabProps) {
   const { route, can } = props;
   const { query } = route;

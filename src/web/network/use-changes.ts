@@ -5,22 +5,25 @@ import { take } from '../lists.ts';
 import { type Loaded, useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
 
-/** In a list. With more than a message has (`MAX_LATEST` of the API), a busy network would load it again and again. */
+/**
+ * The number of changes in the list. If it exceeded the events in one stream message (the API's `MAX_LATEST`), a busy network would reload
+ * the list constantly.
+ */
 export const LISTED = 8;
-/** That a map by last change is from. */
+/** The number of changes that are loaded to color the map by last change. */
 const MAPPED = 1000;
 
-/** Entries, newest first, and when they were asked for or arrived, by `performance.now()`. */
+/** Audit entries, newest first, with the `performance.now()` at which they were requested or arrived in the stream. */
 interface Timed {
   readonly entries: AuditEntry[];
   readonly time: number;
 }
 
 /**
- * The latest changes of a network, newest first, for its list and its map. The list alone is loaded again only after changes that
- * the connection has left out.
+ * Returns the latest changes of a network, newest first, for its list of changes and its map. The list is updated from the stream, and is
+ * reloaded only if a message omits some of the changes.
  *
- * @param resource the id of the network; undefined: nothing is loaded
+ * @param resource the ID of the network; if it is undefined, nothing is loaded
  */
 export function useChanges({ client, live, route }: PageProps, resource: string | undefined): Loaded<AuditEntry[]> {
   const limit = route.query.get('by') === 'change' ? MAPPED : LISTED;
@@ -51,7 +54,7 @@ export function useChanges({ client, live, route }: PageProps, resource: string 
   return { value: [...new Map([...later, ...value.entries].map((entry) => [entry.id, entry])).values()], error };
 }
 
-/** What a message adds to the list of a network, newest first. Undefined: the message has left some of that out. */
+/** Returns the entries that a stream message adds to a network's list, newest first, or undefined if the message omits some. */
 function addedBy({ changes, latest = [], has_more }: Activity, network: string): AuditEntry[] | undefined {
   const isOwn = ({ network_id }: { readonly network_id: string | null }) => network_id === network;
   const count = changes.filter(isOwn).reduce((sum, change) => sum + change.count, 0);

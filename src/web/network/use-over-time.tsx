@@ -9,7 +9,7 @@ import type { PageProps } from '../page.ts';
 import { amount, Command, isPlenty, Problem } from '../parts.tsx';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
-/** Days that the chart looks back, and days that it looks ahead at most. */
+/** Each period's days of history, maximum days of forecast, and label. */
 const PERIODS = [
   [7, 0, '7 days'],
   [30, 30, '30 days'],
@@ -18,11 +18,11 @@ const PERIODS = [
 
 interface UseProps extends Pick<PageProps, 'client'> {
   readonly network: Network;
-  /** How many addresses. */
+  /** The number of reserved addresses. The chart is reloaded when it changes. */
   readonly reserved: number | string;
 }
 
-/** How many addresses were allocated, and how that continues. It changes slowly, and is loaded again only for another capacity. */
+/** Charts a network's past usage and its forecast. These change slowly, so events cause a reload only if they change the capacity. */
 export function UseOverTime({ client, network, reserved }: UseProps) {
   const [days, setDays] = useState<number>(30);
   const load = () => {
@@ -53,12 +53,12 @@ export function UseOverTime({ client, network, reserved }: UseProps) {
 
 const STEP_SECONDS = { hour: 3600, day: 86_400, week: 7 * 86_400 } as const;
 
-/** @param ahead days of the forecast */
+/** @param ahead how many days of the forecast to include */
 function seriesOf({ steps, step, capacity }: NetworkUse, forecast: NetworkForecast, ahead: number): Series {
   const now = new Date().getTime() / 1000;
   const secondsOf = (text: string) => Date.parse(text) / 1000;
   const [first] = steps;
-  // A step has the use at its end; before the first one, there was what it did not change.
+  // Each step reports the usage at its end. The usage before the first step is derived by undoing that step's changes.
   const past = [
     ...(first ? [[secondsOf(first.time), first.allocated - first.added + first.released] as const] : []),
     ...steps.map(({ time, allocated }) => [Math.min(secondsOf(time) + STEP_SECONDS[step], now), allocated] as const),

@@ -3,14 +3,14 @@ import type { Client, ContainerBlock } from '../../client/client.ts';
 import { useLoaded } from '../live.ts';
 import { Problem } from '../parts.tsx';
 
-/** Blocks that are drawn: more would be too small to tell apart. */
+/** The maximum number of blocks that are drawn. More would be too small to tell apart. */
 const MAX_BLOCKS = 256;
 
 interface BlocksProps {
   readonly client: Client;
   readonly container: string;
   readonly prefixLength: number;
-  /** The CIDR that is chosen; empty: ippool chooses one. */
+  /** The chosen CIDR. If it is empty, ippool chooses one. */
   readonly chosen: string;
   readonly onChoose: (cidr: string) => void;
 }

@@ -24,7 +24,7 @@ const STATUSES = ['planned', 'active', 'reserved', 'blocked', 'deprecated'] as c
 const countOf = (networks: readonly ListedNetwork[]) =>
   networks.length === 1 ? (networks[0]?.cidr ?? '') : `${networks.length} networks`;
 
-/** One after the other. The first error ends it, and says which one it is about; what is done stays done. */
+/** Acts on the networks one at a time. It stops at the first error, adds that network's CIDR to the message, and undoes nothing. */
 async function forEach(networks: readonly ListedNetwork[], act: (network: ListedNetwork) => Promise<unknown>) {
   for (const network of networks) {
     try {
@@ -82,7 +82,7 @@ function Choice({ label, options, value = '', onChange }: ChoiceProps) {
   );
 }
 
-/** Lets networks give no new addresses. */
+/** The dialog that drains networks, so that they provide no new addresses. */
 export function Drain({ client, networks, onClose }: BulkProps) {
   const body = { status: 'deprecated' as const };
   return (
@@ -99,7 +99,7 @@ export function Drain({ client, networks, onClose }: BulkProps) {
 }
 
 export function Delete({ client, networks, onClose, onDone }: BulkProps & { readonly onDone: () => void }) {
-  const [deleted] = useState(new Set<string>()); // a second attempt goes on where the first one has failed
+  const [deleted] = useState(new Set<string>()); // lets a retry continue where the last attempt failed
   const remove = async ({ id }: ListedNetwork) => {
     if (!deleted.has(id)) await client.networks.remove(id);
     deleted.add(id);

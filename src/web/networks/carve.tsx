@@ -21,7 +21,7 @@ const lengthOf = (cidr: string) => Number(cidr.split('/')[1]);
 interface LengthProps {
   readonly label: string;
   readonly cidr: string;
-  /** How much longer than that of the CIDR it can be. */
+  /** The maximum number of bits by which the prefix length may exceed that of `cidr`. */
   readonly most: number;
   readonly value: number;
   readonly onChange: (length: number) => void;
@@ -92,7 +92,7 @@ export function Carve({ client, network: container, onClose }: FormProps) {
   );
 }
 
-/** Splits a network into smaller ones, after a look at the result. */
+/** The dialog that splits a network into smaller ones, with a preview of the result. */
 export function Split({ client, network, onClose }: FormProps) {
   const [length, setLength] = useState(lengthOf(network.cidr) + 1);
   const body = { prefix_length: length, ...(network.subnet_length === undefined && { gateway: 'first' as const }) };

@@ -34,7 +34,10 @@ export function EditNetwork({ client, network, onClose }: FormProps) {
   );
 }
 
-/** Describes those of some settings that differ. A list is sent as a whole, so saving would undo what others have added to it. */
+/**
+ * Describes which of the named settings differ between two versions of a network. This matters because a list is saved as a whole, so
+ * saving would undo what others have added to it.
+ */
 function changesBetween(before: Network, after: Network, names: readonly string[]): string[] {
   const settings = SETTINGS.filter(({ name }) => names.includes(name));
   const [old, texts] = [textsOf(settings, before), textsOf(settings, after)];

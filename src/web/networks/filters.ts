@@ -21,7 +21,7 @@ export function toQuery({ text = '', ...filters }: Readonly<Record<string, strin
   return { tree: 'true', stats: 'true', ...(q !== '' && (parseAddress(q) ? { containing: q } : { q })), ...filters };
 }
 
-/** The same list in the API. */
+/** Returns the API path that lists the same networks. */
 export function pathOf(filters: Readonly<Record<string, string>>): string {
   return `/api/v1/networks?${new URLSearchParams(toQuery(filters)).toString()}`;
 }

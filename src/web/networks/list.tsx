@@ -15,7 +15,7 @@ import type { NetworkFilters } from './selection.ts';
 
 type Row = ListedNetwork;
 
-/** A column whose values are one field. */
+/** Returns a column that shows one field of a network. */
 function field(name: keyof ListedNetwork, title: string): Column<Row> {
   const value = (row: Row) => {
     const found = row[name];
@@ -30,7 +30,7 @@ function field(name: keyof ListedNetwork, title: string): Column<Row> {
   };
 }
 
-/** All that a table of networks can show. */
+/** All columns that the table of networks can show. */
 export const COLUMNS: readonly Column<Row>[] = [
   {
     ...field('cidr', 'Network'),
@@ -129,7 +129,7 @@ export function NetworkList({ client, live, route, selection, children }: ListPr
   );
 }
 
-/** In the order of the table, so that the same columns have the same link. */
+/** Toggles a column in the URL's `columns` parameter. The names keep the table's order, so the same columns give the same link. */
 function toggled(names: readonly string[], name: string): string {
   const isShown = (each: string) => (each === name ? !names.includes(name) : names.includes(each));
   const next = COLUMNS.filter((column) => isShown(column.name)).map((column) => column.name);

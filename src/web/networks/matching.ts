@@ -1,11 +1,11 @@
 import type { Client, ListedNetwork } from '../../client/client.ts';
 
-/** The largest page of the API. */
+/** The maximum page size of the API. */
 const PAGE = 10_000;
 
 type Filters = Readonly<Record<string, string | undefined>>;
 
-/** All networks that pass some filters, for lists whose rows do not have the metadata of their network. */
+/** Yields all networks that match the filters. Lists whose rows lack their network's metadata use this to filter by it. */
 export async function* networksMatching(client: Client, filters: Filters): AsyncGenerator<ListedNetwork> {
   let cursor: string | undefined;
   do {

@@ -1,3 +1,9 @@
+/*
+ * This folder has the list of networks and containers, as a tree (`paged-tree.tsx`, `tree.tsx`) or as a table (`list.tsx`). Both views
+ * share the filters in `filters.ts` and the selected rows in `selection.ts`. The dialogs that add, edit, carve, split, and delete networks
+ * are here too. The page of a single network is in `../network/`.
+ */
+
 import { Reserve } from '../network/range-forms.tsx';
 import { ForecastLink } from '../overview/forecast-link.tsx';
 import type { PageProps } from '../page.ts';
@@ -12,7 +18,7 @@ import { PagedTree } from './paged-tree.tsx';
 import { SelectionBar } from './selection-bar.tsx';
 import { useSelection } from './selection.ts';
 
-/** Containers and networks, as a tree or as a table, and what one can do with them. */
+/** The page that lists containers and networks, as a tree or as a table. */
 export function NetworksPage(props: PageProps) {
   const { client, route } = props;
   const selection = useSelection(props);

@@ -1,7 +1,7 @@
 import { percent } from '../parts.tsx';
 import type { Space } from './space.ts';
 
-/** A container as a line, with its children in their places. */
+/** Draws a container as a bar that shows where its children lie. */
 export function PlaceBar({ space: { share, parts } }: { readonly space: Space }) {
   const text = `${percent(share)} of the container`;
   return (

@@ -4,7 +4,7 @@ import { BulkEdit, Delete, Drain } from './bulk.tsx';
 import { Split } from './carve.tsx';
 import type { NetworkFilters } from './selection.ts';
 
-/** Selects a row. */
+/** The checkbox that selects a network's row. */
 export function Pick({ network, selection }: { readonly network: ListedNetwork; readonly selection: NetworkFilters }) {
   if (!selection.canChange) return null;
   return (
@@ -17,7 +17,7 @@ export function Pick({ network, selection }: { readonly network: ListedNetwork; 
   );
 }
 
-/** What one can do with the selected networks. */
+/** The bar of actions for the selected networks. */
 export function SelectionBar({ client, selection }: { readonly client: Client; readonly selection: NetworkFilters }) {
   const [form, setForm] = useState<'edit' | 'drain' | 'split' | 'delete'>();
   const networks = [...selection.networks.values()];

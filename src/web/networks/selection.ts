@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks';
 import type { ListedNetwork } from '../../client/client.ts';
 import type { PageProps } from '../page.ts';
 
-/** The networks and containers that somebody has selected, by id, as they were then. */
+/** The networks and containers that the user has selected, by ID, as they were at the time of selection. */
 export interface NetworkFilters {
   /** Whether the role of the caller permits changes, which are the only reason to select anything. */
   readonly canChange: boolean;

@@ -7,16 +7,16 @@ export interface Space {
   readonly parts: readonly { readonly from: number; readonly to: number }[];
 }
 
-/** Smaller gaps are not visible; percent. */
+/** Gaps below this percentage of the container are too small to see, and are merged into their neighbors. */
 const INVISIBLE = 0.3;
 
-/** The space that some CIDRs or ranges take in a container. They must not overlap. */
+/** Computes the space that the given CIDRs or ranges occupy in a container. They must not overlap. */
 export function spaceOf(container: string, ranges: readonly string[]): Space {
   const taken = ranges.flatMap((text) => parseRange(text) ?? []).sort((a, b) => Number(a.first - b.first));
   return spaceIn(container, () => taken);
 }
 
-/** The space that is taken in a container of the tree; undefined: the service has not said what is free. */
+/** Computes the occupied space of a container from its free ranges. Returns undefined if the response does not include them. */
 export function takenIn({ cidr, free_ranges }: ListedNetwork): Space | undefined {
   const free = free_ranges?.flatMap((text) => parseRange(text) ?? []);
   return (
@@ -34,7 +34,7 @@ interface Span {
   readonly last: bigint;
 }
 
-/** @param takenOf in order */
+/** @param takenOf returns the occupied spans in ascending order */
 function spaceIn(container: string, takenOf: (whole: Span) => readonly Span[]): Space {
   const whole = parseRange(container);
   if (!whole) return { share: 0, parts: [] };

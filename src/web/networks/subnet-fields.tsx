@@ -3,12 +3,12 @@ import type { Client } from '../../client/client.ts';
 import { useLoaded } from '../live.ts';
 import { Check, Field, Problem, Select } from '../parts.tsx';
 
-/** Where the subnet of a network is to be. What is absent follows from the plan. */
+/** Where a network's subnet is to be created at a provider. The service derives absent fields from the plan. */
 export type Placement = Readonly<
   Partial<Record<'provider' | 'account' | 'region' | 'provider_network' | 'zone' | 'range_of', string>>
 >;
 
-/** As a part of a request. Undefined: the network is only in the plan. */
+/** The request fields that ask for a subnet at a provider. Undefined means that the network exists only in the plan. */
 export type Subnet = (Placement & { readonly realize: true }) | undefined;
 
 const ONLY_ONE = 'the only one that fits';
@@ -57,13 +57,17 @@ export function SubnetFields({ client, value, onChange }: FieldsProps) {
   );
 }
 
-/** The account and the region, in a form that also has them as settings of the network. */
+/** The account and the region, if the surrounding form also edits them as settings of the network. */
 interface SharedPlace {
   readonly texts: Pick<Placement, 'account' | 'region'>;
   readonly onInput: (texts: Pick<Placement, 'account' | 'region'>) => void;
 }
 
-/** The choice between a network that is only in the plan, and one with a subnet. @returns that part of the request, and its fields */
+/**
+ * Lets the user choose whether a network also gets a subnet at a provider.
+ *
+ * @returns the subnet's part of the request, and the form fields to render
+ */
 export function useSubnet(client: Client, label = 'Also create its subnet at a provider', shared?: SharedPlace) {
   const [subnet, setSubnet] = useState<Subnet>();
   const place = { account: shared?.texts.account ?? '', region: shared?.texts.region ?? '' };

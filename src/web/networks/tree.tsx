@@ -8,7 +8,7 @@ import type { NetworkFilters } from './selection.ts';
 import { takenIn } from './space.ts';
 
 interface TreeProps {
-  /** Each container comes before what is in it. */
+  /** The rows in tree order: each container comes before its children. */
   readonly networks: readonly ListedNetwork[];
   /** The ids of collapsed containers. Undefined: the rows are a flat list. */
   readonly closed: readonly string[] | undefined;

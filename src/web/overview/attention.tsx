@@ -16,7 +16,7 @@ interface AttentionProps {
   readonly cluster?: ClusterStatus;
 }
 
-/** The answer to "is all well?": yes, or what is not. */
+/** The banner that says "All is well", or lists the problems that need attention. */
 export function Attention({ summary, selection, cluster }: AttentionProps) {
   const concerns = [...concernsOf(summary, selection), ...(cluster ? concernsOfCluster(cluster) : [])];
   const isUrgent = concerns.some((concern) => concern.isUrgent);

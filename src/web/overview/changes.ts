@@ -33,7 +33,12 @@ export function changesOf(entries: readonly AuditEntry[], isCut = false): Change
   });
 }
 
-/** The end of a hold looks like that of any reservation, so it is recognized by its beginning. @param entries the oldest first */
+/**
+ * Removes the entries that add and end holds. The end of a hold looks like the end of any reservation, so it is recognized by the earlier
+ * entry that added the hold.
+ *
+ * @param entries the oldest first
+ */
 function withoutHolds(entries: readonly AuditEntry[]): AuditEntry[] {
   const open = new Map<string, number>();
   return entries.filter(({ action, resource, details }) => {

@@ -7,13 +7,13 @@ interface Point {
 
 interface ColumnsProps {
   readonly points: readonly Point[];
-  /** Below the columns, evenly spread from the first to the last. */
+  /** The labels below the columns, evenly spread from the first column to the last. */
   readonly ticks: readonly string[];
-  /** What they show, for those who do not see it. */
+  /** A description of the chart for screen readers. */
   readonly label: string;
 }
 
-/** Columns over time, the newest on the right, with both axes. */
+/** A column chart over time with both axes. The newest column is on the right. */
 export function Columns({ points, ticks, label }: ColumnsProps) {
   const top = roundUp(Math.max(1, ...points.map(({ value }) => value)));
   return (
@@ -38,7 +38,7 @@ export function Columns({ points, ticks, label }: ColumnsProps) {
   );
 }
 
-/** The next number that has only zeros after its first digit. */
+/** Rounds up to one significant digit. */
 function roundUp(value: number): number {
   const unit = 10 ** Math.floor(Math.log10(value));
   return Math.ceil(value / unit) * unit;
@@ -53,7 +53,7 @@ export interface Slice {
 
 /** The radius at which the circumference is 100, so that a length is a percentage. */
 const RADIUS = 100 / (2 * Math.PI);
-/** Between two parts. */
+/** The gap between two slices, in percent of the circumference. */
 const GAP = 0.8;
 const COLORS = 6;
 
@@ -62,7 +62,7 @@ function dashOf(share: number): string {
   return `${length} ${100 - length}`;
 }
 
-/** Parts of a whole, with their names beside them. */
+/** A donut chart with a legend beside it. */
 export function Donut({ slices, label }: { readonly slices: readonly Slice[]; readonly label: string }) {
   const total = slices.reduce((sum, { value }) => sum + value, 0);
   let end = 0;

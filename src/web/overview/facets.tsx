@@ -9,18 +9,18 @@ const FACETS = [
   ['label', 'Label'],
 ] as const;
 type Facet = (typeof FACETS)[number][0];
-/** Of each facet; the others are in a list. */
+/** How many values of each facet get a button. The other values are in a menu. */
 const BUTTONS = 4;
 
-/** Values by facet. */
+/** The selected value of each facet. */
 export type FacetSelection = Readonly<Record<string, string>>;
 
-/** What the URL selects. */
+/** Reads the selected facet values from the URL. */
 export function selectionIn(query: URLSearchParams): FacetSelection {
   return Object.fromEntries(FACETS.flatMap(([facet]) => (query.has(facet) ? [[facet, query.get(facet) ?? '']] : [])));
 }
 
-/** Selects the networks that the page is about: one click each. */
+/** The buttons that filter the overview's networks by VRF, tenant, account, or label. */
 export function Facets({
   groups,
   selection,
@@ -39,7 +39,7 @@ export function Facets({
   );
 }
 
-/** Every network has a VRF, so a single one is no choice. */
+/** A facet is shown if it has more values than this. Every network has a VRF, so a single VRF would filter nothing. */
 const isChoice = (facet: Facet) => (facet === 'vrf' ? 1 : 0);
 
 interface ChoiceProps {
@@ -53,7 +53,7 @@ function Choice({ facet, title, groups, selection }: ChoiceProps) {
   const selected = selection[facet];
   const names = groups.flatMap(({ name }) => name ?? []);
   const first = names.slice(0, BUTTONS);
-  // What is selected is always in sight.
+  // The selected value always gets a button.
   if (selected !== undefined && !first.includes(selected)) first.splice(-1, 1, selected);
   const rest = names.filter((name) => !first.includes(name));
   const select = (value: string) => setQuery({ ...selection, [facet]: value });

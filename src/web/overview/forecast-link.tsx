@@ -1,6 +1,6 @@
 import { linkTo } from '../route.ts';
 
-/** For lists that say how full networks are: the fullest need not be the one that fills up first. */
+/** A link to the forecast, for lists that show utilization: the fullest network is not always the first to fill up. */
 export function ForecastLink() {
   return <a href={linkTo('')}>Which fills up first?</a>;
 }

@@ -1,3 +1,9 @@
+/*
+ * The overview is the console's start page. Its data has three sources: the summary (`summary.ts`), the forecast, and the latest changes
+ * (`recent.ts`). `facets.tsx` narrows the summary and the forecast to a VRF, tenant, account, or label. From top to bottom, the page shows
+ * the problems (`attention.tsx`), tiles with counts, and three columns of panels (`panels.tsx`).
+ */
+
 import type { ComponentChildren } from 'preact';
 import { NEARLY_FULL } from '../../api/percent.ts';
 import type { Summary } from '../../client/client.ts';
@@ -16,16 +22,16 @@ import { amount, Command, counted, isPlenty, percent, Problem } from '../parts.t
 import { linkTo, setQuery } from '../route.ts';
 import { useDrawn } from '../use-drawn.ts';
 
-/** Whether all is well, at a glance. It waits for the summary only; the panels about past and future follow. */
+/** The overview page. It waits only for the summary; the panels with history and forecasts appear when they have loaded. */
 export function OverviewPage(props: PageProps) {
   const { client, live, route, can } = props;
   const selection = selectionIn(route.query);
   const key = JSON.stringify(selection);
   const { value: summary, error } = useSummary({ client, live }, selection);
-  // It is about days, so no event concerns it.
+  // The forecast works in days, so it is not reloaded after events.
   const forecast = useLoaded(undefined, () => client.forecast(selection), [client, key]);
   const recent = useRecent({ client, live, can });
-  // The latest changes come a frame later: to format its first date, a slow browser needs 100 ms.
+  // The latest changes are rendered a frame later, because a slow browser needs 100 ms to format its first date.
   const isDrawn = useDrawn(summary);
   if (!summary) return <Problem error={error} />;
   const isEmpty = summary.networks === 0 && key === '{}';
@@ -79,7 +85,7 @@ export function OverviewPage(props: PageProps) {
 interface TilesProps {
   readonly summary: Summary;
   readonly selection: FacetSelection;
-  /** Undefined: the role of the caller does not permit it. */
+  /** The number of changes in each recent minute. It is undefined if the user may not read the audit log. */
   readonly perMinute: readonly number[] | undefined;
 }
 
@@ -182,7 +188,7 @@ interface TileProps {
   readonly name: string;
   readonly value: string;
   readonly note: string;
-  /** The list of what it counts. */
+  /** The link to the list of the items that the tile counts. */
   readonly href?: string;
   readonly look?: string;
   readonly isBad?: boolean;

@@ -8,20 +8,20 @@ import { type Change, changesOf } from './changes.ts';
 export interface Recent {
   /** The newest first. */
   readonly changes: readonly Change[];
-  /** Changes in each of the last minutes, the current one last. */
+  /** The number of changes in each recent minute. The current minute comes last. */
   readonly perMinute: readonly number[];
 }
 
 const SHOWN = 15;
 const MINUTES = 15;
 const MINUTE_MS = 60_000;
-/** Entries of the audit log with which it begins, and goes on after a lost connection. */
+/** How many audit entries are loaded at first and after a reconnection, and the most that are kept. */
 const PAST = 100;
 
 /**
- * The newest changes, and how many there are in a minute. The past comes from the audit log, the rest from the connection.
+ * Returns the newest changes, and the number of changes per minute. Past changes come from the audit log, later ones from the stream.
  *
- * @returns undefined: the role of the caller does not permit it
+ * @returns undefined if the user may not read the audit log
  */
 export function useRecent({ client, live, can }: Omit<PageProps, 'route'>): Recent | undefined {
   const [recent, setRecent] = useState<Recent>({ changes: [], perMinute: [] });
@@ -44,7 +44,7 @@ export function useRecent({ client, live, can }: Omit<PageProps, 'route'>): Rece
     const catchUp = async () => {
       const past = await take(client.audit({ limit: PAST })).catch(() => []);
       const minutes = past.map(({ timestamp }) => minuteOf(new Date(timestamp)));
-      // The connection may have counted the same changes.
+      // Take the maximum instead of the sum, because the stream may have counted the same changes.
       for (const minute of new Set(minutes)) {
         byMinute.set(minute, Math.max(byMinute.get(minute) ?? 0, minutes.filter((each) => each === minute).length));
       }
@@ -54,7 +54,7 @@ export function useRecent({ client, live, can }: Omit<PageProps, 'route'>): Rece
       const minute = minuteOf(new Date());
       byMinute.set(minute, (byMinute.get(minute) ?? 0) + count);
       if (latest.length > 0 && count > latest.length) {
-        // With the older entries, the list would have a gap.
+        // The message omits some changes, so keeping the older entries would leave a gap in the list.
         entries = [];
         isCut = true;
       }

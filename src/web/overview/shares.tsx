@@ -5,7 +5,7 @@ import { Donut, type Slice } from './charts.tsx';
 import { Panel } from './panels.tsx';
 
 const SLICES = 5;
-/** In the order in which they are tried. */
+/** The groupings of the chart, in order of preference. */
 const GROUPINGS = [
   ['account', 'account'],
   ['tenant', 'tenant'],
@@ -17,7 +17,10 @@ interface SharesProps {
   readonly onSelect: (by: (typeof GROUPINGS)[number][0], name: string) => void;
 }
 
-/** Who has the allocated addresses: by the first grouping that divides them, or else by network. Nothing, if none does. */
+/**
+ * Charts the allocated addresses by the first grouping that has at least two groups, or else by network. Renders nothing if there would be
+ * only one slice.
+ */
 export function Shares({ summary: { groups, fullest, addresses }, onSelect }: SharesProps) {
   for (const [by, noun] of GROUPINGS) {
     const slices = groups[by]

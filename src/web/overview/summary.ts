@@ -6,7 +6,7 @@ import type { FacetSelection } from './facets.tsx';
 
 /** A failing cluster member or a silent agent causes no event, so the page asks again after this time; milliseconds. */
 const POLL_MS = 10_000;
-/** While the service counts the VMs of a large site for the first time; milliseconds. */
+/** The polling interval while the service counts the VMs of a large site for the first time, in milliseconds. */
 const COUNTING_MS = 2000;
 
 /** The summary of the selected networks, with the members of the cluster if there is one. */

@@ -3,7 +3,7 @@ import { parseAddress } from '../../net/address.ts';
 import { linkTo } from '../route.ts';
 import { readableId } from '../vms/vm-link.tsx';
 
-/** Something to go to. */
+/** An entry of the command palette, which links to a page. */
 export interface Entry {
   readonly kind: 'page' | 'action' | 'network' | 'container' | 'allocation' | 'VM' | 'history';
   readonly title: string;
@@ -11,7 +11,7 @@ export interface Entry {
   readonly href: string;
 }
 
-/** The entries that contain each word, those whose title begins with the text first. */
+/** Returns the entries that contain every word of the text. Entries whose title begins with the text come first. */
 export function matching(entries: readonly Entry[], text: string): Entry[] {
   const words = text.toLowerCase().split(/\s+/);
   const found = entries.filter(({ title, note }) => {
@@ -22,7 +22,7 @@ export function matching(entries: readonly Entry[], text: string): Entry[] {
   return found.sort((a, b) => Number(isFirst(b)) - Number(isFirst(a)));
 }
 
-/** Networks, VMs, and the allocations that have no VM. */
+/** Converts search results to entries for networks, VMs, and allocations that have no VM. */
 export function entriesOf({ networks, allocations }: SearchResult): Entry[] {
   return [
     ...networks.map(({ id, kind, cidr, name, vrf }) => ({
@@ -43,7 +43,7 @@ export function entriesOf({ networks, allocations }: SearchResult): Entry[] {
   ];
 }
 
-/** Each VM once, by its name, with the addresses that were found. */
+/** Returns one entry for each VM, with its name and its matching addresses. */
 function vmsOf(allocations: SearchResult['allocations']): Entry[] {
   return [...new Set(allocations.flatMap(({ vm_id }) => vm_id ?? []))].map((id) => {
     const own = allocations.filter(({ vm_id }) => vm_id === id);
@@ -58,7 +58,7 @@ function vmsOf(allocations: SearchResult['allocations']): Entry[] {
   });
 }
 
-/** The history of an address, which it has even if nobody has the address now. */
+/** If the text is an address, returns an entry for its history, which exists even if the address is free now. */
 export function historyOf(text: string): Entry[] {
   if (!parseAddress(text)) return [];
   return [

@@ -5,7 +5,7 @@ import { type Entry, entriesOf, historyOf, matching } from './entries.ts';
 
 /** A pause in typing after which the service searches; milliseconds. */
 const PAUSE_MS = 120;
-/** The service finds nothing by a single character. */
+/** The minimum length of a search text. The service does not search for a single character. */
 const SHORTEST = 2;
 
 interface PaletteProps {
@@ -15,7 +15,7 @@ interface PaletteProps {
   readonly onClose: () => void;
 }
 
-/** Finds networks, allocations, VMs, pages, and actions by a few keys: type, arrows, Enter. */
+/** The command palette, which finds networks, allocations, VMs, pages, and actions from the keyboard. */
 export function Palette({ client, commands, onClose }: PaletteProps) {
   const dialog = useRef<HTMLDialogElement>(null);
   const [text, setText] = useState('');

@@ -6,7 +6,7 @@ import { Command, Field, Problem, Select } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { Layout } from './layout.tsx';
 
-/** What is typed into fields, by the name that the API has for them. */
+/** The texts in the form's fields, keyed by the API's field names. */
 type Texts = Readonly<Record<string, string>>;
 
 const STRATEGIES = { priority: 'the most important', size: 'the largest', balanced: 'as many as possible' } as const;

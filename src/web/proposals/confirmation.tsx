@@ -1,16 +1,16 @@
 import type { Proposal } from '../../client/client.ts';
 import { counted } from '../parts.tsx';
 
-/** What a proposal will do, as every dry run says it. */
+/** The description of a proposal that every dry run returns. */
 export type Confirmation = Pick<Proposal, 'description' | 'calls' | 'required'> & {
   /** Why nobody can approve it, and what to do about that. */
   readonly warning?: string;
 };
 
-/** Confirmations that a form lists. */
+/** The maximum number of proposals that a dialog lists. */
 const SHOWN = 200;
 
-/** The calls of a provider's API that a proposal takes. */
+/** Lists the calls to a provider's API that a proposal will make. */
 export function Calls({ calls }: Pick<Confirmation, 'calls'>) {
   return (
     <ol class="calls">

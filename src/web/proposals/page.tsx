@@ -60,7 +60,7 @@ const COLUMNS: readonly Column<Proposal>[] = [
   { name: 'reason', value: ({ reason }) => reason },
 ];
 
-/** Changes that wait for approval, or have had it: the list, the newest first, or one of them. */
+/** The page of proposals: the list, newest first, or a single proposal if the URL has an ID. */
 export function ProposalsPage(props: PageProps) {
   const { client, live, route } = props;
   if (route.id !== undefined) return <ProposalPage {...props} id={route.id} />;

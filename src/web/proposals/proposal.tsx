@@ -14,7 +14,7 @@ import { concernsProposals, Status } from './status.tsx';
 const FORMS = { Comment, Withdraw, Reject, Retry, Approve } as const;
 type Action = keyof typeof FORMS;
 
-/** What a role must permit for each, and in which states it is possible; absent: in all. */
+/** Each action with its required permission, and the states in which it is possible (all states if none are listed). */
 const ACTIONS: readonly (readonly [Action, Permission, (readonly Proposal['status'][])?])[] = [
   ['Comment', 'review'],
   ['Withdraw', 'operate', ['pending', 'approved']],

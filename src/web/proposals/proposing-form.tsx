@@ -9,7 +9,7 @@ interface Terms {
   readonly reason?: string;
 }
 
-/** A network in a response. */
+/** The fields of a returned network that describe its proposed subnet. */
 interface Realized {
   readonly dry_run?: true | undefined;
   readonly realization?: Realization | undefined;
@@ -22,7 +22,7 @@ interface ProposingProps<Body> {
   readonly method: string;
   readonly path: string;
   readonly body: Body;
-  /** @returns the networks that it adds or changes */
+  /** Sends the request, and returns the networks that it adds or changes. */
   readonly send: (body: Body & Terms) => Promise<readonly Realized[]>;
   readonly onClose: () => void;
   readonly children: ComponentChildren;
@@ -36,7 +36,7 @@ export function ProposingForm<Body extends object>(props: ProposingProps<Body>) 
   const key = JSON.stringify(body);
   const confirmations = dryRun?.key === key ? dryRun.confirmations : undefined;
   const shown = useRef<HTMLDivElement>(null);
-  // In a long form, the button is in view without the dry run above it.
+  // Scroll to the dry run, because in a long form it may be out of view while the button is visible.
   useEffect(() => {
     shown.current?.scrollIntoView({ block: 'nearest' });
   }, [dryRun]);
@@ -44,7 +44,7 @@ export function ProposingForm<Body extends object>(props: ProposingProps<Body>) 
   const terms = confirmations ? { dry_run: false, ...reasonOf(reason) } : isRealizing && { dry_run: true };
   const request = { ...body, ...terms };
   const submit = async () => {
-    // The service decides: the requirements of a plan may ask for subnets, too.
+    // The response says whether this was a dry run, because a plan's requirements can ask for subnets even if the form does not.
     const networks = await send(request);
     if (!networks.some(({ dry_run }) => dry_run)) return undefined;
     setDryRun({ key, confirmations: networks.flatMap(({ realization }) => realization?.confirmation ?? []) });

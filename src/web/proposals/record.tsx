@@ -1,7 +1,7 @@
 import type { Proposal } from '../../client/client.ts';
 import { Time } from '../parts.tsx';
 
-/** Who has approved, how many are missing, and why the reader cannot be one of them. */
+/** Shows who has approved a proposal, how many approvals are missing, and why the user cannot approve it, if that is so. */
 export function Approvals({ status, required, approvals, cannot_approve }: Proposal) {
   const missing = status === 'pending' ? Math.max(0, required - approvals.length) : 0;
   return (
@@ -23,7 +23,7 @@ export function Approvals({ status, required, approvals, cannot_approve }: Propo
   );
 }
 
-/** The calls so far, each with the id by which the logs of the provider find it. */
+/** Lists the calls that were sent so far, each with the request ID under which the provider has logged it. */
 export function SentCalls({ sent }: Proposal) {
   if (sent.length === 0) return null;
   return (

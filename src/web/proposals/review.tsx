@@ -7,12 +7,12 @@ import { Calls, Confirmations } from './confirmation.tsx';
 
 interface ReviewProps {
   readonly client: Client;
-  /** Drift knows no more of a proposal than its id. */
+  /** Only the ID is required, because a drift knows nothing else about its proposal. */
   readonly proposal: Pick<Proposal, 'id'>;
   readonly onClose: () => void;
 }
 
-/** Of a proposal in the API. */
+/** Returns the API path of a proposal. */
 export const pathOf = (id: string) => `/api/v1/proposals/${encodeURIComponent(id)}`;
 
 /** Shows a proposal as it is now, and only then lets somebody approve it. */
@@ -96,7 +96,7 @@ export function Comment({ client, proposal: { id }, onClose }: ReviewProps) {
   );
 }
 
-/** Proposes the same again, after a dry run, and goes on to the new proposal. */
+/** The dialog that repeats a failed proposal after a dry run, and then opens the new proposal. */
 export function Retry({ client, proposal: { id }, onClose }: ReviewProps) {
   const { value, error } = useLoaded(undefined, () => client.proposals.retry(id), [client, id]);
   const body = { dry_run: false };

@@ -1,7 +1,7 @@
 import type { Proposal } from '../../client/client.ts';
 import type { Concerns } from '../store.ts';
 
-/** The others are gray. */
+/** The CSS class of each status. Statuses that are not listed are gray. */
 const LOOKS: Readonly<Partial<Record<Proposal['status'], string>>> = {
   pending: 'warning',
   done: 'applied',

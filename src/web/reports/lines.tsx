@@ -15,7 +15,7 @@ export interface Group {
   readonly steps: UseOfGroup['steps'];
 }
 
-/** These tell the lines apart without colors. */
+/** Dash patterns, which tell the lines apart without relying on color. */
 const DASHES = [[], [8, 3], [2, 3], [10, 3, 2, 3], [4, 4], [1, 5]] as const;
 
 interface LinesProps {

@@ -19,7 +19,7 @@ const GROUPINGS = {
 } as const;
 const PERIODS = { 7: '7 days', 30: '30 days', 90: '90 days', 365: 'year' } as const;
 const DAY_MS = 24 * 60 * 60 * 1000;
-/** The other groups share one more line. */
+/** How many groups get their own line. The remaining groups share one more line. */
 const LINES = 5;
 
 /** Charts of the address space. A name in a legend leads to its networks. */

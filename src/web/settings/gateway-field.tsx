@@ -5,14 +5,14 @@ import { Field, Select } from '../parts.tsx';
 const CHOICES = { first: 'First address', last: 'Last address', other: 'This address', none: 'No gateway' } as const;
 
 interface GatewayProps {
-  /** Undefined while it is incomplete. */
+  /** The network's CIDR, or undefined while the typed CIDR is incomplete. */
   readonly cidr: Cidr | undefined;
   /** `first`, `last`, `none`, or an address; undefined: a template decides. */
   readonly text: string | undefined;
   readonly onInput: (text: string) => void;
 }
 
-/** Chooses the gateway, and shows the address that this means. */
+/** Lets the user choose the gateway, and shows the resulting address. */
 export function GatewayField({ cidr, text, onInput }: GatewayProps) {
   const choice = text === undefined ? '' : Object.hasOwn(CHOICES, text) ? text : 'other';
   const end = cidr && (choice === 'first' ? firstHost(cidr) : choice === 'last' ? lastHost(cidr) : undefined);

@@ -11,16 +11,17 @@ import { PoolFields } from './pool-fields.tsx';
 import { changeOf, creationOf, parseDuration, type Setting, type Texts, textsOf } from './setting.ts';
 import { Folded, SettingField } from './setting-field.tsx';
 
-/** As for the network that a new installation starts with. */
+/** The default sticky period, which matches the built-in network of a new installation. */
 const STICKY = '1 day';
-/** The fields of a subnet have these, too. */
+/** The settings that also appear among the subnet's fields, and are hidden elsewhere while those are shown. */
 const OF_SUBNETS: readonly string[] = ['account', 'region'];
 
 /**
- * The fields for all settings of a network. A change has only what is typed, so that what others change meanwhile stays.
+ * Provides the form fields for all settings of a network. The request for an edit includes only the fields that the user has changed, so
+ * that concurrent changes to other fields are kept.
  *
- * @param network absent: a new one
- * @returns the request, and the fields
+ * @param network the network to edit; absent for a new network
+ * @returns the request body, and the fields to render
  */
 export function useNetworkFields(client: Client, network?: Network) {
   const hasClouds = useContext(StoreContext)?.session?.has_clouds === true;
@@ -44,7 +45,7 @@ export function useNetworkFields(client: Client, network?: Network) {
     ...(network ? changeOf(settings, typed) : creationOf(settings, texts)),
     ...(!hasGateway && !isContainer && 'subnet_length' in typed && { gateway: 'none' }),
     ...(isContainer && !network && { kind: 'container' }),
-    // The service asks for it again with each new CIDR.
+    // The service requires `special` again whenever the CIDR changes.
     ...(typed.cidr !== undefined && texts.special === 'true' && !isContainer && { special: true }),
     ...(typedPools && !isContainer && { pools: typedPools.map((pool) => creationOf(POOL_SETTINGS, pool)) }),
     ...subnet,
@@ -121,7 +122,10 @@ function currentTexts(network: Network): Texts {
   return textsOf(SETTINGS, { ...network, gateway: network.gateway ?? 'none' });
 }
 
-/** They would override a template. A network of one or two addresses has none to spare for a gateway. */
+/**
+ * Returns the defaults for a new network. There are none with a template, because they would override it. A network of one or two addresses
+ * gets no gateway, because it has no address to spare.
+ */
 function defaultsFor({ cidr = '', template = '' }: Texts): Texts {
   if (template.trim() !== '') return {};
   const parsed = parseCidr(cidr.trim());

@@ -3,10 +3,10 @@ import type { Setting } from './setting.ts';
 
 // Every setting of a network, with the words that its forms and its page use.
 
-/** Settings that are folded away together. */
+/** A group of settings that share a collapsible section of the form. */
 export interface Section {
   readonly title: string;
-  /** What it has, for those who look for a setting. */
+  /** A short list of the section's settings, which is visible while it is collapsed. */
   readonly summary: string;
   readonly settings: readonly Setting[];
 }
@@ -202,15 +202,15 @@ export const SECTIONS: readonly Section[] = [
 
 export const SETTINGS: readonly Setting[] = [...Object.values(MAIN), ...SECTIONS.flatMap(({ settings }) => settings)];
 
-/** These cannot be changed later. */
+/** The settings that cannot be changed after the network is created. */
 export const ONLY_WHEN_NEW: readonly string[] = ['vrf', 'reserve_first', 'reserve_last', 'template'];
-/** A container has no addresses, and so only these. */
+/** The settings that apply to containers, which provide no addresses. */
 export const OF_CONTAINERS: readonly string[] = [
   ...['cidr', 'name', 'vrf', 'description', 'status', 'tags', 'template'],
   ...Object.keys(METADATA_FIELDS).filter((name) => name !== 'fixed_macs'),
 ];
 
-/** The first two are always in view. */
+/** The settings of a pool. The first two are always visible, and the others are in a collapsed section. */
 export const POOL_SETTINGS: readonly Setting[] = [
   { name: 'name', label: 'Pool name', kind: 'text', example: 'dhcp' },
   { name: 'range', label: 'Pool range', kind: 'text', example: '10.1.0.100-10.1.0.199' },

@@ -37,12 +37,12 @@ export function SettingField({ setting, text = '', onInput, isRequired = false }
 
 interface FoldedProps {
   readonly title: string;
-  /** What is inside. */
+  /** A short description of the contents, shown beside the title. */
   readonly summary: string;
   readonly children: ComponentChildren;
 }
 
-/** A part of a form that is closed until somebody needs it. */
+/** A section of a form that is collapsed by default. */
 export function Folded({ title, summary, children }: FoldedProps) {
   return (
     <details class="folded">

@@ -1,18 +1,18 @@
-// A setting of the API as the text in a form's field, and back.
+// Converts between the API's settings and the texts in a form's fields.
 
 export interface Setting {
   /** Its name in the API. */
   readonly name: string;
   readonly label: string;
-  /** A `list` is separated by commas. `labels` and `routes` have one on each line, because a comma may be part of a value. */
+  /** A `list` is separated by commas. `labels` and `routes` have one entry per line, because a value may contain a comma. */
   readonly kind: 'text' | 'number' | 'duration' | 'flag' | 'list' | 'labels' | 'routes';
-  /** The only values, with their titles. */
+  /** The allowed values, with their titles. */
   readonly choices?: Readonly<Record<string, string>>;
   readonly example?: string;
   readonly hint?: string;
-  /** What a change sends for an empty field, where the API does not accept null. */
+  /** The value that is sent for an empty field if the API does not accept null for this setting. */
   readonly empty?: number;
-  /** A network always has a value. */
+  /** Set if every network has a value for this setting, so that it cannot be cleared. */
   readonly isAlwaysSet?: true;
 }
 
@@ -31,13 +31,13 @@ export function textsOf(settings: readonly Setting[], values: object): Texts {
   return Object.fromEntries(settings.map((setting) => [setting.name, textOf(setting, known.get(setting.name))]));
 }
 
-/** The request for something new: empty fields are left out. */
+/** Builds the request body that creates an object. Empty fields are left out. */
 export function creationOf(settings: readonly Setting[], texts: Texts): Record<string, unknown> {
   const filled = settings.filter(({ name }) => (texts[name] ?? '').trim() !== '');
   return changeOf(filled, texts);
 }
 
-/** The request for a change: an empty field clears its setting, and one without a text is left out. */
+/** Builds the request body for an update. An empty field clears its setting, and a setting that is not in `texts` is left out. */
 export function changeOf(settings: readonly Setting[], texts: Texts): Record<string, unknown> {
   const values = settings.flatMap((setting) => {
     const text = texts[setting.name];
@@ -64,7 +64,7 @@ function textOf({ kind }: Setting, value: unknown): string {
   }
 }
 
-/** A text that is not of its kind is sent as it is: the service refuses it, and names the rule. */
+/** Parses a field's text. An invalid text is sent unchanged, so that the service refuses it and explains the rule. */
 function valueOf({ kind, empty }: Setting, text: string): unknown {
   if (kind === 'flag') return text === 'true';
   if (text === '') return empty ?? null;
@@ -90,14 +90,14 @@ function splitAt(line: string, separator: RegExp): readonly [string, string] {
   return [first.trim(), rest.trim()];
 }
 
-/** In the largest unit that is exact, such as `90 minutes`. */
+/** Formats a duration in the largest unit that divides it evenly, such as `90 minutes`. */
 function formatDuration(seconds: number): string {
   if (seconds === 0) return '0';
   const [unit, size] = UNITS.find(([, each]) => seconds % each === 0) ?? UNITS[3];
   return seconds === size ? `1 ${unit.slice(0, -1)}` : `${seconds / size} ${unit}`;
 }
 
-/** Seconds, from a text such as `3600`, `12h`, or `7 days`. */
+/** Parses a duration such as `3600`, `12h`, or `7 days` into seconds. */
 export function parseDuration(text: string): number | undefined {
   const [, count, unit = ''] = /^(\d{1,12})\s*([a-z]*)$/.exec(text.trim().toLowerCase()) ?? [];
   const found = UNITS.findLast(([name]) => name.startsWith(unit));

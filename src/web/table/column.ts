@@ -3,12 +3,12 @@ import type { Valued } from './rows.ts';
 
 /** One column of a table. */
 export interface Column<Row> extends Valued<Row> {
-  /** Absent: the column is only in a CSV file. Empty: it has buttons, and is in no file. */
+  /** The heading. Without one, the column appears only in a CSV export. An empty title marks a column of buttons, which is not exported. */
   readonly title?: string;
-  /** What is in the cell, if it is not the exact value. */
+  /** Renders the cell. By default, the cell shows the plain value. */
   readonly cell?: (row: Row) => ComponentChildren;
-  /** Classes of its cells, such as `number`, or `medium` and `wide`, which narrow screens leave out. */
+  /** The CSS classes of the cells, such as `number`. Columns with `medium` or `wide` are hidden on narrow screens. */
   readonly look?: string;
-  /** Only if `load` sorts by it, as `pageOf` does. */
+  /** Set this only if the table's `load` can sort by the column, as `pageOf` can. */
   readonly canSort?: true;
 }

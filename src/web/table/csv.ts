@@ -1,6 +1,6 @@
 import type { Valued } from './rows.ts';
 
-/** A spreadsheet would run a cell that begins like this: an apostrophe before it prevents that, and `ippool import` removes it. */
+/** Matches a cell that a spreadsheet would run as a formula. A leading apostrophe prevents that, and `ippool import` removes it. */
 const FORMULA = /^'*[=+\-@\t\r]/;
 
 /** A line of a CSV file (RFC 4180). */

@@ -5,7 +5,7 @@ interface EditableProps {
   /** What the value is, such as `host name of 10.1.0.7`. */
   readonly name: string;
   readonly value: string;
-  /** An error that it throws is shown, and the field stays open. */
+  /** Saves the value. If it throws, the error is shown and the field stays open. */
   readonly save: (value: string) => Promise<unknown>;
 }
 
@@ -50,7 +50,7 @@ export function Editable({ name, value, save }: EditableProps) {
         value={draft}
         onInput={({ currentTarget }) => setDraft(currentTarget.value)}
         onKeyDown={({ key }) => key === 'Escape' && show(undefined)}
-        // Removing the field blurs it too.
+        // Removing the field also fires a blur event, which has no related target and is ignored.
         onBlur={({ relatedTarget }) => relatedTarget !== null && draft === value && show(undefined, false)}
       />
       <small>Enter saves, Esc cancels</small>

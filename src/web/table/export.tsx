@@ -5,7 +5,7 @@ import { csvHead, csvOf } from './csv.ts';
 import type { RowsRequest, Valued } from './rows.ts';
 import { save } from './save.ts';
 
-/** Rows in a response. */
+/** The number of rows that each request loads. */
 const PAGE = 10_000;
 
 interface ExportProps<Row> {
@@ -14,7 +14,7 @@ interface ExportProps<Row> {
   readonly load: (place: Pick<RowsRequest, 'cursor' | 'limit'>) => Promise<Page<Row>>;
 }
 
-/** Saves all rows that match the filters, not only those on the page: as a table, or as the API has them. */
+/** The menu that exports all rows that match the filters, not only the visible ones, as CSV or as the API's JSON objects. */
 export function Export<Row>({ title, columns, load }: ExportProps<Row>) {
   const [isBusy, setBusy] = useState(false);
   const [error, setError] = useState<unknown>();
@@ -23,7 +23,7 @@ export function Export<Row>({ title, columns, load }: ExportProps<Row>) {
     let cursor: string | undefined;
     do {
       const { rows, next } = await load({ cursor, limit: PAGE });
-      parts.push(new Blob([textOf(rows)])); // the browser moves large ones out of its memory
+      parts.push(new Blob([textOf(rows)])); // the browser can move large blobs out of memory
       cursor = next;
     } while (cursor !== undefined);
     save(`${title.toLowerCase()}.${ending}`, type, parts);

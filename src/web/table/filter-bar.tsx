@@ -2,7 +2,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { routeOf, setQuery } from '../route.ts';
 import type { Filter } from './filter.ts';
 
-/** How long nobody types before a search begins; milliseconds. */
+/** How long the user must pause typing before a search begins, in milliseconds. */
 const PAUSE_MS = 150;
 
 interface FilterProps {
@@ -17,7 +17,7 @@ export function changeQuery(query: URLSearchParams, changes: Readonly<Record<str
 
 const isInMenu = ({ name, hasOwnControl }: Filter) => name !== 'text' && !hasOwnControl;
 
-/** The search, and the other filters behind a button. */
+/** The search field, and a menu with the other filters. */
 export function FilterBar({ filters, query }: FilterProps) {
   const more = filters.filter(isInMenu);
   const count = more.filter(({ name }) => query.has(name)).length;
@@ -39,7 +39,7 @@ export function FilterBar({ filters, query }: FilterProps) {
   );
 }
 
-/** Searches as one types, but not for every letter of a fast typist. */
+/** A search field that updates the URL when the user pauses typing. */
 function SearchField({ filter, query }: { readonly filter: Filter; readonly query: URLSearchParams }) {
   const set = query.get('text') ?? '';
   const [text, setText] = useState(set);
@@ -96,7 +96,7 @@ function FilterField({ filter, query }: { readonly filter: Filter; readonly quer
           ))}
         </select>
       ) : (
-        // Not while somebody types: half an address is an error.
+        // The value is applied on change instead of on input, because a half-typed address would cause an error.
         <input
           type="text"
           autocomplete="off"

@@ -2,24 +2,24 @@ import { TIERS } from '../../api/metadata-fields.ts';
 
 /** One filter of a table. */
 export interface Filter {
-  /** In the URL, and of the parameter of the API. */
+  /** The name of the parameter, both in the page's URL and in the API. */
   readonly name: string;
   readonly title: string;
   readonly example?: string;
-  /** The only values. */
+  /** The allowed values, which are offered in a drop-down list. */
   readonly options?: readonly string[];
-  /** How an option is shown. Absent: as it is. */
+  /** Returns the label of an option. By default, the option itself is shown. */
   readonly titleOf?: (option: string) => string;
-  /** The page shows a control for it, so the table does not. */
+  /** Set if the page shows its own control for this filter, so that the table does not. */
   readonly hasOwnControl?: true;
-  /** A switch that sets this value, such as one that hides used blocks. */
+  /** If present, the filter is a checkbox that sets this value. */
   readonly on?: string;
 }
 
 /** The search in all columns. */
 export const TEXT_FILTER: Filter = { name: 'text', title: 'Search' };
 
-/** What networks are filtered by. */
+/** The filters that select networks by their metadata or addresses. */
 export const NETWORK_FILTERS: readonly Filter[] = [
   { name: 'account', title: 'Account', example: 'aws:123456789012' },
   { name: 'platform', title: 'Platform', example: 'kvm' },
@@ -32,7 +32,7 @@ export const NETWORK_FILTERS: readonly Filter[] = [
   { name: 'containing', title: 'Containing an address', example: '10.1.2.3' },
 ];
 
-/** The values of {@link NETWORK_FILTERS}, and of all other filters. */
+/** Separates the values of {@link NETWORK_FILTERS} from the values of all other filters. */
 export function splitFilters(values: Readonly<Record<string, string>>) {
   const isOfNetworks = ([key]: readonly [string, string]) => NETWORK_FILTERS.some(({ name }) => name === key);
   const entries = Object.entries(values);
@@ -42,7 +42,7 @@ export function splitFilters(values: Readonly<Record<string, string>>) {
   };
 }
 
-/** Filters as parameters of an API whose search is `q`, and finds nothing by a single character. */
+/** Converts filters to API parameters. The search text becomes `q`, unless it is a single character, which would find nothing. */
 export function searchQuery({ text = '', ...filters }: Readonly<Record<string, string>>): Record<string, string> {
   return { ...filters, ...(text.trim().length > 1 && { q: text.trim() }) };
 }

@@ -8,10 +8,10 @@ interface GridProps<Row> {
   readonly query: URLSearchParams;
   /** The column that the rows are sorted by, with a `-` before it for the reverse order. */
   readonly sort: string | undefined;
-  /** Classes of a row. */
+  /** Returns the CSS classes of a row. */
   readonly lookOf?: ((row: Row) => string) | undefined;
   readonly canSelect?: ((row: Row) => boolean) | undefined;
-  /** The keys of the selected rows. Absent: rows are not selected. */
+  /** The keys of the selected rows. If it is absent, rows cannot be selected. */
   readonly marked?: ReadonlySet<string>;
   readonly mark?: (keys: ReadonlySet<string>) => void;
 }

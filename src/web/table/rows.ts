@@ -2,17 +2,17 @@ import type { Page } from '../../client/client.ts';
 import { isPlaced } from '../../net/placement.ts';
 import { parseRange } from '../../net/range.ts';
 
-/** A value of each row. */
+/** A named value that can be read from each row, for searching, sorting, and exporting. */
 export interface Valued<Row> {
-  /** In the URL when the table is sorted by it, and at the head of a CSV file: the name that the API has for it. */
+  /** The API's name for the value. It is used in the URL's `sort` parameter and in the header of a CSV file. */
   readonly name: string;
-  /** As exact as the API has it: in a CSV file, and to sort by. */
+  /** Returns the exact value as the API has it, which is used for sorting and in CSV files. */
   readonly value: (row: Row) => string | number | null | undefined;
 }
 
-/** What a table asks for. */
+/** The parameters with which a table loads a page of rows. */
 export interface RowsRequest {
-  /** By the name of the filter; only those that are set. */
+  /** The values of the filters that are set, keyed by filter name. */
   readonly filters: Readonly<Record<string, string>>;
   /** The name of a column, with a `-` before it for the reverse order. */
   readonly sort: string | undefined;
@@ -35,7 +35,7 @@ export function pageOf<Row extends object>(
   return { rows: found.slice(start, end), next: end < found.length ? String(end) : undefined };
 }
 
-/** Whether a row passes one filter: `text` looks into all columns, and the others at the field with their name. */
+/** Whether a row matches one filter. `text` searches all columns; most other filters test the field of the same name. */
 function hasValue<Row extends object>(row: Row, columns: readonly Valued<Row>[], name: string, wanted: string) {
   const fields = row as Readonly<Record<string, unknown>>;
   if (name === 'text') {
@@ -54,13 +54,13 @@ function hasValue<Row extends object>(row: Row, columns: readonly Valued<Row>[],
     const labels = (fields.labels ?? {}) as Readonly<Record<string, string>>;
     return Object.hasOwn(labels, key) && (value === undefined || labels[key] === value);
   }
-  const values = [fields[name] ?? fields[`${name}s`]].flat().map(String); // some have several: `tags`, `regions`
+  const values = [fields[name] ?? fields[`${name}s`]].flat().map(String); // a plural field such as `tags` is a list
   return wanted.split(',').some((each) => values.includes(each));
 }
 
 type Value = ReturnType<Valued<never>['value']>;
 
-/** Numbers in texts count as such: `10.0.0.9` comes before `10.0.0.10`. What has no value comes first. */
+/** Compares values in natural order, so that `10.0.0.9` comes before `10.0.0.10`. Missing values come first. */
 function compare(a: Value, b: Value): number {
   if (typeof a === 'number' && typeof b === 'number') return a - b;
   return String(a ?? '').localeCompare(String(b ?? ''), 'en', { numeric: true });

@@ -1,20 +1,21 @@
 import type { RefObject } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 
-/** How far from an end of the rows the next ones are loaded; pixels. */
+/** The distance from either end of the rows at which scrolling loads more, in pixels. */
 const AHEAD = 400;
 
-/** What shows the neighboring rows. Undefined: there are none, or they are on their way. */
+/** The functions that show the previous and the next rows. Each is undefined if there are no such rows, or while rows are loading. */
 export interface Moves {
   readonly back: (() => void) | undefined;
   readonly more: (() => void) | undefined;
 }
 
 /**
- * Moves through a list as the window scrolls towards an end of its rows, and keeps the rows that stay where the reader sees them.
+ * Implements endless scrolling: loads more rows as the window nears either end of a list, and keeps the remaining rows at the same position
+ * on the screen.
  *
- * @param list contains the rows; undefined: it does not move by scrolling
- * @param start changes when the rows of another place are rendered
+ * @param list the element that contains the rows; undefined turns endless scrolling off
+ * @param start the cursor of the first row, which changes when other rows are rendered
  */
 export function useScrolling(
   list: RefObject<HTMLElement | null> | undefined,
@@ -23,7 +24,8 @@ export function useScrolling(
 ): void {
   const last = useRef({ start, moves, y: 0 });
   last.current.moves = moves;
-  // Measured while the page still has the old rows. One of the two stays. Not all browsers anchor the scroll position themselves.
+  // Measure the first and last row while the DOM still has the old rows. One of the two remains, and anchors the scroll position, which not
+  // all browsers do by themselves.
   const ends =
     last.current.start === start ? [] : list?.current?.querySelectorAll('tbody tr:is(:first-child, :last-child)');
   const anchors = [...(ends ?? [])].map((row) => ({ row, top: row.getBoundingClientRect().top }));
@@ -34,7 +36,7 @@ export function useScrolling(
   }, [start]);
   useLayoutEffect(() => {
     if (!list) return undefined;
-    // Only in the direction of the scrolling: a tall window is near both ends, and would move to and fro.
+    // Load only in the direction of scrolling, because a tall window is near both ends and would move back and forth.
     const move = () => {
       const { y, moves: now } = last.current;
       const box = list.current?.getBoundingClientRect();

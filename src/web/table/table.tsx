@@ -1,3 +1,9 @@
+/*
+ * `Table` is the list that most pages use. A page describes its `Column`s and `Filter`s, and passes a `load` function that returns one page
+ * of rows for a `RowsRequest`. The table keeps the filters and the sort order in the URL, and handles paging, selection, and export;
+ * `grid.tsx` renders the rows. For a list that the API returns whole, `pageOf` (`rows.ts`) filters and sorts in the browser.
+ */
+
 import type { ComponentChildren } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import type { Page } from '../../client/client.ts';
@@ -13,46 +19,46 @@ import { Grid } from './grid.tsx';
 import { pageOf, type RowsRequest } from './rows.ts';
 import { useScrolling } from './scrolling.ts';
 
-/** Two pages are shown at a time, so that the list goes on without a jump, and the page never has more than 200 rows. */
+/** The page size. Two pages are shown at a time, so the list continues without a jump and never has more than 200 rows. */
 const PAGE = 100;
 
 interface TableProps<Row> {
-  /** Its heading, and what the file of an export is called. */
+  /** The table's heading, which also names an exported file. */
   readonly title: string;
-  /** Absent: the title. */
+  /** A heading to show instead of the title. */
   readonly heading?: string;
-  /** Whether it is a part of a page that has a heading already. */
+  /** Whether the table is part of a page that already has a heading. */
   readonly isPart?: boolean;
   readonly route: Route;
   readonly live: Live | undefined;
-  /** The first one should name the row, and link to it. */
+  /** The first column should name the row and link to it. */
   readonly columns: readonly Column<Row>[];
   readonly filters?: readonly Filter[];
   readonly load: (request: RowsRequest) => Promise<Page<Row>>;
   /** The column to sort by if the URL names none. */
   readonly defaultSort?: string;
-  /** Of rows that the browser filters itself: they are loaded again when this changes. */
+  /** For rows that are filtered in the browser: the table calls `load` again when this value changes. */
   readonly version?: unknown;
-  /** Between the heading and the rows. */
+  /** Content to show between the heading and the rows. */
   readonly note?: ComponentChildren;
   readonly keyOf: (row: Row) => string;
-  /** Classes of a row. */
+  /** Returns the CSS classes of a row. */
   readonly lookOf?: (row: Row) => string;
-  /** Which changes concern the rows. Undefined: every change does. */
+  /** Selects the changes that cause a reload. By default, all do. */
   readonly concerns?: Concerns;
-  /** The same list in the API. The filters are added, unless it has a query. */
+  /** The API path of the same list, for the curl command. The filters are appended unless it has a query or `version` is set. */
   readonly path: string;
-  /** Shown if there is no row at all: the first step. */
+  /** The content to show if there are no rows at all. It should suggest the first step. */
   readonly empty: ComponentChildren;
   /** Shown if the filters leave no row. */
   readonly noMatch?: string;
-  /** What one can do with the selected rows. Absent: rows are not selected. */
+  /** Renders the buttons for the selected rows. If it is absent, rows cannot be selected. */
   readonly actions?: ((selected: readonly Row[]) => ComponentChildren) | undefined;
-  /** Absent: every row can be selected. */
+  /** Whether a row can be selected. By default, every row can. */
   readonly canSelect?: (row: Row) => boolean;
-  /** Whether scrolling loads more. Not for rows that are selected, or that have something below them. */
+  /** Whether scrolling loads more rows. Do not set it if rows can be selected, or if the page has content below the table. */
   readonly isEndless?: boolean;
-  /** Whether a request may read the whole list. All rows then come in one request, and "More" replaces them. */
+  /** Whether each request may make the service scan the whole list. Both pages are then loaded at once, and "More" replaces both. */
   readonly isSlow?: boolean;
   /** Controls beside the search. */
   readonly tools?: ComponentChildren;
@@ -169,7 +175,7 @@ export interface LocalTableProps<Row> extends Omit<TableProps<Row>, 'load' | 'li
   readonly rows: readonly Row[];
 }
 
-/** A table of rows that the page has already, because the service returns them as a whole. */
+/** A table of rows that are already loaded, for lists that the service returns without paging. */
 export function LocalTable<Row extends object>({ rows, ...props }: LocalTableProps<Row>) {
   return (
     <Table
@@ -183,7 +189,7 @@ export function LocalTable<Row extends object>({ rows, ...props }: LocalTablePro
 
 type Load<Row> = (request: RowsRequest) => Promise<Page<Row>>;
 
-/** The rows, where they and the second page begin, and where the list goes on. */
+/** The visible rows, with the cursors of their first page (`start`), their second page (`middle`), and the following page (`next`). */
 type Shown<Row> = { readonly rows: readonly Row[]; readonly start: string | undefined } & (
   { readonly next: undefined } | { readonly middle: string; readonly next: string | undefined }
 );
@@ -199,7 +205,7 @@ async function twoPages<Row>(
   return { rows: [...rows, ...second.rows], start: cursor, middle, next: second.next };
 }
 
-/** As {@link twoPages}, without a place in the middle. */
+/** Loads as many rows as {@link twoPages} in a single request. There is no cursor in the middle, so `middle` equals `next`. */
 async function onePage<Row>(
   load: Load<Row>,
   request: Omit<RowsRequest, 'cursor' | 'limit'>,

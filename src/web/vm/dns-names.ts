@@ -1,7 +1,7 @@
 import type { Vm } from '../../client/client.ts';
 import { Domains } from '../../net/host-name.ts';
 
-/** The DNS names of a VM, each with its addresses. A range has none. */
+/** Returns the DNS names of a VM, each with its addresses. Ranges of addresses get no names. */
 export function dnsNamesOf({ hostname: ofVm, aliases: aliasesOfVm, nics }: Vm): Map<string, string[]> {
   const addresses = nics.flatMap((nic) => nic.addresses);
   const domains = new Domains(addresses);

@@ -21,7 +21,7 @@ const FORMATS = {
 
 interface ConfigProps extends Pick<PageProps, 'route'> {
   readonly vm: Vm;
-  /** Undefined: in all VRFs. */
+  /** The VRF in which to look up the VM, or undefined for all VRFs. */
   readonly vrf: string | undefined;
 }
 
@@ -56,7 +56,10 @@ export function GuestConfig({ route, vm, vrf }: ConfigProps) {
   );
 }
 
-/** Without the client, which does not tell which response a warning belongs to. A warning says what the format leaves out. */
+/**
+ * Fetches the configuration and its warnings, which say what the format leaves out. It bypasses the client, which does not tell which
+ * response a warning belongs to.
+ */
 async function loadConfig(path: string) {
   const response = await fetch(urlOf(path));
   const text = await response.text();

@@ -8,7 +8,7 @@ interface HostProps {
   readonly from: string | null;
 }
 
-/** The name of a hypervisor. Any name is accepted, because a hypervisor needs no agent. */
+/** A field for a hypervisor's name. Any name is accepted, because a hypervisor does not need an agent. */
 export function HostField(
   props: HostProps & { readonly label: string; readonly value: string; readonly onInput: (host: string) => void },
 ) {

@@ -2,7 +2,7 @@ import { ApiError, type Client, type Host, type Vm } from '../../client/client.t
 
 type Place = Pick<Vm, 'host' | 'migrating_to'>;
 
-/** Why the service would refuse a move. `force` overrides all of it, so the user must confirm each part. */
+/** The reasons for which the service would refuse a move. `force` overrides them all, so the user must confirm each one. */
 export interface Risks {
   /** The hypervisors that may still run the VM. */
   readonly rivals: readonly string[];
@@ -14,7 +14,7 @@ export const NO_RISKS: Risks = { rivals: [] };
 
 export const needsForce = ({ rivals, unknown }: Risks): boolean => rivals.length > 0 || unknown !== undefined;
 
-/** @param target empty: not chosen yet */
+/** @param target the new hypervisor, or an empty string if none is chosen yet */
 export function risksOf(hosts: readonly Host[], { host, migrating_to }: Place, target: string): Risks {
   if (target === '') return NO_RISKS;
   const named = (name: string | null) => hosts.find((each) => each.name === name);
@@ -26,7 +26,10 @@ export function risksOf(hosts: readonly Host[], { host, migrating_to }: Place, t
   };
 }
 
-/** Before a forced move: a migration may have begun, or a dead hypervisor may have returned, since the user confirmed it. */
+/**
+ * Throws if a forced move has a risk that the user has not confirmed. Since the confirmation, a migration may have begun, or a dead
+ * hypervisor may have returned.
+ */
 export async function refuseUnconfirmed(
   client: Client,
   vms: Iterable<Vm> | AsyncIterable<Vm>,

@@ -55,7 +55,7 @@ export function MoveVm({
 export function MoveAllVms({ client, name: from, onClose }: MoveProps & { readonly name: string }) {
   const [host, setHost] = useState('');
   const hosts = useHosts(client);
-  // A VM that may still be running is confirmed on its own page.
+  // Moving a VM that may still be running must be confirmed on that VM's own page, not here.
   const risks = { ...risksOf(hosts, { host: from, migrating_to: null }, host), rivals: [] };
   const force = needsForce(risks);
   const move = async () => {

@@ -1,3 +1,9 @@
+/*
+ * This folder has the page of a single VM, with its diagnosis (`why.tsx`), NICs, guest configuration, and the dialogs that move, restore,
+ * and edit it. In `edit/`, the dialog changes a `VmDraft` (`draft.ts`), `requests.ts` turns the draft into API requests, and `checks.ts`
+ * refuses a save that would do something other than what the dialog shows.
+ */
+
 import { useState } from 'preact/hooks';
 import type { Vm } from '../../client/client.ts';
 import { Timeline } from '../allocations/timeline.tsx';
@@ -128,7 +134,7 @@ function VrfChoice({ id, vm, vrf }: VrfProps) {
 
 interface ReleaseProps extends Pick<PageProps, 'client'> {
   readonly vm: Vm;
-  /** Undefined: in all VRFs. */
+  /** The VRF in which to release the addresses, or undefined for all VRFs. */
   readonly vrf: string | undefined;
   readonly onClose: () => void;
 }

@@ -9,7 +9,7 @@ import { linkTo } from '../route.ts';
 import { addressesOf } from './edit/draft.ts';
 import { vmPath } from './path.ts';
 
-/** Released addresses among which a host name is looked up. */
+/** The maximum number of released allocations that are loaded to find a VM by its host name. */
 const SEARCHED = 100;
 const REASONS = {
   floating: 'a floating address',
@@ -19,13 +19,13 @@ const REASONS = {
 
 interface RestoreProps {
   readonly client: Client;
-  /** Absent: the user names the VM. */
+  /** The VM to restore. If it is absent, the user enters an ID or a host name. */
   readonly id?: string;
   readonly vrf?: string | undefined;
   readonly onClose: () => void;
 }
 
-/** Brings back a deleted VM, after a preview of what it gets. */
+/** The dialog that restores a deleted VM, with a preview of the result. */
 export function RestoreVm({ client, id, vrf, onClose }: RestoreProps) {
   const [text, setText] = useState(id ?? '');
   const settled = useSettled(text);
@@ -35,7 +35,7 @@ export function RestoreVm({ client, id, vrf, onClose }: RestoreProps) {
   const vmId = vm?.vm_id ?? text;
   const restore = async () => {
     await client.vms.restore(vmId, { vrf });
-    onClose(); // first, because it changes the URL of the list
+    onClose(); // must come first, because closing changes the list's URL
     location.hash = linkTo('vms', vmId, { vrf: vrf ?? '' });
     return STAY_OPEN;
   };
@@ -57,7 +57,7 @@ export function RestoreVm({ client, id, vrf, onClose }: RestoreProps) {
   );
 }
 
-/** A dry run for the VM with an ID, or else for the only one that had this host name. */
+/** Runs a dry run of the restore for the VM with this ID, or else for the only VM that had this host name. */
 async function previewOf(client: Client, text: string, vrf: string | undefined): Promise<RestoredVm> {
   const tryId = (id: string) => client.vms.restore(id, { vrf, dry_run: true });
   try {

@@ -15,7 +15,7 @@ interface WhyProps extends Pick<PageProps, 'client' | 'live'> {
   readonly vrf: string | undefined;
 }
 
-/** The chain from a VM's allocation to its lease. Only its broken links are unfolded. */
+/** Shows the chain of checks from a VM's allocation to its DHCP lease. Only the failed checks are expanded. */
 export function Why({ client, live, id, vrf }: WhyProps) {
   const [round, setRound] = useState(0);
   const { value: chain, error } = useLoaded(

@@ -3,7 +3,7 @@ import type { Host } from '../../client/client.ts';
 
 type State = readonly [title: string, look: '' | 'good' | 'warn' | 'alarm'];
 
-/** The most important thing that is known about a VM. ippool does not know whether it runs, only when it was seen. */
+/** Returns the label and CSS class of a VM's most important state. ippool knows only when a VM was last seen, not whether it runs. */
 export function stateOf(vm: ListedVm, hosts: readonly Host[]): State {
   const host = hosts.find(({ name }) => name === vm.host);
   const servedBy = ({ networks }: Host) =>

@@ -2,7 +2,7 @@ import { linkTo } from '../route.ts';
 
 const UUID = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
 
-/** What to call a VM where its host name is shown too: by its ID, unless that is a UUID, which nobody knows by heart. */
+/** Returns the name to show for a VM: its ID, or its host name if the ID is a UUID, which nobody knows by heart. */
 export function readableId(id: string, hostname: string): string {
   return hostname !== '' && UUID.test(id) ? hostname : id;
 }
@@ -17,7 +17,7 @@ export function VmLink({ id, hostname = '' }: { readonly id: string; readonly ho
   );
 }
 
-/** A link to the VMs of a hypervisor, and where a VM is going. */
+/** A link to the VMs of a hypervisor, followed by the target of a migration if there is one. */
 export function HostLink(props: {
   readonly host: string | null | undefined;
   readonly target?: string | null | undefined;

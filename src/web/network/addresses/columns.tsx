@@ -26,12 +26,16 @@ const EXCLUSIONS = {
   retired: 'Former gateway, server, or broadcast address',
 } as const satisfies Record<NonNullable<ListedAddress['exclusion']>, string>;
 
-/** `10.1.0.7`, or `10.1.0.8-10.1.0.11`. */
+/** Formats a row as `10.1.0.7` or `10.1.0.8-10.1.0.11`. */
 export function rangeOf({ ip, end_ip }: ListedAddress): string {
   return end_ip === undefined ? ip : `${ip}-${end_ip}`;
 }
 
-/** The columns of a network's addresses. @param editor undefined: the reader may not edit */
+/**
+ * Returns the columns of a network's address list.
+ *
+ * @param editor the client that saves edits, or undefined if the user may not edit
+ */
 export function columnsOf(editor: Client | undefined): Column<ListedAddress>[] {
   const attribute = (name: 'hostname' | 'mac', title: string, noun: string, look: string): Column<ListedAddress> => ({
     name,
@@ -138,7 +142,7 @@ function Addresses({ row: { ip, end_ip, allocation } }: { readonly row: ListedAd
   );
 }
 
-/** Who has the addresses, or why nobody does. */
+/** Shows the owner of a row's addresses, or why they have none. */
 function Owner({
   row: { count, allocation, reservation, cooling, exclusion, last_seen },
 }: {
@@ -161,7 +165,7 @@ function Owner({
   );
 }
 
-/** The device that uses an address which ippool manages, and has not given to it. */
+/** Shows the MAC of a device that was seen using a managed address which ippool has not given to it. */
 function Stranger({ row: { state, last_seen } }: { readonly row: ListedAddress }) {
   const stranger = last_seen?.expected === false ? last_seen.mac : undefined;
   const mac = state === 'allocated' ? last_seen?.conflict_with : stranger;

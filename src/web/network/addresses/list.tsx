@@ -84,7 +84,7 @@ export function AddressList({ client, live, route, can, network, onOpen }: ListP
         columns={[...columnsOf(can('operate') ? client : undefined), actions]}
         filters={FILTERS}
         load={({ filters, ...place }) => client.networks.addresses(id, { ...searchQuery(filters), ...place })}
-        // With the VM, so that a selection or an open field does not follow an address that moves.
+        // The key includes the VM, so that a selection or an open edit field is dropped when the address moves to another VM.
         keyOf={({ ip, allocation }) => (allocation ? `${allocation.id} ${allocation.vm_id ?? ''}` : ip)}
         lookOf={({ state, last_seen }) => (last_seen?.conflict_with === undefined ? state : 'in-conflict')}
         concerns={({ network_id, type }) => network_id === id || type === 'networks_reshaped'}

@@ -1,11 +1,11 @@
-// Refuses a save that would do something other than what the dialog shows.
+// Checks that refuse a save if it would do something other than what the dialog shows.
 import type { DeclaredVm } from '../../../api/schemas/vms.ts';
 import type { Vm } from '../../../client/client.ts';
 import { parseAddress } from '../../../net/address.ts';
 import { contains, parseCidr } from '../../../net/cidr.ts';
 import { removedIn, replacedIn, type VmDraft } from './draft.ts';
 
-/** A declaration would release the addresses that the user has not seen. */
+/** Throws if the VM has changed since the dialog opened, because a declaration would release addresses that the user has not seen. */
 export function refuseOutdated(shown: Vm | undefined, current: Vm | null): void {
   if (!shown && current)
     throw new Error(`A VM with the ID ${current.vm_id} already exists: edit it, or choose another ID`);
@@ -24,7 +24,10 @@ export function refuseOutdated(shown: Vm | undefined, current: Vm | null): void 
     );
 }
 
-/** The service knows no rows: it matches addresses by network, and during a replacement pairs new ones with removed ones. */
+/**
+ * Throws if the service could misread an edit. It does not see the dialog's rows: it matches addresses by network, and during a replacement
+ * it pairs new addresses with removed ones.
+ */
 export function refuseAmbiguous(vm: Vm | undefined, draft: VmDraft): void {
   const rows = draft.nics.flatMap(({ addresses }) => addresses);
   for (const { ip, current } of rows) {
@@ -40,7 +43,7 @@ export function refuseAmbiguous(vm: Vm | undefined, draft: VmDraft): void {
     );
 }
 
-/** @param released what the VM loses in a dry run */
+/** Throws if the addresses that a dry run has `released` differ from the losses that the dialog announces. */
 export function refuseUnannounced(vm: Vm | undefined, draft: VmDraft, released: DeclaredVm['released']): void {
   const textOf = (effects: string[]) => effects.sort().join(' and ') || 'keep all addresses';
   const announced = textOf([

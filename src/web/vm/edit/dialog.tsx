@@ -29,7 +29,7 @@ const MAX_CHOICES = 200;
 
 interface VmDialogProps {
   readonly client: Client;
-  /** Absent: a new VM. */
+  /** The VM to edit. It is absent when a VM is being added. */
   readonly vm?: Vm;
   readonly vrf?: string | undefined;
   /** Whether the user may change single allocations. */
@@ -39,7 +39,7 @@ interface VmDialogProps {
 
 /** Adds or edits a VM. */
 export function VmDialog({ client, vm: latest, vrf, canUpdate = false, onClose }: VmDialogProps) {
-  const [vm] = useState(latest); // the page goes on loading it
+  const [vm] = useState(latest); // keeps the VM as it was when the dialog opened, while the page reloads it
   const [draft, setDraft] = useState(() => draftOf(vm));
   const change = (part: Partial<VmDraft>) => setDraft({ ...draft, ...part });
   const place = { hosts: useHosts(client), from: vm?.host ?? null };
@@ -68,7 +68,7 @@ export function VmDialog({ client, vm: latest, vrf, canUpdate = false, onClose }
     if (vm) refuseUnannounced(vm, draft, await dryRun(requests));
     for (const { send } of requests) await send({});
     if (vm) return undefined;
-    onClose(); // first, because it changes the URL of the list
+    onClose(); // must come first, because closing changes the list's URL
     location.hash = linkTo('vms', draft.id);
     return STAY_OPEN;
   };

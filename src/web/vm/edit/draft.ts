@@ -3,13 +3,13 @@ import type { Vm } from '../../../client/client.ts';
 type Nic = Vm['nics'][number];
 type Address = Nic['addresses'][number];
 
-/** What the dialog of a VM shows. An empty text is a value that is not set. */
+/** The contents of the dialog that edits a VM. An empty string means that a value is not set. */
 export interface VmDraft {
   readonly id: string;
   readonly hostname: string;
   readonly description: string;
   readonly host: string;
-  /** Separated by commas or spaces. */
+  /** The aliases, separated by commas or spaces. */
   readonly aliases: string;
   readonly ptr: string;
   readonly nics: readonly NicDraft[];
@@ -20,16 +20,16 @@ export interface NicDraft {
   readonly mac: string;
   readonly isPrimary: boolean;
   readonly addresses: readonly AddressDraft[];
-  /** Absent: the NIC is new. */
+  /** The NIC as it is stored. It is absent for a new NIC. */
   readonly current?: Nic;
 }
 
 export interface AddressDraft {
   readonly network: string;
   readonly ip: string;
-  /** Whether its gateway is chosen over the others of the primary NIC. */
+  /** Whether this address's gateway is preferred to the other gateways of the primary NIC. */
   readonly isPreferred: boolean;
-  /** Absent: the address is new. */
+  /** The address as it is stored. It is absent for a new address. */
   readonly current?: Address;
 }
 
@@ -38,8 +38,8 @@ export const NEW_ADDRESS = { network: '', ip: '', isPreferred: false } as const;
 export const addressesOf = ({ nics }: Vm): Address[] => nics.flatMap(({ addresses }) => addresses);
 
 /**
- * Whether a declaration can repeat the NICs of a VM as they are. It would name the NIC of a VM that a hook or an import has made, close
- * the gaps between the positions of an agent's NICs, and refuse two NICs with one name.
+ * Whether a VM can be declared again (with PUT) without changing its NICs. A declaration would give a name to the unnamed NIC that a hook
+ * or an import has created, close the gaps between the positions of an agent's NICs, and refuse two NICs with the same name.
  */
 export function isDeclarable(vm: Vm): boolean {
   const nics = vm.nics.filter(({ addresses }) => addresses.some(({ declared }) => declared));
@@ -51,9 +51,8 @@ export function isDeclarable(vm: Vm): boolean {
 export const isPlain = ({ end_ip, floating }: Address): boolean => end_ip === undefined && !floating;
 
 /**
- * The draft of a declarable VM has exactly its declared addresses: a declaration would release one that is missing, and take over any other.
- *
- * @param vm undefined: a new VM
+ * Creates the draft for a VM, or for a new VM if `vm` is undefined. The draft of a declarable VM has exactly its declared addresses,
+ * because a declaration would release any that is left out, and take over any other that is included.
  */
 export function draftOf(vm: Vm | undefined): VmDraft {
   const isShown = vm && isDeclarable(vm) ? ({ declared }: Address) => declared : isPlain;
@@ -87,7 +86,7 @@ export function preferredOf(nic: Nic | undefined): Address[] {
   return all.every(({ primary }) => primary) ? [] : marked;
 }
 
-/** A NIC with the first name that no other has. */
+/** Returns a new NIC with the first unused name of the form `ethN`. */
 export function newNic(others: readonly { readonly name: string }[]): NicDraft {
   const names = new Set(others.map(({ name }) => name));
   let number = 0;
@@ -105,7 +104,7 @@ export function newIpsOf({ addresses }: NicDraft): string[] {
   return addresses.flatMap(({ ip, current }) => (ip === '' || ip === current?.ip ? [] : ip));
 }
 
-/** The existing addresses for which another one was typed. */
+/** Returns the existing addresses that the user has overwritten with another address. */
 export function replacedIn({ nics }: VmDraft): Address[] {
   return nics.flatMap(({ addresses }) =>
     addresses.flatMap(({ ip, current }) => (current && ip !== current.ip ? current : [])),

@@ -2,13 +2,13 @@ import type { ListedNetwork } from '../../../client/client.ts';
 import { Check, Field, Select } from '../../parts.tsx';
 import { type AddressDraft, isPlain, NEW_ADDRESS, type NicDraft } from './draft.ts';
 
-/** The limit of the API. */
+/** The API's limit on the number of networks of one NIC. */
 const MAX_NETWORKS = 4;
 
 interface NicProps {
   readonly nic: NicDraft;
   readonly position: number;
-  /** Undefined: there are too many to choose from a list. */
+  /** The networks to choose from, or undefined if there are too many for a drop-down list. */
   readonly networks: readonly ListedNetwork[] | undefined;
   /** Whether addresses can be added and removed, and the default route chosen. */
   readonly canDeclare: boolean;
@@ -110,7 +110,7 @@ export function NicFields({ nic, position, networks, canDeclare, isOnly, onChang
   );
 }
 
-/** Without a list of networks, a new address has only what the user has typed. */
+/** Returns the CIDR of an address's network. For a new address without a list of networks, it falls back to the typed text. */
 function cidrOf({ network, current }: AddressDraft, networks: NicProps['networks']): string {
   return current?.network ?? networks?.find(({ id }) => id === network)?.cidr ?? network;
 }

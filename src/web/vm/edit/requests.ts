@@ -13,7 +13,7 @@ interface Request {
 
 interface Edit {
   readonly client: Client;
-  /** Undefined: a new VM. */
+  /** The VM to edit, or undefined for a new VM. */
   readonly vm: Vm | undefined;
   readonly vrf: string | undefined;
   readonly draft: VmDraft;
@@ -23,7 +23,10 @@ interface Edit {
   readonly canUpdate: boolean;
 }
 
-/** Changes a VM in place unless its NICs change: a declaration releases what it does not list, and marks the VM as alive. */
+/**
+ * Returns the requests that save an edit. They change the VM in place where possible, because a declaration releases every address that it
+ * does not list, and marks the VM as alive.
+ */
 export function requestsOf(edit: Edit): Request[] {
   const { vm, draft, canUpdate } = edit;
   const updates = updatesOf(edit);
@@ -33,7 +36,7 @@ export function requestsOf(edit: Edit): Request[] {
   return [...updates, ...namingsOf(edit), ...movesOf(edit), ...replacementsOf(edit)];
 }
 
-/** Tries all requests, so that a mistake in one field changes nothing. Returns the addresses that the VM would lose. */
+/** Sends all requests as dry runs, so that a mistake in one field changes nothing. Returns the addresses that the VM would lose. */
 export async function dryRun(requests: readonly Request[]): Promise<DeclaredVm['released']> {
   const released: DeclaredVm['released'] = [];
   for (const { send } of requests) {
