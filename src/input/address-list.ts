@@ -8,7 +8,7 @@ export function saysNoAddress(cell: string): boolean {
   return NO_ADDRESS.test(cell);
 }
 
-/** The MACs of a cell. The list is empty if the cell has anything else. */
+/** Returns the MACs in a cell, or an empty list if the cell contains anything else. */
 export function macsIn(cell: string): string[] {
   const macs = (macIn(cell) === undefined ? (cell.match(/[^\s,;{}]+/g) ?? []) : [cell]).map((word) => macIn(word));
   return macs.every((mac) => mac !== undefined) ? macs : [];

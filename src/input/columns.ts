@@ -4,38 +4,38 @@ import type { HeadingCounter, Row } from './table.ts';
 
 // Decides what each column of a table means.
 
-/** The fields of a kind of table, each with its other headings, best first. Case, blanks, and punctuation do not matter. */
+/** The fields of a kind of table, each with its alternative headings, best first. Case, spaces, and punctuation are ignored. */
 export type Vocabulary = Readonly<Record<string, readonly string[]>>;
 
-/** What the user says that a column means. */
+/** The user's choice of what a column means. */
 export interface ColumnChoice {
   /** A heading, or a position such as `#3`. */
   readonly column: string;
   /** A field, or {@link IGNORE}. */
   readonly field: string;
-  /** Set if the values of the column have decided, instead of the user. */
+  /** Set if the meaning was inferred from the column's values, instead of chosen by the user. */
   readonly isJudged?: true;
 }
 
 export const IGNORE = 'ignore';
 
 export interface Column {
-  /** Counted from 0. */
+  /** The position of the column, from 0. */
   readonly index: number;
   /** As in the file; may be empty. */
   readonly heading: string;
-  /** Undefined: the column is left out. */
+  /** The field that the column provides, or undefined if the column is left out. */
   readonly field: string | undefined;
   /** Whether the user chose its meaning. */
   readonly isChosen: boolean;
-  /** Whether its values decided its meaning. */
+  /** Whether its meaning was inferred from its values. */
   readonly isJudged: boolean;
 }
 
 /** The cells of a row that are not empty, by field. */
 export type Fields = Readonly<Partial<Record<string, string>>>;
 
-/** A heading without what does not matter: `IP-Address:` and `ip_address` have the same key. */
+/** Normalizes a heading for comparison: `IP-Address:` and `ip_address` have the same key. */
 export function keyOf(heading: string): string {
   return heading
     .normalize('NFC')
@@ -51,15 +51,15 @@ export function columnNameOf({ cells }: Row, index: number): string {
   return isUnique ? onOneLine(heading) : `#${index + 1}`;
 }
 
-/** Whether a choice is about a column. */
+/** Whether a choice refers to this column. */
 export function isChoiceOf({ column }: ColumnChoice, heading: string, index: number): boolean {
   return /^#\d+$/.test(column) ? column === `#${index + 1}` : keyOf(column) !== '' && keyOf(column) === keyOf(heading);
 }
 
 /**
- * Recognizes the header of a kind of table.
+ * Returns a function that counts the known headings in a row, which is how the header of a table is recognized.
  *
- * @param required a header has at least one of these fields
+ * @param required a row counts as a header only if it has at least one of these fields
  */
 export function headingCounter(
   vocabulary: Vocabulary,
@@ -78,9 +78,9 @@ export function headingCounter(
 }
 
 /**
- * Gives each field the column with its best heading.
+ * Assigns each field to the column whose heading matches it best.
  *
- * @throws PoolError `import_refused` if two columns have that heading
+ * @throws PoolError `import_refused` if two columns match a field equally well
  */
 export function matchColumns(
   { line, cells }: Row,
@@ -118,7 +118,7 @@ export function matchColumns(
 /** Reads rows by their columns, and notices which columns are left out. */
 export class ColumnReader {
   readonly #columns: readonly Column[];
-  /** Columns without a heading are worth a warning only if they have content. */
+  /** The unused columns that have content. A column without a heading deserves a warning only then. */
   readonly #filled = new Set<number>();
   readonly #withAddresses = new Set<number>();
 
@@ -126,7 +126,7 @@ export class ColumnReader {
     this.#columns = columns;
   }
 
-  /** A row has no fields if all of them would come from merged cells above it: it only continues that row. */
+  /** Returns the fields of a row. It returns none if all would come from merged cells above, because the row is then a continuation. */
   read({ cells, merged }: Row): Fields {
     const fields: Record<string, string> = {};
     cells.forEach((cell, index) => {
@@ -150,7 +150,7 @@ export class ColumnReader {
       .map(({ heading, index }) => heading.toLowerCase().replaceAll(/[\s-]+/g, '_') || `#${index + 1}`);
   }
 
-  /** Those of the {@link ignored} columns that contain addresses. */
+  /** The {@link ignored} columns that contain addresses. */
   get ignoredAddresses(): Column[] {
     return this.#columns.filter(({ index, isChosen }) => this.#withAddresses.has(index) && !isChosen);
   }

@@ -5,7 +5,7 @@ import { COLUMN_LIMIT, MIB, ROW_LIMIT } from './limits.ts';
 import { HEADER_WITHIN, type HeadingCounter, headOf, type Row, rowOf, type Table } from './table.ts';
 
 const SEPARATORS: readonly string[] = [',', ';', '\t', '|'];
-/** Characters that are parsed at once, so that the rows of a large file are never all in memory. */
+/** The number of characters that are parsed at once, so that the rows of a large file are never all in memory. */
 const CHUNK = 16_384;
 /** Maximum number of characters in a row. */
 const ROW_LENGTH = MIB;
@@ -21,7 +21,7 @@ export function readCsv(text: string, file: string, count: HeadingCounter): Tabl
   const lines = countLines(text, file, ROW_LENGTH);
   const [declaration = '', declared] = /^"?sep=(.)"?[,;\t]*(?=\n)/i.exec(text) ?? [];
   const body = text.slice(declaration.length);
-  // The separator is the one that reveals the header, whatever a title contains.
+  // Choose the separator that yields the most known headings, whatever the titles contain.
   const { separator, titles, header } = (declared === undefined ? SEPARATORS : [declared])
     .map((separator) => ({ separator, ...headOf(firstRows(body, file, separator), count) }))
     .reduce((best, other) =>
@@ -43,7 +43,7 @@ export function readCsv(text: string, file: string, count: HeadingCounter): Tabl
   return { titles, header, rows: { [Symbol.iterator]: rows }, lines };
 }
 
-/** @throws PoolError `import_refused` if there are more than {@link ROW_LIMIT}, or one is longer than `maxLength` */
+/** Counts the lines. @throws PoolError `import_refused` if there are more than {@link ROW_LIMIT}, or a line is longer than `maxLength` */
 export function countLines(text: string, file: string, maxLength = Infinity): number {
   let lines = 0;
   for (let from = 0; from < text.length;) {
@@ -98,7 +98,7 @@ function hasSwallowedRows(cell: string, separator: string): boolean {
 interface Chunk {
   readonly records: readonly string[][];
   readonly end: number;
-  /** What is wrong with the row after the records. */
+  /** The error in the row that follows `records`. */
   readonly problem?: string;
 }
 

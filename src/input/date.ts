@@ -2,7 +2,7 @@
 
 export const DATE_ORDERS = ['dmy', 'mdy', 'ymd'] as const;
 
-/** What the user says about the dates of a file. */
+/** The user's settings for reading the dates of a file. */
 export interface DateStyle {
   readonly order?: (typeof DATE_ORDERS)[number] | undefined;
   /** The offset of times that have none: `Z`, or one such as `+01:00`. */
@@ -39,7 +39,7 @@ function ordersOf(text: string, first: string, third: string, { order }: DateSty
   if (/^\d{4}$/.test(first)) return ['ymd'];
   if (/^[a-z]/i.test(first)) return ['mdy'];
   if (order !== undefined && !(order === 'ymd' && third.length === 4)) return [order];
-  // Those who write dots or the name of the month in the middle begin with the day.
+  // Dates with dots, or with the month's name in the middle, begin with the day.
   return /^\d+(?:\.|\W+[a-z])/i.test(text) ? ['dmy'] : DATE_ORDERS;
 }
 

@@ -3,7 +3,7 @@ import { binaryProblemOf, SAVE_AS_UTF8 } from './other-kinds.ts';
 
 export type Encoding = 'utf-8' | 'utf-16le' | 'utf-16be' | 'windows-1252';
 
-/** Receives what the user should know about how a file was read. */
+/** Receives warnings about how a file was read. */
 export type Warn = (text: string) => void;
 
 export interface Decoded {
@@ -31,7 +31,7 @@ export function decode(bytes: Uint8Array, file: string): Decoded {
   if (text.includes('\0')) throw fileError(file, BINARY);
   // Windows programs that write \r\n in text mode produce \r\r\n.
   const lines = text.includes('\r') ? text.replaceAll(/\r\r\n|\r\n?/g, '\n') : text;
-  // Files that were joined have a mark on a later line.
+  // Concatenated files may have a byte order mark on a later line.
   return { text: lines.includes('\uFEFF') ? lines.replaceAll(/^\uFEFF+/gm, '') : lines, encoding };
 }
 
@@ -68,7 +68,7 @@ function decodeAny(bytes: Uint8Array, file: string): Decoded {
   return { text, encoding: 'windows-1252' };
 }
 
-/** Without a byte order mark, ASCII in UTF-16 has a zero in every other byte. */
+/** Detects the Unicode encoding. Without a byte order mark, UTF-16 is recognized by the zero in every other byte of ASCII text. */
 function unicodeOf(bytes: Uint8Array): Encoding {
   if (startsWith(bytes, [0xff, 0xfe])) return 'utf-16le';
   if (startsWith(bytes, [0xfe, 0xff]) || bytes[0] === 0) return 'utf-16be';

@@ -11,7 +11,7 @@ export function lineError(file: string, line: number, problem: string): PoolErro
 }
 
 /**
- * Runs a reader of a file. An error that it did not expect has a message for programmers, so the user gets one about the file instead.
+ * Runs a file reader. An unexpected error has a message meant for programmers, so it is replaced by an error about the file.
  *
  * @throws PoolError of the reader, or `import_refused`
  */

@@ -1,3 +1,10 @@
+/*
+ * This folder reads the files that users bring, without any knowledge of the pool. decode.ts turns bytes into text, and `formatOf` in
+ * this file recognizes the format from the content. A CSV file (csv.ts), a workbook (workbook.ts), or a printed table
+ * (printed-table.ts) becomes a `Table` of rows, and columns.ts maps its headings to fields. hosts/ reads the static hosts of DHCP
+ * servers and similar files. spelling.ts and date.ts normalize values, and other-kinds.ts explains files that cannot be imported.
+ */
+
 import { NETSH_LINE } from './other-kinds.ts';
 import { addressIn } from './spelling.ts';
 
@@ -17,7 +24,7 @@ export type TextFormat =
   | 'ansible'
   | 'table';
 
-/** The beginning of a file that is examined, after the comments at its top. */
+/** How many characters of a file are examined, after the comments at its top. */
 const BEGINNING = 256 * 1024;
 
 const DHCPD = new RegExp(
@@ -28,9 +35,9 @@ const DHCPD = new RegExp(
 
 /** `EXPIRY MAC ADDRESS …`, or the server's own ID. */
 const DNSMASQ_LEASE = /^(?:\d+\s+\S+\s+[\da-f]*[.:][\da-f.:]+\s|duid\s)/i;
-/** As Kea writes it, or as a spreadsheet has saved it again. */
+/** Matches the header of Kea's lease file, as Kea writes it or as a spreadsheet saves it. */
 const KEA_HEADER = /^address,(?:hwaddr|duid),|valid[ _]lifetime.*\bexpire\b|\bexpire\b.*valid[ _]lifetime/i;
-/** A statement that only dhcpd has, wherever it stands in the file. */
+/** Matches a statement that only dhcpd has, anywhere in the examined lines. */
 const DHCPD_LINE =
   /^(?:host\s+\S+\s*\{\s*)?(?:hardware\s+ethernet|fixed-address6?)\s.*;|^subnet\s+[\d.]+\s+netmask\s.*\{/;
 const DNSMASQ_OPTION = /^(?:dhcp-(?:host|range|hostsfile|hostsdir)|host-record|conf-(?:file|dir))\s*=/;
@@ -41,7 +48,7 @@ const ETHERS_LINE = /^(?:[\da-f]{1,2}[:-]){5}[\da-f]{1,2}\s+[\w.:-]+(?:\s|$)/i;
 const MAC_OR_TAG = /^(?:(?:[\da-f*]{1,2}[:-]){5,6}[\da-f*]{1,2}|(?:id|set|tag|net):\S+)$/i;
 const GROUP = /^\[[\w.-]+(?::\w+)?\]$/;
 
-/** Recognizes a decoded text. What nothing else matches is a table. */
+/** Recognizes the format of a decoded text. A text that matches no other format is taken for a table. */
 export function formatOf(text: string): TextFormat {
   const lines = firstLinesOf(text);
   const [first = '', second = first] = lines;
@@ -52,7 +59,7 @@ export function formatOf(text: string): TextFormat {
   if (/^\[\s*(?:[[{\]]|$)/.test(start))
     return text.includes('"ip-address"') && text.includes('"expiry-time"') ? 'libvirt-leases' : 'json';
   if (/^<(?:[?!]|[\w:-]+[\s>])/.test(start) && /<\/|\/>/.test(text)) return 'libvirt';
-  if (NETSH_LINE.test(first)) return 'table'; // it resembles a hosts file, and is refused by name
+  if (NETSH_LINE.test(first)) return 'table'; // it resembles a hosts file, but is refused later with a specific message
   if (DNSMASQ_LEASE.test(first)) return 'dnsmasq-leases';
   if (lines.slice(0, 10).some((line) => KEA_HEADER.test(line))) return 'kea-leases';
   if (DHCPD.test(start) || lines.some((line) => DHCPD_LINE.test(line))) return 'dhcpd';
@@ -60,14 +67,15 @@ export function formatOf(text: string): TextFormat {
   if (isHostsfile(lines.slice(0, 50))) return 'hostsfile';
   if (isInventory(lines)) return 'ansible';
   if (ETHERS_LINE.test(first) && ETHERS_LINE.test(second)) return 'ethers';
-  if (/^\S+ dev \S+ /.test(first)) return 'table'; // the output of ip neighbor, which is refused by name
+  // the output of ip neighbor, which is refused later with a specific message
+  if (/^\S+ dev \S+ /.test(first)) return 'table';
   // A title may begin with an address too, but then the header follows.
   return HOSTS_LINE.test(first) && HOSTS_LINE.test(second) ? 'hosts' : 'table';
 }
 
 /**
- * Whether each line has the values of `dhcp-host` in any order. A table without a header may look the same, so each line has at most
- * one name and one IPv4 address, and some line has a MAC or a tag, or has its name before its address.
+ * Whether each line has the values of `dhcp-host` in any order. A table without a header may look the same. So each line must have at
+ * most one name and one IPv4 address, and some line must have a MAC or a tag, or a name before its address.
  */
 function isHostsfile(lines: readonly string[]): boolean {
   const shapes = lines.map((line) =>
@@ -99,7 +107,7 @@ function isInventory(all: readonly string[]): boolean {
     /^[^\s,;|=]+\s+(?:\w+=\S*\s+)*ansible_\w+=|^\[[\w.-]+:(?:vars|children)\]$/.test(line) ||
     (HOSTS_LINE.test(line) && /^\S+\s+\w+=/.test(line));
   if (lines.some(hasVariables)) return true;
-  // Without variables, only the hosts tell it from a table with a title in brackets and the heading "ip".
+  // Without variables, only the host lines distinguish an inventory from a table with a title in brackets and the heading "ip".
   const isHost = (line: string) => GROUP.test(line) || /^[\w:-]*[\d.][\w.:[\]-]*$/.test(line);
   return (
     GROUP.test(first) &&
@@ -109,7 +117,7 @@ function isInventory(all: readonly string[]): boolean {
   );
 }
 
-/** Without empty lines and comments. */
+/** Returns the first lines of a text, without empty lines and comments. */
 function firstLinesOf(text: string): string[] {
   const comment = /\s*(?:(?:#|\/\/).*|\/\*[^]*?\*\/)/y;
   let start = 0;

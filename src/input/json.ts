@@ -33,17 +33,17 @@ function isTooDeep(text: string): boolean {
 }
 
 /**
- * The line in which each element of each list begins, for lists that stand in the outermost object; under '' for an
- * outermost list.
+ * Returns the starting line of each element, for each list directly inside the top-level object, by the list's key. The key of a
+ * top-level list is ''.
  *
  *     {"networks":[
  *       {"cidr":"10.1.0.0/16"}]}      networks: [2]
  *
- * @param text JSON that JSON.parse takes
+ * @param text valid JSON
  */
 export function linesOfItems(text: string): ReadonlyMap<string, readonly number[]> {
   const lines = new Map<string, number[]>();
-  const open: string[] = []; // the brackets around
+  const open: string[] = []; // the brackets that are currently open
   let line = 1;
   let key = '';
   let item = false; // whether the next value begins an element

@@ -1,4 +1,4 @@
-// Files that people mistake for ones that ippool reads. Each problem continues a sentence that begins with the name of the file.
+// Recognizes kinds of files that users mistakenly try to import. Each message continues a sentence that begins with the file's name.
 
 export const SAVE_AS_UTF8 = 'save it as UTF-8 (in Excel: "CSV UTF-8")';
 const SAVE = 'save it as .xlsx or CSV';
@@ -21,7 +21,7 @@ const WINDOWS_DHCP = kind(
   'in PowerShell, run Get-DhcpServerv4Scope | Get-DhcpServerv4Lease | Export-Csv leases.csv, and import that file',
 );
 
-/** The first bytes, in hexadecimal. */
+/** Binary formats, recognized by their first bytes in hexadecimal. */
 const BINARY: Kinds = [
   [/^504b(?:0304|0506)/, 'is a workbook or another ZIP archive, not text: save it as CSV, or unpack it'],
   [/^d0cf11e0/, 'is an .xls workbook, or has a password: save it as .xlsx without a password, or as CSV'],
@@ -41,7 +41,7 @@ const BINARY: Kinds = [
   [/^5041523115/, kind('a Parquet file', 'export it as CSV')],
 ];
 
-/** The media type of an OpenDocument file, or the names of the entries, one on each line. */
+/** ZIP-based formats, recognized by the media type of an OpenDocument file, or by the names of the entries, one on each line. */
 const ZIPPED: Kinds = [
   [/opendocument\.spreadsheet/, kind('an OpenDocument spreadsheet (.ods)', SAVE)],
   [/opendocument\./, kind('an OpenDocument text or presentation')],
@@ -51,7 +51,7 @@ const ZIPPED: Kinds = [
   [/^(?:ppt|visio)\//m, kind('a PowerPoint or Visio document')],
 ];
 
-/** The name of the root element. */
+/** XML formats, recognized by the name of the root element. */
 const XML: Kinds = [
   [/^pfsense$/, kind('a configuration of pfSense', COPY_HOSTS)],
   [/^opnsense$/, kind('a configuration of OPNsense', COPY_HOSTS)],
@@ -61,7 +61,7 @@ const XML: Kinds = [
   [/^office:document$/, kind('an OpenDocument file in XML (.fods)', SAVE)],
 ];
 
-/** Lines that only one kind of text has. */
+/** Text formats, recognized by a line that is typical of only that format. */
 const TEXT: Kinds = [
   [NETSH_LINE, WINDOWS_DHCP],
   [
@@ -97,24 +97,27 @@ function problemIn(kinds: Kinds, text: string): string | undefined {
   return kinds.find(([sign]) => sign.test(text))?.[1];
 }
 
-/** Undefined for a file that may be text. */
+/** Returns the message for a known binary format, or undefined if the file may be text. */
 export function binaryProblemOf(bytes: Uint8Array): string | undefined {
   return problemIn(BINARY, Array.from(bytes.subarray(0, 300), (byte) => byte.toString(16).padStart(2, '0')).join(''));
 }
 
-/** For a ZIP archive that is not an .xlsx workbook. @param names of its entries */
+/** Returns the message for a ZIP archive that is not an .xlsx workbook. @param names the names of its entries */
 export function zipProblemOf(bytes: Uint8Array, names: readonly string[]): string {
   // OpenDocument stores its media type first, and without compression.
   const signs = [String.fromCharCode(...bytes.subarray(0, 200)), ...names].join('\n');
   return problemIn(ZIPPED, signs) ?? `is a ZIP archive, but not an .xlsx workbook: ${UNPACK}`;
 }
 
-/** For XML that is not a network of libvirt. */
+/** Returns the message for XML that is not a libvirt network. */
 export function xmlProblemOf(root: string): string {
   return problemIn(XML, root) ?? `is XML with the root <${root}>: expected the output of virsh net-dumpxml`;
 }
 
-/** Ask only about a text in which nothing can be read: a cell of a table may contain any of these lines. */
+/**
+ * Returns the message for a known text format. Call it only if the text cannot be read, because a table's cell may contain any of these
+ * lines.
+ */
 export function textProblemOf(text: string): string | undefined {
   const lines = text
     .slice(0, 64 * 1024)

@@ -30,7 +30,7 @@ export function endsIn(text: string): string[] {
     .map((end) => end.trim());
 }
 
-/** Completes the short end of a range from another address: `20`, `.20`, and `1.20` in IPv4, `2f` and `::2f` in IPv6. */
+/** Completes the abbreviated end of a range from its other end: `20`, `.20`, and `1.20` in IPv4, `2f` and `::2f` in IPv6. */
 export function completed(end: string, other: string): string {
   if (other.includes(':')) {
     const group = /^:{0,2}([\da-f]{1,4})$/i.exec(end)?.[1];
@@ -68,8 +68,8 @@ export function prefixLengthIn(text: string): number | undefined {
 }
 
 /**
- * Also reads `52 54 00 ab cd 01`, `525400-abcd01`, `5254-00ab-cd01`, and `52:54:0:ab:cd:1`; see {@link parseMac}. Undefined for
- * any other text.
+ * Parses a MAC like {@link parseMac}, and also accepts `52 54 00 ab cd 01`, `525400-abcd01`, `5254-00ab-cd01`, and `52:54:0:ab:cd:1`.
+ * Returns undefined for any other text.
  */
 export function macIn(text: string): string | undefined {
   const groups = text.split(/[\s:.-]/, 7);

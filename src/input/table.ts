@@ -2,7 +2,7 @@
 export interface Row {
   /** The line in which it begins, or its number in a sheet; counted from 1. */
   readonly line: number;
-  /** Without blanks around them. */
+  /** The cells, without surrounding whitespace. */
   readonly cells: readonly string[];
   /** The indexes of the cells that are merged with one above them, and have its value. */
   readonly merged?: readonly number[];
@@ -13,12 +13,12 @@ export interface Table {
   readonly sheet?: string;
   /** The rows above the header. */
   readonly titles: readonly Row[];
-  /** The first row, if none has a known heading. */
+  /** The header row; if no row has a known heading, the first row. */
   readonly header: Row;
   readonly rows: Iterable<Row>;
   /** The number of the last line. */
   readonly lines: number;
-  /** What the user should know about how the sheet was read. */
+  /** Warnings about how the sheet was read. */
   readonly remarks?: readonly string[];
 }
 
@@ -44,7 +44,7 @@ export function headOf(first: readonly Row[], count: HeadingCounter): Head {
   return { titles: first.slice(0, index), header: first[index] ?? { line: 1, cells: [] }, known: counts[index] ?? 0 };
 }
 
-/** Undefined for a row without content. */
+/** Builds a row from raw cells, or returns undefined if all of them are empty. */
 export function rowOf(line: number, raw: readonly string[]): Row | undefined {
   const cells = raw.map(trimmed);
   return cells.some((cell) => cell !== '') ? { line, cells } : undefined;
@@ -53,6 +53,6 @@ export function rowOf(line: number, raw: readonly string[]): Row | undefined {
 function trimmed(cell: string): string {
   // Text that is copied from a web page may have zero-width spaces and direction marks.
   const text = cell.trim().replace(/^[\u200B\u200E\u200F]+|(?<![\u200B\u200E\u200F])[\u200B\u200E\u200F]+$/g, '');
-  // In a list of labels, a backslash protects a final blank.
+  // Keep a trailing space that a backslash escapes, as in a list of labels.
   return text.endsWith('\\') ? cell.trimStart().slice(0, text.length + 1) : text;
 }

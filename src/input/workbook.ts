@@ -48,7 +48,7 @@ export async function readWorkbook(bytes: Uint8Array, file: string, count: Headi
   }
 }
 
-/** What the library does not tell about the sheets, in its order. */
+/** Returns the XML and the visibility of each sheet, which the library does not expose, in the library's order. */
 function entriesOf(parts: Parts): { readonly xml: string | undefined; readonly isHidden: boolean }[] {
   const relations = tagsOf(parts.get('xl/_rels/workbook.xml.rels') ?? '', 'Relationship');
   const targets = new Map(relations.map((tag) => [attributeOf(tag, 'Id'), attributeOf(tag, 'Target')]));
@@ -62,8 +62,8 @@ function entriesOf(parts: Parts): { readonly xml: string | undefined; readonly i
 }
 
 /**
- * Gives the value of a merged cell to each of its rows that has other content. Across columns, it stays in the first one:
- * such a cell is usually a heading or a remark, and not a value of each column.
+ * Copies the value of a merged cell to each of its rows that has other content. If it spans columns, only the first column gets the
+ * value, because such a cell is usually a heading or a remark.
  *
  * @param body the rows below the header
  */
@@ -90,7 +90,7 @@ function withMerges(body: readonly Row[], merges: readonly Merge[], lines: numbe
   };
 }
 
-/** Programs store 101 as 101.0 or 1.01E2, too. Digits alone stay as they are, because a double could change them. */
+/** Normalizes a number: programs may store 101 as 101.0 or 1.01E2. Plain digits are kept, because a double could lose precision. */
 function numberAsShown(text: string): string {
   return /^\d+$/.test(text) || Number.isNaN(Number(text)) ? text : String(Number(text));
 }
@@ -148,7 +148,10 @@ function refuseUncalculated(parts: Parts, file: string): void {
   }
 }
 
-/** Without compression: the library would unpack a large sheet in a worker, which the console's content security policy forbids. */
+/**
+ * Zips the parts without compression. Otherwise the library would unpack a large sheet in a worker, which the console's content
+ * security policy forbids.
+ */
 function repack(parts: Parts): Uint8Array {
   return zipSync(Object.fromEntries([...parts].map(([path, xml]) => [path, strToU8(xml)])), { level: 0 });
 }

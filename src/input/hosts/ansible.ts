@@ -35,7 +35,7 @@ export function readAnsible(text: string): StaticHosts {
   return found;
 }
 
-/** A mistyped address, or a pattern such as 10.0.1.[1:9], counts too, so that it is reported as invalid. */
+/** Whether a text looks like an address. A mistyped address or a pattern such as 10.0.1.[1:9] counts, so that it is reported as invalid. */
 function isAddress(text: string): boolean {
   return /^\d+\.[\d.[\]:]+$/.test(text) || addressIn(text) !== undefined;
 }

@@ -40,7 +40,7 @@ export function parseStatements(text: string, file: string): Statement[] {
   return all;
 }
 
-/** The words after a beginning such as `hardware ethernet`, of the first statement that has it. Keywords have any case. */
+/** Finds the first statement that begins with `keywords`, such as `hardware ethernet`, and returns its other words. Ignores case. */
 export function valuesOf(statements: readonly Statement[], ...keywords: readonly string[]): string[] | undefined {
   return statements
     .find(({ words }) => keywords.every((keyword, index) => words[index]?.toLowerCase() === keyword))

@@ -55,7 +55,7 @@ function readHost({ hosts, skipped }: StaticHosts, line: number, values: readonl
   for (const ip of addresses) hosts.push({ line, ip, mac, name, otherNames, unread: otherMacs });
 }
 
-/** `START,END,NETMASK,…` or `START,static,NETMASK,…`. Without a netmask, dnsmasq takes that of its interface. */
+/** Reads a `dhcp-range`: `START,END,NETMASK,…` or `START,static,NETMASK,…`. Without a netmask, dnsmasq uses its interface's netmask. */
 function readRange({ networks, skipped }: StaticHosts, line: number, values: readonly string[]): void {
   const at = values.findIndex((value) => addressIn(value) !== undefined);
   const [start = '', end = '', ...rest] = values.slice(Math.max(at, 0));

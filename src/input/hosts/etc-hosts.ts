@@ -6,7 +6,7 @@ import { noHosts, type StaticHosts } from './static-hosts.ts';
 const NO_MACHINE = /^(?:127\.|0\.0\.0\.0$|255\.255\.255\.255$|::[01]?$|f[ef][\da-f]{2}:)/i;
 const NAME = /^[\p{L}\p{N}_][^=:]*$/u;
 
-/** Reads a hosts file. An address has the names of its first line. */
+/** Reads a hosts file. If an address is on several lines, the names on the first line are used. */
 export function readEtcHosts(text: string): StaticHosts {
   const found = noHosts();
   const lines = new Map<string, number>();
@@ -20,7 +20,7 @@ export function readEtcHosts(text: string): StaticHosts {
     else if (earlier !== undefined) found.skipped.push({ line, reason: `${ip} has its name from line ${earlier}` });
     else {
       lines.set(address, line);
-      // Lists that people write in this form have MACs, netmasks, and remarks too.
+      // Handwritten lists in this format may also have MACs, netmasks, and remarks.
       const mac = words.find((word) => word.split(/[:-]/).length === 6 && macIn(word) !== undefined);
       const isName = (word: string) => word !== mac && NAME.test(word) && addressIn(word) === undefined;
       const name = words.find(isName);

@@ -7,13 +7,13 @@ import { dynamicRange, gatewayOf, noHosts, otherFile, type StaticHosts, withoutA
 type Entry = Readonly<Record<string, unknown>>;
 
 const STRING = String.raw`"[^"\\\n]*(?:\\.[^"\\\n]*)*"?`;
-/** The member that each object gets for its line. */
+/** The name of the field that {@link withLines} adds to each object, with its line number. */
 const LINE = 'ippool-line';
 
 /** Reads the subnets and reservations of Kea. @throws PoolError `usage` for invalid JSON, `import_refused` */
 export function readKea(text: string, file: string): StaticHosts {
   const json = toJson(text, file);
-  readJson(json, file); // its errors quote the user's text, without the added members
+  readJson(json, file); // parse without the added fields first, so that errors refer to the user's text
   const root = readJson(withLines(json), file);
   const found = noHosts();
   // The response to config-get wraps the configuration, and the control agent sends a list of responses.
@@ -48,7 +48,7 @@ function readSubnet(
   if (!cidr) throw lineError(file, line, `has the invalid subnet ${quoted(text)}`);
   const pools = entriesOf(subnet.pools);
   const own = [subnet, ...pools].flatMap(routersOf);
-  // A router of its own that lies outside the subnet is passed on, so that the import reports it.
+  // If the subnet's own router lies outside the subnet, pass it on anyway, so that the import reports it.
   networks.push({ line, cidr, gateway: gatewayOf(cidr, own) ?? own[0] ?? gatewayOf(cidr, inherited) });
   for (const pool of pools) skipped.push(dynamicRange(lineOf(pool), textOf(pool.pool) ?? ''));
 }
@@ -74,7 +74,7 @@ function readReservation({ hosts, skipped }: StaticHosts, entry: Entry): void {
   for (const ip of addresses) hosts.push({ line, ip, mac, name });
 }
 
-/** Rewrites what Kea accepts beyond JSON: three kinds of comments, extra commas, and numbers such as .5, +1, and 007. */
+/** Converts Kea's extensions to plain JSON: three kinds of comments, extra commas, and numbers such as .5, +1, and 007. */
 function toJson(text: string, file: string): string {
   const extensions = new RegExp(String.raw`${STRING}|(?:#|//).*|/\*[^]*?(?:\*/|$)|<\?include`, 'g');
   return text
@@ -89,7 +89,7 @@ function toJson(text: string, file: string): string {
     });
 }
 
-/** JSON.parse tells no positions, so each object that is not empty gets its line as a member. */
+/** Adds a field with the line number to each non-empty object, because JSON.parse does not report positions. */
 function withLines(json: string): string {
   let line = 1;
   return json.replaceAll(new RegExp(String.raw`${STRING}|\n|\{(?=\s*")`, 'g'), (token) => {

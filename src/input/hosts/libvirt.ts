@@ -52,7 +52,7 @@ function rootOf(text: string, file: string): XmlElement {
   throw fileError(file, xmlProblemOf(root?.name ?? ''));
 }
 
-/** Without a netmask, libvirt takes that of the address's class, or 64 bits for IPv6. */
+/** Returns libvirt's default prefix length: that of the address's class, or 64 for IPv6. */
 function usualLengthOf(address: string): number {
   if (address.includes(':')) return 64;
   const first = parseInt(address, 10);

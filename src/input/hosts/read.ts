@@ -1,3 +1,9 @@
+/*
+ * This folder reads the fixed addresses in the configurations of DHCP servers (dhcpd, dnsmasq, Kea, libvirt), in hosts and ethers
+ * files, and in Ansible inventories. `readStaticHosts` picks the reader for a format. Every reader returns `StaticHosts`
+ * (static-hosts.ts): the hosts, their networks, and the entries that it skipped, each with its line number.
+ */
+
 import type { TextFormat } from '../format.ts';
 import { readAnsible } from './ansible.ts';
 import { parseStatements } from './dhcpd-syntax.ts';
@@ -20,7 +26,7 @@ const READERS: Readonly<Partial<Record<TextFormat, (text: string, file: string) 
   libvirt: readLibvirt,
 };
 
-/** Undefined if the format has no static hosts. @throws PoolError `import_refused`, `usage` */
+/** Reads the static hosts in a text, or returns undefined if the format has none. @throws PoolError `import_refused`, `usage` */
 export function readStaticHosts(format: TextFormat, text: string, file: string): StaticHosts | undefined {
   return READERS[format]?.(text, file);
 }

@@ -8,7 +8,7 @@ export interface StaticHost {
   readonly mac?: string | undefined;
   /** The name of the entry, which is often that of the VM. */
   readonly name?: string | undefined;
-  /** Undefined: the same as the name. */
+  /** The host name; if undefined, `name` is used. */
   readonly hostname?: string | undefined;
   readonly otherNames?: readonly string[];
   /** Further MAC addresses or remarks, which are not imported. */
@@ -21,7 +21,7 @@ export interface HostNetwork {
   readonly gateway?: string | undefined;
 }
 
-/** An entry that is about addresses, but gives none to a machine. */
+/** An entry that mentions addresses or hosts but is not imported, with the reason. */
 export interface SkippedEntry {
   readonly line: number;
   readonly reason: string;
