@@ -26,21 +26,21 @@ export interface AddressRowsOptions {
   /** The network that the title or the name of the sheet mentions. */
   readonly titled: TitledNetwork | undefined;
   readonly imply: (network: ImpliedNetwork) => void;
-  /** Learns of the network around an address that has a prefix length, such as `10.0.1.5/23`. */
+  /** Called with the network of an address that has a prefix length, such as `10.0.1.5/23`. */
   readonly onPrefix: (cidr: Cidr) => void;
-  /** Learns of a gateway whose network the row does not describe. */
+  /** Called with a gateway whose network the row does not describe. */
   readonly onGateway: (ip: string) => void;
   /** Whether a row, or the title of its table, says that the range of the row is in use. */
   readonly isInUse: (row: Row) => boolean;
-  /** Learns of a range that has no owner, and whether its row says that it is in use. */
+  /** Called for a range that has no owner, with whether its row says that it is in use. */
   readonly onBareRange: (line: number, range: { readonly isInUse: boolean }) => void;
 }
 
 const IN_USE = /^(?:active|allocated|assigned|reserved|used|in use|static|dhcp|slaac|online|offline|up|down|taken)$/i;
-/** The states of a VM, or of a reservation in Windows DHCP. Its address is in use in all of them. */
+/** The states of a VM, or of a reservation in Windows DHCP. The address is in use in all of these states. */
 const OF_MACHINE =
   /^(?:running|stopped|paused|suspended|saved|frozen|shut ?off|(?:powered ?)?o(?:n|ff)|(?:in)?activereservation)$/i;
-/** Fields that say who or what has an address. */
+/** The fields that identify the owner or the use of an address. */
 const NAMING: readonly string[] = [
   'vm_id',
   'hostname',
@@ -58,7 +58,7 @@ export class AddressRows {
   readonly #options: AddressRowsOptions;
   readonly #fields: ReadonlySet<string | undefined>;
   readonly #hasNames: boolean;
-  /** Things that hold for many rows, by their warning: each is reported once. */
+  /** Warnings that may apply to many rows, keyed by their text so that each is reported once. */
   readonly #notes = new Map<string, { readonly line: number; last: number; count: number }>();
   #titled: TitledNetwork | undefined;
 
@@ -109,7 +109,7 @@ export class AddressRows {
     if (secondMac !== undefined) changes.push('without a MAC, because it has several: give each NIC its own row');
     const primary = flagOf(values.primary);
     if (typeof primary === 'string') changes.push(`without primary ${quoted(primary)}: expected true or false`);
-    // Spreading the parts would take longer than all the rest of this method.
+    // The fields are listed one by one, because spreading the objects would take longer than the rest of this method.
     const item = {
       network: place.network,
       cidr: place.cidr,
@@ -140,7 +140,7 @@ export class AddressRows {
     return { item, changes };
   }
 
-  /** Reports what held for the rows so far. */
+  /** Reports the warnings that have been collected for the rows so far. */
   warnOfRows(warn: Warn): void {
     for (const [text, { line, count }] of this.#notes)
       warn(`${this.#options.file}: line ${line}${count === 1 ? '' : ` and ${count - 1} more`}: ${text}`);
@@ -158,7 +158,7 @@ export class AddressRows {
     const isHost = layout.columns.some(({ field, heading }) => field === 'hostname' && keyOf(heading) !== 'name');
     if ((values.vm_id ?? values.mac ?? (isHost ? values.hostname : undefined)) !== undefined) return;
     const { heading = '', isChosen = false } = layout.columns.find(({ field }) => field === 'ip') ?? {};
-    // The user has said that the ranges are in use, or they are from an export of NetBox or ippool, which lists no others.
+    // The ranges are in use if the user has said so, or if they come from an export of NetBox or ippool, which lists only used ranges.
     if (isChosen || layout.isNetBox || (heading === 'ip' && this.#fields.has('end_ip'))) return;
     const isInUse = IN_USE.test(values.status ?? '') || this.#options.isInUse(row);
     onBareRange(row.line, { isInUse });
@@ -200,7 +200,7 @@ export class AddressRows {
     return { ip, end_ip: end && withoutPadding(end), prefix_length };
   }
 
-  /** The network that a row asks for. One that it only mentions is implied, and added if it is missing. */
+  /** Returns the network that a row asks for. A network that the row merely mentions is recorded as implied, and added if it is missing. */
   #placeOf(values: Fields, ip: string | undefined, vrf: string | undefined, line: number, changes: string[]): Place {
     const { subnet, netmask, prefix, gateway } = values;
     const cidr = isLength(values.cidr) ? undefined : values.cidr;
@@ -223,7 +223,7 @@ export class AddressRows {
         gateway: router !== undefined && isAround(around, router) ? router : undefined,
       });
     } else if (router !== undefined) this.#options.onGateway(router);
-    // A network's address without its length, as in "Network, Netmask, IP", names no network.
+    // A network address without a prefix length, as under the headings "Network, Netmask, IP", does not identify a network.
     return { network: around && addressIn(network ?? '') !== undefined ? undefined : network, cidr };
   }
 

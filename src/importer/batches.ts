@@ -11,18 +11,18 @@ export interface Batch extends Readonly<Record<RowListName, readonly number[]>> 
   readonly isRepeating: boolean;
 }
 
-/** The limits of api/schemas/imports.ts, which would load the schema library. */
+/** The limits in api/schemas/imports.ts, repeated here because importing that file would load the schema library. */
 const MAX_ALLOCATIONS = 50_000;
 export const MAX_NETWORKS = 1000;
 const MAX_BYTES = BULK_BODY_LIMIT - JSON.stringify({ networks: [], allocations: [] }).length;
-/** Of a file that takes several requests anyway: a busy service answers a small one before the connection times out. */
+/** The batch size for a file that needs several requests anyway. It is small so that a busy service answers before the timeout. */
 const PART_ALLOCATIONS = 10_000;
 
 /**
- * Divides the rows of a file into requests. It takes only one, and so a single step, if they fit.
+ * Divides the rows of a file into requests. If they fit, it uses a single request, so that the import is one step.
  *
- * @throws PoolError `import_refused` if it has allocations, and more networks than a request holds; if it takes several
- *   requests, and a second run could not finish it
+ * @throws PoolError `import_refused` if the file has allocations and more networks than fit into a request, or if it needs several
+ *   requests and a second run could not safely finish an interrupted import
  */
 export function batchesOf(rows: FileRows, file: string): Batch[] {
   const [networks, allocations] = [rows.networks.indexes(), rows.allocations.indexes()];
@@ -35,7 +35,7 @@ export function batchesOf(rows: FileRows, file: string): Batch[] {
   const whole = batchesOfGroups(rows, singly(allocations.slice(0, MAX_ALLOCATIONS)), MAX_ALLOCATIONS);
   const fits = whole.length === 1 && allocations.length <= MAX_ALLOCATIONS;
   if (fits) return whole;
-  // An address that the service picks must not be one that a later request asks for.
+  // Send the rows with fixed addresses first, so that the service cannot pick an address that a later request asks for.
   return byAddress(rows, file)
     .filter((some) => some.length > 0)
     .flatMap((some) => batchesOfGroups(rows, singly(some)))

@@ -5,28 +5,28 @@ import { asTags, type VrfNames } from './foreign-names.ts';
 
 // The cells that rows of addresses and rows of networks have in common.
 
-/** Whose headings a table uses. */
+/** Describes which program's headings a table uses. */
 export interface Dialect {
   /**
-   * Whether they are those of another program instead of ours. Its rows need not follow our rules, so that an invalid one is left
-   * out instead of stopping the import.
+   * Whether the headings are those of another program. Its rows need not follow our rules, so an invalid row is left out instead of
+   * stopping the import.
    */
   readonly isForeign: boolean;
   /** Whether it is an export of NetBox or Nautobot, whose roles become tags. */
   readonly isNetBox: boolean;
 }
 
-/** Of addresses and networks that nobody uses. */
+/** The statuses of addresses and networks that are not in use. */
 export const FREE =
   /^(?:released|expired|deprecated|free|available|unused|not used|not in use|unassigned|unallocated|vacant|frei|libre)$/i;
 
 const DASH = /^[-\u2013\u2014]$/;
-/** What other programs write for nothing. */
+/** The words that other programs write for an empty value. */
 const NOTHING = /^(?:none|null|noobject|#?n\/?a)$/i;
-/** In these fields of our own tables, such a word cannot be a value either. */
+/** The fields in which a {@link NOTHING} word counts as empty even in our own tables, because it cannot be a valid value. */
 const NO_WORDS = /^(?:mac|end_ip|expires_at|vlan|netmask)$/;
 
-/** Without the cells that stand for nothing, and without the guards against formulas. */
+/** Drops the cells that stand for an empty value, and removes the escaping that protects against spreadsheet formulas. */
 export function valuesOf(fields: Fields, { isForeign }: Dialect): Fields {
   const values: Record<string, string> = {};
   for (const [field, cell = ''] of Object.entries(fields)) {
@@ -37,7 +37,7 @@ export function valuesOf(fields: Fields, { isForeign }: Dialect): Fields {
   return values;
 }
 
-/** The VRF, description, role, and tags of a row. @param changes receives what is taken in another form */
+/** Returns the VRF, description, role, and tags of a row. @param changes receives a note for each value that is altered */
 export function commonOf(values: Fields, { isForeign, isNetBox }: Dialect, vrfs: VrfNames, changes: string[]) {
   const { vrf, role, tenant, status } = values;
   const description = values.description && onOneLine(values.description);
@@ -61,7 +61,7 @@ export function commonOf(values: Fields, { isForeign, isNetBox }: Dialect, vrfs:
   };
 }
 
-/** What is not a number is passed on as it is, and refused with the rule; so is a number that a double would change. */
+/** Parses a whole number. Other text, and a number too large for a double, is returned unchanged so that the service explains the error. */
 export function wholeOf(cell: string | undefined): number | string | undefined {
   // A spreadsheet may show 10 as 10.00 or 1.0E+01.
   const plain = /^\d(?:\.\d{1,14})?E\+?\d\d?$/i.test(cell ?? '') ? String(Number(cell)) : cell;
@@ -74,7 +74,7 @@ export function flagOf(cell: string | undefined): boolean | string | undefined {
   return /^(?:false|no|0)$/i.test(cell ?? '') ? false : cell;
 }
 
-/** Joins an address and a netmask, from one cell or two. What is neither is passed on, and refused with the rule. */
+/** Joins an address and a netmask, from one cell or two. Any other text is returned unchanged, so that the service explains the error. */
 export function cidrOf({ cidr, netmask }: Fields): string | undefined {
   const [address = '', mask = netmask ?? '', more] = cidr?.split(/[\s/]+/, 3) ?? [];
   const length = prefixLengthIn(mask);
@@ -88,7 +88,7 @@ export function rangeTextOf(first: string | undefined, last: string | undefined)
   return first === undefined || last === undefined ? first : `${first}-${last}`;
 }
 
-/** Whether the cells of a row, or the titles of a table, say that something other than ippool has a range. */
+/** Whether the cells of a row, or the titles of a table, say that a range is used outside ippool, for example by DHCP. */
 export function saysInUse(texts: readonly string[]): boolean {
   return texts.some((text) => /(?<!\b(?:no|non|not|without)[ -])(?:dhcp|dynamic|reserv|exclu)/i.test(text));
 }

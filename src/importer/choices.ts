@@ -4,15 +4,15 @@ import type { DateStyle } from '../input/date.ts';
 import { parseCidr } from '../net/cidr.ts';
 import { isVrfName, VRF_RULE } from '../net/vrf.ts';
 
-// What the user settles where a file leaves it open. Messages name each choice by its flag of `ippool import`.
+// The user's choices where a file is ambiguous. Messages refer to each choice by its flag of `ippool import`.
 
 export const FORMATS = ['csv', 'json'] as const;
 
 export interface ReadChoices {
-  /** Undefined: the content decides. */
+  /** If undefined, the format is detected from the content. */
   readonly format: (typeof FORMATS)[number] | undefined;
   readonly columns: readonly ColumnChoice[];
-  /** The sheets of a workbook to read; empty: all. */
+  /** The sheets of a workbook to read. If the list is empty, all sheets are read. */
   readonly sheets: readonly string[];
   readonly dates: DateStyle;
   /** New names of VRFs, by their names in the file. */

@@ -6,7 +6,7 @@ import type { Row } from '../input/table.ts';
 export interface Evidence extends Column {
   /** See {@link wordsOf}. */
   readonly words: string;
-  /** One for each row of the sample. A placeholder such as `n/a` is empty. */
+  /** One value for each row of the sample. A placeholder such as `n/a` becomes an empty string. */
   readonly values: readonly string[];
 }
 
@@ -44,17 +44,17 @@ export function hasAddresses(column: Evidence): boolean {
 }
 
 /**
- * Whether different machines usually share a value. An occasional duplicate is a mistake in a row, and says nothing about the column.
+ * Whether most of a column's values are shared by different machines. An occasional duplicate is only a mistake in a row.
  *
- * @param machine tells the machines apart; without it, each row is one
- * @param vrf values in different VRFs are not the same
+ * @param machine the column that identifies the machine; without it, each row is a separate machine
+ * @param vrf the column of VRFs; equal values in different VRFs do not count as shared
  */
 export function repeats(column: Evidence, machine: Evidence | undefined, vrf?: Evidence): boolean {
   const isShared = sharingOf(column, machine, vrf);
   return mostly(column, (_, row) => isShared(row));
 }
 
-/** Like {@link repeats}, but no machine has a value of its own. */
+/** Like {@link repeats}, but every value must be shared. */
 export function alwaysRepeats(column: Evidence, machine: Evidence | undefined, vrf?: Evidence): boolean {
   const isShared = sharingOf(column, machine, vrf);
   return column.values.every((value, row) => value === '' || isShared(row));

@@ -3,8 +3,9 @@ import { isObject } from '../input/json.ts';
 type Row = Readonly<Record<string, unknown>>;
 
 /**
- * Rows of the exports of earlier releases, as requests; other rows stay as they are. `export` left out the VRF `default`. In
- * `journal export`, a network had an id, which an import did not keep, a missing VM was "", and times were in milliseconds.
+ * Converts the rows of exports from earlier releases to requests, and leaves other rows unchanged. Their `export` omitted the VRF
+ * `default`. Their `journal export` referred to networks by an ID that an import did not keep, wrote "" for a missing VM, and had times
+ * in milliseconds.
  */
 export function fromEarlierExport(networks: readonly unknown[], allocations: readonly unknown[]): readonly unknown[] {
   const rows = networks.filter(isObject);
@@ -35,7 +36,7 @@ function requestOf({ vm_id, nic, expires_at, ...row }: Row, networks: ReadonlyMa
   };
 }
 
-/** A number that is not a time is passed on, and refused with the rule. */
+/** Formats a time. An invalid number is returned unchanged, so that the service explains the error. */
 function timeOf(milliseconds: number): string | number {
   const date = new Date(milliseconds);
   return Number.isNaN(date.getTime()) ? milliseconds : date.toISOString();

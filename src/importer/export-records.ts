@@ -1,14 +1,14 @@
 import { PoolError } from '../errors.ts';
 import { linesOfItems } from '../input/json.ts';
 
-// What `ippool export` writes. See service/transfer/export-text.ts for the format.
+// Reads the output of `ippool export`. See service/transfer/export-text.ts for the format.
 
 export const LISTS = ['networks', 'reservations', 'allocations', 'released', 'accounts'] as const;
 export type ListName = (typeof LISTS)[number];
 
 export interface ExportRecord {
   readonly list: ListName;
-  /** Where it begins, counted from 1. */
+  /** The line on which the record begins, counted from 1. */
   readonly line: number;
   readonly value: unknown;
 }
@@ -16,7 +16,7 @@ export interface ExportRecord {
 /**
  * The records of a parsed export, whatever its layout and the order of its members.
  *
- * @param text what it was parsed from
+ * @param text the JSON text that the export was parsed from
  * @throws PoolError `usage`
  */
 export function* recordsOfDocument(

@@ -4,7 +4,7 @@ import type { RefusedRow, RowNote } from './totals.ts';
 
 export type RowListName = 'networks' | 'allocations';
 
-/** What a row of a table asks for, or why it asks for nothing. */
+/** The result of converting a table row: a request, or the reason why the row is skipped or invalid. */
 export type Converted =
   | { readonly item: Readonly<Record<string, unknown>>; readonly changes: readonly string[] }
   | { readonly skipped: string }
@@ -24,28 +24,34 @@ export interface Place {
   readonly line: number;
 }
 
-/** Everything that a file asks for, and what becomes of its other rows. The lines of a workbook run on through its sheets. */
+/**
+ * All requests of a file, and notes on the rows that are changed or left out. A workbook's lines are numbered continuously across
+ * sheets.
+ */
 export class FileRows {
   readonly networks = new RowList();
   readonly allocations = new RowList();
   readonly leftOut: RowNote[] = [];
-  /** Rows that are taken in another form. */
+  /** The rows that are imported with changes. */
   readonly changed: RowNote[] = [];
   /** Rows that cannot be turned into a request. */
   readonly invalid: RefusedRow[] = [];
-  /** Whether the file is of another program: its rows need not follow the rules of this one. */
+  /** Whether the file comes from another program, whose rows need not follow ippool's rules. */
   isForeign = false;
   /** Fields that come from columns whose meaning is a guess. */
   readonly guessed = new Set<string>();
   /** The indexes of the allocations that are the second address of their row. A row is still useful without one. */
   readonly seconds = new Set<number>();
-  /** The lines whose range has no owner, so that it may only describe a network, and whether the row says that it is in use. */
+  /**
+   * The lines with a range that has no owner, and so may merely describe a network. Each records whether the row says that it is in
+   * use.
+   */
   readonly bareRanges = new Map<number, { readonly isInUse: boolean }>();
-  /** The fields that a line has from merged cells above it. They may suit only the first row, as a name that must be unique does. */
+  /** The fields that each line inherits from merged cells above it. A value such as a unique name may be valid only for the first row. */
   readonly merged = new Map<number, readonly string[]>();
   /** The gateways that rows name without their network. */
   readonly gateways = new Set<string>();
-  /** The networks that the prefix lengths of addresses describe, by their first address. They are only suggested. */
+  /** The networks implied by the prefix lengths of addresses, by first address. They are only suggested, never added automatically. */
   readonly prefixes = new Map<bigint, Cidr>();
   /** The addresses that the service has found in no network, by their lines. */
   readonly outsideNetworks = new Map<number, string>();
@@ -57,15 +63,15 @@ export class FileRows {
   readonly withHypervisor = new Set<number>();
   /** Whether a table has the names of VMs, as opposed to IDs that were chosen for ippool. */
   hasVmNames = false;
-  /** Those of these names that are not valid IDs. */
+  /** The VM names that are not valid IDs. */
   readonly invalidNames = new Set<string>();
   /** Values under a heading such as `Network` that may be a bridge or a port group, instead of a network of ippool. */
   readonly possibleBridges = new Set<unknown>();
   /** The lines that have several addresses in one cell. */
   readonly withAddressList = new Set<number>();
-  /** The lines whose address another running VM has too. Only the user can say which VM keeps it. */
+  /** The lines whose address is also used by another running VM. Only the user can decide which VM keeps it. */
   readonly conflicting = new Set<number>();
-  /** Whether columns set single labels, so that an allocation keeps its other labels. */
+  /** Whether some columns are mapped to individual labels, in which case an allocation keeps its other labels. */
   hasLabelColumns = false;
   readonly #waitingSeconds = new RowList();
   readonly #implied = new Map<string, ImpliedNetwork>();
@@ -85,7 +91,7 @@ export class FileRows {
     }
   }
 
-  /** Keeps the second address of a row for {@link appendSeconds}. Whatever else happens to the row has been noted with its first address. */
+  /** Keeps the second address of a row for {@link appendSeconds}. The row's other notes were already recorded with its first address. */
   addSecond(line: number, row: Converted): void {
     if ('item' in row) this.#waitingSeconds.add(line, row.item);
     else if ('invalid' in row)
@@ -101,7 +107,7 @@ export class FileRows {
     }
   }
 
-  /** The first gateway that is mentioned counts. */
+  /** Records a network that the file implies. If it is mentioned with several gateways, the first one wins. */
   imply(network: ImpliedNetwork): void {
     const { family, base, prefixLength } = network.cidr;
     const key = `${network.vrf ?? ''} ${family} ${base}/${prefixLength}`;

@@ -10,7 +10,7 @@ export class VrfNames {
   readonly #chosen: ReadonlyMap<string, string>;
   readonly #warn: Warn;
   readonly #names = new Map<string, string>();
-  /** The reverse, for the names that the user did not choose. */
+  /** The original text of each name in `#names`, to detect two VRFs that would get the same name. */
   readonly #originals = new Map<string, string>();
 
   constructor(file: string, chosen: ReadonlyMap<string, string>, warn: Warn) {
@@ -19,7 +19,7 @@ export class VrfNames {
     this.#warn = warn;
   }
 
-  /** The name in a file with our own headings, which the service checks. */
+  /** Returns the name of a VRF in a file with our own headings. It is only renamed if the user chose so; the service validates it. */
   ownName(text: string): string {
     return this.#chosen.get(text) ?? text;
   }
@@ -46,7 +46,7 @@ export class VrfNames {
   }
 }
 
-/** What a tag cannot contain becomes a hyphen, which is a change unless it is a blank. */
+/** Converts texts to tags. Invalid characters become hyphens, which is noted in `changes` unless they were only spaces. */
 export function asTags(texts: readonly string[], changes: string[]): string[] | undefined {
   const tags = texts.map((text) => {
     const tag = asTag(text);

@@ -1,9 +1,10 @@
 import { quoted } from '../input/file-error.ts';
 import { dnsName, MAX_ALIASES } from '../net/host-name.ts';
 
-// People's files have anything in these places, such as `yes` under the heading PTR. That must not cost a row its address.
+// Parses aliases and PTR names. Users' files may have anything in these columns, such as `yes` under the heading PTR, so an invalid
+// value is dropped and the row's address is still imported.
 
-/** The words that can be aliases. @param changes receives what is left out */
+/** Returns the words that are valid aliases. @param changes receives a note on the words that are left out */
 export function aliasesAmong(words: readonly string[], changes: string[]): string[] | undefined {
   const aliases = words.filter((word) => dnsName(word) !== undefined).slice(0, MAX_ALIASES);
   const others = words.filter((word) => !aliases.includes(word));
@@ -14,7 +15,7 @@ export function aliasesAmong(words: readonly string[], changes: string[]): strin
   return aliases.length === 0 ? undefined : aliases;
 }
 
-/** @param changes receives what is left out */
+/** Returns the cell if it is a valid PTR name. @param changes receives a note if it is left out */
 export function ptrIn(cell: string, changes: string[]): string | undefined {
   if (dnsName(cell)?.includes('.')) return cell;
   changes.push(`without ptr ${quoted(cell)}: expected a fully qualified name such as mail.example.org`);

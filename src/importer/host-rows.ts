@@ -9,8 +9,8 @@ import { aliasesAmong } from './further-names.ts';
 import type { ReadOptions } from './table-rows.ts';
 
 /**
- * The static hosts of a DHCP server or a hosts file as requests. The name of a host need not be the ID of its VM, so it becomes the
- * owner only with `--map name=vm_id`.
+ * Converts the static hosts of a DHCP server or a hosts file to requests. The name of a host need not be the ID of its VM, so it
+ * becomes the owner only with `--map name=vm_id`.
  *
  * @throws PoolError `import_refused` if there is nothing to import, `usage`
  */

@@ -1,3 +1,14 @@
+/*
+ * This folder imports a user's file in three steps. `readImportFile` reads it, and returns either an `ExportFile` (ippool's own export)
+ * or `FileRows`, the requests with their line numbers. `checkRows` (import-rows.ts) tries the rows in dry runs, and repairs or leaves
+ * out those that need not stop the import (row-check.ts). `importRows` then sends them in batches (batches.ts). An export is split by
+ * parts.ts instead, and is checked and sent by import-run.ts.
+ *
+ * Most of the code interprets tables, starting in table-rows.ts: vocabulary.ts lists the known headings, inferred-columns.ts and
+ * judged-columns.ts infer the meaning of other columns from their values, layout.ts combines both into a `Layout`, and address-rows.ts
+ * and network-rows.ts convert each row. Totals and notes are reported through totals.ts and outcome.ts.
+ */
+
 import { countLines } from '../input/csv.ts';
 import { fileError, reading } from '../input/file-error.ts';
 import { readStaticHosts } from '../input/hosts/read.ts';
@@ -70,7 +81,10 @@ async function readContent(found: Content, options: ReadOptions): Promise<Export
   return rowsOfTables(joinRvTools(chosen), options, count);
 }
 
-/** Applies --format. The name of a file counts only if its content is nothing known, so that broken JSON is reported as that. */
+/**
+ * Applies --format, and corrects a detected format that is really a table. The extension `.json` counts only if the content is not
+ * recognized, so that broken JSON is reported as such.
+ */
 function overridden(content: Content, { file, choices }: ReadOptions): Content {
   if (content.format === 'workbook') return content;
   const { format, text } = content;
@@ -85,7 +99,7 @@ function overridden(content: Content, { file, choices }: ReadOptions): Content {
   if (hasHeader && /^#[^ #]/.test(first)) return { format: 'table', text };
   if (format === 'hostsfile' && lines.some((line) => /^(?:#|\/\/)/.test(line) && headingsIn(line) > 0))
     return { format: 'table', text };
-  // A title is like a host, and a label is like its variable.
+  // A table's title can look like an Ansible host, and a label like a host variable.
   if (format === 'ansible' && lines.some((line) => headingsIn(line) > 1)) return { format: 'table', text };
   const isBroken = format === 'table' && /\.json$/i.test(file) && !hasHeader;
   return isBroken ? { format: 'json', text } : content;

@@ -20,7 +20,7 @@ export interface RowImportOptions {
   readonly progress: (rows: number, what: string) => Promise<Progress>;
 }
 
-/** Checks all rows of a file against the service, and notes in `rows` which are changed or left out. Changes nothing there. */
+/** Checks all rows of a file in dry runs, and notes in `rows` which are changed or left out. It changes nothing in the service. */
 export async function checkRows(rows: FileRows, options: RowImportOptions): Promise<Totals> {
   const { client, file, isStrict, warn } = options;
   const networks = new KnownNetworks(client, rows);

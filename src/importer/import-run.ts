@@ -15,14 +15,14 @@ export interface ImportRunOptions {
   readonly stopped?: (stop: ImportStop) => void;
 }
 
-/** How far an import has come. */
+/** The state of an import that has stopped partway. */
 export interface ImportStop {
-  /** Of the parts that were imported. */
+  /** The totals of the parts that were imported. */
   readonly totals: Totals;
   readonly failed: ImportPart;
 }
 
-/** What an import would do. Changes nothing. */
+/** Returns what an import would do, without changing anything. */
 export async function checkImport(options: ImportRunOptions): Promise<Totals> {
   const totals = new Totals();
   for await (const part of options.parts()) {
@@ -33,8 +33,8 @@ export async function checkImport(options: ImportRunOptions): Promise<Totals> {
 }
 
 /**
- * Imports part by part, and stops at the first part with refused rows. What is imported by then stays; the same import
- * continues there.
+ * Imports part by part, and stops at the first part with refused rows. The parts imported so far remain, and running the same import
+ * again continues from there.
  */
 export async function runImport(options: ImportRunOptions): Promise<Totals> {
   const totals = new Totals();
@@ -53,7 +53,7 @@ export async function runImport(options: ImportRunOptions): Promise<Totals> {
   return totals;
 }
 
-/** Rows that are refused between the check and the import arrive as an error. */
+/** Sends one import request. If the service responds with an error that lists refused rows, they are returned as a result instead. */
 export async function send(client: ImportClient, request: ImportRequest, dryRun: boolean): Promise<ImportResult> {
   try {
     return await client.import(request, { dryRun });

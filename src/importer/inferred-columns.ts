@@ -21,7 +21,7 @@ import { ADDRESS_FIELDS, NETWORK_FIELDS, RANGE_HEADINGS } from './vocabulary.ts'
 
 /** The number of rows that are examined. */
 export const SAMPLE_ROWS = 100;
-/** Nobody would choose among more. */
+/** The maximum number of alternative readings that the user is offered. */
 const MAX_READINGS = 20;
 
 const SECOND_ADDRESS =
@@ -43,7 +43,7 @@ export type DescribeReading = (choices: readonly ColumnChoice[]) => string;
 const asPairs: DescribeReading = (choices) => choices.map(({ column, field }) => `${column}=${field}`).join(', ');
 
 /**
- * The meanings of columns that only their content reveals, in the form in which the user could have chosen them.
+ * Infers the meanings of columns from their content, and returns them as if the user had chosen them.
  *
  * @throws PoolError `import_refused` if several readings are plausible
  */
@@ -74,7 +74,7 @@ export function inferColumns(
   return [...judged, ...inferFurther(beginning, isInUse, [...choices, ...judged], file)];
 }
 
-/** PowerShell's Export-Csv writes the type of a list instead of its items. */
+/** Refuses a file in which PowerShell's Export-Csv has written the type of a list instead of its addresses. */
 function refuseLostLists(columns: readonly Column[], sample: readonly Row[], file: string): void {
   for (const { heading, index, isChosen } of columns) {
     const value = sample[0]?.cells[index] ?? '';
@@ -138,9 +138,9 @@ function inferFurther(
 }
 
 /**
- * A subnet plan has one row for each network, with the range that its hosts can use. A list of ranges that are in use
- * repeats its networks, leaves part of each for other hosts, or says what the ranges are used for. In doubt, a range counts as
- * in use, because the opposite mistake would give its addresses to VMs.
+ * Whether a table is a subnet plan: one row for each network, with the range that its hosts can use. In contrast, a list of used ranges
+ * repeats its networks, leaves part of each for other hosts, or says what the ranges are used for. When in doubt, a range counts as in
+ * use, because the opposite mistake would give its addresses to VMs.
  */
 function isSubnetPlan(rows: readonly Row[], reader: ColumnReader, isInUse: IsInUse): boolean {
   const planned = rows.flatMap((row) => {

@@ -12,7 +12,7 @@ const MEMBERS = ['networks', 'allocations'] as const;
 /**
  * Reads `{"networks":[…],"allocations":[…]}`, or a list of allocations alone. The service warns of unknown fields in rows.
  *
- * @param value parsed from the text
+ * @param value the parsed `text`
  * @throws PoolError `import_refused`
  */
 export function rowsOfJson(value: unknown, text: string, file: string, warn: (text: string) => void): FileRows {
@@ -47,7 +47,7 @@ export function rowsOfJson(value: unknown, text: string, file: string, warn: (te
   return rows;
 }
 
-/** The unknown fields that have another address than `ip`. */
+/** Returns the names of unknown fields that contain an address other than `ip`. */
 function unreadAddressesOf(allocations: readonly unknown[]): Set<string> {
   const names = new Set<string>();
   for (const row of allocations) {

@@ -18,7 +18,7 @@ import { HYPERVISOR_HEADINGS } from './vocabulary.ts';
 // Decides which columns have the address, the name, and the MAC of a machine, by their values as well as their headings. It never
 // overrules the user's choices or ippool's own headings.
 
-/** The meanings of some columns. */
+/** One interpretation of a table: the field of each of some columns. */
 export type Reading = readonly (readonly [column: Column, field: string])[];
 
 // Words in a heading that say whose address a column has.
@@ -32,7 +32,7 @@ const OF_NO_MACHINE =
 const ADDITIONAL =
   /\b(?:ilo|idrac|ipmi|bmc|oob|nat|public|external|vip|floating|backup|old|previous|second(?:ary)?|other|additional|[2-9])\b/;
 
-/** The keys of headings that may stand above the names of machines, best first. */
+/** The normalized headings of columns that may contain the names of machines, best first. */
 const NAMES: readonly string[] = ['vmname', 'name', 'vm', 'virtualmachine', 'guestname', 'displayname'];
 const VAGUE_NAMES: readonly string[] = ['guest', 'machine', 'machinename', 'instance', 'instancename', 'server'];
 const HOSTS: readonly string[] = ['host', ...HYPERVISOR_HEADINGS].map(keyOf);
@@ -45,7 +45,7 @@ const AS_HEADINGS_SAY: readonly Reading[] = [[]];
 
 export interface Judgment {
   readonly certain: Reading;
-  /** Empty, or the readings between which only the user can decide. */
+  /** The readings that the user must choose from; empty if the table is unambiguous. */
   readonly alternatives: readonly Reading[];
 }
 
@@ -90,7 +90,7 @@ function isOwnAddress({ words }: Evidence): boolean {
   return namesAddresses(words) && (OF_GUEST.test(words) || MAIN.test(words)) && !OF_NO_MACHINE.test(words);
 }
 
-/** The first rows may be VMs that are switched off. */
+/** Whether an empty column is meant for the machines' addresses. The sampled rows may be VMs that are switched off. */
 function awaitsAddresses(column: Evidence): boolean {
   return isEmpty(column) && (isOwnAddress(column) || UNQUALIFIED.test(column.words));
 }
@@ -132,7 +132,7 @@ function listsNetworks(columns: readonly Evidence[]): boolean {
   return !unreadOf(columns).some(isOfMachines);
 }
 
-/** Those that pass a test, or all if none does. */
+/** Returns the columns that pass a test, or all columns if none does. */
 function preferring(columns: readonly Evidence[], test: (column: Evidence) => boolean): readonly Evidence[] {
   return columns.some(test) ? columns.filter(test) : columns;
 }
@@ -156,14 +156,14 @@ function addressReadings(columns: readonly Evidence[]): readonly Reading[] {
   const best = [hasIpv4, (column: Evidence) => !isShared(column), isOwnAddress].reduce(preferring, candidates);
   if (known) return contestedReadings(columns, known, best.filter(isMain), isShared);
 
-  // Of `IP 1` and `IP 2`, the first is the main one. Of `Old IP` and `New IP`, either may be.
+  // With `IP 1` and `IP 2`, the first is the main address. With `Old IP` and `New IP`, either may be.
   const plausible = preferring(best, ({ words }) => !/\b(?:[2-9]|secondary|ilo|idrac|ipmi|bmc)\b/.test(words));
   const [only, other] = plausible;
   if (other) return plausible.map(asAddress);
   if (!only) {
     const empty = unread.find(awaitsAddresses);
     if (empty) return [asAddress(empty)];
-    // `Node IP` or `IP/Subnet` may have the address of the VM after all, which must then not get a new one.
+    // `Node IP` or `IP/Subnet` may hold the VM's address after all, and then the VM must not get a new one.
     const mayBeOwn = ({ words }: Evidence) =>
       OF_HYPERVISOR.test(words) || /^(?:ip|ipv4|address|vm ip|guest ip)\b/.test(words);
     const doubtful = unreadOf(columns).find(
@@ -289,7 +289,10 @@ function macReading(columns: readonly Evidence[]): Reading {
   return only && !other ? [[only, 'mac']] : [];
 }
 
-/** No agent runs on a host of VMware, Nutanix, XCP-ng, or Hyper-V, so a VM that is entered for one could not start anywhere. */
+/**
+ * Ignores columns that name VMware, Nutanix, XCP-ng, or Hyper-V hosts. No agent runs there, so a VM assigned to such a host could not
+ * start anywhere.
+ */
 function formerHostReading(columns: readonly Evidence[]): Reading {
   const hosts = unreadOf(columns).filter(({ heading }) => HOSTS.includes(keyOf(heading)));
   if (!withField(columns, 'vm_id') || hosts.some(({ heading }) => heading === 'host')) return [];
@@ -298,7 +301,7 @@ function formerHostReading(columns: readonly Evidence[]): Reading {
   return isForeign ? hosts.map((host) => [host, IGNORE]) : [];
 }
 
-/** The addresses of hypervisors, DNS servers, and the like. */
+/** Ignores the columns with the addresses of hypervisors, DNS servers, and the like. */
 function unrelatedReading(columns: readonly Evidence[]): Reading {
   // `Host` is still read: as the hypervisor of a VM, or as the host name if no other column has one.
   const hypervisor =

@@ -19,7 +19,7 @@ interface Known {
   readonly ranges?: readonly Range[];
 }
 
-/** The networks of the service and of a file. The service is asked once, and only if a file needs it. */
+/** The networks in the service and in a file. The service is queried at most once, and only if the file needs it. */
 export class KnownNetworks {
   readonly #client: ImportClient;
   readonly #rows: FileRows;
@@ -33,13 +33,13 @@ export class KnownNetworks {
 
   /** Adds the networks that the file implies, unless a known one overlaps them. */
   async addImplied(warn: Warn): Promise<void> {
-    // Of nested ones, the largest holds all of their addresses.
+    // Largest first: if implied networks are nested, the largest one contains all of their addresses.
     const implied = this.#rows.implied.sort((a, b) => a.cidr.prefixLength - b.cidr.prefixLength);
     if (implied.length === 0) return;
     const known = await this.#all();
     const limit = this.#rows.allocations.indexes().length > 0 ? known.length + MAX_NETWORKS : Infinity;
     for (const network of implied) {
-      if (known.length > limit) return; // the file is refused, and comparing each with all others would take long
+      if (known.length > limit) return; // the file will be refused anyway, and comparing all pairs would be slow
       const { cidr, vrf, gateway } = network;
       const other = known.find(
         (each) =>
@@ -60,7 +60,7 @@ export class KnownNetworks {
     }
   }
 
-  /** A guest also reports internal addresses, such as Docker's. The main address of a cell is the first one in a known network. */
+  /** Makes the first address in a known network the main address of a cell. Guests also report internal addresses, such as Docker's. */
   async preferKnown(): Promise<void> {
     const { allocations, withAddressList, seconds } = this.#rows;
     if (withAddressList.size === 0) return;
@@ -84,7 +84,7 @@ export class KnownNetworks {
     }
   }
 
-  /** Warns of each gateway that the file names, but that the network around it could allocate. */
+  /** Warns about each gateway in the file that is not the gateway of the network around it, and so could be allocated. */
   async checkGateways(warn: Warn): Promise<void> {
     const known = this.#rows.gateways.size === 0 ? [] : await this.#all();
     for (const gateway of this.#rows.gateways) {
@@ -95,8 +95,8 @@ export class KnownNetworks {
   }
 
   /**
-   * Leaves out the ranges that only describe a network: as allocations, they would leave it without a free address. Warns of the
-   * others that take most of one.
+   * Leaves out ranges that merely describe a network, because as allocations they would leave it without a free address. Warns about
+   * other ranges that cover most of a network.
    */
   async checkBareRanges(warn: Warn): Promise<void> {
     const rows = this.#rows;
@@ -113,9 +113,9 @@ export class KnownNetworks {
       const size = 1n << BigInt(bits);
       const network = `${formatAddress(family, first - (first % size))}/${BITS[family] - bits}`;
       const others = size - (last - first + 1n);
-      // Two addresses of a tiny network are more likely in use.
+      // In a tiny network, a range of two addresses is more likely to be really in use.
       if (!known.has(network) || size < 8n || 2n * others >= size) continue;
-      // The others may be the network address, the broadcast address, and the gateway.
+      // The three addresses outside the range may be the network address, the broadcast address, and the gateway.
       const share = `${others <= 3n ? 'the whole' : 'most of the'} network ${network}`;
       if (others > 3n || bare.isInUse)
         warn(`The range in ${describePlace(rows.placeOf(line))} counts as in use, and takes ${share}`);
@@ -127,7 +127,7 @@ export class KnownNetworks {
     }
   }
 
-  /** Notes which networks would hold the addresses that are in none. */
+  /** Records suggested networks for the addresses that are in no known network. */
   async suggestMissing(): Promise<void> {
     const rows = this.#rows;
     if (rows.outsideNetworks.size === 0) return;
@@ -137,7 +137,7 @@ export class KnownNetworks {
     );
   }
 
-  /** What an address is to a network, if it is not for hosts. @param ip canonical text */
+  /** Describes an address if it is the network address, broadcast address, or gateway of a known network. @param ip in canonical form */
   async roleOf(ip: string): Promise<string | undefined> {
     this.#roles ??= new Map(
       (await this.#all()).flatMap(({ cidr, gateway }) => [

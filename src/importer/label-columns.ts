@@ -10,10 +10,10 @@ import { choiceError } from './choices.ts';
 const PREFIX = 'label:';
 const KEY = /^[A-Za-z0-9](?:[\w./-]{0,61}[A-Za-z0-9])?$/;
 
-/** Stands for all such fields in a list of what `--map` accepts. */
+/** The placeholder for all label fields in the list of fields that `--map` accepts. */
 export const ANY_LABEL = `${PREFIX}KEY`;
 
-/** Undefined for a field that is not a label. */
+/** Returns the key of a field such as `label:owner`, or undefined if the field is not a label. */
 export function labelKeyOf(field: string): string | undefined {
   return field.startsWith(PREFIX) ? field.slice(PREFIX.length) : undefined;
 }
@@ -36,7 +36,7 @@ export function labelFieldsOf(choices: readonly ColumnChoice[]): Vocabulary {
   return Object.fromEntries(choices.flatMap(({ field }) => (labelKeyOf(field) === undefined ? [] : [[field, []]])));
 }
 
-/** Adds the cells of such columns to the field `labels`. They replace a label with the same key. */
+/** Adds the cells of the label columns to the field `labels`. They replace a label with the same key. */
 export function withLabels(values: Fields, choices: readonly ColumnChoice[]): Fields {
   const added = choices.flatMap(({ field }) => {
     const [key, cell] = [labelKeyOf(field), values[field]];

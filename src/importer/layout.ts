@@ -17,7 +17,7 @@ import { namesAddresses, wordsOf } from './column-evidence.ts';
 import { labelFieldsOf } from './label-columns.ts';
 import { ADDRESS_FIELDS, FOREIGN_FIELDS, HYPERVISOR_HEADINGS, NETWORK_FIELDS } from './vocabulary.ts';
 
-/** How a table is understood. Its header decides, with the user's choices and those of inferred-columns.ts. */
+/** How a table is interpreted. It follows from the header, the user's choices, and the choices inferred in inferred-columns.ts. */
 export interface Layout extends Dialect {
   readonly list: 'networks' | 'allocations';
   readonly columns: readonly Column[];
@@ -26,7 +26,7 @@ export interface Layout extends Dialect {
 /** What the rows are for: `import` also reads networks, and `allocate --from` reads only requests. */
 export type Purpose = 'import' | 'allocate';
 
-/** What `--map` accepts. */
+/** The fields that `--map` accepts. */
 export const FIELDS: readonly string[] = Object.keys({
   ...ADDRESS_FIELDS,
   second_ip: [],
@@ -37,7 +37,7 @@ export const FIELDS: readonly string[] = Object.keys({
 });
 
 const REQUIRED: readonly string[] = ['ip', 'prefix', 'network', 'network_id', 'cidr', 'subnet', 'vm_id'];
-/** Only an allocation has these. */
+/** The fields that only allocations have, and networks do not. */
 const OF_ALLOCATIONS: readonly string[] = ['ip', 'vm_id', 'nic', 'hostname', 'mac', 'count', 'ttl', 'expires_at'];
 const IP_HEADINGS: ReadonlySet<string> = new Set(['ip', ...(ADDRESS_FIELDS.ip ?? [])].map(keyOf));
 
@@ -46,7 +46,10 @@ export function counterOf(choices: readonly ColumnChoice[]): HeadingCounter {
   return headingCounter({ name: [], kind: [], vlan: [], ...ADDRESS_FIELDS, subnet }, REQUIRED, choices);
 }
 
-/** For a file without a known header. It also accepts any heading that mentions addresses, unless that stands alone like a title. */
+/**
+ * Returns a counter for a file without a known header. It also accepts any heading that mentions addresses, unless the heading is alone
+ * in its row, like a title.
+ */
 export function tolerantCounterOf(choices: readonly ColumnChoice[]): HeadingCounter {
   const count = counterOf(choices);
   return (cells) => {
@@ -132,7 +135,7 @@ export function hasVmNames({ columns, isNetBox }: Layout): boolean {
   return !isExport && columns.some(({ field, heading }) => field === 'vm_id' && !keyOf(heading).endsWith('id'));
 }
 
-/** A column that is left out, but may name the VM, such as `Owner` or `Server`. */
+/** Returns the heading of an unused column that may name the VM, such as `Owner` or `Server`. */
 export function possibleOwnerOf({ list, columns }: Layout): string | undefined {
   if (list === 'networks' || columns.some(({ field }) => field === 'vm_id')) return undefined;
   const isOwner = ({ heading }: Column) => suggestionFor(plainOf(heading), ['vm_id'], () => false) !== undefined;
@@ -140,8 +143,8 @@ export function possibleOwnerOf({ list, columns }: Layout): string | undefined {
 }
 
 /**
- * The fields of columns whose meaning is only a guess, such as `Interface` for `nic`. An invalid value in them is no reason to stop,
- * unlike one that names the owner.
+ * Returns the fields of columns whose meaning is only a guess, such as `Interface` for `nic`. An invalid value in such a field does not
+ * stop the import. `vm_id` is never included, because it names the owner.
  */
 export function guessedFieldsOf({ columns }: Layout): string[] {
   return columns.flatMap(({ heading, field, isChosen }) => {
@@ -162,7 +165,7 @@ function foreignAddressFields(choices: readonly ColumnChoice[]): Vocabulary {
   };
 }
 
-/** `Host` is the hypervisor beside a column of VMs, and the hostname in a table without one. */
+/** Returns the headings for hosts. `Host` means the hypervisor if the table has a column of VMs, and the host name otherwise. */
 function hostFields(hasField: (field: string) => boolean, choices: readonly ColumnChoice[], purpose: Purpose) {
   if (purpose === 'import' && hasField('vm_id')) return { host: HYPERVISOR_HEADINGS };
   if ((hasField('vm_id') && hasField('hostname')) || choices.some(({ field }) => field === 'host')) return { host: [] };

@@ -8,17 +8,17 @@ import type { RowNote } from './totals.ts';
 // The networks that a file needs, but does not describe. Their sizes are guesses, so only the user can add them.
 
 const USUAL_LENGTH = { 4: 24, 6: 64 } as const;
-/** Nobody would check a longer list. */
+/** The maximum number of suggestions, because nobody would review a longer list. */
 const MAX_SUGGESTIONS = 32;
 
-/** Networks around the addresses that are in none. They overlap neither each other nor the known ones. */
+/** Suggests networks for the addresses that are in no network. They overlap neither each other nor the known networks. */
 export function suggestNetworks({ outsideNetworks, prefixes }: FileRows, known: readonly Cidr[]): string[] {
   const suggested: Cidr[] = [];
   for (const ip of outsideNetworks.values()) {
     const address = parseAddress(ip);
     if (!address || suggested.some((cidr) => contains(cidr, address))) continue;
     const stated = [...prefixes.values()].find((cidr) => contains(cidr, address));
-    // A known network around the address is in another VRF.
+    // If a known network contains the address, it must be in another VRF, so it is no obstacle.
     const taken = [...known.filter((cidr) => !contains(cidr, address)), ...suggested];
     let length = stated?.prefixLength ?? USUAL_LENGTH[address.family];
     const around = () => enclosingNetwork(`${ip}/${length}`);
@@ -52,13 +52,13 @@ export function implyChosen(rows: FileRows, networks: readonly string[]): void {
     throw choiceError('add-network', `must contain an address of the file, which ${formatCidr(typo.cidr)} does not`);
 }
 
-/** Undefined if no network is missing. */
+/** Says how many addresses lack a network, or returns undefined if no network is missing. */
 export function describeMissing({ outsideNetworks: { size }, suggestedNetworks }: FileRows): string | undefined {
   if (suggestedNetworks.length === 0) return undefined;
   return `ippool has no network for ${size === 1 ? '1 address' : `${size} addresses`} of the file`;
 }
 
-/** Of the rows that lack a network, only the first is listed; {@link describeMissing} counts them all. */
+/** Keeps only the first note about a missing network; {@link describeMissing} counts them all. */
 export function withoutRepeats<Note extends RowNote>(notes: readonly Note[], rows: FileRows | undefined): Note[] {
   const isMissing = ({ list, line, reason }: RowNote) =>
     list === 'allocations' && rows?.outsideNetworks.has(line) === true && reason.includes('network');

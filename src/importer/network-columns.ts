@@ -5,9 +5,9 @@ import { readJson } from '../input/json.ts';
 import { formatMetadata, parseMetadata } from '../api/metadata-text.ts';
 import { flagOf, wholeOf } from './cells.ts';
 
-// Networks and containers with all of their settings as rows of a CSV file: what `export --networks` writes and `import` takes back.
+// Converts networks and containers with all their settings to and from CSV rows, which `export --networks` writes and `import` reads.
 
-/** How a setting is written. An empty cell is one that is not set, or 0, or false. */
+/** How a setting is written in a cell. An empty cell means not set, 0, or false. */
 type Kind = 'text' | 'whole' | 'flag' | 'list' | 'json';
 
 const SETTINGS: Readonly<Record<string, Kind>> = {
@@ -38,7 +38,7 @@ export function cellsOfNetwork(network: ListedNetwork): string[] {
   });
 }
 
-/** What a row asks for; the service checks it. What is not of its kind goes on as it is, and is refused with the rule. */
+/** Converts a row to a request. A value that cannot be parsed is passed on unchanged, so that the service explains the error. */
 export function networkOf(cells: Fields): Readonly<Record<string, unknown>> {
   const values = NETWORK_COLUMNS.flatMap((name): (readonly [string, unknown])[] => {
     const text = cells[name];
@@ -52,7 +52,7 @@ export function networkOf(cells: Fields): Readonly<Record<string, unknown>> {
   return Object.fromEntries(values);
 }
 
-/** Undefined: it is not of this kind. */
+/** Parses a cell of the given kind. An invalid value yields undefined or the unchanged text. */
 function parse(kind: Kind | undefined, text: string): unknown {
   switch (kind) {
     case 'whole':

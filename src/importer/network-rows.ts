@@ -76,8 +76,8 @@ function listedRow(values: Fields, layout: Layout, vrfs: VrfNames): Converted {
 }
 
 /**
- * The list of ranges in a cell, in their strict form. Under our own heading, an invalid one is passed on and refused with the rule.
- * Under any other heading, the network is worth importing without it.
+ * Returns the ranges in a cell, in canonical form. Under our own heading, an invalid range is passed on, so that the service explains
+ * the error. Under any other heading, it is dropped and the network is still imported.
  */
 function rangesOf(field: 'ranges' | 'excluded', values: Fields, layout: Layout, changes: string[]) {
   const text = field === 'ranges' ? rangeTextOf(values.ranges, values.end_ip) : values.excluded;
@@ -102,7 +102,7 @@ function nest(rows: readonly { row: Converted; readonly isPool: boolean }[]): vo
     const cidr = typeof text === 'string' ? parseCidr(text) : undefined;
     return cidr ? { entry, row, cidr, vrf: typeof vrf === 'string' ? vrf : DEFAULT_VRF } : [];
   });
-  // In this order, what a prefix contains follows it directly.
+  // In this order, each prefix is directly followed by the prefixes that it contains.
   blocks.sort((a, b) => Number(a.vrf > b.vrf) - Number(a.vrf < b.vrf) || compareCidrs(a.cidr, b.cidr));
   let outer: (typeof blocks)[number] | undefined;
   for (const block of blocks) {

@@ -3,7 +3,7 @@ import { describePlace, type FileRows } from './file-rows.ts';
 import type { ImportStop } from './import-run.ts';
 import type { RefusedRow, RowNote, Totals } from './totals.ts';
 
-/** What becomes of the rows of a list. */
+/** How many rows of a list are imported as they are, changed, left out, or refused. */
 export interface ListOutcome {
   readonly list: ListName;
   readonly take: number;
@@ -12,7 +12,7 @@ export interface ListOutcome {
   readonly refuse: number;
 }
 
-/** What becomes of a file. The rows are in the order of their lines. */
+/** The outcome of importing a file. The rows are in the order of their lines. */
 export interface Outcome {
   readonly lists: readonly ListOutcome[];
   readonly changed: readonly RowNote[];
@@ -20,7 +20,7 @@ export interface Outcome {
   readonly refused: readonly RefusedRow[];
 }
 
-/** @param source has the rows that were changed or not sent; an export has none */
+/** @param source provides the rows that were changed or not sent; undefined for an export */
 export function outcomeOf(totals: Totals, source: FileRows | undefined): Outcome {
   const refused = totals.refused.toSorted(byLine);
   const leftOut = [...(source?.leftOut ?? []), ...totals.leftOut].sort(byLine);
@@ -68,7 +68,7 @@ function linesOf(counts: Totals['counts'], ...notes: readonly (readonly RowNote[
   });
 }
 
-/** Such as `Imported 1 network and 2 allocations (1 left out)`. */
+/** Returns a summary such as `Imported 1 network and 2 allocations (1 left out)`. */
 export function sentenceOf({ counts, unchanged }: Totals, leftOut: number, verb: string): string {
   const { networks, reservations, allocations, released, accounts } = counts;
   const parts = [

@@ -28,7 +28,7 @@ export function overlappingRows(allocations: RowList, batches: readonly Batch[])
   return spans.filter((span) => span.batches.size > 1).map(({ rows }) => rows);
 }
 
-/** Undefined for a row with at most one address, and for an invalid one. */
+/** Returns the range that a row asks for, or undefined if the row has at most one address or is invalid. */
 export function rangeOf(row: unknown): Range | undefined {
   if (!isObject(row)) return undefined;
   const { ip, end_ip, prefix, count, prefix_length } = row;

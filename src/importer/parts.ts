@@ -2,24 +2,27 @@ import { BULK_BODY_LIMIT } from '../api/limits.ts';
 import type { ImportRequest } from '../client/client.ts';
 import type { ExportRecord, ListName } from './export-records.ts';
 
-/** What one request imports. */
+/** The contents of one import request. */
 export interface ImportPart {
   readonly request: ImportRequest;
   /** The line of each row. */
   readonly lines: Readonly<Partial<Record<ListName, readonly number[]>>>;
-  /** How many networks an earlier part had, too: the rows of this one need them. It has no others then. */
+  /**
+   * The number of networks that are repeated from an earlier part, because this part's rows need them. If it is not 0, the part has no
+   * new networks.
+   */
   readonly repeated: number;
 }
 
-/** Bytes of the rows of a request. */
+/** The maximum size of the rows in a request, in bytes. */
 const MAX_BYTES = BULK_BODY_LIMIT - 512 * 1024;
-/** Below the limits of api/schemas/imports.ts, which would load the schema library. */
+/** These are within the limits in api/schemas/imports.ts, which is not imported because it would load the schema library. */
 const MAX_ROWS = 40_000;
 const MAX_NETWORKS = 1000;
 
 /**
- * Divides an export into requests. One that fits into a single request is imported all or not at all. Otherwise, the
- * networks come first, and each later part repeats those that its rows are in.
+ * Divides an export into requests. An export that fits into a single request is imported atomically. Otherwise the networks come first,
+ * and each later part repeats the networks that its rows are in.
  */
 export async function* partsOf(
   records: AsyncIterable<ExportRecord> | Iterable<ExportRecord>,

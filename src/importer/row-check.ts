@@ -20,7 +20,7 @@ const NEWER_SETTINGS: readonly string[] = Object.keys(METADATA_FIELDS).filter(
   (name) => !establishedNamesOf('network row').has(name),
 );
 
-/** A row without one of these is still useful. */
+/** A row is still useful without any of these fields. */
 const OPTIONAL: ReadonlySet<string> = new Set([
   ...['hostname', 'mac', 'description', 'tags', 'vm_id', 'nic', 'expires_at', 'role', 'purpose', 'environment'],
   ...['labels', 'aliases', 'ptr', 'host', 'name', 'vlan', 'site', 'region', 'owner', 'gateway'],
@@ -31,13 +31,13 @@ export interface RowCheckOptions {
   readonly client: ImportClient;
   readonly rows: FileRows;
   readonly networks: KnownNetworks;
-  /** Whether a refused row is taken without the refused field, or left out. Otherwise, it stays refused. */
+  /** Whether a refused row is imported without the refused field, or else left out. If false, the row stays refused. */
   readonly isLenient: boolean;
   /** Whether the user wants any invalid row to stop the import. */
   readonly isStrict: boolean;
-  /** Fields that a row may lose in any case. */
+  /** The fields that may be dropped from a refused row even without `isLenient`. */
   readonly expendable: ReadonlySet<string>;
-  /** A name for the NIC with this MAC, unless it is the first of its VM. */
+  /** Returns a name for the VM's NIC with this MAC, or undefined for the VM's first NIC. */
   readonly nicOf: (vm: unknown, mac: unknown) => string | undefined;
 }
 
@@ -125,7 +125,7 @@ async function repair(
   return true;
 }
 
-/** What to do with a row that the service refuses although it is ordinary in a list of VMs. Without `fields`, it is left out. */
+/** Returns the fix for a row that the service refuses although it is common in a list of VMs. Without `fields`, the row is left out. */
 function remedyOf(
   { rows, nicOf }: RowCheckOptions,
   { ip, network, vm_id, nic, mac }: Readonly<Record<string, unknown>>,
@@ -148,7 +148,10 @@ function remedyOf(
   return { reason: `it is the NIC ${name} of ${String(vm_id)}, because it has another MAC`, fields: { nic: name } };
 }
 
-/** Sheets list the gateway, network, and broadcast addresses too. Such a row is an error only if it asks for more. */
+/**
+ * Describes a row that only lists a gateway, network, or broadcast address, as sheets often do. A row that also names a VM or a range
+ * remains an error.
+ */
 async function roleOf(row: Readonly<Record<string, unknown>>, networks: KnownNetworks): Promise<string | undefined> {
   const isPlain = [row.vm_id, row.end_ip, row.count, row.prefix].every((value) => value === undefined);
   return isPlain && typeof row.ip === 'string' ? networks.roleOf(addressIn(row.ip) ?? '') : undefined;

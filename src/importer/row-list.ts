@@ -1,6 +1,6 @@
 /**
- * The rows of a file as requests, with their lines. They are kept as JSON in one buffer outside of the JavaScript heap, where a
- * million objects would not fit beside a data folder.
+ * The rows of a file as requests, with their line numbers. They are kept as JSON in one buffer outside the JavaScript heap, because a
+ * million objects would not fit into the heap together with the state of a data folder.
  */
 export class RowList {
   #bytes = new Uint8Array(64 * 1024);
@@ -8,7 +8,7 @@ export class RowList {
   readonly #encoder = new TextEncoder();
   readonly #decoder = new TextDecoder();
   readonly #starts: number[] = [];
-  /** 0 for a row that was removed. */
+  /** The size of each row in bytes; 0 for a removed row. */
   readonly #sizes: number[] = [];
   readonly #lines: number[] = [];
 
@@ -33,7 +33,7 @@ export class RowList {
     this.#used += size;
   }
 
-  /** The other rows keep their indexes. */
+  /** Removes a row. The other rows keep their indexes. */
   remove(index: number): void {
     this.#sizes[index] = 0;
   }
@@ -55,7 +55,7 @@ export class RowList {
     return this.#lines[index] ?? 1;
   }
 
-  /** Bytes of JSON. */
+  /** Returns the size of a row's JSON, in bytes. */
   sizeOf(index: number): number {
     return this.#sizes[index] ?? 0;
   }

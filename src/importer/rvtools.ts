@@ -4,7 +4,7 @@ import type { Row, Table } from '../input/table.ts';
 
 // RVTools exports a VMware site as some twenty sheets. vNetwork has a row for each NIC, and vInfo has one for each VM.
 
-/** The keys of the headings that are read. The ESXi host is not, because the VM could then start on no other host. */
+/** The normalized headings that are read. The ESXi host is not read, because the VM could then start on no other host. */
 const HEADINGS = {
   vm_id: ['vm'],
   ip: ['ipv4address', 'ipaddress', 'primaryipaddress'],
@@ -31,14 +31,17 @@ export function isRvTools(table: Table): boolean {
   return has('powerstate') && has(...HEADINGS.ip) && has('visdkserver', 'niclabel', 'network1');
 }
 
-/** The meaning of each column of such a table, except for the fields that the user has chosen. */
+/** Returns the meaning of each column of an RVTools table, except for the fields that the user has chosen. */
 export function rvToolsColumns(table: Table, chosen: readonly ColumnChoice[]): ColumnChoice[] {
   const open = Object.entries(HEADINGS).filter(([name]) => !chosen.some(({ field }) => field === name));
   const fields = new Map(open.map(([field, keys]) => [indexOf(table, keys), field]));
   return table.header.cells.map((_, index) => ({ column: `#${index + 1}`, field: fields.get(index) ?? IGNORE }));
 }
 
-/** The lines of running VMs that have an address of an earlier VM. That of a stopped VM may only be outdated. */
+/**
+ * Returns the lines of running VMs whose address an earlier VM also has. Stopped VMs are ignored, because their address may be
+ * outdated.
+ */
 export function conflictingLinesOf(table: Table): number[] {
   const [vmOf, ipsOf, stateOf] = [
     readerOf(table, HEADINGS.vm_id),
@@ -57,7 +60,7 @@ export function conflictingLinesOf(table: Table): number[] {
   return lines;
 }
 
-/** Completes vNetwork from vInfo, which keeps only the rows that add an address or a VM. Other tables stay as they are. */
+/** Merges the data of vInfo into vNetwork. vInfo keeps only the rows that add an address or a VM. Other tables are unchanged. */
 export function joinRvTools(tables: readonly Table[]): readonly Table[] {
   const own = tables.filter(isRvTools);
   const nics = own.find((table) => /vNetwork/i.test(table.sheet ?? '') || indexOf(table, HEADINGS.mac) !== -1);
@@ -94,7 +97,7 @@ export function joinRvTools(tables: readonly Table[]): readonly Table[] {
   return tables.map((table) => joined.get(table) ?? table);
 }
 
-/** The rows of each VM, by a name that no other VM has. Running VMs come first, so that a stopped clone does not get their address. */
+/** Groups rows by VM, under a name that is made unique. Running VMs come first, so that a stopped clone does not get their address. */
 function rowsByVm(table: Table | undefined, hasIds: boolean): Map<string, Row[]> {
   const byVm = new Map<string, Row[]>();
   if (!table) return byVm;

@@ -32,7 +32,7 @@ import { splitByAddress } from './split-row.ts';
 import { checkChoices, headingsOf, nameOf, warnOfUnused } from './tables.ts';
 import { type TitledNetwork, titledNetworkOf } from './titled-network.ts';
 
-/** Under ippool's own headings, any other unknown network is a mistake. */
+/** Matches the name of a bridge or port group. Under ippool's own headings, any other unknown network is an error. */
 const BRIDGE_OR_PORT_GROUP = /^(?:vm|vir|lxd|incus|xen|ovs)?br(?:idge)?[\d-]|\s/;
 
 export interface ReadOptions {
@@ -43,9 +43,9 @@ export interface ReadOptions {
   /** Starts to show the progress through a number of lines. */
   readonly progress?: (lines: number) => Promise<Progress>;
   readonly describeReading?: DescribeReading;
-  /** Learns of all tables of the file, before any is interpreted. */
+  /** Called with all tables of the file, before any is interpreted. */
   readonly onTables?: (tables: readonly Table[]) => void;
-  /** Learns how each header is understood. */
+  /** Called with the interpretation of each header. */
   readonly onLayout?: (table: Table, header: Row, layout: Layout) => void;
 }
 
@@ -107,7 +107,7 @@ function whyIgnored({ header, rows }: Table): string {
 /** The beginning of each section of a table, followed by all of its rows. */
 function* partsOf(table: Table, count: HeadingCounter): Generator<Beginning | Row> {
   let { header } = table;
-  /** The rows that wait for their beginning; undefined once that has been yielded. */
+  /** The rows buffered for the section's sample; undefined once the section's beginning has been yielded. */
   let sample: Row[] | undefined = [];
   for (const row of table.rows) {
     const isHeader = isAddressHeader(row, count) && !isSame(row, header);
@@ -237,7 +237,7 @@ function withRangeExcluded({ ranges, end_ip, excluded, ...others }: Fields): Fie
   return { ...others, excluded: [rangeTextOf(ranges, end_ip), excluded].filter(Boolean).join(',') };
 }
 
-/** What becomes of a row without an address. Returns undefined if it has one, or asks for a free one. */
+/** Returns the outcome for a row without an address, or undefined if the row has an address or asks for a free one. */
 function withoutAddress(values: Fields, { cells }: Row, { columns }: Layout): Converted | undefined {
   const { ip, prefix, end_ip, network, network_id, cidr, subnet } = values;
   const name = values.vm_id ?? values.hostname ?? 'it';
@@ -275,7 +275,7 @@ function readAsPlan({ columns }: Layout): string {
   return `is read as a list of networks, with the addresses that ippool may allocate in ${quoted(heading)}. Existing networks are not changed. ${remedy}`;
 }
 
-/** Recognizes the rows that a sheet has for its readers. */
+/** Returns why a row has no data, such as a repeated header or a total, or undefined for a data row. */
 function whyNoData(row: Row, header: Row, values: Fields): string | undefined {
   if (Object.keys(values).length === 0) return 'it has no value in a known column';
   if (isSame(row, header)) return 'it repeats the header';

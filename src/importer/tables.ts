@@ -10,7 +10,7 @@ import { choiceError } from './choices.ts';
 import { ANY_LABEL, checkLabelField, labelKeyOf } from './label-columns.ts';
 import { isRvTools } from './rvtools.ts';
 
-// What all commands that read tables share.
+// Helpers for all commands that read tables.
 
 export type Content =
   { readonly format: 'workbook'; readonly bytes: Uint8Array } | { readonly format: TextFormat; readonly text: string };
@@ -78,7 +78,7 @@ export function checkChoices(choices: readonly ColumnChoice[], tables: readonly 
   }
 }
 
-/** For a message about a missing column. */
+/** Lists the headings of a table, for a message about a missing column. */
 export function headingsOf(table: Table | undefined): string {
   const headings = table?.header.cells.filter((heading) => heading !== '') ?? [];
   return `found: ${headings.join(', ').slice(0, 200) || 'nothing'}`;

@@ -6,7 +6,7 @@ import type { ImpliedNetwork } from './file-rows.ts';
 export type TitledNetwork = Pick<ImpliedNetwork, 'cidr' | 'gateway'>;
 
 const CIDR = /(?<![\w.:])(?:\d{1,3}(?:\.\d{1,3}){3}|[\da-f]{1,4}:[\da-f:]{1,38}) ?\/ ?[\d.]{0,14}\d/i;
-/** The name of a sheet cannot contain a slash. */
+/** Matches a CIDR in the name of a sheet, such as `10.0.1.0_24`. Such a name cannot contain a slash. */
 const SHEET_CIDR = /(\d+\.\d+\.\d+\.0*\d+)[ _-]+(\d\d?)$/;
 
 /**

@@ -2,7 +2,7 @@ import type { ImportResult } from '../client/client.ts';
 import { LISTS, type ListName } from './export-records.ts';
 import type { ImportPart } from './parts.ts';
 
-/** A row with what became of it. */
+/** A note on why a row was changed, left out, or refused. */
 export interface RowNote {
   readonly list: ListName;
   /** Where the row begins in the file, counted from 1. */
@@ -15,9 +15,9 @@ export interface RefusedRow extends RowNote {
   readonly code: string;
 }
 
-/** What became of all rows of a file, over all requests that it took. */
+/** The results for all rows of a file, summed over all of its requests. */
 export class Totals {
-  /** New and changed ones. */
+  /** The number of new and changed rows in each list. */
   readonly counts: Record<ListName, number> = {
     networks: 0,
     reservations: 0,
@@ -28,7 +28,7 @@ export class Totals {
   unchanged = 0;
   readonly leftOut: RowNote[] = [];
   readonly refused: RefusedRow[] = [];
-  /** Requests that have changed something. */
+  /** The number of requests that have been imported successfully. */
   imported = 0;
 
   add(part: ImportPart, result: ImportResult): void {
@@ -45,7 +45,7 @@ export class Totals {
     this.addRefused(part, result);
   }
 
-  /** A row that is in several requests is noted once. */
+  /** Records the refused rows of a result. A row that is in several requests is recorded once. */
   addRefused({ lines }: ImportPart, { refused }: ImportResult): void {
     const earlier = new Set(refused.length === 0 ? [] : this.refused.map(({ list, line }) => `${list} ${line}`));
     for (const { list, index, field, code, error } of refused) {

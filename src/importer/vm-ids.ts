@@ -7,8 +7,8 @@ import type { ImportClient } from './import-run.ts';
 import { hashOf } from './rivals.ts';
 
 /**
- * Makes IDs for the VMs whose names are not valid ones: `Mail Server` becomes `Mail-Server`. If another VM of the file or the service
- * has that ID, a hash of the name is appended, which does not depend on the order of the rows.
+ * Derives IDs for VMs whose names are not valid IDs: `Mail Server` becomes `Mail-Server`. If another VM in the file or the service has
+ * that ID, a hash of the name is appended, so that the result does not depend on the order of the rows.
  */
 export async function deriveVmIds(rows: FileRows, client: ImportClient): Promise<void> {
   const { allocations, invalidNames } = rows;

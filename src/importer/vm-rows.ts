@@ -11,7 +11,7 @@ const NOT_A_NAME = /^(?:\d+|[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12})$/i;
 type Row = Readonly<Record<string, unknown>>;
 type Known = Pick<NetworkAllocation, 'vm_id' | 'nic' | 'hostname' | 'host' | 'labels'>;
 
-/** Gives the VMs of a sheet their names as host names, and keeps the sheet from overwriting what the service knows better. */
+/** Uses the names of a sheet's VMs as their host names, and keeps the sheet from overwriting more reliable data in the service. */
 export async function completeVms(rows: FileRows, client: ImportClient): Promise<void> {
   const { allocations, withoutHostname, withHypervisor, hasLabelColumns } = rows;
   if (!rows.hasVmNames && withHypervisor.size === 0 && !hasLabelColumns) return;
@@ -39,12 +39,18 @@ export async function completeVms(rows: FileRows, client: ImportClient): Promise
   }
 }
 
-/** A service before 0.3 erases the marks that a row omits. A newer one does not get them back, because they may have changed meanwhile. */
+/**
+ * Whether the service is older than 0.3, and so erases the marks that a row omits. Marks are not resent to a newer service, because
+ * they may have changed in the meantime.
+ */
 async function erasesMarks(client: ImportClient): Promise<boolean> {
   return /^0\.[0-2]\./.test((await client.health()).version);
 }
 
-/** Undefined leaves the host as it is. A sheet does not follow migrations, so it cannot move a VM that has been started or declared. */
+/**
+ * Returns the host to set, or undefined to keep the current one. A sheet does not track migrations, so it must not move a VM that has
+ * been started or declared.
+ */
 function hypervisorOf({ host }: Row, name: string, known: Known | undefined, note: (reason: string) => void): unknown {
   // Under the heading "Host", some sheets repeat the name of the VM.
   if (name === '' || `${String(host)}.`.toLowerCase().startsWith(`${name.toLowerCase()}.`)) return undefined;
@@ -53,7 +59,7 @@ function hypervisorOf({ host }: Row, name: string, known: Known | undefined, not
   return undefined;
 }
 
-/** By {@link keyOf}, for the rows of the file only. */
+/** Reads the existing allocations that match the file's rows, keyed by {@link keyOf}. */
 async function readKnown({ allocations }: FileRows, client: ImportClient): Promise<Map<string, Known>> {
   const wanted = new Set(allocations.indexes().map((index) => keyOf(allocations.at(index))));
   const known = new Map<string, Known>();
@@ -65,7 +71,7 @@ async function readKnown({ allocations }: FileRows, client: ImportClient): Promi
   return known;
 }
 
-/** A row is found by its address, or else by its VM. */
+/** Returns the lookup key of a row: its address, or else its VM, together with its VRF. */
 function keyOf(row: unknown): string {
   return isObject(row) ? JSON.stringify([row.ip ?? row.vm_id, row.vrf]).toLowerCase() : '';
 }
