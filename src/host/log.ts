@@ -3,7 +3,7 @@ import { type LevelWithSilent, type Logger, pino } from 'pino';
 import { redaction } from './redact.ts';
 
 const STDOUT = 1;
-/** The functions that an API needs from the server that it is mounted on. */
+/** The syslog priorities for pino's levels info, warn, error, and fatal. */
 const PRIORITIES: Readonly<Record<string, number>> = { 30: 6, 40: 4, 50: 3, 60: 2 };
 const DEBUG = 7;
 
