@@ -11,7 +11,7 @@ import type { Checked } from '../api/validate.ts';
 import type { PoolError } from '../errors.ts';
 import type { Scope } from '../service/core/scope.ts';
 
-/** What an API needs of the server that it is mounted on. */
+/** The functions that an API needs from the server that it is mounted on. */
 export interface Server {
   readonly health: { readonly ready: boolean };
   /** Identifies the caller, and applies the access rule and the rate limit of one of our own operations. */
