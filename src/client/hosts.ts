@@ -20,11 +20,11 @@ const SILENCE_MS = 45_000;
 /** What an agent tells the service about itself with each request. */
 export interface AgentIdentity {
   readonly version: string;
-  /** Marks of the hardware, each `KIND:HASH`. It is empty if the machine has none. */
+  /** The identifiers of the hardware, each as `KIND:HASH`. The list is empty if the machine has none. */
   readonly machine: readonly string[];
 }
 
-/** Orders a change of a VM among its starts and moves. */
+/** Lets the service order a change of a VM relative to the VM's starts and moves. */
 interface Ordered {
   /** The epoch that the caller has seen last. The service refuses the change if the VM has started or moved since. */
   readonly epoch?: number | undefined;
@@ -42,7 +42,7 @@ export class HostsClient {
 
   constructor(transport: Transport, identity?: AgentIdentity) {
     this.#transport = transport;
-    // These are headers because the first services refuse unknown fields in a body.
+    // These are sent as headers, because early releases of the service refuse unknown fields in a body.
     this.#headers = {
       ...(identity && { 'X-Agent-Version': identity.version }),
       ...(identity?.machine.length ? { 'X-Machine': identity.machine.join(' ') } : {}),
