@@ -53,6 +53,21 @@ describe('the page of a network', () => {
     assert.equal((await map.boundingBox())?.y, before?.y);
   });
 
+  it('allocates the subnet that one selects in a network with a subnet for each VM', async () => {
+    const { client, open } = await consoleSite();
+    const { id } = await client.networks.add({ cidr: '10.158.0.0/24', subnet_length: 30 });
+    const { page, problems } = await open(`#/networks/${id}?tab=map`);
+    const { form, drag, says, choose, axes } = networkPage(page);
+    await drag(33, 33);
+    await says('10.158.0.132/30');
+    assert.deepEqual((await axes.allTextContents()).slice(-2), ['.0.0', '.0.128']);
+    await choose('Allocate');
+    await form.submit('Allocate', { VM: 'vm-subnet' });
+    await says('in use: vm-subnet');
+    assert.equal((await client.networks.map(id)).marks.indexOf('9'), 33);
+    assert.deepEqual(problems, []);
+  });
+
   it('looks closer at a large network with the wheel and by keyboard, down to one address', async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '11.0.0.0/8', name: 'large' });

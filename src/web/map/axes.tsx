@@ -4,7 +4,7 @@ import type { Part } from './part.ts';
 /** Pixels to the left of a map in rows, for the first address of each row. */
 export const ROW_LABEL_WIDTH = 56;
 /** Pixels that a label needs. */
-const [LINE, COLUMN] = [14, 28] as const;
+const [LINE, COLUMN, WIDE_COLUMN] = [14, 28, 48] as const;
 
 interface AxesProps {
   readonly part: Part;
@@ -43,21 +43,20 @@ function Quarters({ part, row }: { readonly part: Part; readonly row: number }) 
 
 function RowsAndColumns({ part, side }: Omit<AxesProps, 'children'>) {
   const { columns, rows } = part.grid;
-  const radix = part.map.prefix.includes(':') ? 16 : 10;
-  const [down, across] = [stepFor(LINE / side), stepFor(COLUMN / side)];
+  const [down, across] = [stepFor(LINE / side), stepFor((part.isExact ? COLUMN : WIDE_COLUMN) / side)];
   return (
     <>
       <div class="map-axis across address">
         {every(across, columns).map((column) => (
           <span key={column} style={{ width: `${across * side}px` }}>
-            +{column.toString(radix)}
+            {part.columnLabel(column)}
           </span>
         ))}
       </div>
       <div class="map-axis down address">
         {every(down, rows).map((row) => (
           <span key={row} style={{ height: `${down * side}px`, lineHeight: `${side}px` }}>
-            {endOf(part.textOf(row * columns))}
+            {part.rowLabel(row)}
           </span>
         ))}
       </div>
@@ -68,10 +67,3 @@ function RowsAndColumns({ part, side }: Omit<AxesProps, 'children'>) {
 /** The smallest power of 2 that is at least this. */
 const stepFor = (cells: number) => 2 ** Math.max(0, Math.ceil(Math.log2(cells)));
 const every = (step: number, count: number) => Array.from({ length: Math.ceil(count / step) }, (_, at) => at * step);
-
-/** The part of an address that differs within a map in rows: `.2.32`, or `:ab20`. */
-function endOf(address: string): string {
-  return address.includes(':')
-    ? address.slice(address.lastIndexOf(':')).padEnd(2, '0')
-    : address.replace(/^\d+\.\d+/, '');
-}

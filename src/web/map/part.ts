@@ -61,6 +61,21 @@ export class Part {
     return `${formatAddress(family, start)}-${formatAddress(family, end)}`;
   }
 
+  /** The end of the first address in a row: `.2.32`, or `:ab20`. */
+  rowLabel(row: number): string {
+    const address = formatAddress(this.#range.family, this.addressOf(row * this.grid.columns));
+    return this.#range.family === 6
+      ? address.slice(address.lastIndexOf(':')).padEnd(2, '0')
+      : address.replace(/^\d+\.\d+/, '');
+  }
+
+  /** What a column adds to the first address in a row: `+28`, or `+2.0` for 512 addresses of IPv4. */
+  columnLabel(column: number): string {
+    const offset = BigInt(column) * this.#size;
+    if (this.#range.family === 6) return `+${offset.toString(16)}`;
+    return `+${formatAddress(4, offset).replace(/^(?:0\.)+/, '')}`;
+  }
+
   /** How many addresses some cells have. */
   sizeOf(first: number, last: number): bigint {
     return BigInt(last - first + 1) * this.#size;

@@ -1,0 +1,22 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { Part } from '../../src/web/map/part.ts';
+
+/** The labels of the second row, and of the first and the eleventh column. */
+function labelsOf(cidr: string, cell_prefix_length: number): string[] {
+  const marks = '.'.repeat(2 ** (cell_prefix_length - Number(cidr.split('/')[1])));
+  const part = new Part({ network_id: 'a', cidr, prefix: cidr, cell_prefix_length, marks, values: [] });
+  return [part.rowLabel(1), part.columnLabel(0), part.columnLabel(10)];
+}
+
+describe('the labels of a map in rows', () => {
+  it('have the end of the first address in a row, and what a column adds to it', () => {
+    assert.deepEqual(labelsOf('10.1.0.0/24', 32), ['.0.32', '+0', '+10']);
+    assert.deepEqual(labelsOf('fd00::/120', 128), [':20', '+0', '+a']);
+  });
+
+  it('count addresses even if each cell is the subnet of a VM', () => {
+    assert.deepEqual(labelsOf('10.1.0.0/24', 30), ['.0.128', '+0', '+40']);
+    assert.deepEqual(labelsOf('10.1.0.0/17', 24), ['.32.0', '+0', '+10.0']);
+  });
+});
