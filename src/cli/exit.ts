@@ -11,7 +11,7 @@ import { oneLine } from './output/printable.ts';
  * a data folder, or the service detects it. The systemd unit does not restart after 2, 65, 74, and 78.
  */
 const EXIT: Readonly<Partial<Record<ErrorCode, number>>> = {
-  node_removed: 0, // as intended: a supervisor does not restart it
+  node_removed: 0, // a removed node exits with success, so that its supervisor does not restart it
   usage: 2,
   invalid_request: 2,
   invalid_address: 2,
@@ -77,5 +77,5 @@ function lineOf(error: unknown, { command, remedy = 'check that the service is r
   if (error instanceof Unreachable)
     return oneLine(error.cause instanceof TlsError ? error.message : `${error.message}: ${remedy}`);
   if (error instanceof PoolError) return oneLine(error.message);
-  return error instanceof Error ? (error.stack ?? error.message) : String(error); // a bug
+  return error instanceof Error ? (error.stack ?? error.message) : String(error); // any other error is a bug, so print its stack
 }

@@ -30,7 +30,7 @@ export async function writeBackup(file: string, lines: AsyncIterable<string>): P
   }
   const temporary = `${file}.tmp`;
   try {
-    await rm(temporary, { force: true }); // another one, with other rights or behind a link, must not receive it
+    await rm(temporary, { force: true }); // a leftover file or link could expose the backup to other users
     await pipeline(
       lines,
       createGzip(COMPRESSION),

@@ -47,7 +47,7 @@ export const watchEvents: Command = {
       );
     let isInterrupted = false;
     const onInterrupted = (error: unknown) => {
-      if (!isInterrupted) printError(error); // once, however long it lasts
+      if (!isInterrupted) printError(error); // report each interruption only once
       isInterrupted = true;
     };
     for await (const event of service.watch({ ...filter, onInterrupted })) {

@@ -67,7 +67,7 @@ export async function connect(
     import('../../compose/compose.ts'),
     import('../../compose/in-process.ts'),
   ]);
-  const isTemporary = isMissing && missingFolder === 'empty'; // a command that reads creates nothing
+  const isTemporary = isMissing && missingFolder === 'empty'; // a read-only command must not create the folder
   const { handle, close } = await withNotice(stderr, db, () => openFolder(isTemporary ? undefined : db, fatal));
   const fetch = fetchOf((request, response) => void handle(request, response));
   return {

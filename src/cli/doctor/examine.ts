@@ -96,7 +96,7 @@ async function agentsTarget(): Promise<Raw> {
     const ready = servers.length > 1 ? await readyNodes(servers, nodeFetch(undefined, clientTls(tls, {}))) : [];
     return { server: ready[0] ?? servers[0], cacert: settings.ca_file };
   } catch {
-    return {}; // checkHypervisor reports it
+    return {}; // checkHypervisor reports this error
   }
 }
 

@@ -29,7 +29,7 @@ export async function* exportNetworks(client: Client): AsyncGenerator<string, vo
 
 /** Writes a file through a temporary file, so a failure leaves an existing file unchanged. @throws PoolError `data_io` */
 export async function writeFile(file: string, text: AsyncIterable<string>): Promise<void> {
-  const isPlain = !existsSync(file) || statSync(file).isFile(); // /dev/stdout is not
+  const isPlain = !existsSync(file) || statSync(file).isFile(); // false for a device such as /dev/stdout
   const written = isPlain ? `${file}.tmp-${process.pid}` : file;
   try {
     await pipeline(text, createWriteStream(written));

@@ -59,7 +59,7 @@ export function fit(
   const sum = (widths: readonly number[]) => widths.reduce((total, width) => total + width + GAP, -GAP);
   while (kept.length > 1 && sum(kept.map(least)) > available) {
     const highest = Math.max(...kept.map(({ rank }) => rank));
-    const dropped = kept.findLast(({ rank }) => rank === highest); // one, for others may have the same rank
+    const dropped = kept.findLast(({ rank }) => rank === highest); // drop only one, even if several have this rank
     kept = kept.filter((column) => column !== dropped);
   }
   // Give the spare width to the shortened columns, beginning with those that need the least, so that many are shown in full. Free text in

@@ -36,7 +36,7 @@ export const install: Command = {
     const { default: unit } = await import('../../../../config/ippool.service');
     const { isPackaged, withPackagePaths } = await import('../../setup/installation.ts');
     await out.write(isPackaged() ? withPackagePaths(unit) : unit);
-    out.stderr.write(isPackaged() ? PACKAGED : STEPS); // not in the file that the unit is written to
+    out.stderr.write(isPackaged() ? PACKAGED : STEPS); // stdout is redirected to the unit file
     return 0;
   },
 };
