@@ -14,19 +14,23 @@ import { digestOf } from './secret.ts';
 import { sessionOf } from './session.ts';
 
 /**
- * Identifies the caller of a request, and refuses what it may not do. Only short bodies are read before that. It takes Node's
- * request, so that the hot path and Koa share it.
+ * Identifies the caller of a request, and refuses an operation that the caller may not use. Only short bodies are read before this check.
+ * It takes Node's request object, so that the hot path and Koa can share it.
  *
  * @throws PoolError `unauthorized`, `forbidden`, `invalid_request`
  */
 export type Identify = (request: IncomingMessage, requestId: string, operation: OperationId) => Scope | Promise<Scope>;
 
-/** The scope of a request, which the router has identified. */
+/** Returns the scope that the router stored when it identified the caller. */
 export function scopeOf(ctx: Context): Scope {
   return ctx.state.scope as Scope;
 }
 
-/** Lets the work of a request that only reads end when its connection closes. @param isRead default: whether it is a GET */
+/**
+ * Returns a scope that lets a read-only request stop its work when the client disconnects.
+ *
+ * @param isRead defaults to true for GET and HEAD
+ */
 export function untilAbandoned(
   { method, res }: Context,
   scope: Scope,
@@ -35,7 +39,7 @@ export function untilAbandoned(
   return isRead ? { ...scope, isAbandoned: () => res.destroyed } : scope;
 }
 
-/** Whether a caller may call another operation, too: for responses that include what that one shows. */
+/** Whether the caller may call an operation. A response checks this before it includes data that belongs to another operation. */
 export function canCall({ role, isApprover, host, join }: Scope, operation: OperationId): boolean {
   if (join) return isPartOfJoining(join, operation);
   return role === undefined || isPermitted({ role, isApprover, host }, OPERATIONS_BY_ID[operation]);
@@ -45,7 +49,7 @@ const ACTOR = /^[\x21-\x7e](?:[\x20-\x7e]{0,126}[\x21-\x7e])?$/;
 /** NetBox's clients send `Token`. */
 const AUTHORIZATION = /^(?:Bearer|Token) +(\S+)$/i;
 
-/** The secret in the header `Authorization`; undefined: there is none. */
+/** Returns the secret in the `Authorization` header, or undefined if the request has none. */
 export function bearerOf({ headers }: IncomingMessage): string | undefined {
   return AUTHORIZATION.exec(headers.authorization ?? '')?.[1];
 }
@@ -60,19 +64,19 @@ export const anonymous = ({ headers }: IncomingMessage, requestId: string): Scop
   });
 };
 
-/** People who have signed in with the provider of the site. */
+/** Identifies users who have signed in with the OIDC provider. */
 export type SignedIn = Pick<Authenticator, 'byAccessToken' | 'bySession'>;
 
 export interface TokenOptions {
   readonly tokens: Pick<TokenTable, 'isEmpty' | 'find' | 'fateOf'>;
-  /** Milliseconds since 1970. */
+  /** Returns the time in milliseconds since 1970. */
   readonly now: () => number;
   readonly authenticator?: SignedIn | undefined;
-  /** Knows what other nodes have committed: one of them may have created an unknown token a moment ago. Absent: there is none. */
+  /** If set, the node catches up with the cluster before it refuses an unknown token, which another node may have just created. */
   readonly store?: { barrier(): Promise<void> } | undefined;
 }
 
-/** Requires a token as soon as there is one, or when people can sign in. Otherwise, everybody is {@link anonymous}. */
+/** Requires authentication if any token exists or OIDC is configured. Otherwise, every caller is {@link anonymous}. */
 export function byToken({ tokens, now, authenticator, store }: TokenOptions): Identify {
   return (request, requestId, operation) => {
     if (tokens.isEmpty && !authenticator) return anonymous(request, requestId);
@@ -84,7 +88,7 @@ export function byToken({ tokens, now, authenticator, store }: TokenOptions): Id
       throw new PoolError('forbidden', `The role ${role} of ${actor} does not permit ${operation}`, { role });
     };
     const secret = sent ?? sessionOf(request);
-    // A JWT; our own tokens have no dots.
+    // A secret with a dot is a JWT, because our own tokens have no dots.
     if (secret?.includes('.') && authenticator) {
       return (sent === undefined ? authenticator.bySession(secret) : authenticator.byAccessToken(secret)).then(
         permitted,
@@ -107,7 +111,7 @@ export function byToken({ tokens, now, authenticator, store }: TokenOptions): Id
   };
 }
 
-/** The APIs of other products borrow the IDs of our operations, so the path must match too. */
+/** Refuses requests that are not part of joining. The APIs of other products reuse our operation IDs, so the path must match too. */
 function requireJoining(join: Join, { url = '' }: IncomingMessage, operation: OperationId): void {
   const [, start = ''] = operation.split(/[ {]/);
   if (isPartOfJoining(join, operation) && url.startsWith(start)) return;

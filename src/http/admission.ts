@@ -31,8 +31,8 @@ function pathOf(ctx: Context): string | null {
 }
 
 /**
- * The checks that apply to every API of the server. They refuse web pages of other sites, and all requests until the history
- * has been read, because free addresses are unknown before.
+ * Creates the middleware with the checks that apply to every API of the server. It refuses requests from web pages of other sites. It also
+ * refuses everything but health checks until the state has been loaded, because the free addresses are not yet known.
  */
 export function admission(options: AdmissionOptions): Middleware {
   const check = admissionCheck(options);
@@ -42,7 +42,10 @@ export function admission(options: AdmissionOptions): Middleware {
   };
 }
 
-/** Makes a test of whether {@link refuseUnreadable} and {@link admission} would pass a request on untouched. Its target must be a plain path. */
+/**
+ * Creates a test for the hot path: would {@link refuseUnreadable} and {@link admission} pass a request on unchanged? The request's target
+ * must be a plain path.
+ */
 export function admissionTest(options: AdmissionOptions): (request: IncomingMessage) => boolean {
   const check = admissionCheck(options);
   return (request) => {
@@ -55,7 +58,7 @@ export function admissionTest(options: AdmissionOptions): (request: IncomingMess
   };
 }
 
-/** Makes a check that throws a refusal, or returns the phase in which the server has admitted the request. */
+/** Creates a check that throws if a request is refused, and otherwise returns the server's current phase. */
 function admissionCheck({ allowedHosts, allowedOrigins, health }: AdmissionOptions) {
   const refuseForeign = foreignRefusal(allowedHosts, allowedOrigins);
   return (request: IncomingMessage, path: string): typeof health.phase => {

@@ -20,11 +20,11 @@ import type { Scope } from '../service/core/scope.ts';
 
 /** An API that shares our server but not our error format, such as one that imitates another product. */
 export interface MountedApi {
-  /** Such as `/NetworkDriver`. All paths below it belong to the API. */
+  /** A path such as `/NetworkDriver`. All paths below it belong to the API. */
   readonly prefix: string;
   /** Converts errors of the checks and of the routes to the API's format. */
   readonly errorHandler: Middleware;
-  /** The routes, with complete paths. Requests that they pass on reach our own routes. */
+  /** The API's routes, with full paths. A request that none of them handles goes on to our own routes. */
   readonly routes: Middleware;
 }
 
@@ -36,46 +36,46 @@ export interface AppOptions {
   readonly useCases: UseCases;
   readonly deliveries: Deliveries;
   readonly health: Health;
-  /** Absent: a single node. */
+  /** Absent on a single node. */
   readonly cluster?: Cluster | undefined;
-  /** Absent as `cluster`. */
+  /** Absent on a single node. */
   readonly clusterLog?: ClusterLog | undefined;
   /** The URL at which other machines reach this node, if the operator has set one. */
   readonly advertiseUrl?: string | undefined;
-  /** The certificate chain that this node presents; absent: no TLS. */
+  /** The certificate chain that this node presents. Absent without TLS. */
   readonly tls?: { readonly current: { readonly cert?: Buffer | undefined } } | undefined;
   readonly version: string;
   readonly isDemo?: true | undefined;
-  /** Host names that clients may use, besides addresses and names without a dot; undefined: any, on a Unix socket. */
+  /** Host names that clients may use, besides IP addresses and names without a dot. Undefined allows any name, for a Unix socket. */
   readonly allowedHosts: readonly string[] | undefined;
   /** Origins of other sites whose pages may use the service. */
   readonly allowedOrigins?: readonly string[];
-  /** Absent: none. */
+  /** The network templates from `--templates`, if any. */
   readonly templates?: Templates | undefined;
   readonly log: Log;
   /** Counts the unknown names in requests. */
   readonly ignoredNames: IgnoredNames;
   /** Whether to log every request. */
   readonly logRequests: boolean;
-  /** How far this replica has caught up; absent: a single node. */
+  /** Reports how far this node's replica has caught up. Absent on a single node. */
   readonly revisions?: Revisions | undefined;
-  /** Absent: a change is complete when it is durable. */
+  /** Delays the response to a change until DHCP and DNS reflect it. If absent, the response is sent once the change is durable. */
   readonly published?: Published | undefined;
-  /** Absent: no DNS server gets updates. */
+  /** Returns the status of DNS updates. Absent if no DNS server is configured. */
   readonly dns?: (() => DnsStatus) | undefined;
-  /** Absent: every caller may do everything. */
+  /** Authenticates requests. If absent, every caller may do everything. */
   readonly identify?: Identify | undefined;
-  /** The pages that sign people in; absent: none. */
+  /** The dependencies of the OIDC sign-in pages. Absent without OIDC. */
   readonly login?: BrowserLogin | undefined;
-  /** The files of the console; absent: browsers get no page. */
+  /** Loads the files of the console. If absent, the console is not served. */
   readonly consoleFiles?: (() => Promise<readonly PageFile[]>) | undefined;
-  /** Absent: nobody is limited. */
+  /** The rate limits. If absent, no caller is limited. */
   readonly limits?: RateLimits | undefined;
-  /** Absent: as many requests at the same time as there are connections. */
+  /** Limits the number of concurrent requests. If absent, only the number of connections limits them. */
   readonly load?: LoadBounds | undefined;
-  /** Counts and traces requests; absent: nobody does. */
+  /** Counts and traces requests. If absent, requests are neither counted nor traced. */
   readonly requests?: Requests | undefined;
-  /** Absent: GET /metrics is 404. */
+  /** If absent, GET /metrics responds with 404. */
   readonly metrics?: Metrics | undefined;
   /** APIs with their own error format, each below its own prefix. */
   readonly apis?: readonly MountedApi[];

@@ -64,6 +64,16 @@ import { type Refuse, refusal } from './send.ts';
 import { Templates } from './requests/templates.ts';
 import { unrouted } from './unrouted.ts';
 
+/*
+ * This folder turns HTTP requests into calls of the use cases. `createHandler` builds the request listener from `AppOptions`, and server/
+ * binds it to a port or socket. A request first passes the load limits (limits/), and then takes either the hot path (sidecar/hot-path.ts)
+ * or the Koa application.
+ *
+ * In Koa, endpoints.ts builds the router from the tables in api/. For each request, it checks access through a `Caller`, which yields the
+ * `Scope`, parses the parameters and the body (requests/), and calls the operation's handler in routes/. The handler converts the result
+ * with views/ and sends it with respond.ts or pagination.ts. error-handler.ts turns anything thrown into an error response.
+ */
+
 export type { AppOptions };
 
 /** The request listener of the server: the hot path, followed by the Koa application. */
@@ -180,7 +190,7 @@ function nodeHandlers({
   };
 }
 
-/** Lets requests of the API skip a router that has no routes for them. */
+/** Wraps a router that has no routes below `/api/`, so that API requests skip it. */
 function outsideApi(router: Router): Koa.Middleware {
   const dispatch = router.routes();
   return (ctx, next): unknown => (ctx.request.path.startsWith('/api/') ? next() : dispatch(ctx as RouterContext, next));

@@ -3,7 +3,7 @@ import helmet from 'helmet';
 import type { ServerResponse } from 'node:http';
 import type { Middleware } from 'koa';
 
-/** Headers of responses that pages of a named origin may read. */
+/** The response headers that pages from an allowed origin may read. */
 const READABLE: readonly string[] = [
   'ETag',
   'Link',
@@ -13,12 +13,12 @@ const READABLE: readonly string[] = [
   'Warning',
   'X-Request-Id',
 ];
-/** How long a browser remembers that a request is permitted; seconds. */
+/** How long a browser may cache the result of a CORS preflight request, in seconds. */
 const PREFLIGHT_AGE = 600;
 
 /**
- * The headers with which a browser treats every response as data: it neither runs anything in it, nor shows it in a frame, nor
- * hands it to pages of other sites. A route that serves a page replaces the policy.
+ * Returns the security headers of every response. They tell a browser not to run anything in the response, show it in a frame, or give it
+ * to pages of other sites. A route that serves a page replaces the Content-Security-Policy.
  */
 export function browserHeaders(): Readonly<Record<string, string>> {
   const headers: Record<string, string> = {};
@@ -32,9 +32,9 @@ export function browserHeaders(): Readonly<Record<string, string>> {
       directives: { defaultSrc: ["'none'"], baseUri: ["'none'"], formAction: ["'none'"], frameAncestors: ["'none'"] },
     },
     xFrameOptions: { action: 'deny' },
-    // It would apply to all ports of this host, also to those of other services without TLS.
+    // HSTS would apply to all ports of this host, including other services that have no TLS.
     strictTransportSecurity: false,
-    // For browsers that no longer exist, or for pages only.
+    // These headers matter only to obsolete browsers or to HTML pages.
     originAgentCluster: false,
     xDnsPrefetchControl: false,
     xDownloadOptions: false,
@@ -45,7 +45,7 @@ export function browserHeaders(): Readonly<Record<string, string>> {
   return headers;
 }
 
-/** Lets pages of some origins read responses, and send what a script may send; without cookies. */
+/** Creates the CORS middleware, which lets pages from the given origins send requests and read the responses, but without cookies. */
 export function allowOrigins(origins: readonly string[]): Middleware {
   return cors({
     origin: (ctx) => {

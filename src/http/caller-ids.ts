@@ -13,38 +13,39 @@ interface Ciphers {
   readonly open: Decipher;
 }
 
-/** Callers whose ciphers are kept; 2 KB each. */
+/** Maximum number of callers whose ciphers are cached. Each takes 2 KB. */
 const MAX_CALLERS = 1000;
 
 /**
- * The ids of records as callers see them. They are positions in the log of everybody, so their gaps would tell a limited caller how
- * much others change. It gets them encrypted, as one block of AES with a key that every node has:
+ * Converts the IDs of history records to and from the form that callers see. IDs are positions in the common log, so their gaps would tell
+ * a limited caller how many changes others make. Such a caller gets each ID encrypted as one AES block, with a key that every node has.
+ * The plaintext of a block looks like this:
  *
  *     000000000b4711      the id 4711
- *     91f3c07eb4711       the same as a position: different each time, or the same answer would say that nothing has happened
- *     …b20000000004711a2  in a shared log, 20000000004711-2
+ *     91f3c07eb4711       the same ID as a position, with a nonce, because an unchanged value would reveal that nothing has happened
+ *     …b20000000004711a2  the ID in a cluster's log, 20000000004711-2
  */
 export class CallerIds {
   readonly #services: Services;
   readonly #ciphers = new Map<string, Ciphers>();
-  /** Of those who can have seen no id: their tenant does not exist. */
+  /** The key for callers whose tenant does not exist. Such callers cannot have seen any ID. */
   readonly #otherKey = randomBytes(16).toString('hex');
 
   constructor(services: Services) {
     this.#services = services;
   }
 
-  /** The id of a record for a caller that may see it. */
+  /** Returns the ID to show for a record that the caller may see. It is the same every time. */
   show(scope: Scope, id: string): string {
     return this.#seal(scope, id, '');
   }
 
-  /** The id of a record that a caller need not be able to see, from which it may go on. */
+  /** Returns a position from which the caller can resume, even if it may not see that record. For a limited caller, it is randomized. */
   showPosition(scope: Scope, id: string): string {
     return this.#seal(scope, id, randomBytes(4).toString('hex'));
   }
 
-  /** The id that a caller has got from {@link show} or {@link showPosition}; undefined for any other text. */
+  /** Decodes an ID that came from {@link show} or {@link showPosition}. Returns undefined for any other text. */
   read(scope: Scope, text: string): string | undefined {
     const id = isLimited(scope) ? this.#open(scope, text) : text;
     return this.#services.history.isRecord(id) ? id : undefined;
@@ -68,7 +69,7 @@ export class CallerIds {
     if (known) return known;
     if (this.#ciphers.size >= MAX_CALLERS) this.#ciphers.clear();
     const bytes = Buffer.from(key, 'hex');
-    // Without a chain and padding, each block is on its own, so that one object does for all.
+    // In ECB mode without padding, blocks are independent, so one cipher object can be reused for all IDs.
     const seal = createCipheriv('aes-128-ecb', bytes, null).setAutoPadding(false);
     const open = createDecipheriv('aes-128-ecb', bytes, null).setAutoPadding(false);
     this.#ciphers.set(key, { seal, open });

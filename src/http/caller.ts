@@ -27,10 +27,10 @@ export class Caller {
   }
 
   /**
-   * Identifies the caller, and counts the request against its rate limits. Call it once, before reading the body.
+   * Identifies the caller, and counts the request against the caller's rate limits. Call it once, before reading the body.
    *
    * @param setHeaders receives the rate limit headers, even if the request is refused
-   * @throws PoolError `rate_limited`, or as {@link Identify}
+   * @throws PoolError `rate_limited`, or any error of {@link Identify}
    */
   admit(setHeaders: (headers: Record<string, string>) => void): Scope | Promise<Scope> {
     const { limits } = this.#rules;
@@ -43,7 +43,7 @@ export class Caller {
     return found instanceof Promise ? found.then((scope) => (this.scope = scope)) : (this.scope = found);
   }
 
-  /** Ends a long response when the caller no longer has the rights that it began with. */
+  /** Ends a long-running response as soon as the caller's rights differ from those in `scope`. */
   watch(response: ServerResponse, scope: Scope): void {
     endWhenRefused(response, scope, () => this.identify());
   }

@@ -12,7 +12,7 @@ import type { Network } from '../service/networks/networks.ts';
 import type { Scope } from '../service/core/scope.ts';
 import { scopeOf } from './access.ts';
 
-// The names of DotMac's IPAM in responses, next to ours: for requests that have one of its names, and for `?names=dotmac`.
+// Adds the field names of DotMac's IPAM to responses, next to ours, if the request uses one of them or has `?names=dotmac`.
 
 /** Names that only DotMac's clients send. */
 const REQUESTED: readonly string[] = [
@@ -24,10 +24,10 @@ const REQUESTED: readonly string[] = [
 const DAY = 86_400_000;
 const MINUTE = 60_000;
 
-/** For how long the allocation of an id is leased at a time, in seconds; undefined: it has ended, or has no lease. */
+/** Returns the TTL of an allocation's lease in seconds, or undefined if the allocation has ended or is not a lease. */
 type TtlOf = (id: string) => number | undefined;
 
-/** What it adds to the response of an operation. */
+/** For each operation, the function that computes the DotMac fields to add to its response. */
 const ADDED: Readonly<Partial<Record<OperationId, (value: never, now: number, ttlOf: TtlOf) => object>>> = {
   'POST /api/v1/networks': ofNetwork,
   'GET /api/v1/networks/{network}': ofNetwork,
@@ -47,7 +47,7 @@ export interface RequestedNames {
   readonly body: unknown;
 }
 
-/** Decides whether a client expects DotMac's names: undefined if not. */
+/** Creates a function that returns the {@link AddNames} for a request, or undefined if the client does not expect DotMac's names. */
 export function dotmacNames(listing: Pick<Listing, 'now' | 'find'>) {
   return (operation: OperationId, { query, body }: RequestedNames, ctx: Context): AddNames | undefined => {
     const add = ADDED[operation];
@@ -102,7 +102,7 @@ function ofAllocation(allocation: NetworkAllocation, now: number, ttlOf: TtlOf) 
     assigned_resource_type: tagged(tags, 'resource-type'),
     lease_time: expires_at === null ? null : ttl,
     ...{ renewed_at, created_at: allocated_at, updated_at: renewed_at ?? allocated_at },
-    last_seen: null, // nobody reports it
+    last_seen: null, // always null in DotMac's format
     days_until_expiry: expires_at === null ? null : Math.max(Math.floor((end - now) / DAY), 0),
     is_expired: status === 'expired',
     is_active: status === 'allocated',
@@ -120,7 +120,7 @@ function ofReservation({ id, range, reason, vm_id, expires_at, created_at }: Res
   };
 }
 
-/** What DotMac says about the use of a network, beside the counts that we have, too. */
+/** Computes DotMac's usage statistics for a network, except for the counts that our own statistics already have. */
 export async function usageOf(listing: Listing, scope: Scope, { id, settings }: Network) {
   const { name = '', tags = [], meta } = settings;
   const breakdown = new Map<string, number>();
@@ -139,7 +139,7 @@ export async function usageOf(listing: Listing, scope: Scope, { id, settings }: 
   return { ...network, allocation_breakdown: Object.fromEntries(breakdown), recent_allocations, expiring_soon };
 }
 
-/** The name with its spaces, unless the network has been renamed since. */
+/** Returns the original DotMac name, which may contain spaces, unless the network has been renamed since. */
 function dotmacNameOf(name: string, labels: NetworkBody['labels']): string {
   const spaced = markOf({ labels }, 'dotmacName');
   return spaced?.replaceAll(' ', '-') === name ? spaced : name;

@@ -20,6 +20,12 @@ import { RouteGroups } from './route-groups.ts';
 import { WAITS } from './wait.ts';
 import { addWarnings } from './warning.ts';
 
+/*
+ * This file connects the operations in api/operations/ to their handlers. Each file in routes/ exports the `Handlers` for one table of
+ * operations, keyed by method and path. Before a handler runs, the router has checked the caller's rights and rate limits, and has parsed
+ * and validated the parameters and the body. So a handler only converts its input, calls a use case with `scopeOf(ctx)`, and responds.
+ */
+
 type Handler<Input> = (ctx: Context, input: Input & { readonly ignored: readonly Ignored[] }) => unknown;
 
 /** One handler per endpoint of a table. The compiler reports a missing one. */
@@ -29,11 +35,11 @@ interface RouterOptions extends AccessRules {
   readonly ignoredNames: IgnoredNames;
   readonly revisions?: Revisions | undefined;
   readonly published?: Published | undefined;
-  /** What to add to the response for clients of other products. */
+  /** Returns a function that adds the field names of another product to the response, if the client expects them. */
   readonly addNames?: (operation: OperationId, input: RequestedNames, ctx: Context) => AddNames | undefined;
 }
 
-/** Makes the router of a table. */
+/** Creates the router for a table of endpoints. */
 export function routerOf<Table extends Operations>(
   table: Table,
   handlers: Handlers<Table>,
@@ -46,7 +52,7 @@ export function routerOf<Table extends Operations>(
     if (!handle) throw new Error(`${id} has no handler`);
     const { parameters = [], reserved = [] } = operation;
     const needsCaller = operation.permission !== 'public';
-    // Made at the first request: making them for all operations would slow down every start.
+    // The parsers are created on the first request, because creating them for all operations would slow down every start.
     let parsers: Parsers | undefined;
     const hasIfMatch = parameters.includes(IF_MATCH) || operation.isFrozen === true || method === 'get';
     router.add(method, path, async (ctx, next) => {
@@ -89,7 +95,7 @@ export function routerOf<Table extends Operations>(
 
 type Query = Readonly<Record<string, unknown>>;
 
-/** Reads a body, and adds the members that it ignores to a list. The query gets the `vrf` of the body. */
+/** Reads a body, and appends its ignored fields to `ignored`. A `vrf` in the body is moved to the returned query. */
 type ReadBody = (ctx: Context, query: Query, ignored: Ignored[]) => Promise<{ query: Query; body: unknown }>;
 
 interface Parsers {
@@ -107,7 +113,7 @@ function parsersOf(id: string, method: string, operation: Operation): Parsers {
   };
 }
 
-/** Makes a reader of the body that an operation declares, or of one that it does not expect. */
+/** Creates the body reader for an operation. If the operation declares no body, the reader only reports the fields that were sent. */
 function bodyOf(id: string, operation: Operation): ReadBody {
   const { body: schema, bodyLimit, isBodyOptional } = operation;
   if (!schema) {
@@ -126,7 +132,7 @@ function bodyOf(id: string, operation: Operation): ReadBody {
     let vrf = query.vrf as string | undefined;
     const body = await read(ctx, async (value) => {
       if (acceptsVrf) vrf = takeVrf(value, vrf);
-      // Before the schema: `vmid is unknown: did you mean vm_id?` says more than `vm_id is missing`.
+      // Unknown names are checked before the schema, because `vmid is unknown: did you mean vm_id?` says more than `vm_id is missing`.
       for (const each of await new TimeSlicer().run(ignoredIn(value, handlingOf(ctx.req)))) ignored.push(each);
       return check(value);
     });
@@ -134,7 +140,7 @@ function bodyOf(id: string, operation: Operation): ReadBody {
   };
 }
 
-/** Refuses a precondition that would not be checked. `*` is what every change of an existing object requires. */
+/** Refuses an `If-Match` header that the operation would not check. `*` is allowed, because it only requires that the object exists. */
 function refuseIfMatch({ req: { headers } }: Context): void {
   if ((headers['if-match'] ?? '*') === '*') return;
   const text = 'If-Match is not supported here: only networks and reservations have ETags. Send the request without it';

@@ -16,8 +16,8 @@ export interface Log {
 }
 
 /**
- * The outermost middleware: sets the headers of every response, and turns errors into responses and log entries. A handler whose response has
- * errors of parts of the request leaves those to log in `ctx.state.refusals`.
+ * The outermost middleware. It sets the headers of every response, and turns errors into responses and log entries. A handler that reports
+ * errors in its own response, such as for the items of a bulk request, puts them in `ctx.state.refusals` to have them logged.
  *
  * @param logRequests whether to log every request; internal errors are always logged
  */
@@ -61,7 +61,10 @@ export function logLateErrors(app: Koa, log: Log): void {
   });
 }
 
-/** What names a request in the log. The line of a change has only its id, so another one leads there from its trace. */
+/**
+ * Returns the IDs that identify a request in the log. The log line of a change has only the request ID, so this function logs an extra line
+ * that links a trace ID to the request ID.
+ */
 export function traced(log: Log, request: IncomingMessage, id: string): RequestFacts {
   const facts = factsOf(request, id);
   if (facts.trace_id !== undefined) log.debug(facts, 'a request belongs to a trace');
@@ -72,8 +75,8 @@ export function traced(log: Log, request: IncomingMessage, id: string): RequestF
 const CLIENT_ERROR = /^(?:ECONNRESET|EPIPE|ETIMEDOUT|ERR_STREAM_PREMATURE_CLOSE|HPE_\w+)$/;
 
 /**
- * Logs an internal error, and a request for which a network has no address. Koa emits `error` only for errors that no middleware
- * catches.
+ * Logs internal errors and exhausted networks, and ignores other errors. Koa's `error` event cannot do this, because it is emitted only for
+ * errors that no middleware catches.
  */
 export function logFailure(log: Log, error: PoolError, request: RequestFacts): void {
   if (error.code === 'pool_exhausted') {

@@ -3,7 +3,7 @@ import type { ErrorBody } from '../api/schema.ts';
 import { type ErrorCode, PoolError } from '../errors.ts';
 import { respondJson } from './respond.ts';
 
-/** The status of every code. Codes that occur only at startup have 500; no response contains them. */
+/** The HTTP status of each error code. Codes that occur only at startup have 500, but never appear in a response. */
 export const STATUS = {
   invalid_request: 400,
   invalid_address: 400,
@@ -121,7 +121,7 @@ function isClientError(thrown: unknown): thrown is HttpError {
   return thrown instanceof Error && expose === true && typeof status === 'number' && status >= 400 && status < 500;
 }
 
-/** Converts any thrown value. A message that clients must not see remains in the cause, for the log. */
+/** Converts any thrown value to a PoolError. A message that clients must not see is kept only in the cause, for the log. */
 export function toPoolError(thrown: unknown): PoolError {
   if (thrown instanceof PoolError) return thrown;
   if (isClientError(thrown)) return new PoolError(CODES.get(thrown.status) ?? 'invalid_request', thrown.message);

@@ -9,7 +9,7 @@ import { respondJson } from './respond.ts';
  * restart, and nothing needs to be stored.
  */
 function etagOf(representation: object): string {
-  const { created_by: _, realization: __, ...same } = representation as Record<string, unknown>; // not for everybody
+  const { created_by: _, realization: __, ...same } = representation as Record<string, unknown>; // hidden from some callers
   const hash = createHash('sha256').update(JSON.stringify(same)).digest('hex');
   return `"${hash.slice(0, 32)}"`;
 }
@@ -21,14 +21,14 @@ export function respondTagged(ctx: Context, status: number, representation: obje
 }
 
 /**
- * The precondition in the `If-Match` header of a request (RFC 9110, section 13.1.1); undefined if it has none.
+ * Parses the `If-Match` header of a request (RFC 9110, section 13.1.1). Returns undefined if the header is absent or `*`.
  *
- * @param represent makes the representation that the ETag of an object belongs to
+ * @param represent converts the current object to the representation from which its ETag is computed
  * @throws PoolError `invalid_request` if the header is malformed
  */
 export function ifMatch<T>(ctx: Context, represent: (current: T) => object): Precondition<T> | undefined {
   const text = ctx.req.headers['if-match'];
-  if (text === undefined || text.trim() === '*') return undefined; // what does not exist is a 404 in any case
+  if (text === undefined || text.trim() === '*') return undefined; // a missing object gets a 404 anyway
   const etag = /(?:W\/)?"[\x21\x23-\x7e\x80-\xff]*"/g; // section 8.8.3; it may contain commas
   const tags = new Set(text.match(etag));
   const isList = text

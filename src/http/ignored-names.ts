@@ -3,7 +3,7 @@ import { type Handling, type Ignored, MAX_LISTED } from '../api/names.ts';
 import type { Log } from './error-handler.ts';
 import { warningOf } from './warning.ts';
 
-/** Distinct names that are counted; further ones share one count. */
+/** Maximum number of distinct names that are counted separately. Further names share one counter. */
 const MAX_NAMES = 1000;
 
 /**
@@ -22,7 +22,7 @@ export class IgnoredNames {
     return this.#counts.size === 0;
   }
 
-  /** How many requests had each name, by endpoint and name. */
+  /** How many requests contained each ignored name, by endpoint and name. */
   get counts(): Readonly<Record<string, number>> {
     return Object.fromEntries(this.#counts);
   }
@@ -48,7 +48,7 @@ export class IgnoredNames {
   }
 }
 
-/** One sentence for all unknown names, and one for each invalid value. */
+/** Returns one sentence that lists the unknown names, and one sentence for each invalid value. */
 export function describeIgnored(ignored: readonly Ignored[]): string[] {
   const unknown = ignored.filter(({ problem }) => problem === undefined);
   const shown = unknown
@@ -64,12 +64,12 @@ export function describeIgnored(ignored: readonly Ignored[]): string[] {
   ];
 }
 
-/** What the header `Prefer` asks for; RFC 7240, section 4.4. */
+/** Returns the handling of unknown names that the `Prefer` header requests (RFC 7240, section 4.4). */
 export function handlingOf({ headers }: IncomingMessage): Handling {
   return /\bhandling\s*=\s*"?strict\b/i.test(String(headers.prefer ?? '')) ? 'strict' : 'lenient';
 }
 
-/** A header has neither quotes, nor control characters, nor anything beyond ASCII. */
+/** Shortens a name and makes it safe for a header, which cannot contain quotes, control characters, or non-ASCII characters. */
 function printable(name: string): string {
   return name.slice(0, 64).replaceAll(/[^\w.[\]-]/g, '?');
 }

@@ -1,4 +1,4 @@
-// What a join secret tells the new host about this service: where it is, and how to recognize it.
+// Computes the parts of a join secret that tell the new host where this service is and how to verify its certificate.
 import { hash, type X509Certificate } from 'node:crypto';
 import type { Context } from 'koa';
 import { isJoinUrl, isLoopbackUrl, type JoinSecret } from '../api/join-secret.ts';
@@ -15,11 +15,11 @@ export type Directions = Pick<AppOptions, 'cluster' | 'advertiseUrl' | 'tls'>;
 
 /** Keeps the secret short on a machine with many addresses. */
 const MAX_URLS = 8;
-/** A node cannot know which networks a host will join, so it publishes more. */
+/** A node publishes more URLs than a secret holds, because it cannot know which networks a future host will be attached to. */
 const MAX_PUBLISHED_URLS = 256;
 const ANY_ADDRESS = /\/\/(?:0\.0\.0\.0|\[::\])/;
 
-/** What a node publishes, so that every other node can direct a host to it. */
+/** Returns the URLs and the CA fingerprint that a node publishes, so that any other node can direct a joining host to it. */
 export function joinFacts({ tls }: Pick<Directions, 'tls'>, url: string): Pick<LiveNode, 'urls' | 'authority'> {
   if (!tls) return {};
   const key = rootOf(tls)?.publicKey.export({ type: 'spki', format: 'der' });
@@ -27,7 +27,12 @@ export function joinFacts({ tls }: Pick<Directions, 'tls'>, url: string): Pick<L
   return { ...(urls && { urls: urls.slice(0, MAX_PUBLISHED_URLS) }), ...(key && { authority: hash('sha256', key) }) };
 }
 
-/** @param urls the user's choice, one for each node @throws PoolError `invalid_request` */
+/**
+ * Returns the candidate URLs of each node, for a join secret.
+ *
+ * @param urls the URLs that the user has chosen, one for each node
+ * @throws PoolError `invalid_request`
+ */
 export async function nodesFor(ctx: Context, directions: Directions, urls?: readonly string[]): Promise<string[][]> {
   if (urls) {
     const wrong = urls.find((url) => !isJoinUrl(url));
@@ -45,7 +50,7 @@ export async function nodesFor(ctx: Context, directions: Directions, urls?: read
   throw new PoolError('invalid_request', text, { field: 'urls' });
 }
 
-/** The URLs of a node that a host should try. It is attached to its networks, so it surely reaches the addresses in them. */
+/** Selects the URLs of a node that a host should try. Addresses in the host's own networks come first, since it can surely reach them. */
 export function bestUrls(urls: readonly string[], networks: readonly { readonly cidr: Cidr }[]): string[] {
   const near = urls.filter((url) => {
     const address = parseAddress(new URL(url).hostname.replaceAll(/^\[|\]$/g, ''));
@@ -54,7 +59,7 @@ export function bestUrls(urls: readonly string[], networks: readonly { readonly 
   return [...new Set([...near, ...urls])].slice(0, MAX_URLS);
 }
 
-/** A host trusts one CA, so it could not fail over to a node that has another. */
+/** Refuses a cluster whose nodes have different CAs. A host trusts only one CA, so it could not fail over between them. */
 function requireOneAuthority(members: readonly LiveNode[]): void {
   const [first, ...rest] = members.filter(({ authority }) => authority !== undefined);
   const other = rest.find(({ authority }) => authority !== first?.authority);
@@ -72,7 +77,7 @@ function clusterUrls(members: readonly LiveNode[]): string[][] {
     // A load balancer's name, or the address of a NAT bridge, does not lead to one particular node.
     const own = urls.filter((each) => all.indexOf(each) === all.lastIndexOf(each));
     if (own.length > 0) return own;
-    // The ID is the host name by default. In a URL, a number would count as an IPv4 address.
+    // A node's ID is its host name by default. A numeric ID is unusable, because a URL would treat it as an IPv4 address.
     const named = /^\d+$/.test(node) ? [] : distinct([url.replace(ANY_ADDRESS, `//${node}`)]);
     if (named.length > 0) return named;
     const text = `The URL of node ${node} is unknown: start it with --advertise-url, or name each node's URL (urls, or --url)`;
@@ -102,9 +107,9 @@ function distinct(urls: readonly string[]): string[] {
 }
 
 /**
- * A host trusts a CA instead of the service's own certificate, so that it survives a renewal.
+ * Returns the CA that the host should trust. Trusting the CA instead of the service's own certificate lets that be renewed.
  *
- * @param ca the user's choice, in PEM format
+ * @param ca the CA that the user has chosen, in PEM format
  * @throws PoolError `invalid_request`
  */
 export function trustFor({ tls }: Directions, ca: string | undefined): Pick<JoinSecret, 'fingerprint' | 'ca'> {

@@ -24,7 +24,7 @@ export function mounted({ prefix, errorHandler, routes }: MountedApi, admit: Mid
   };
 }
 
-/** What a mounted API shares with ours: callers, limits, the reader of bodies, and the log of failures. */
+/** Returns the services that a mounted API shares with ours: access checks, rate limits, body parsing, and the logging of failures. */
 export function serverOf({ health, identify = anonymous, limits }: AppOptions, bodyLimit?: number) {
   const [read, readStray] = [bodyReader(bodyLimit), strayReader()];
   const callerOf = ({ req, state }: Context) =>
@@ -59,7 +59,7 @@ export function serverOf({ health, identify = anonymous, limits }: AppOptions, b
   };
 }
 
-/** The APIs of other products ignore unknown names, and have no dry runs. */
+/** Refuses a request for a dry run. The APIs of other products have none, and would ignore the unknown name and make the change. */
 function refuseDryRuns(members: Iterable<readonly [string, unknown]>): void {
   for (const [name, value] of members) refuseDryRun(name, value);
 }

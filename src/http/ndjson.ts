@@ -25,10 +25,10 @@ export const LINES: ListFormat = { type: LINES_TYPE, open: '', between: '', end:
 const CHUNK_LENGTH = 32 * 1024;
 
 /**
- * Responds with a list of any length. It is encoded as fast as the client reads, with about two slices in memory at any time,
- * until the client disconnects.
+ * Streams a list of any length. Entries are encoded only as fast as the client reads, so about two slices are in memory at a time. Encoding
+ * stops when the client disconnects.
  *
- * @throws an error of the slices before the first chunk is complete; a later error closes the connection
+ * @throws any error that `slices` throws before the first chunk is complete; a later error closes the connection
  */
 export async function respondStream<T>(
   ctx: Context,

@@ -9,15 +9,17 @@ const CONTAINER_HOSTS = ['host.docker.internal', 'host.containers.internal'];
 export const PROBE = /^\/(?:livez|readyz|healthz|api\/v1\/health)(?:\?|$)/;
 
 /**
- * Refuses requests of web pages: a browser on this machine can reach 127.0.0.1 on behalf of any page. Refused are:
+ * Creates a check that refuses requests from foreign web pages, because a browser on this machine can reach 127.0.0.1 on behalf of any
+ * page. It refuses two kinds of requests.
  *
- * - pages of another site: `Sec-Fetch-Site` is neither same-origin nor none, or `Origin` is not this host. A person may follow a
- *   link to a response; the page with the link cannot read it;
- * - pages whose name resolves to this machine (DNS rebinding): `Host` is a public name that is not allowed. Addresses,
- *   localhost, a container's names for its host, and names without a dot cannot be rebound.
+ * Cross-site requests: `Sec-Fetch-Site` is neither same-origin nor none, or `Origin` is not this host. A user may still follow a link to
+ * this service, because the page with the link cannot read the response.
  *
- * @param allowedHosts names of this service, such as that of the machine, and endings such as `.svc`; undefined: any, on a
- *   Unix socket, which web pages cannot reach and whose clients send arbitrary names
+ * DNS rebinding, where a page's name resolves to this machine: `Host` is a public name that is not allowed. IP addresses, localhost, a
+ * container's names for its host, and names without a dot cannot be rebound.
+ *
+ * @param allowedHosts names of this service, such as the machine's name, and suffixes such as `.svc`. Undefined turns the check off, for a
+ * Unix socket, which web pages cannot reach and whose clients send arbitrary names.
  * @param allowedOrigins origins of other sites whose pages may send any request
  * @returns a check that throws PoolError `foreign_origin`
  */
@@ -67,7 +69,7 @@ function refuseForeignHost(host: string, allowed: readonly string[]): void {
   throw foreignOriginError('Host', host, `use the address or machine name of this service, or start it with ${flag}`);
 }
 
-/** A name with a dot at its end is the same name, written in full. */
+/** Removes the trailing dot of a fully qualified name. */
 function withoutDot(name: string): string {
   return name.replace(/\.$/, '');
 }

@@ -10,20 +10,22 @@ import { respondStream, ARRAY, LINES, LINES_TYPE } from './ndjson.ts';
 
 /** Maximum number of entries in a page. */
 const MAX_LIMIT = 10_000;
-/** Steps that it takes to encode an entry. */
+/** The cost of encoding an entry, in steps of the time slicer. */
 const ENCODE = 16;
 
 /** How much of a list a request selects, and in which format. */
 export interface PageRequest {
   /** Whether to respond with one JSON object per line instead of an array. */
   readonly lines: boolean;
-  /** Undefined: the whole list. */
+  /** The maximum number of entries, or undefined for the whole list. */
   readonly limit: number | undefined;
 }
 
 /**
- * @param limit of the request
- * @param defaultLimit of an array; undefined: the whole list
+ * Determines the format and the size of the requested page.
+ *
+ * @param limit the `limit` parameter of the request
+ * @param defaultLimit applies to an array if the request has no limit; if undefined, the whole list is sent
  * @throws PoolError `invalid_request`
  */
 export function pageRequestOf(ctx: Context, limit: number | undefined, defaultLimit?: number): PageRequest {
@@ -42,7 +44,7 @@ export function pageRequestOf(ctx: Context, limit: number | undefined, defaultLi
 /**
  * Parses the position at which the previous page ended.
  *
- * @param parse returns undefined for text that is no position
+ * @param parse returns undefined if the text is not a valid position
  * @throws PoolError `invalid_request`
  */
 export function parseCursor<T>(cursor: string | undefined, parse: (text: string) => T | undefined): T | undefined {
@@ -57,7 +59,7 @@ export function parseCursor<T>(cursor: string | undefined, parse: (text: string)
 /**
  * Responds with a page of a list, or streams the whole list.
  *
- * @param positionOf the position of an entry, for the link to the next page; absent: the list has no further pages
+ * @param positionOf returns the position of an entry, for the link to the next page; if absent, no link is sent
  */
 export async function respondList<T>(
   ctx: Context,
@@ -97,7 +99,7 @@ export async function respondAll(ctx: Context, entries: readonly object[]): Prom
   else respondJson(ctx, 200, entries);
 }
 
-/** Only some entries of a list. */
+/** Filters the entries in each slice of a list. */
 export async function* only<T>(
   slices: AsyncIterable<readonly T[]>,
   isListed: (entry: T) => boolean,
@@ -119,7 +121,7 @@ function prefersLines(ctx: Context): boolean {
   return ctx.req.httpVersion !== '1.0' && ctx.accepts('application/json', LINES_TYPE) === LINES_TYPE;
 }
 
-/** @param position of the last entry; encoded, because clients must not construct one */
+/** Sets the `Link` header for the next page. The position of the last entry is encoded, because clients must not construct cursors. */
 function linkNext(ctx: Context, position: string): void {
   const query = new URLSearchParams(ctx.querystring);
   query.set('cursor', Buffer.from(position, 'latin1').toString('base64url'));

@@ -3,7 +3,7 @@ import type { Context } from 'koa';
 // A reverse proxy that serves us below a path removes that path from each request, and names it in a header.
 
 const HEADER = 'X-Forwarded-Prefix';
-/** Plain segments only, so that a client cannot take it for another host, and no header or URL needs to escape it. */
+/** A prefix may have only plain segments, so that a client cannot mistake it for another host, and it never needs escaping. */
 const PREFIX = /^(?:\/(?!\.\.?(?:\/|$))(?:[\w.~-]|%[\da-f]{2})+)+$/i;
 const MAX_LENGTH = 200;
 

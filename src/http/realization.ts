@@ -20,15 +20,15 @@ import type { Views } from './views/view.ts';
 
 const ONLY_WITH = 'it works only with "realize":true';
 
-/** What a body says about a subnet. */
+/** The fields of a request body that concern the network's subnet at a provider. */
 export interface Realizing {
-  /** Undefined: nothing. */
+  /** Undefined if the body does not set `realize`. */
   readonly realize: boolean | undefined;
   readonly request: RealizationRequest;
   readonly terms: Terms;
 }
 
-/** Separates that from the rest of a body. @throws PoolError `invalid_request` for a member that would have no effect */
+/** Separates the realization fields from the rest of a body. @throws PoolError `invalid_request` for a field that would have no effect */
 export function takeRealizing<Body extends Requested>(body: Body) {
   const { realize, provider, provider_network, zone, range_of, dry_run, reason, ...rest } = body;
   const placement = { provider, provider_network, zone, range_of };
@@ -44,20 +44,20 @@ export function takeRealizing<Body extends Requested>(body: Body) {
   return { realizing, rest };
 }
 
-/** For what has no subnet. @throws PoolError `invalid_request` if it is a container that is to be realized, or a dry run */
+/** Refuses `realize` and `dry_run` in a request that creates no subnet, such as one for a container. @throws PoolError `invalid_request` */
 export function refuseRealizing({ realize, terms }: Realizing): void {
   if (!realize && terms.isDryRun) throw invalid('dry_run', ONLY_WITH);
   if (realize)
     throw invalid('realize', 'only a network can be realized, not a container, because ippool does not create VPCs');
 }
 
-/** What a network shows of its realization to a scope; undefined: nothing. */
+/** Returns the `realization` field of a network's response, or undefined if there is none that the scope may see. */
 export function realizationFor(realizations: Realizations, scope: Scope, block: Block) {
   const found = realizations.find(scope, block);
   return found && { realization: viewRealization(found) };
 }
 
-/** Makes the bodies of the networks of a request that has changed realizations, or would. */
+/** Creates a function that converts a network to its response body, after a request or dry run that changed realizations. */
 export function realizedViews(view: Views, realizations: Realizations, scope: Scope, realized: Realized<unknown>) {
   const { networks, proposing, isDryRun } = realized;
   const byBlock = new Map(proposing.map((each) => [each.realization.block, each]));
@@ -71,7 +71,7 @@ export function realizedViews(view: Views, realizations: Realizations, scope: Sc
   };
 }
 
-/** With the confirmation of its proposal. */
+/** Converts a realization that has just been proposed, including the confirmation details of its proposal. */
 export function viewProposing({ realization, proposal, warning }: Proposing, isDryRun: boolean): RealizationBody {
   return {
     ...viewRealization(realization),

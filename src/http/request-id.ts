@@ -5,14 +5,14 @@ import { parseTraceparent } from './trace-context.ts';
 /** The header with the id of the request, which is also in the log. */
 export const REQUEST_ID_HEADER = 'X-Request-Id';
 
-/** What names a request in the log. */
+/** The IDs that identify a request in the log. */
 export interface RequestFacts {
   readonly request_id: string;
-  /** Absent if it has no trace, or if that is its id. */
+  /** Absent if the request has no trace, or if the trace ID is also the request ID. */
   readonly trace_id?: string;
 }
 
-/** @param request_id as {@link RequestIds.of} has returned it */
+/** @param request_id the result of {@link RequestIds.of} */
 export function factsOf({ headers }: IncomingMessage, request_id: string): RequestFacts {
   const trace_id = headers.traceparent === undefined ? undefined : parseTraceparent(headers.traceparent)?.trace;
   return trace_id === undefined || trace_id === request_id ? { request_id } : { request_id, trace_id };
@@ -23,11 +23,11 @@ const VALID = /^[\w.:-]{1,128}$/;
 const BYTES = 8;
 
 /**
- * Generates ids such as `9f3c0a7e51d2a1f4`. They are short, because every event contains one, and random: numbers would tell everybody
- * how many requests others send.
+ * Generates request IDs such as `9f3c0a7e51d2a1f4`. They are short, because every event contains one. They are random, because sequential
+ * numbers would reveal how many requests other callers send.
  */
 export class RequestIds {
-  /** Random bytes for many ids: to get them one by one would take longer than most of a request. */
+  /** A buffer of random bytes for many IDs. Getting them separately for each ID would take longer than most other steps of a request. */
   readonly #bytes = Buffer.alloc(512 * BYTES);
   #used = this.#bytes.length;
 

@@ -6,8 +6,8 @@ import type { AddNames } from './dotmac-names.ts';
 export const JSON_TYPE = 'application/json; charset=utf-8';
 
 /**
- * Responds with JSON. Koa gets text, because it checks whether an object is a `Response`, which makes Node load all of fetch. That
- * takes a sixth of the CPU time of a command with `--db`.
+ * Responds with JSON. It passes Koa a string, because Koa tests whether an object is a `Response`, which makes Node load all of fetch. That
+ * would take a sixth of the CPU time of a command with `--db`.
  */
 export function respondJson(ctx: Context, status: number, value: object): void {
   const { response, res } = ctx;
@@ -22,8 +22,8 @@ function withNames(ctx: Context, status: number, value: object): unknown {
 }
 
 /**
- * Sends streams instead of Koa, which looks whether they are a `Response`, too: the first one would keep all hooks waiting for
- * 40 ms, while Node loads fetch.
+ * Sends streamed bodies itself, bypassing Koa. Koa would test whether the stream is a `Response`, so the first stream would block all hooks
+ * for 40 ms while Node loads fetch.
  */
 export const sendStreams: Middleware = async (ctx, next) => {
   await next();
@@ -66,7 +66,7 @@ export function respondParts(ctx: Context, status: number, parts: readonly Buffe
 /** Characters that are encoded in one step of the time slicer. */
 const CHARACTERS_A_STEP = 8;
 
-/** As {@link respondJson}, for an object with large lists or objects as members. Other requests are served while it is encoded. */
+/** Like {@link respondJson}, for an object that contains large lists or objects. Other requests are served while it is encoded. */
 export async function respondLarge(ctx: Context, status: number, value: object): Promise<void> {
   const slicer = new TimeSlicer();
   const parts: Buffer[] = [];
@@ -81,7 +81,7 @@ export async function respondLarge(ctx: Context, status: number, value: object):
   respondParts(ctx, status, [...parts, Buffer.from(text)]);
 }
 
-/** The JSON of plain data, in pieces. @param depth how many levels of lists and objects are taken apart */
+/** Encodes plain data as JSON, piece by piece. @param depth how many levels of lists and objects are split into pieces */
 function* piecesOf(value: unknown, depth: number): Generator<string> {
   if (depth === 0 || typeof value !== 'object' || value === null) {
     yield JSON.stringify(value ?? null);
@@ -113,7 +113,7 @@ export async function encodeInParts<T>(entries: readonly T[], view: (entry: T) =
   return parts;
 }
 
-/** As {@link respondJson}, for a list that may have thousands of entries. */
+/** Like {@link respondJson}, for a list that may have thousands of entries. */
 export async function respondEntries<T>(
   ctx: Context,
   status: number,

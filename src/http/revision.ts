@@ -15,8 +15,8 @@ export const REVISION_HEADER = 'X-Ippool-Revision';
 const STALE = '110 - "Response is Stale"';
 
 /**
- * Adds the revision of the replica to responses. A client that sends it back gets a response that is at least as new, from any node;
- * see {@link awaitRevision}. Only callers that see everything get it: it tells how much everybody changes.
+ * Adds the replica's revision to responses. A client that sends it back gets a response that is at least as new, from any node; see {@link
+ * awaitRevision}. Limited callers do not get the revision, because it reveals how many changes other callers make.
  */
 export function revisionHeader(revisions: Revisions): Middleware {
   return async (ctx, next) => {
@@ -38,9 +38,10 @@ export async function awaitRevision(ctx: Context, scope: Scope, revisions: Revis
 }
 
 /**
- * Call it after the response has been determined, which may reflect events that were delivered during the request.
+ * Returns the revision header, and a warning for a GET if the store is unreachable. Call it after computing the response, which may reflect
+ * events that arrived during the request.
  *
- * @param scope undefined: the caller is unknown
+ * @param scope undefined if the caller has not been identified
  */
 export function revisionHeaders(
   revisions: Revisions,

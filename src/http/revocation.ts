@@ -1,15 +1,16 @@
 import type { ServerResponse } from 'node:http';
 import { hasSameRights, type Scope } from '../service/core/scope.ts';
 
-/** How often the caller of an open response is checked again; milliseconds. */
+/** How often the caller of an open response is checked again, in milliseconds. */
 const RECHECK_MS = 1000;
 
 /**
- * Disconnects a caller that may no longer receive a long response: its token is revoked, expired, or replaced by one that may do
- * less, its session has ended, or it has no token and the first one was created. The router does this for all streams.
+ * Disconnects a caller that may no longer receive a long-running response. That happens when its token is revoked, expires, or is replaced
+ * by one with other rights, when its session ends, or when an anonymous caller is connected and the first token is created. The router does
+ * this for all streams.
  *
- * @param scope for which the response was begun
- * @param identifyNow as http/access.ts; throws, or rejects, if the caller may not call this any more
+ * @param scope the caller's scope when the response began
+ * @param identifyNow identifies the caller again (see access.ts); throws or rejects if the caller may no longer call the operation
  */
 export function endWhenRefused(
   response: ServerResponse,

@@ -27,7 +27,7 @@ export class RouteGroups {
   }
 }
 
-/** The resource that follows `/api/v1`, and the depth of a path. As in the router, a trailing slash does not count. */
+/** Returns the key of a path's router: the segment after `/api/v1`, and the number of segments, not counting a trailing slash. */
 function groupOf(path: string): string {
   const segments = path.split('/');
   return `${segments[3] ?? ''}/${segments.length - (path.endsWith('/') ? 1 : 0)}`;

@@ -6,7 +6,7 @@ import { scopeOf } from './access.ts';
 import type { Log } from './error-handler.ts';
 import { addWarnings } from './warning.ts';
 
-/** What one response lists at most. */
+/** Maximum number of duplicate MACs that one response reports. */
 const MAX_LISTED = 10;
 
 /**
@@ -21,7 +21,7 @@ export class SameMacs {
     this.#log = log;
   }
 
-  /** @param changed allocations of the response, which are durable */
+  /** @param changed the allocations in the response, which must already be durable */
   add(changed: readonly (LocatedAllocation | Outcome)[]): this {
     for (const located of changed) {
       if (this.#texts.length < MAX_LISTED && 'allocation' in located) this.#check(located);

@@ -5,7 +5,7 @@ import { errorBody, errorHead } from './errors.ts';
 import { REQUEST_ID_HEADER, type RequestIds } from './request-id.ts';
 import { JSON_TYPE } from './respond.ts';
 
-// Responses without Koa.
+// Sends responses directly through Node, for requests that bypass Koa.
 
 export function sendJson(response: ServerResponse, status: number, headers: OutgoingHttpHeaders, body: object): void {
   if (response.destroyed) return;

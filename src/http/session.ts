@@ -6,12 +6,12 @@ import { PoolError } from '../errors.ts';
 const SESSION = '__Host-ippool';
 const SAFE: ReadonlySet<string | undefined> = new Set(['GET', 'HEAD', 'OPTIONS']);
 export const CSRF_HEADER = 'X-CSRF-Token';
-/** Browsers ignore a larger cookie without a word. */
+/** Browsers silently ignore a larger cookie. */
 const MAX_COOKIE = 4096;
 
 /**
- * What identifies the caller in the cookie of a session: an ID token of the provider, or a token of ours. Browsers take such a cookie
- * over https, and over plain HTTP from this machine only, where nobody can read it on the way.
+ * Returns the credential in the session cookie: an ID token from the OIDC provider, or one of our tokens. Browsers accept this cookie only
+ * over HTTPS, or over plain HTTP from their own machine, where nobody can read it in transit.
  *
  * @throws PoolError `foreign_origin` for a change without the CSRF token, which only pages of this service can read
  */
@@ -23,24 +23,24 @@ export function sessionOf(request: IncomingMessage): string | undefined {
   throw new PoolError('foreign_origin', text, { field: CSRF_HEADER });
 }
 
-/** Derived from the session, so that every node can check it. Nobody can compute it without the cookie. */
+/** Derives the CSRF token from the session, so that every node can check it. Nobody can compute it without the cookie. */
 export function csrfTokenOf(session: string): string {
   return hash('sha256', `csrf ${session}`, 'base64url');
 }
 
-/** @param seconds how long the browser keeps it; 0 deletes it. @throws PoolError `unauthorized` */
+/** @param seconds how long the browser keeps the cookie; 0 deletes it @throws PoolError `unauthorized` if the cookie is too large */
 export function sessionCookie(session: string, seconds: number): string {
   return cookieText(SESSION, session, seconds);
 }
 
 const ATTEMPT = `${SESSION}-login-`;
 
-/** The cookie of an attempt to sign in. Each has its own, because several pages may try at the same time. */
+/** Returns the cookie name for a sign-in attempt. Each attempt has its own cookie, because several pages may sign in at the same time. */
 export function attemptName(state: string): string {
   return `${ATTEMPT}${state.replaceAll(/[^\w-]/g, '').slice(0, 12)}`;
 }
 
-/** The cookies of the attempts that have not ended. */
+/** Returns the cookie names of all unfinished sign-in attempts. */
 export function attemptNames({ headers }: IncomingMessage): string[] {
   const names = (headers.cookie ?? '').split('; ').map((each) => each.split('=', 1)[0] ?? '');
   return names.filter((name) => name.startsWith(ATTEMPT));

@@ -11,7 +11,7 @@ export interface TraceContext {
 /** Version, trace, parent, flags. Later versions than 00 may append fields. */
 const TRACEPARENT = /^(?!ff)([\da-f]{2})-(?!0{32})([\da-f]{32})-(?!0{16})([\da-f]{16})-([\da-f]{2})(-.*)?$/;
 
-/** Undefined: the header is absent or invalid, and a new trace begins. */
+/** Returns undefined if the header is absent or invalid, in which case a new trace begins. */
 export function parseTraceparent(header: string | readonly string[] | undefined): TraceContext | undefined {
   const [, version, trace, parent, flags = '', more] = TRACEPARENT.exec(typeof header === 'string' ? header : '') ?? [];
   if (trace === undefined || parent === undefined || (version === '00' && more !== undefined)) return undefined;

@@ -4,7 +4,7 @@ import { findSpecialUse } from '../net/special-use.ts';
 import { addedRangeAdvice, type Network } from '../service/networks/networks.ts';
 import { addWarnings } from './warning.ts';
 
-/** Headers of a response are limited to some KiB. */
+/** The number of warnings is limited, because the headers of a response may take only a few KiB. */
 const MAX_WARNINGS = 10;
 
 /** Warns that a network has grown, but cannot use its added range yet. */

@@ -2,13 +2,14 @@ import type { ServerResponse } from 'node:http';
 import type { Wait } from '../service/allocations/wait-queue.ts';
 import { ENDLESS } from './limits/load.ts';
 
-/** Emitted by a response that has to wait: its caller is checked again from then on. */
+/** The event that a response emits when its request starts to wait for an address. From then on, the caller is rechecked periodically. */
 export const WAITS = 'waits';
 
 /**
- * How long a request waits for an address: for some seconds, unless its client goes. Meanwhile, it is no load.
+ * Creates the `Wait` with which a request waits for a free address, until the timeout or until the client disconnects. A waiting request
+ * does not count toward the load limits.
  *
- * @param seconds of the body; undefined, null, or 0: it does not wait
+ * @param seconds the `wait` field of the body; if it is undefined, null, or 0, the request does not wait
  */
 export function waitOf(response: ServerResponse, seconds: number | null | undefined): Wait | undefined {
   if (!seconds) return undefined;

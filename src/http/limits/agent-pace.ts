@@ -5,18 +5,18 @@ type Handler = (request: IncomingMessage, response: ServerResponse) => unknown;
 
 const REPORT = /^\/api\/v1\/hosts\/[^/]+$/;
 const FEED_OR_DETAILS = /^\/api\/v1\/hosts\/[^/]+\/(?:feed|sightings|guests)$/;
-/** Further requests are passed on at once, to the limits that apply to all requests. */
+/** Maximum number of waiting requests. Further requests skip the pacing, and are subject only to the general load limits. */
 export const MAX_WAITING = 4096;
 /** On a busy node, slices are rare, so each admits one more request for every 10 ms since the last, and at most 32. */
 const [ADMIT_EVERY_MS, MAX_PER_SLICE] = [10, 32] as const;
-/** How long a stream of arrivals may keep long work from its next slice; milliseconds. */
+/** How long newly arriving requests may postpone the next time slice of long-running work, in milliseconds. */
 const MAX_DEFERRAL_MS = 50;
 
 /**
- * Admits the reports of agents, and their requests for feeds, as one long job. After a restart, all agents send them at once, and a
- * VM's start would otherwise wait for every one that has arrived before it.
+ * Paces the reports and feed requests of agents, by admitting a few in each time slice. After a restart, all agents send them at once, and
+ * a VM's start would otherwise have to wait for all that arrived before it.
  *
- * @param now milliseconds since any fixed time
+ * @param now returns milliseconds since any fixed time
  */
 export function paceAgents(handler: Handler, now = (): number => performance.now()): Handler {
   const waiting = new Map<ServerResponse, () => void>();

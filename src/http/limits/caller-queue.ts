@@ -7,12 +7,12 @@ export class CallerQueue<Item extends { readonly caller: string }> {
     return this.#byCaller.has(caller);
   }
 
-  /** Adds an item behind the others of its caller. */
+  /** Appends an item to its caller's items. */
   add(item: Item): void {
     this.#byCaller.set(item.caller, (this.#byCaller.get(item.caller) ?? new Set<Item>()).add(item));
   }
 
-  /** Removes an item, and moves its caller behind the others. @returns whether it was in the queue */
+  /** Removes an item, and moves its caller to the end of the rotation. @returns whether the item was in the queue */
   delete(item: Item): boolean {
     const items = this.#byCaller.get(item.caller);
     if (!items?.delete(item)) return false;
@@ -21,7 +21,7 @@ export class CallerQueue<Item extends { readonly caller: string }> {
     return true;
   }
 
-  /** The oldest item of each caller. If one is deleted during the iteration, its caller gets another turn. */
+  /** Yields the oldest item of each caller. If that item is deleted during the iteration, its caller gets another turn. */
   *heads(): Generator<Item, void, void> {
     for (const [first] of this.#byCaller.values()) if (first) yield first;
   }

@@ -7,10 +7,10 @@ const HOST_BITS = 64n;
 const MAPPED = /^::ffff:(?=[\d.]+$)/i;
 
 /**
- * The text under which the requests of a client are counted: its IPv4 address, or its IPv6 /64.
+ * Returns the key under which a client's requests are counted: its IPv4 address, or its IPv6 /64.
  *
- * `X-Forwarded-For` is read from its end, because only what trusted proxies have appended is true: the client is the last address
- * that is not one of theirs.
+ * `X-Forwarded-For` is read from the end, because only entries that trusted proxies have appended are reliable. The client is the last
+ * address that is not a trusted proxy.
  *
  * @param proxies addresses of trusted proxies
  */

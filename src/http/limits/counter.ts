@@ -2,24 +2,26 @@ import { RateLimiterMemory, type RateLimiterAbstract, RateLimiterRedis, RateLimi
 import type { LimitClass, Quotas } from './profiles.ts';
 
 export interface Count {
-  /** Beyond its quota. */
+  /** Whether the caller has exceeded its quota. */
   readonly isExceeded: boolean;
   readonly remaining: number;
-  /** Until all requests are available again. */
+  /** The time until the quota is reset. */
   readonly seconds: number;
 }
 
 /** Counts the requests of each caller. */
 export interface Counter {
   /**
-   * @param limit a class of requests, or all of a caller that has a limit of its own
-   * @param most requests; default: the quota of the class
+   * Counts one request.
+   *
+   * @param limit a class of requests, or `OWN` for the quota that is set on a token or tenant
+   * @param most the maximum number of requests; defaults to the quota of the class
    */
   take(limit: LimitClass | typeof OWN, caller: string, most?: number): Promise<Count>;
 }
 
 export const OWN = 'own';
-/** The time within which the requests of a limit of its own count. */
+/** The time window of the request quota of a token or tenant. */
 export const OWN_SECONDS = 60;
 
 /** Counts in the memory of this process. */
@@ -27,7 +29,7 @@ export function localCounter(quotas: Quotas): Counter {
   return counterOf(quotas, (options) => new RateLimiterMemory(options));
 }
 
-/** @param client of ioredis */
+/** Counts in Redis, so that all nodes share the counts. @param client an ioredis client */
 export function sharedCounter(quotas: Quotas, client: unknown): Counter {
   return counterOf(
     quotas,
@@ -58,7 +60,7 @@ function counterOf(quotas: Quotas, make: (options: LimiterOptions) => RateLimite
         throw refused; // the store failed
       });
       const seconds = Math.max(1, Math.ceil(result.msBeforeNext / 1000));
-      // A key that somebody else wrote, and that would refuse the caller for longer than any quota lasts.
+      // Another program has written this key, and it would block the caller for longer than the quota's window.
       if (!(seconds <= limiter.duration + 1)) throw new Error(`the key of ${caller} expires in ${seconds} s`);
       const left = (most ?? limiter.points) - result.consumedPoints;
       return { isExceeded: left < 0, remaining: Math.max(0, left), seconds };
@@ -66,16 +68,16 @@ function counterOf(quotas: Quotas, make: (options: LimiterOptions) => RateLimite
   };
 }
 
-/** After a failure, Redis is left alone for this long: a slow one delays few requests. Milliseconds. */
+/** After a failure, Redis is not used for this many milliseconds, so that a slow Redis delays only a few requests. */
 const PAUSE_MS = 1000;
 
 interface FallbackOptions {
   readonly log: { warn(facts: object, message: string): void };
-  /** Milliseconds; monotonic. */
+  /** Returns a monotonic time in milliseconds. */
   readonly elapsed: () => number;
 }
 
-/** Counts in memory while the shared counter fails: that refuses nobody, and delays nobody for long. */
+/** Falls back to counting in memory while the shared counter fails, so that an outage neither refuses requests nor delays them for long. */
 export function withFallback(shared: Counter, memory: Counter, { log, elapsed }: FallbackOptions): Counter {
   let failedAt = -Infinity;
   let isFailing = false;

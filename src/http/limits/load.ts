@@ -7,29 +7,32 @@ import { CallerQueue } from './caller-queue.ts';
 type Handler = (request: IncomingMessage, response: ServerResponse) => unknown;
 
 export interface LoadBounds {
-  /** Requests that are served at the same time. One with a large body counts as several. */
+  /** Maximum number of requests that are served at the same time. A request with a large body counts as several. */
   readonly active: number;
-  /** Requests that wait for that. Their bodies are not read, so they need little memory. */
+  /** Maximum number of requests that wait to be served. Their bodies are not read, so they need little memory. */
   readonly queued: number;
-  /** The longest time in the queue; milliseconds. Most clients give up later. */
+  /** Maximum time in the queue, in milliseconds. Most clients have a longer timeout. */
   readonly waitMs: number;
-  /** Whose share a request counts against. Absent: one caller may take everything. */
+  /** Returns the caller whose share a request counts against. If absent, one caller may use the whole capacity. */
   readonly callerOf?: (request: IncomingMessage) => string;
 }
 
 export const LOAD_BOUNDS: LoadBounds = { active: 1024, queued: 4096, waitMs: 4_000 };
 
-/** Emitted by a response that goes on without an end. It no longer counts: it waits most of the time, and would keep others out. */
+/**
+ * The event that a response emits when it becomes a long-lived stream or starts to wait. It then no longer counts as active, because it is
+ * mostly idle and would keep other requests out.
+ */
 export const ENDLESS = 'endless';
 
-/** A request counts once for each of these bytes of its body. With 8 MiB, 8 of them fit into 1,024. */
+/** A request counts as one more for each BODY_UNIT bytes of its body. So eight bodies of 8 MiB fill the 1,024 active slots. */
 export const BODY_UNIT = 64 * 1024;
 const MAX_UNITS = 128;
 
 /** The ranks of requests: a higher one is served first, and shed last. */
 const [OTHER, ALLOCATE, RELEASE] = [0, 1, 2] as const;
 type Rank = typeof OTHER | typeof ALLOCATE | typeof RELEASE;
-/** A VM, as a user or an agent names it. */
+/** Matches the path of a VM, in the API for users or for agents. */
 const VM_PATH = /^\/api\/v1\/(?:hosts\/[^/]+\/)?vms\//;
 
 interface Waiting {
@@ -41,10 +44,10 @@ interface Waiting {
 }
 
 /**
- * Bounds the requests in flight, so that load does not become memory. The others wait, and what does not fit is refused with
- * 503: first reads and bulk requests, then allocations, and releases last. Probes always pass.
+ * Limits the number of requests in flight, so that overload does not exhaust memory. Further requests wait in a queue. When the queue is
+ * full, requests are refused with 503: first reads and bulk requests, then allocations, and releases last. Probes always pass.
  *
- * A caller gets at most half of the room that the others leave, so that its slow requests cannot keep them out.
+ * A caller gets at most half of the capacity that other callers leave free, so that its slow requests cannot lock them out.
  */
 export function bounded(handler: Handler, refuse: Refuse, bounds = LOAD_BOUNDS): Handler {
   const queues = [new CallerQueue<Waiting>(), new CallerQueue<Waiting>(), new CallerQueue<Waiting>()] as const;
@@ -93,7 +96,7 @@ export function bounded(handler: Handler, refuse: Refuse, bounds = LOAD_BOUNDS):
       }
     }
   };
-  /** Makes room for a request by shedding one of the lowest rank below its own. */
+  /** Whether the queue has room for a request. If the queue is full, this sheds a request of the lowest rank below `rank`, if any. */
   const hasRoom = (rank: Rank): boolean => {
     if (queued < bounds.queued) return true;
     for (const lower of [OTHER, ALLOCATE] as const) {
@@ -139,7 +142,7 @@ function rankOf({ method = '', url = '' }: IncomingMessage): Rank {
   return path === '/api/v1/ip/allocate' || path.startsWith('/api/v1/allocations') ? ALLOCATE : OTHER;
 }
 
-/** The number of requests that a request counts as. */
+/** Returns how many slots a request takes, which depends on the size of its body. */
 export function weightOf({ headers }: IncomingMessage): number {
   if (headers['content-encoding'] !== undefined) return MAX_UNITS; // 8 KiB may inflate to 8 MiB
   const length = headers['content-length'];

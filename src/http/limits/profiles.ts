@@ -1,6 +1,6 @@
 import type { RateClass } from '../../api/operations/operation.ts';
 
-/** Requests that count together: those of operations with one rate class, or `login` for requests with a wrong token. */
+/** A group of requests that share a quota: the operations of one rate class, or `login` for sign-ins and failed authentications. */
 export type LimitClass = RateClass | 'login';
 
 /** How many requests of a class one caller may send within a time; all of them may come at once. */
@@ -16,8 +16,8 @@ const HOUR = 3600;
 /** The values of --limits, besides `off`. */
 export const PROFILES = {
   /**
-   * Those of DotMac, which adds the burst to the rate: 100 + 10, 200 + 20, 10 + 2, and 5 + 1 per hour. Its limit for releases is
-   * half of that for allocations, so that half of the addresses would be lost: there is none here.
+   * DotMac's limits, which add the burst to the rate: 100 + 10, 200 + 20, 10 + 2, and 5 + 1 per hour. Releases are not limited here. DotMac
+   * allows only half as many releases as allocations, which would leak half of the addresses.
    */
   dotmac: {
     allocate: { requests: 110, seconds: HOUR },
@@ -27,8 +27,8 @@ export const PROFILES = {
     login: { requests: 300, seconds: 60 },
   },
   /**
-   * Stops a script that has gone wild, and nothing else: a host may start thousands of VMs at once, and all clients behind a
-   * proxy may be one address.
+   * These generous limits only stop a runaway script. A host may start thousands of VMs at once, and all clients behind a proxy may share
+   * one address.
    */
   shared: {
     allocate: { requests: 60_000, seconds: 60 },

@@ -10,16 +10,23 @@ import { clientAddress } from './client-address.ts';
 import { type Count, type Counter, OWN, OWN_SECONDS } from './counter.ts';
 import type { LimitClass, Quota, Quotas } from './profiles.ts';
 
+/*
+ * The files in limits/ protect the service from too many requests. `RateLimits`, in this file, refuses a caller that exceeds a quota with
+ * 429; profiles.ts has the quotas, and counter.ts counts in memory or in Redis. The other limits wrap the request listener, and delay
+ * requests: waiting-room.ts while the server loads, agent-pace.ts when many agents report at once, and load.ts when too many requests are
+ * in flight.
+ */
+
 export interface RateLimitOptions {
   readonly quotas: Quotas;
   readonly counter: Counter;
-  /** Whose `X-Forwarded-For` is true. */
+  /** The trusted proxies, whose `X-Forwarded-For` header is believed. */
   readonly proxies: readonly Range[];
-  /** Who has a limit of its own. */
+  /** Provides the request quotas of individual tokens and tenants. */
   readonly tokens: Pick<TokenTable, 'requestQuotasOf' | 'find'>;
 }
 
-/** Never refused by a limit of a caller's own: an address that cannot be released is lost. */
+/** Matches releases, which the quota of a token or tenant never refuses, because an address that cannot be released is leaked. */
 const RELEASE = /release|^DELETE .*\/vms\//;
 
 /** Limits how many requests each caller may send. The hot path and the router ask it before they read a body. */
@@ -37,10 +44,10 @@ export class RateLimits {
   }
 
   /**
-   * Identifies the caller of a request, and counts it.
+   * Identifies the caller of a request, and counts the request against the caller's limits.
    *
-   * @param set receives the headers of the response, also of a refusal
-   * @throws PoolError `rate_limited`, or what `identify` throws
+   * @param set receives the rate limit headers, even if the request is refused
+   * @throws PoolError `rate_limited`, or any error of `identify`
    */
   async admit(
     request: IncomingMessage,
@@ -60,14 +67,14 @@ export class RateLimits {
     return scope;
   }
 
-  /** Counts a request of the pages that sign people in: each may ask the provider. */
+  /** Counts a sign-in request or a failed authentication. Sign-in requests are limited because each may call the OIDC provider. */
   async admitLogin(request: IncomingMessage, set: (headers: Record<string, string>) => void): Promise<void> {
     await this.#take('login', clientAddress(request, this.#proxies), set);
   }
 
   /**
-   * Whose requests count together: those of a tenant, so that more tokens give it no larger share, otherwise those of a token.
-   * Without one, those of the same address, because an actor is then only a claim.
+   * Returns the key under which a caller's requests are counted: its tenant, so that more tokens do not give a tenant a larger share, or
+   * else its token. Anonymous callers are counted by address, because they can claim any actor name.
    */
   callerOf(request: IncomingMessage, { role, actor, tenant }: Omit<Scope, 'requestId'>): string {
     if (tenant !== undefined) return `tenant:${tenant}`;
@@ -75,8 +82,8 @@ export class RateLimits {
   }
 
   /**
-   * As {@link callerOf}, before a request is identified. People count by their address here: to verify their token is work that
-   * the bounds on the load have to admit first.
+   * Like {@link callerOf}, for a request that has not been identified yet. OIDC users are counted by address here, because verifying their
+   * token is work that the load limits must admit first.
    *
    * @param now milliseconds since 1970
    */
@@ -87,7 +94,9 @@ export class RateLimits {
     return this.callerOf(request, { actor: token.name, role: token.role, tenant: token.tenant });
   }
 
-  /** Only wrong tokens count here, so that they never delay a right one from the same address. */
+  /**
+   * Identifies the caller. Only failed attempts count against the `login` limit, so they never block a valid token from the same address.
+   */
   async #identified(
     request: IncomingMessage,
     identify: () => Scope | Promise<Scope>,

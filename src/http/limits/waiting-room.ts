@@ -5,7 +5,7 @@ import { BODY_UNIT, weightOf } from './load.ts';
 
 type Handler = (request: IncomingMessage, response: ServerResponse) => unknown;
 
-/** Milliseconds. The generic hook gives up on an attempt after five seconds. */
+/** How long a request waits for loading to end. The generic hook gives up on an attempt after five seconds. */
 export const MAX_WAIT_MS = 4000;
 /** A request takes one slot for each 64 KiB of its body, so the waiting bodies take at most 64 MiB. */
 export const SLOTS = 1024;

@@ -9,7 +9,7 @@ import { errorHandler, logLateErrors } from '../error-handler.ts';
 import { metricsHandlers } from '../routes/metrics.ts';
 import { unrouted } from '../unrouted.ts';
 
-/** The request listener of a port for GET /metrics alone. It works also while the port of the API refuses requests for lack of room. */
+/** Creates the request listener for a separate metrics port. It keeps working while the API's port refuses requests as overloaded. */
 export function createMetricsHandler(
   options: AppOptions,
 ): (request: IncomingMessage, response: ServerResponse) => unknown {

@@ -1,7 +1,7 @@
 import type { Histogram } from '../../collections/histogram.ts';
 import type { Sample } from './sample.ts';
 
-/** The samples of a histogram, whose buckets include all smaller values. @param unit by which values are divided */
+/** Converts a histogram to Prometheus samples with cumulative buckets. @param unit the divisor for the bounds and the sum */
 export function samplesOf(
   name: string,
   { bounds, counts, sum }: Histogram,

@@ -12,11 +12,11 @@ export interface MetricsOptions {
   readonly counters: AllocationCounters;
   readonly addresses: AddressCounts;
   readonly version: string;
-  /** Of the parts that http/ does not know. */
+  /** Metrics of the components that http/ does not know. */
   readonly others: readonly Metric[];
 }
 
-/** What a scrape reads. Until the first one, nothing is loaded or observed for it; only numbers are added up. */
+/** Produces the response to a Prometheus scrape. Until the first scrape, prom-client is not loaded, and only plain counters are updated. */
 export class Metrics {
   readonly #options: MetricsOptions;
   #registry: Promise<Pick<Registry, 'metrics'>> | undefined;
@@ -25,7 +25,7 @@ export class Metrics {
     this.#options = options;
   }
 
-  /** In the text format of Prometheus. A limited scope sees only its networks: everything else tells what others do. */
+  /** Returns the metrics in Prometheus's text format. A limited scope sees only its networks, since the rest reveals others' activity. */
   async text(scope: Scope): Promise<string> {
     const addresses = await addressLines(await this.#options.addresses.count(scope));
     if (isLimited(scope)) return addresses;

@@ -5,43 +5,43 @@ import { Histogram } from '../../collections/histogram.ts';
 
 /** Records finished requests as spans of a trace. */
 export interface RequestTracer {
-  /** @param began see `performance.now` */
+  /** @param began the value of `performance.now()` when the request began */
   add(request: IncomingMessage, id: string, route: string, status: number, began: number): void;
 }
 
-/** Milliseconds. An allocation takes one or two disk syncs, or one write to the database of a cluster. */
+/** The bucket bounds in milliseconds. An allocation takes one or two disk syncs, or one write to the database of a cluster. */
 const BOUNDS = [0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 1000, 2500, 10_000] as const;
 
 const RATE_LIMITED = 429;
-/** Of a request that no operation served. */
+/** The route label of a request that matched no operation. */
 export const UNKNOWN = 'other';
 type Route = OperationId | typeof UNKNOWN;
 
 /**
- * Counts requests and how long they take. It adds to plain numbers, which a scrape reads: with labels and text, counting would
- * cost as much as a tenth of an allocation.
+ * Counts requests and measures their duration. It only updates plain numbers, which a scrape reads later. Counting with labels and strings
+ * would cost as much as a tenth of an allocation.
  */
 export class Requests {
-  /** Milliseconds by route and status. */
+  /** Histograms of request durations in milliseconds, by route and status. */
   readonly routes = new Map<Route, Map<number, Histogram>>();
   #begun = 0;
   #ended = 0;
-  /** Refused because too many were waiting. */
+  /** The number of requests that were refused because the service was overloaded. */
   shed = 0;
 
   readonly #spans: RequestTracer | undefined;
 
-  /** @param spans undefined: requests are not traced */
+  /** @param spans undefined if requests are not traced */
   constructor(spans?: RequestTracer) {
     this.#spans = spans;
   }
 
-  /** How many have no response yet. */
+  /** The number of requests that have no response yet. */
   get active(): number {
     return this.#begun - this.#ended;
   }
 
-  /** Refused because their client had sent too many. */
+  /** The number of requests that a rate limit has refused. */
   get limited(): number {
     const refused = [...this.routes.values()].map((times) => times.get(RATE_LIMITED)?.count ?? 0);
     return refused.reduce((sum, count) => sum + count, 0);
@@ -53,7 +53,7 @@ export class Requests {
     return performance.now();
   }
 
-  /** @param id of the request */
+  /** @param id the request ID */
   end(request: IncomingMessage, id: string, route: Route, status: number, began: number): void {
     this.#ended++;
     this.#spans?.add(request, id, route, status, began);

@@ -2,7 +2,7 @@
 export interface Sample {
   readonly labels?: Readonly<Record<string, string | number>>;
   readonly value: number;
-  /** Of the parts of a histogram. */
+  /** Overrides the metric's name for the parts of a histogram, such as `NAME_bucket`. */
   readonly metricName?: string;
 }
 

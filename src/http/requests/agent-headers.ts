@@ -9,7 +9,7 @@ interface Request {
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
 }
 
-/** The agent that sends a request for a host. @throws PoolError `invalid_request` */
+/** Reads the version and machine of a host's agent from the request headers. @throws PoolError `invalid_request` */
 export function agentOf(request: Request, host: string): Agent {
   const version = headerOf(request, 'x-agent-version');
   if (version !== undefined && !/^[!-~]{1,64}$/.test(version))
@@ -30,7 +30,7 @@ export function epochOf(request: Request): number | undefined {
   throw invalid('X-Epoch', `it must be a whole number from 0 to ${MAX_EPOCH}; send the epoch of the last response`);
 }
 
-/** An empty header is not taken for an absent one, which would turn its check off. */
+/** Returns an empty header as an empty string. Treating it as absent would turn off its check. */
 function headerOf({ headers }: Request, name: string): string | undefined {
   return headers[name]?.toString();
 }

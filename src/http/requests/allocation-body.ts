@@ -11,7 +11,7 @@ import { blockOf, type RequestedBlock } from './requested-block.ts';
 
 // Converts the bodies of allocation requests to requests of the service.
 
-/** An address of a list. */
+/** Requests any single address, as each entry of a list of addresses does. */
 const ONE: RequestedBlock = { ip: undefined, count: undefined, prefixLength: undefined };
 
 /** The networks that a body names: those in `networks`, or the first of `network_id`, `network`, and `cidr`. */
@@ -76,7 +76,7 @@ export function requestsOf(body: AllocationBody, key: string | undefined): Alloc
   });
 }
 
-/** Converts a body that selects a network by what it has. @param key see {@link requestsOf} */
+/** Converts a body that has `select`, which chooses a network by its properties. @param key see {@link requestsOf} */
 export function selectedRequestOf(body: AllocationBody, key: string | undefined): AllocationRequest {
   const { network_id, network, cidr, networks, ip, prefix, claim, contiguous } = body;
   if (network_id || network || cidr || networks || ip || prefix || claim || contiguous === false) {
@@ -124,7 +124,7 @@ function ownerOf(item: BulkItem, key: string | undefined, index: number): Alloca
     : { vm_id: '', nic: '', key: index === 0 ? key : `${key} #${index}` };
 }
 
-/** Only rows of earlier exports have both. */
+/** Refuses a request with both `ttl` and `expires_at`. Imports skip this check, because rows of earlier exports have both. */
 function checkEnd(item: BulkItem): void {
   if (item.expires_at && ttlOf(item) !== undefined) {
     throw new PoolError('invalid_request', 'ttl cannot be combined with expires_at: set only one', { field: 'ttl' });
@@ -158,12 +158,13 @@ function requestOf(
     ttl: ttlOf(item),
     expires_at: expires_at ? timeField('expires_at', expires_at) : undefined,
     ...block,
-    // A body with both was returned by the API during a live migration. It is no report, which would end the migration.
+    // A body with `migrating_to` is a response from during a live migration that was sent back. Treating its `host` as a report would end
+    // the migration.
     report: item.migrating_to ? undefined : hostReportOf(item),
   };
 }
 
-/** What a request says about its allocation beside the other attributes. */
+/** Extracts an allocation's metadata from a request. Returns undefined if the request sets none. */
 export function metadataOf({
   role,
   purpose,
@@ -192,7 +193,7 @@ interface HostFields {
   readonly migrating?: boolean | null | undefined;
 }
 
-/** The report of a hypervisor. @throws PoolError `invalid_request` */
+/** Reads which host a hypervisor reports for the VM, and whether the VM is migrating. @throws PoolError `invalid_request` */
 export function hostReportOf({ host, migrating }: HostFields): HostReport | undefined {
   if (host) return { host, migrating: migrating ?? undefined };
   if (migrating === undefined || migrating === null) return undefined;

@@ -13,7 +13,7 @@ export function acceptsVrfInBody({ parameters = [], body }: Operation): boolean 
 /**
  * Removes `vrf` from a body, and returns the VRF of the request.
  *
- * @param inQuery the parameter `vrf`
+ * @param inQuery the query parameter `vrf`
  * @throws PoolError `invalid_request`
  */
 export function takeVrf(body: unknown, inQuery?: string): string | undefined {

@@ -9,6 +9,13 @@ import type { IsEssential } from './large-json.ts';
 import { hasPlainBody, parsedBody, readPlainBody } from './plain-body.ts';
 import { hasSmallBody, smallBodyReader } from './small-body.ts';
 
+/*
+ * The files in requests/ read a request and convert it to the input of a use case. This file chooses how a body is parsed: small-body.ts
+ * uses koa-bodyparser, plain-body.ts reads directly from Node, and large-json.ts parses large bodies in slices. Each produces a `Body`,
+ * which is then validated against the operation's schema. parameters.ts parses the path and the query. Files such as allocation-body.ts and
+ * network-body.ts convert a valid body, and check the rules that a schema cannot express.
+ */
+
 const JSON_TYPE = /^application\/(?:[\w.+-]+\+)?json\s*(?:;|$)/i;
 
 /** Reads and validates the JSON body of a request. @throws PoolError that names the field */
@@ -40,8 +47,8 @@ export function bodyReader(limit = BODY_LIMIT, isEssential?: IsEssential): BodyR
 }
 
 /**
- * Makes a reader of the members in a body that a call does not expect. It refuses nothing, because clients send anything there.
- * It disregards the Content-Type, which `curl -d` sets to that of a form even for JSON.
+ * Creates a reader for the body of a request whose operation expects none. The reader refuses nothing, because clients send all kinds of
+ * bodies there. It disregards the Content-Type, because `curl -d` declares a form even for JSON.
  */
 export function strayReader(): (ctx: Context) => Promise<object> {
   const readBytes = bytesReader(BODY_LIMIT);
@@ -75,7 +82,9 @@ function bytesReader(limit: number): (ctx: Context) => Promise<Buffer> {
   };
 }
 
-/** Names of encodings are the same in either case, and x-gzip is gzip (RFC 9110, section 8.4.1). The parser knows neither. */
+/**
+ * Normalizes Content-Encoding. Its names are case-insensitive, and x-gzip means gzip (RFC 9110, 8.4.1), but the parser knows neither rule.
+ */
 function canonicalizeEncoding(headers: IncomingHttpHeaders): void {
   const encoding = headers['content-encoding']?.trim().toLowerCase();
   if (encoding !== undefined) headers['content-encoding'] = encoding === 'x-gzip' ? 'gzip' : encoding;

@@ -1,13 +1,16 @@
 import { PoolError } from '../../errors.ts';
 import type { ContainerSpec } from '../../service/networks/containers.ts';
 
-/** The settings of a network that concern its addresses. The strategy and the cool-down policy are never empty, and mean nothing. */
+/**
+ * The settings that concern addresses, and are invalid for a container. `strategy` and `cooldown_policy` are ignored instead, because they
+ * are never empty.
+ */
 const OF_ADDRESSES: readonly string[] = [
   ...['gateway', 'subnet_length', 'ranges', 'excluded', 'unique_mac', 'expires_at'],
   ...['reserve_first', 'reserve_last', 'cooldown_seconds', 'sticky_seconds', 'max_addresses', 'max_prefixes', 'pools'],
 ];
 
-/** What a container has of the settings of a network. @throws PoolError `invalid_request` for a setting that concerns addresses */
+/** Picks the settings that apply to a container. @throws PoolError `invalid_request` for a setting that concerns addresses */
 export function containerSpecOf<S extends ContainerSpec>({
   cidr,
   vrf,

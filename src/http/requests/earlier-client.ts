@@ -1,9 +1,9 @@
 import type { Context } from 'koa';
 
 /**
- * Whether a request for a page comes from the first release of our client, which expects the details of an audit entry as an
- * object and cannot ask for that. It names no version, but always sends these headers through Node's fetch, and no token. Without
- * an actor, it cannot be told from any other script.
+ * Whether a request for a page comes from the first release of our client, which expects the details of an audit entry as an object but has
+ * no way to request that. That client sends no version or token, but always sends these headers through Node's fetch. If it sends no actor,
+ * it cannot be distinguished from any other script.
  */
 export function isFirstClient(ctx: Context): boolean {
   return (

@@ -1,7 +1,8 @@
 import type { Steps } from '../../collections/steps.ts';
 import { foldVm, isUuid } from '../../pool/uuid.ts';
 
-// The first exports have no format version, so they arrive as ordinary rows. They may hold what a new request cannot create.
+// The earliest exports have no format version, so they are imported as ordinary rows. They may contain data that a new request would
+// refuse.
 
 type Row = Readonly<Record<string, unknown>>;
 
@@ -16,8 +17,8 @@ export function acceptExported(network: unknown): unknown {
 }
 
 /**
- * The indexes of the rows in which one UUID has several addresses under different spellings. Those were separate owners when they
- * were exported, and each address may be in use.
+ * Finds the rows in which different spellings of one UUID have different addresses, and returns their indexes. The spellings were separate
+ * owners when they were exported, and each address may be in use.
  */
 export function* findSpellingTwins(allocations: readonly unknown[]): Steps<Set<number>> {
   const owners = new Map<string, number[]>();

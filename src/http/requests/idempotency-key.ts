@@ -15,7 +15,7 @@ export function keyOf(ctx: Context): string | undefined {
   });
 }
 
-/** The key as a part of ids: 13 letters and digits at most, which differ for each tenant. @throws PoolError as {@link keyOf} */
+/** Hashes the idempotency key and the tenant into at most 13 letters and digits, for use in IDs. @throws PoolError `invalid_request` */
 export function idPartOf(ctx: Context): string | undefined {
   const key = keyOf(ctx);
   if (key === undefined) return undefined;

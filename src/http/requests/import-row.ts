@@ -7,7 +7,7 @@ import { validOf } from './json.ts';
 /** The cost of reading a row; see {@link Steps}. */
 const ROW = 30;
 
-/** What a row of an import means, or why it cannot be read. */
+/** Validates and converts a row of an import. Returns the error instead of throwing it if the row is invalid. */
 export function readRow<T, R>(check: (value: unknown) => Checked<T>, row: unknown, read: (row: T) => R): Row<R> {
   try {
     return read(validOf(check(row)));
@@ -16,7 +16,7 @@ export function readRow<T, R>(check: (value: unknown) => Checked<T>, row: unknow
   }
 }
 
-/** As {@link readRow}, for a check that may take long. */
+/** Like {@link readRow}, for a check that may take long. */
 export function* readRowStepwise<T, R>(check: Steps<Checked<T>>, read: (row: T) => R): Steps<Row<R>> {
   yield ROW;
   try {

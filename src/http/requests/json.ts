@@ -27,7 +27,7 @@ export function validOf<T>(checked: Checked<T>): T {
   throw new PoolError('invalid_request', message, { field });
 }
 
-/** As JSON.parse, but refuses the name `__proto__`. @throws SyntaxError */
+/** Like JSON.parse, but refuses the name `__proto__`. @throws SyntaxError */
 export function parseJson(text: string): unknown {
   const isSuspect = text.includes('__proto__') || text.includes('\\'); // escapes can spell it too
   return isSuspect ? bourne.parse(text) : JSON.parse(text);
@@ -50,7 +50,7 @@ export function bodyError(error: Error & { status?: number; type?: string }, lim
   return new PoolError('invalid_json', 'The body is not valid JSON', { field: 'body' }, error);
 }
 
-/** @param value what the text was parsed to */
+/** Whether any object in a JSON text has a duplicate key. @param value the result of parsing `json` */
 export function hasDuplicateName(json: string, value: unknown): boolean {
   return countWrittenMembers(json) !== countMembers(value);
 }
@@ -67,7 +67,7 @@ function countWrittenMembers(json: string): number {
   return count;
 }
 
-/** The place of the quote that ends the string that begins at another one; -1 without one. */
+/** Returns the index of the quote that closes the string opened at `open`, or -1 if there is none. */
 function endOfString(json: string, open: number): number {
   let close = json.indexOf('"', open + 1);
   while (isEscaped(json, close)) close = json.indexOf('"', close + 1);

@@ -4,7 +4,7 @@ import { PoolError } from '../../errors.ts';
 import { type Body, hasDuplicateName, parseJson } from './json.ts';
 
 // JSON.parse cannot be interrupted, and needs a third of a second for 8 MiB of small objects. So a first pass, which also enforces
-// the limits, divides the text at commas, and JSON.parse gets one piece at a time. It alone decides what is valid.
+// the limits, divides the text at commas, and JSON.parse gets one piece at a time. Only JSON.parse decides what is valid.
 //
 //     {"provider":"a","listings":[ {…},{…},{…},{…} , {…},{…},{…} ]}
 //      └── piece ───┘ └───────── piece with an inner container ──┘
@@ -12,14 +12,14 @@ import { type Body, hasDuplicateName, parseJson } from './json.ts';
 
 /** Bytes after which a piece ends at the next comma. */
 const PIECE = 16 * 1024;
-/** Bytes that are scanned, and that are parsed, in a unit of {@link Steps}. */
+/** How many bytes are scanned, and how many are parsed, in one unit of {@link Steps}. */
 const [SCANNED, PARSED] = [32, 8] as const;
 const [QUOTE, COMMA, BACKSLASH] = [0x22, 0x2c, 0x5c] as const;
 const [OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT] = [0x5b, 0x5d, 0x7b, 0x7d] as const;
 
 /**
- * Which names an object keeps after its first {@link MAX_NAMES}. Without this test, such an object is refused. It is never built
- * whole, because growing or listing an object of 600,000 names takes half a second and cannot be interrupted.
+ * Decides which keys an object keeps after its first {@link MAX_NAMES} keys. If no test is given, such an object is refused. It is never
+ * built in full, because growing or listing an object with 600,000 keys takes half a second and cannot be interrupted.
  */
 export type IsEssential = (name: string) => boolean;
 
@@ -33,7 +33,7 @@ interface Parsing {
 interface Piece {
   readonly from: number;
   readonly to: number;
-  /** The value of its only entry, if that has pieces itself. */
+  /** Set if the piece is a single entry whose value is itself divided into pieces. */
   readonly inner?: Container;
 }
 
@@ -41,23 +41,23 @@ interface Piece {
 class Container {
   readonly from: number;
   readonly isObject: boolean;
-  /** After its closing bracket. */
+  /** The offset after the closing bracket. */
   to = 0;
-  /** Undefined: it is small, and lies within a piece. */
+  /** Undefined if the container is small enough to lie within one piece of its parent. */
   pieces: Piece[] | undefined;
-  /** The value of the current entry, if that has pieces. */
+  /** The value of the current entry, if that value is divided into pieces. */
   inner: Container | undefined;
   #pieceStart: number;
   #entryStart: number;
 
-  /** @param from the place of its opening bracket */
+  /** @param from the offset of the opening bracket */
   constructor(from: number, isObject: boolean) {
     this.from = from;
     this.isObject = isObject;
     this.#pieceStart = this.#entryStart = from + 1;
   }
 
-  /** @param at the place of a comma, or of the closing bracket if `isLast` */
+  /** @param at the offset of a comma, or of the closing bracket if `isLast` */
   endEntry(at: number, isLast: boolean): void {
     const { inner } = this;
     if (inner && this.#pieceStart < this.#entryStart) this.#add({ from: this.#pieceStart, to: this.#entryStart - 1 });
@@ -83,14 +83,14 @@ export function* parseStepwise(bytes: Buffer, isEssential: IsEssential = refuseN
   return { value, isAmbiguous: parsing.isAmbiguous };
 }
 
-/** @returns a list that has the whole text as its content */
+/** Runs the first pass. Returns an artificial list whose content is the whole text. */
 function* divide(bytes: Buffer): Steps<Container> {
   const divider = new Divider(bytes);
   while (divider.advance(PIECE)) yield PIECE / SCANNED;
   return divider.end();
 }
 
-/** The first pass. */
+/** The first pass, which divides the text into pieces. */
 class Divider {
   readonly #bytes: Buffer;
   readonly #outer: Container[] = [];
@@ -141,13 +141,13 @@ class Divider {
     if (!outer || closed.isObject !== isObject) throw new SyntaxError('a bracket closes nothing');
     closed.endEntry(at, true);
     closed.to = at + 1;
-    // A second one in the same entry stays in the text around the first, where it is a syntax error.
+    // A second large container in the same entry stays in the text around the first, where JSON.parse reports a syntax error.
     if (closed.pieces) outer.inner ??= closed;
     this.#current = outer;
   }
 }
 
-/** The second pass. */
+/** The second pass, which parses the pieces one at a time and assembles the value. */
 function* parse(bytes: Buffer, container: Container, parsing: Parsing): Steps<object> {
   const { isObject, pieces = [] } = container;
   const list: unknown[] = [];

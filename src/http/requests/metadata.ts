@@ -3,12 +3,17 @@ import { canonicalValue } from '../../api/metadata-values.ts';
 import type { MetadataChange } from '../../service/networks/networks.ts';
 
 const FIELDS: readonly (readonly [string, MetadataField])[] = Object.entries(METADATA_FIELDS);
-/** Our name of each name that a request may use. */
+/** Maps each metadata name that a request may use, including other products' aliases, to our name. */
 const OWN_NAMES: ReadonlyMap<string, string> = new Map(
   FIELDS.flatMap(([name, { aliases = [] }]) => [name, ...aliases].map((one) => [one, name] as const)),
 );
 
-/** Separates the metadata in a body from its other members; our own names take precedence. @returns `meta` undefined: there is none @throws PoolError `invalid_request` */
+/**
+ * Separates the metadata in a body from its other fields. Our own names take precedence over aliases.
+ *
+ * @returns `meta`, which is undefined if the body has no metadata, and the remaining fields
+ * @throws PoolError `invalid_request`
+ */
 export function takeMetadata<Body extends object>(body: Body): { meta: MetadataChange | undefined; rest: Body } {
   const rest: Record<string, unknown> = {};
   const meta: Record<string, unknown> = {};

@@ -36,7 +36,7 @@ export function specOf(settings: NetworkNames) {
     ...rest,
     meta: marks ? { ...meta, marks } : meta,
     vrf: vrf ?? undefined,
-    // Responses have "" for none.
+    // Responses show a missing name or description as "", and clients may send that back.
     name: name === '' ? null : name,
     description: description === '' ? null : description,
     expires_at: typeof expires_at === 'string' ? timeField('expires_at', expires_at) : expires_at,

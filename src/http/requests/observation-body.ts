@@ -25,7 +25,7 @@ const MEMBERS: Readonly<Record<ResourceKind, readonly [required: readonly Member
   vm: [[], []],
 };
 
-/** The listings of a push in canonical text. @throws PoolError `invalid_request` for what the schema cannot express */
+/** Validates and normalizes the listings that a push provider sends. @throws PoolError `invalid_request` for rules beyond the schema */
 export function* listingsOf({ provider, listings }: ObservationRequest): Steps<PushedListing[]> {
   const known = new Set<string>();
   const pushed: PushedListing[] = [];

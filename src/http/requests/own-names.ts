@@ -1,6 +1,6 @@
 import type { NetworkRequest } from '../../api/schemas/networks.ts';
 
-/** What a request for a network may set. */
+/** The fields that a request for a network may set, other than its CIDR. */
 export type NetworkNames = Partial<Omit<NetworkRequest, 'cidr'>>;
 
 /** CloudPAM's types of pools that hold other pools. */
@@ -28,7 +28,7 @@ export function withOwnNames(body: NetworkNames) {
   };
 }
 
-/** Tags as requested: in other products, they are pairs of a key and a value, which are our labels. */
+/** Interprets a request's `tags`. A list is our tags; an object, as other products send, is key-value pairs, which become our labels. */
 export function tagsAndLabels(requested: NetworkNames['tags']) {
   const isList = requested === null || requested === undefined || Array.isArray(requested);
   return isList ? { tags: requested, pairs: undefined } : { tags: undefined, pairs: requested };

@@ -1,7 +1,7 @@
 import type { Parameter } from '../../api/operations/parameter.ts';
 import { PoolError } from '../../errors.ts';
 
-/** Values by the names of their parameters; those that are absent are missing. */
+/** Parsed values by parameter name. Parameters that the request omits have no entry. */
 type Values = Readonly<Record<string, unknown>>;
 
 const NONE: Values = Object.freeze({});
@@ -45,7 +45,7 @@ export function queryParser(
   };
 }
 
-/** Refuses a value with a plain `+`, which would be compared as a blank, and find nothing. */
+/** Refuses a value with an unescaped `+`, which is decoded as a space and so would match nothing. */
 function refusePlus(name: string, querystring: string): void {
   if (!querystring.split('&').some((part) => part.startsWith(`${name}=`) && part.includes('+'))) return;
   const text = `${name} is invalid: a + in a URL is a blank; write %2B for a +, or %20 for a blank`;

@@ -6,7 +6,7 @@ import { type Body, bodyError, hasDuplicateName, parseJson } from './json.ts';
 import { type IsEssential, parseStepwise } from './large-json.ts';
 
 const BYTE_ORDER_MARK = 0xfeff;
-/** Bytes that are parsed at once: too few to take long, however they nest. */
+/** Bodies of up to this many bytes are parsed in one step. They cannot take long, however deeply they nest. */
 export const SMALL = 4096;
 const OBJECT_OR_LIST = /^[ \t\n\r]*[[{]/;
 
@@ -44,10 +44,10 @@ export async function readPlainBody(request: IncomingMessage, limit: number, isE
 }
 
 /**
- * As {@link readPlainBody}, without the events of a stream, if the whole body is small and already buffered. The request then emits
- * neither `end` nor `close`.
+ * Like {@link readPlainBody}, but synchronous, for a small body that is already fully buffered. The request then emits neither `end` nor
+ * `close`.
  *
- * @returns undefined if it has read nothing
+ * @returns undefined, without reading anything, if the body is large or not fully buffered
  */
 export function takePlainBody(request: IncomingMessage, limit: number): Body | undefined {
   const length = request.readableLength;
@@ -73,7 +73,7 @@ function chunksOf(request: IncomingMessage): Promise<Buffer[]> {
 }
 
 /**
- * An empty body is an empty object. Other requests are served while a large one is parsed.
+ * Parses a JSON body. An empty body becomes an empty object. Other requests are served while a large body is parsed.
  *
  * @throws SyntaxError, PoolError `invalid_json`
  */

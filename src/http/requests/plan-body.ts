@@ -10,8 +10,8 @@ import { specOf } from './network-body.ts';
 import type { Templates } from './templates.ts';
 
 /**
- * What a body wants planned. It may come from DotMac (`supernet`, `preferred_size`) or from CloudPAM (`pools` with `type` and
- * `parent_ref`).
+ * Converts the body of a plan request. It also accepts the fields of DotMac (`supernet`, `preferred_size`) and of CloudPAM (`pools` with
+ * `type` and `parent_ref`).
  *
  * @throws PoolError `invalid_request`
  */
@@ -84,7 +84,7 @@ function wantedOf(
   };
 }
 
-/** Makes refs for requirements without one: their name, their purpose, or what they are, with a number if it is used already. */
+/** Generates a ref for a requirement that has none: its name, its purpose, or `network`, with a number appended if that is taken. */
 class Refs {
   readonly #used = new Map<string, number>();
 

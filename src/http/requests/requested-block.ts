@@ -5,7 +5,7 @@ import { formatAddress } from '../../net/address.ts';
 import { lastAddress, sizeOf } from '../../net/cidr.ts';
 import { parseRange } from '../../net/range.ts';
 
-/** The addresses that a body requests; undefined: any, one, and no prefix. */
+/** The addresses that a body requests. If the fields are undefined, it requests any single address. */
 export interface RequestedBlock {
   readonly ip: string | undefined;
   readonly count: number | undefined;
@@ -16,11 +16,11 @@ type Member = 'ip' | 'ip_address' | 'end_ip' | 'count' | 'prefix' | 'prefix_leng
 type Members = { readonly [Name in Member]?: BulkItem[Name] | undefined };
 
 /**
- * Reads the addresses that a body requests. Responses describe them more than once (`ip` to `end_ip` and `count`, or `prefix`),
- * and may be sent back, so all members may be present if they agree. A `prefix_length` next to a `count` is that of the network;
- * the pool checks this.
+ * Reads the addresses that a body requests. A response describes its addresses redundantly (`ip`, `end_ip`, `count`, `prefix`), and a
+ * client may send it back, so all these fields are allowed together if they agree. A `prefix_length` next to a `count` is the network's
+ * prefix length; the pool checks this.
  *
- * @throws PoolError `invalid_request` that names the member
+ * @throws PoolError `invalid_request` that names the field
  */
 export function blockOf(body: Members): RequestedBlock {
   const ip = (body.ip ?? body.ip_address) || undefined;

@@ -23,7 +23,7 @@ export function reservationOf(body: ReservationBody): ReservationRequest {
   return {
     kind: isFromSetup(body) ? 'preexisting' : 'user',
     range: rangeField(field, range),
-    // It has no effect: reservations never overlap. It is for people.
+    // A priority has no effect, because reservations never overlap. It is only noted in the reason, for people to read.
     reason: priority === 0 ? reason : `${reason} (priority ${priority})`.trimStart(),
     responsible: body.owner || undefined,
     owner: vm_id ? { vm_id, nic: nic ?? '' } : undefined,

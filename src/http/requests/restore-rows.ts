@@ -21,7 +21,7 @@ export interface RestoreLists {
   readonly released?: readonly unknown[];
 }
 
-/** The records of an export, each checked by itself, so that every wrong one is named. */
+/** Converts the records of an export. Each is validated separately, so that every invalid record can be reported. */
 export function* restoreRowsOf(lists: RestoreLists): Generator<RestoreRow> {
   const { networks = [], reservations = [], allocations = [], released = [] } = lists;
   for (const [index, row] of networks.entries()) {

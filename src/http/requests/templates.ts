@@ -2,11 +2,11 @@ import { Template } from '../../api/schemas/networks.ts';
 import { checker } from '../../api/validate.ts';
 import { PoolError } from '../../errors.ts';
 
-/** Settings that new networks have in common, by name. They come from a file, so that all nodes and tenants may use them. */
+/** Named sets of default settings for new networks. They come from the `--templates` file, so that all nodes and tenants can use them. */
 export class Templates {
   readonly #all = new Map<string, Template>();
 
-  /** @throws PoolError `usage` if one is invalid */
+  /** @throws PoolError `usage` if a template is invalid */
   constructor(templates: Readonly<Record<string, unknown>> = {}) {
     const check = checker(Template);
     for (const [name, template] of Object.entries(templates)) {
@@ -19,7 +19,7 @@ export class Templates {
     }
   }
 
-  /** The body of a request with what it leaves out. @throws PoolError `invalid_request` */
+  /** Fills in the fields that a body omits from the template that it names. @throws PoolError `invalid_request` */
   complete<Body extends object>({ template: name, ...body }: Body & { template?: string | null }) {
     const template = typeof name === 'string' ? this.#all.get(name) : {};
     if (template) return { ...template, ...body };

@@ -33,7 +33,7 @@ export function accountHandlers({ accounts }: Services): Handlers<typeof ACCOUNT
   };
 }
 
-/** What a request, or a row of an import, says about an account. */
+/** Converts the account in a request or in a row of an import. */
 export function accountSpecOf({ created_at, ext_id, ...rest }: AccountRequest & Partial<AccountRecord>): AccountSpec {
   const facts = { ...rest, external_id: rest.external_id ?? ext_id ?? null };
   // An empty text, list, or object means none.

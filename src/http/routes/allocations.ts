@@ -60,7 +60,7 @@ export function allocationHandlers(
 ): Handlers<typeof ALLOCATION_OPERATIONS> {
   const { allocations, dryAllocations, bulk, listing, history, networkPicker, waitQueue, strangers } = services;
   const view = new Views(services.sightings);
-  /** A sighting has the MAC of the address's owner. */
+  /** A view without `last_seen`, for join secrets, because a sighting reveals the MAC of the address's owner. */
   const viewForJoining = new Views();
   const allocationsFor = ({ dry_run }: { readonly dry_run?: boolean | undefined }) =>
     dry_run ? dryAllocations : allocations;
@@ -73,7 +73,7 @@ export function allocationHandlers(
       : allocations.allocateAll(scope, requests);
   }
 
-  /** As {@link Bulk.allocate}, but all or none. */
+  /** Like {@link Bulk.allocate}, but atomic: all requests succeed, or none. */
   async function* allocateAll(
     scope: Scope,
     requests: Iterable<AllocationRequest | PoolError>,
@@ -220,12 +220,12 @@ export function allocationHandlers(
   };
 }
 
-/** For the variants of a call that setup does not use. @throws PoolError `forbidden` */
+/** Refuses a join secret for the variants of an operation that `ippool setup` does not use. @throws PoolError `forbidden` */
 function refuseJoinSecret({ join }: Scope, action: string): void {
   if (join) throw new PoolError('forbidden', `A join secret cannot ${action}: use a token`);
 }
 
-/** @throws PoolError `invalid_request` if a change names another place than the allocation has */
+/** @throws PoolError `invalid_request` if a change names a different address, network, or VRF than the allocation has */
 function refuseMove(
   { network, allocation }: Omit<AllocationResult, 'created'>,
   { ip, network: label, network_id, vrf }: AllocationChange,
@@ -247,7 +247,7 @@ function filterOf(query: ListQuery): ListFilter {
   return { ...place, vmId, vmIdPrefix, hostname, mac, tag, host, lifetime, ...metadata, ...currentFilterOf(query) };
 }
 
-/** The filters that are for current allocations only: the history does not record, for one, what metadata a network had. */
+/** Returns the filters that work only for current allocations. For example, the history does not record a network's past metadata. */
 function currentFilterOf(query: ListQuery): ListFilter {
   const { account, platform, tier, region, q, expires_within: expiresWithin, missing: isMissing } = query;
   const networks =

@@ -9,7 +9,7 @@ import { addWarnings } from '../warning.ts';
 const HISTORY_LOST =
   'This backup has the whole state but no history, because the journal was deleted, moved, or replaced';
 
-/** @param version of this ippool, which the backup names */
+/** @param version the version of ippool, which is recorded in the backup */
 export function backupHandlers(backups: Backups, version: string): Handlers<typeof BACKUP_OPERATIONS> {
   return {
     'GET /api/v1/backup': async (ctx, { query: { history = true } }) => {

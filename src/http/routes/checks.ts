@@ -13,7 +13,7 @@ interface Services {
   readonly verification: Verification;
 }
 
-/** The handlers of what an operator should look at. */
+/** The handlers of health checks, recommendations, and verification. */
 export function checkHandlers({ checks, recommendations, verification }: Services): Handlers<typeof CHECK_OPERATIONS> {
   return {
     'GET /api/v1/check': async (ctx, { query }) => {

@@ -11,7 +11,7 @@ import { scopeOf } from '../access.ts';
 
 /** The handlers of the nodes of a cluster. */
 export function clusterHandlers(cluster: Cluster, log?: ClusterLog): Handlers<typeof CLUSTER_OPERATIONS> {
-  // With the name of the caller. If that fails, the next look records it.
+  // Records a membership change right away, under the caller's name. If that fails, the next periodic poll records it.
   const record = (scope: Scope) => log?.poll(scope).catch(() => undefined);
   return {
     'GET /api/v1/cluster/status': async (ctx) => {
@@ -35,7 +35,7 @@ export function clusterHandlers(cluster: Cluster, log?: ClusterLog): Handlers<ty
   };
 }
 
-/** The state of a cluster as the API has it. */
+/** Converts the state of a cluster to the body of a response. */
 export function viewCluster({ cluster, node, own, leader, members, nodes = [] }: ClusterState): ClusterStatus {
   const known = members.flatMap(({ state }) => state ?? []);
   const commit = leader?.state?.index ?? Math.max(0, ...known.map(({ index }) => index));

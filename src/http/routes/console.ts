@@ -2,17 +2,17 @@ import { gunzip } from 'node:zlib';
 import { promisify } from 'node:util';
 import type { Context, Middleware, Next } from 'koa';
 
-/** A file of the console, as the build has made it. */
+/** A file of the console, as produced by the build. */
 export interface PageFile {
   /** Such as `/console.js`; `/` is the page itself. */
   readonly path: string;
   readonly type: string;
   readonly etag: string;
-  /** The compressed content in Base64: gzip, which browsers accept without TLS too. */
+  /** The gzipped content in Base64. It is gzip because browsers accept that encoding even without TLS. */
   readonly gzip: string;
 }
 
-/** Nothing but files and calls of this service: no inline script or style, no eval, no form, no frame. */
+/** The console may load files and call the API only on this service. Inline scripts and styles, eval, forms, and frames are forbidden. */
 const POLICY = [
   "default-src 'none'",
   ...['script-src', 'style-src', 'img-src', 'connect-src'].map((name) => `${name} 'self'`),
@@ -24,9 +24,9 @@ const POLICY = [
 ].join('; ');
 
 /**
- * Serves the console. Its page is at `/` for clients that ask for HTML, as browsers do; others get there what they got before.
+ * Serves the console. `/` returns its page only to clients that accept HTML, such as browsers; other clients go on to later middleware.
  *
- * @param load called once, with the first request for a file
+ * @param load called once, on the first request for a file
  */
 export function consolePages(load: () => Promise<readonly PageFile[]>): Middleware {
   let loaded: Promise<ReadonlyMap<string, PageFile>> | undefined;

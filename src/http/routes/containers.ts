@@ -26,11 +26,11 @@ interface Services {
   readonly realizations: Realizations;
 }
 
-/** A /8 has more than a million blocks of /28. */
+/** Block lists are paged by default, because a /8 has more than a million blocks of /28. */
 const PAGE_SIZE = 1000;
 const TOO_MANY = `This list has over ${BLOCK_LIST_LIMIT} blocks, so it breaks off: set a limit, or a shorter prefix_length`;
 
-/** The handlers of what lies in containers. The containers themselves are among the networks: see {@link ./networks.ts}. */
+/** The handlers of the children and blocks of containers. The containers themselves are handled in {@link ./networks.ts}. */
 export function containerHandlers(
   { containers, carving, realizations }: Services,
   templates: Templates,
@@ -86,7 +86,7 @@ export function containerHandlers(
   };
 }
 
-/** Ends a stream with an error, which closes the connection, so that no client takes its first rows for the whole list. */
+/** Ends a stream with an error after its first rows. That closes the connection, so the client cannot mistake them for the whole list. */
 async function* breakOff(slices: AsyncIterable<BlockState[]>): AsyncGenerator<BlockState[]> {
   let count = 0;
   for await (const slice of slices) {
@@ -126,7 +126,7 @@ function carveRequestOf(body: CarveRequest, templates: Templates): ServiceReques
   };
 }
 
-/** For the settings in which null means the same as leaving them out, so that a template or the default applies. */
+/** Drops the fields that are null or undefined, so that a template or the default applies to them. */
 function withoutNulls<Fields extends object>(fields: Fields) {
   const entries = Object.entries(fields).filter(([, value]) => value !== null && value !== undefined);
   return Object.fromEntries(entries) as { [Name in keyof Fields]?: NonNullable<Fields[Name]> };

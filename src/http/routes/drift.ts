@@ -21,7 +21,7 @@ interface Services {
   readonly driftProposals: DriftProposals;
 }
 
-/** Drifts in a page, unless the request says how many. */
+/** The default number of drifts in a page. */
 const PAGE = 100;
 
 /** The handlers of drift, its remedies, links, VRF mappings, and rules. */

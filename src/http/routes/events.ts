@@ -25,9 +25,9 @@ const STREAM_TYPE = 'text/event-stream';
 const LAST_ID = 'Last-Event-ID';
 
 /**
- * The handlers of the list of events, of the stream that goes on with those to come, and of the one that sums them up.
+ * The handlers of the event list, the live event stream, and the activity stream, which summarizes events.
  *
- * @param limits undefined: one caller may have all streams
+ * @param limits if undefined, there is no limit on the streams of a single caller
  */
 export function eventHandlers(
   { events }: Services,

@@ -27,7 +27,7 @@ export function healthHandlers(
   version: string,
   identify: Identify,
 ): Handlers<HealthEndpoints> {
-  /** The ignored names come from the requests of all tenants. */
+  /** Only unlimited callers may see the ignored names, because these come from the requests of all tenants. */
   const seesEverything = async (ctx: Context) => {
     try {
       return !isLimited(await identify(ctx.req, ctx.state.requestId as string, 'GET /api/v1/health'));
@@ -55,7 +55,7 @@ export function healthHandlers(
       const hasNames = !ignoredNames.isEmpty && (await seesEverything(ctx));
       const { status, reason } = health.summary;
       if (status === 'draining') ctx.set('Retry-After', '1');
-      // Others probe it for liveness: while the process works, a restart would not help.
+      // Some deployments use this route as a liveness probe. It stays 200 while the process works, because a restart would not help.
       respondJson(ctx, status === 'draining' ? 503 : 200, {
         status,
         ...(reason === undefined ? {} : { reason }),

@@ -30,7 +30,7 @@ interface Services {
 }
 
 const DEFAULT_LIMIT = 100;
-/** What only the plan itself shows: it may have thousands of networks. */
+/** The fields of a plan that audit entries omit, because a plan may have thousands of networks. */
 const OF_PLANS = ['blocks', 'unplaced', 'shortages', 'request'] as const;
 const TIMES: ReadonlySet<string> = new Set([
   ...['expires_at', 'created_at', 'updated_at', 'allocated_at', 'started_at'],
@@ -52,7 +52,7 @@ export function historyHandlers(
       const after = parseCursor(cursor, (text) => callerIds.read(scope, text));
       const entries = history.audit(scope, { ...rest, networks, after });
       const selection = pageRequestOf(ctx, limit, DEFAULT_LIMIT);
-      // Text is the default only of an array: go-ipam's clients expect it, and do not read lines.
+      // Details default to text only in an array, because go-ipam's clients expect text and never request NDJSON.
       const isText = (details ?? (selection.lines || isFirstClient(ctx) ? 'object' : 'text')) === 'text';
       const view = ({ id, event }: Recorded) => {
         const entry = viewEntry({ id: callerIds.show(scope, id), event });
@@ -133,7 +133,7 @@ function viewEntry({ id, event }: Recorded): AuditEntry {
   } = facts as typeof facts & Partial<Record<'actor' | 'request_id', string>> & { at?: number };
   if (isMove(event)) Object.assign(details, { vrf: event.vrf ?? DEFAULT_VRF });
   if (type === 'plan_set') for (const name of OF_PLANS) Reflect.deleteProperty(details, name);
-  // Its provider_set has the settings, and the idempotency token would look like a credential.
+  // The settings in `target` are already in the `provider_set` entry, and the idempotency token would look like a credential.
   if (type === 'proposal_made') for (const name of ['target', 'token']) Reflect.deleteProperty(details, name);
   return {
     id,

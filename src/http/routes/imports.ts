@@ -51,7 +51,7 @@ export function importHandlers(
     'POST /api/v1/import': async (ctx, { query, body }) => {
       const dryRun = query.dry_run ?? false;
       const scope = untilAbandoned(ctx, scopeOf(ctx), dryRun);
-      ctx.state.scope = scope; // The warnings about names belong to this object.
+      ctx.state.scope = scope; // Warnings about names are keyed by this scope object.
       const ignored = new Map<string, Ignored>();
       requireList(body);
       const accountSpecs = (body.accounts ?? []).map(accountSpecOf);
@@ -83,7 +83,7 @@ export function importHandlers(
   };
 }
 
-/** @throws PoolError `invalid_request` when something says that the body is an export, and something else does not */
+/** Whether a body is a versioned export. @throws PoolError `invalid_request` if it has fields of an export but no `format` or `version` */
 function isExport({ format, version, reservations, released }: ImportBody): boolean {
   if (format !== undefined && version !== undefined) return true;
   const isPart = [format, version, reservations, released].some((member) => member !== undefined);
@@ -112,7 +112,7 @@ function* importRowsOf(
   }
   const read = (index: number) =>
     readRowStepwise(checkAllocation(fromProxmoxIpam(allocations[index]), ignored, handling), importRowOf);
-  // Twins come first, because a cluster accepts them only in the same commit.
+  // Rows that spell the same UUID differently come first, because a cluster accepts them only in the same commit.
   const twins = yield* findSpellingTwins(allocations);
   for (const index of twins) {
     const row = yield* read(index);
@@ -123,7 +123,7 @@ function* importRowsOf(
   return rows;
 }
 
-/** The networks of an import in which all rows were valid. */
+/** Returns the CIDRs of an import's networks, to warn of special-use ranges. */
 function cidrsOf({ networks = [] }: ImportBody): Cidr[] {
   return networks.flatMap((row) => {
     const { cidr, point_to_point } = (row ?? {}) as Readonly<Record<string, unknown>>;

@@ -9,17 +9,17 @@ import { prefixOf } from '../prefix.ts';
 import { attemptName, attemptNames, cookieOf, cookieText, sessionCookie } from '../session.ts';
 
 const ATTEMPT_S = 600;
-/** A page of another site can begin any number of attempts, and requests with too many cookies are refused. */
+/** Limits the cookies of pending sign-ins. A page of another site can start any number, and requests with too many cookies are refused. */
 const MAX_ATTEMPTS = 4;
 
-/** What the pages of a browser need to sign in. */
+/** The dependencies of the sign-in pages. */
 export interface BrowserLogin {
   readonly login: Pick<Login, 'begin' | 'finish' | 'end'>;
   readonly authenticator: Pick<Authenticator, 'bySession' | 'session'>;
   readonly tokens: Pick<Tokens, 'signOut'>;
 }
 
-/** The pages that sign people in with the provider. They are for browsers, and no part of the API. */
+/** Creates the routes that sign users in with the OIDC provider. They are for browsers, and are not part of the API. */
 export function loginRouter({ login, authenticator }: BrowserLogin): Router {
   const router = new Router({ sensitive: true });
 
@@ -50,7 +50,10 @@ function redirect(ctx: Context, location: string, ...cookies: string[]): void {
   ctx.redirect(location);
 }
 
-/** A path of this service, short enough for a cookie. Browsers take `//host` and `/\host` for other ones. */
+/**
+ * Returns `text` if it is a path on this service and short enough for a cookie, or else the root path. Browsers treat `//host` and `/\host`
+ * as other hosts.
+ */
 function pathIn(ctx: Context, text: unknown): string {
   return typeof text === 'string' && /^\/(?![/\\])[\x21-\x7e]{0,255}$/.test(text) ? text : `${prefixOf(ctx)}/`;
 }

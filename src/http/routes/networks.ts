@@ -41,7 +41,7 @@ interface Services {
   readonly realizations: Realizations;
 }
 
-/** Of free ranges, and of cooling ones. */
+/** Maximum number of free ranges, and of cooling ranges, in a network's statistics. */
 const MAX_RANGES = 10_000;
 
 /** The handlers of networks. Paths name a network by its id, name, or CIDR. */
@@ -232,13 +232,13 @@ export function networkHandlers(
 
 const parseIndex = (text: string) => (/^\d{1,9}$/.test(text) ? Number(text) : undefined);
 
-/** Who has added a network, which a caller that does not see everything learns of itself only: others are not its staff. */
+/** Returns who created a network. A limited caller sees this only for networks that it created, as other actors may be outsiders. */
 export function creatorFor(scope: Scope, { created_by }: Block): { created_by: string } | undefined {
   const isShown = created_by !== undefined && (!isLimited(scope) || scope.actor === created_by);
   return isShown ? { created_by } : undefined;
 }
 
-/** Tests entries, in the order of the tree, for whether they lie in none of these containers. */
+/** Creates a test of whether an entry lies outside all the given containers. It must be called in tree order. */
 function outsideOf(containers: readonly string[]): (entry: TreeEntry) => boolean {
   const hidden = new Set(containers);
   return ({ block, parent }) => {

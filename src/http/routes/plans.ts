@@ -20,7 +20,7 @@ interface Services {
   readonly plans: Plans;
 }
 
-/** Steps that it takes to show a block of a plan. */
+/** The cost of converting a block of a plan, in steps of the time slicer. */
 const SHOW = 12;
 
 /** The handlers of plans. */
@@ -121,7 +121,7 @@ async function viewBlocks({ blocks, existing }: Planned): Promise<PlannedBlock[]
     prefixLength: 0,
     ...parseCidr(block.cidr),
   }));
-  // In the order of addresses, each container before what lies in it.
+  // Sorts by address, with each container before its contents.
   const sorted = await slicer.sort(placed, (a, b) => Number(a.base - b.base) || a.prefixLength - b.prefixLength);
   return sorted.map(({ block }) => block);
 }

@@ -8,7 +8,7 @@ import { parseCursor, respondAll, respondList, pageRequestOf, slicesOf } from '.
 import { viewProposal, viewProposed } from '../views/proposal-view.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
 
-/** Proposals in a page, unless the request says how many. */
+/** The default number of proposals in a page. */
 const PAGE = 100;
 
 /** The handlers of proposals and policies. */

@@ -18,7 +18,7 @@ interface Services {
 }
 
 const DEFAULT_INTERVAL_SECONDS = 900;
-/** Resources in a page, unless the request says otherwise. */
+/** The default number of resources in a page. */
 const PAGE_SIZE = 1000;
 
 /** The handlers of providers, and of what they report. */
@@ -103,7 +103,7 @@ function specOf({ name, type, settings, interval_seconds, reclaim }: ProviderReq
   };
 }
 
-/** A cursor has bytes, and an id may have any character. */
+/** Encodes a position as UTF-8, because a cursor holds bytes, while a resource ID may contain any character. */
 function formatPosition(resource: Discovered): string {
   return Buffer.from(positionOf(resource)).toString('latin1');
 }

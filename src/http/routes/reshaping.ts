@@ -16,7 +16,7 @@ interface Services {
   readonly reshaping: Reshaping;
 }
 
-/** The handlers of networks that take the place of others. */
+/** The handlers that split, merge, move, and resize networks. */
 export function reshapingHandlers({ reshaping }: Services): Handlers<typeof RESHAPING_OPERATIONS> {
   const views = new Views();
   const viewOf = (networks: ReshapedNetworks['after']) =>
@@ -70,5 +70,5 @@ export function reshapingHandlers({ reshaping }: Services): Handlers<typeof RESH
   };
 }
 
-/** Undefined: as it is; null: none. */
+/** Parses a gateway. Undefined keeps the current gateway, and null removes it. */
 const toGateway = (text: string | null | undefined) => (typeof text === 'string' ? gatewayOf(text) : text);

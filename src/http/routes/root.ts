@@ -2,7 +2,7 @@ import type { Context, Next } from 'koa';
 import { prefixOf } from '../prefix.ts';
 import { respondJson } from '../respond.ts';
 
-/** Tells a client of `GET /` where to go from there, unless later middleware, such as the console, has a page for it. */
+/** Responds to `GET /` with links to the API, unless later middleware, such as the console, has served a page. */
 export function rootLinks(ctx: Context, next: Next): Promise<unknown> {
   const { path, method } = ctx.request;
   return path === '/' && (method === 'GET' || method === 'HEAD') ? next().then(() => respondLinks(ctx)) : next();

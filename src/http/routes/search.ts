@@ -23,10 +23,10 @@ interface Services extends Pick<SightingUseCases, 'sightings'> {
 }
 
 const DEFAULT_LIMIT = 20;
-/** Former owners in the report about an address. */
+/** How many entries of an address's history its report includes. */
 const OWNERS = 3;
 
-/** The handlers that find things. */
+/** The handlers of search, and of a network's map and address list. */
 export function searchHandlers({
   search,
   addressList,

@@ -10,9 +10,9 @@ import { respondEmpty, respondJson } from '../respond.ts';
 import { csrfTokenOf, sessionCookie, sessionOf } from '../session.ts';
 import type { BrowserLogin } from './login.ts';
 
-/** Everybody may call it who is known at all. */
+/** The operation used to identify a session, because every authenticated caller may call it. */
 const ANY = 'GET /api/v1/health';
-/** A secret as `--admin-token-file` accepts it, and as a cookie may contain it. */
+/** Matches the secrets that `--admin-token-file` accepts, all of which are valid in a cookie. */
 const SECRET = /^Bearer ([\w~+/=-]{32,256})$/;
 /** How long a session with a token lasts: a working day. */
 const TOKEN_SESSION_S = 12 * 3600;
@@ -20,15 +20,16 @@ const TOKEN_SESSION_S = 12 * 3600;
 type Site = Pick<UseCases, 'providers' | 'reviews'>;
 
 /**
- * The session of a browser: who is signed in, signing in with a token, and signing out. For pages, and no part of the API.
+ * Creates the routes for browser sessions: reading the current session, signing in with a token, and signing out. They are for the console,
+ * and are not part of the API.
  *
- * @param provider absent: people sign in with tokens only
+ * @param provider absent without OIDC, in which case users sign in only with tokens
  */
 export function sessionRouter(identify: Identify, site: Site, provider?: BrowserLogin, isDemo?: true): Router {
   const router = new Router({ sensitive: true });
   const callerOf = async (ctx: Context): Promise<Scope> => identify(ctx.req, ctx.state.requestId as string, ANY);
 
-  // The first request of the console: that nobody is signed in is no error.
+  // The console sends this request first, so it is not an error if nobody is signed in.
   router.get('/login/session', async (ctx) => {
     const caller = await callerOf(ctx).catch((error: unknown) => {
       if (error instanceof PoolError && error.code === 'unauthorized') return undefined;
@@ -73,7 +74,7 @@ export function sessionRouter(identify: Identify, site: Site, provider?: Browser
   return router;
 }
 
-/** Decides which pages the console lists. Only a caller who may read those pages learns it. */
+/** Returns the flags that decide which pages the console lists. Only a caller that may read those pages gets them. */
 function featuresInUse({ providers, reviews }: Site, caller: Scope) {
   const mayRead = isPermitted({ ...caller, role: caller.role ?? 'admin' }, { permission: 'read' });
   if (!mayRead || isLimited(caller)) return {};

@@ -8,7 +8,7 @@ import type { Handlers } from '../endpoints.ts';
 import { agentOf } from '../requests/agent-headers.ts';
 import { respondJson } from '../respond.ts';
 
-/** The handler of what agents see on their segments. */
+/** The handler of agents' reports about the devices that they see on their segments. */
 export function sightingHandlers({
   hosts,
   sightingReports,

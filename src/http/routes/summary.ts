@@ -49,7 +49,7 @@ interface Services {
   readonly hosts: Hosts;
 }
 
-/** The handlers of the summaries. @param cluster undefined: this is a single node */
+/** The handlers of the summaries. @param cluster undefined on a single node */
 export function summaryHandlers(
   services: Services,
   health: Health,
@@ -153,7 +153,7 @@ function countHosts(hosts: readonly HostStatus[]): Summary['hosts'] {
   return { total: living.length, out_of_step: living.filter(({ isInStep }) => !isInStep).length };
 }
 
-/** @param agents undefined: the caller may not see them */
+/** @param agents the hosts that have an agent, or undefined if the caller may not see them */
 function viewVms(
   { total, byHost, at }: VmCount,
   agents: readonly HostStatus[] | undefined,

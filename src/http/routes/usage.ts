@@ -12,7 +12,7 @@ interface Services {
   readonly usage: Usage;
 }
 
-/** The handlers of the use over time. */
+/** The handlers of address usage over time, and of forecasts. */
 export function usageHandlers({ usage }: Services): Handlers<typeof USAGE_OPERATIONS> {
   return {
     'GET /api/v1/networks/{network}/usage': async (ctx, { params, query: { vrf, include, ...period } }) => {

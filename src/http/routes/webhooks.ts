@@ -41,7 +41,7 @@ export function webhookHandlers(
       () => null,
       (error: unknown) => (error instanceof Error ? error.message : String(error)),
     );
-  /** After a migration, the id of a failure may be that of another record: a later one, or one that is not published. */
+  /** Finds the event whose delivery failed. After a migration, its ID may refer to another record, such as a later or unpublished one. */
   const failedEvent = async (id: string, failedAt: number) => {
     const found = await events.byId(id);
     return found && isEventType(found.event.type) && (found.event.at ?? 0) <= failedAt ? found : undefined;
@@ -86,7 +86,7 @@ export function webhookHandlers(
       let sent = 0;
       for (const [id, failure] of [...webhook.failed]) {
         const event = await failedEvent(id, failure.at);
-        problem = event ? await problemOf(deliveries.send(webhook, event)) : null; // it is no longer kept
+        problem = event ? await problemOf(deliveries.send(webhook, event)) : null; // no event: it is no longer stored
         if (problem !== null) break;
         if (event) sent++;
         await webhooks.resent(webhook.added.webhook, id);

@@ -3,18 +3,18 @@ import type { Server, Socket } from 'node:net';
 
 /** Each connection needs 9 KB of memory. */
 export const MAX_CONNECTIONS = 16_384;
-/** Connections that are still in their TLS handshake, or just being closed. */
+/** Extra room for connections that are still in their TLS handshake, or are being closed. */
 const SPARE = 4096;
 
-/** The connections of a server on which HTTP may be spoken. */
+/** Tracks the open connections of a server that are ready for HTTP, and limits their number. */
 export class Connections {
   readonly #open = new Set<Socket>();
 
   /**
-   * Bounds their number: a new one closes the oldest that has no request. Idle clients can therefore not lock out those that have
-   * something to say.
+   * When there are more than `most` connections, a new one closes the oldest that has no active request. So idle clients cannot lock out
+   * active ones.
    *
-   * @param event of the server that passes a connection to HTTP
+   * @param event the server's event that hands a connection to HTTP
    */
   constructor(server: Server, event: 'connection' | 'secureConnection', most: number) {
     server.maxConnections = most + SPARE;
@@ -25,7 +25,7 @@ export class Connections {
     });
   }
 
-  /** Closes those on which nothing was ever received. */
+  /** Closes the connections on which nothing was ever received. */
   closeSilent(): void {
     for (const socket of this.#open) if (socket.bytesRead === 0) socket.destroy();
   }
@@ -40,12 +40,12 @@ export class Connections {
   }
 }
 
-/** The response that is due on a connection. Node has no public way to ask. */
+/** Returns the response in progress on a connection, if any. Node has no public API for this. */
 export function pendingResponse(socket: Socket): ServerResponse | undefined {
   return (socket as { _httpMessage?: ServerResponse | null })._httpMessage ?? undefined;
 }
 
-/** Whether the client has sent its whole request, and has taken everything that was written to it. */
+/** Whether the client has sent its whole request, and no output is still buffered for it. */
 export function isWaitingForServer(socket: Socket): boolean {
   return pendingResponse(socket)?.req.complete === true && socket.writableLength === 0;
 }

@@ -6,10 +6,10 @@ import { PoolError } from '../../errors.ts';
 import { PROBE } from '../origin.ts';
 import type { Refuse } from '../send.ts';
 
-/** The certificate of the server, whose files may be replaced. Config has the implementation. */
+/** The server's certificate, whose files may be replaced while the server runs. config/ implements this interface. */
 export interface Certificate {
   readonly current: SecureContextOptions;
-  /** The new content of the files, after a change. Rejects if it cannot be used. */
+  /** Resolves with the new content of the files, or with undefined if they are unchanged. Rejects if the content is unusable. */
   changed(): Promise<SecureContextOptions | undefined>;
 }
 
@@ -19,7 +19,7 @@ export interface SecureOptions {
     info(facts: object, message: string): void;
     error(facts: object, message: string): void;
   };
-  /** How often the files are read; milliseconds. */
+  /** How often the files are checked for changes, in milliseconds. */
   readonly checkMs?: number;
 }
 
@@ -33,7 +33,7 @@ const HANDSHAKE_MS = 5_000;
  * changed; connections that are open stay open.
  */
 export function secureServer(options: ServerOptions, { certificate, log, checkMs = CHECK_MS }: SecureOptions): Server {
-  // Loaded only here, so that a server without TLS saves their memory.
+  // These modules are loaded only here, so that a server without TLS uses less memory.
   const { createServer } = process.getBuiltinModule('node:https');
   const { createSecureContext } = process.getBuiltinModule('node:tls');
   const server = createServer({
@@ -49,7 +49,7 @@ export function secureServer(options: ServerOptions, { certificate, log, checkMs
       const next = await certificate.changed();
       if (!next) return;
       const secure = { ...next, minVersion: 'TLSv1.2' } as const;
-      createSecureContext(secure); // throws before the server has taken anything over
+      createSecureContext(secure); // validates the files before the server uses them
       server.setSecureContext(secure);
       log.info({}, 'reloaded the certificate: new connections use it');
     } catch (error) {
@@ -65,8 +65,8 @@ export function secureServer(options: ServerOptions, { certificate, log, checkMs
 }
 
 /**
- * Refuses requests on connections without a certificate of the client's authorities. The handshake does not, so that the client
- * gets an error that it can read, and probes work: kubelet and the health check of a container have no certificate.
+ * Refuses requests on connections without a client certificate from a trusted CA. The TLS handshake accepts such connections, so that the
+ * client gets a readable error, and so that probes work: kubelet and a container's health check have no certificate.
  */
 export function requireCertificate(server: Server, handler: Handler, refuse: Refuse): Handler {
   const certified = new WeakSet<Socket>();
@@ -84,10 +84,10 @@ export function requireCertificate(server: Server, handler: Handler, refuse: Ref
   };
 }
 
-/** The connection below TLS, on which a client has sent plain HTTP; undefined for any other error. */
+/** Returns the underlying TCP socket if the error means that a client sent plain HTTP to the TLS port, and undefined otherwise. */
 export function plainSocket(cause: { readonly code?: string }, socket: Socket): Socket | undefined {
   if (cause.code !== 'ERR_SSL_HTTP_REQUEST') return undefined;
-  // Node has no public way to it.
+  // Node has no public API for the underlying socket.
   const { _handle } = socket as { _handle?: { readonly _parentWrap?: Socket } | null };
   return _handle?._parentWrap;
 }

@@ -16,7 +16,7 @@ const LIMITS = {
   headersTimeout: 5_000,
   requestTimeout: 10_000,
   keepAliveTimeout: 5_000,
-  connectionsCheckingInterval: 200, // few connections expire at the same time, so that others wait briefly
+  connectionsCheckingInterval: 200, // frequent checks close few connections at a time, so other requests wait only briefly
 } as const;
 /** Connections that the kernel accepts while this process is busy, as when many VMs start at once. */
 const BACKLOG = 4096;
@@ -35,7 +35,7 @@ export interface ListenOptions {
   /** See {@link STALLED_MS}. */
   readonly stalledMs?: number;
   readonly mostConnections?: number;
-  /** Absent: without TLS. */
+  /** If absent, the server uses plain HTTP. */
   readonly tls?: SecureOptions | undefined;
 }
 
@@ -124,13 +124,13 @@ function refuseUnreadable(cause: ParseError, socket: Socket, ids: RequestIds): v
     refuse(plain, ids.next(), 400, 'Bad Request', noTlsError());
     return;
   }
-  // A client that has not begun a request costs less if it stays until it is stalled than if it connects again.
+  // Keeps a connection that has sent nothing until the stall timeout. That is cheaper than having the client reconnect.
   if (cause.code === 'ERR_HTTP_REQUEST_TIMEOUT' && socket.bytesRead === 0) return;
   if (cause.code === 'ECONNRESET' || !socket.writable) {
     socket.destroy();
     return;
   }
-  // An earlier request on this connection must be responded to first, or the client would take this response for its own.
+  // The response to an earlier request on this connection must be sent first, or the client would mistake this error for that response.
   const earlier = pendingResponse(socket);
   if (earlier?.req.complete) {
     earlier.once('finish', () => refuseUnreadable(cause, socket, ids));

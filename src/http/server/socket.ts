@@ -12,10 +12,10 @@ const UMASK = 0o117;
 const LOCK_MS = 5_000;
 
 /**
- * Binds a server to a Unix socket. Replaces a stale file, which no process listens on.
+ * Binds a server to a Unix socket. A stale socket file, on which no process listens, is replaced.
  *
- * The folder is locked from the first attempt until the server listens. Otherwise, of several processes that start at the same
- * time, one could take the new socket of another for the stale one and remove it, and that one would serve nobody.
+ * The folder is locked from the first attempt until the server listens. Otherwise, if two processes start at the same time, one could
+ * mistake the other's new socket for the stale one and remove it, which would leave the other process unreachable.
  *
  * @throws PoolError `listen_failed`
  */
@@ -79,7 +79,7 @@ function isInUse(error: unknown): boolean {
   return (error as NodeJS.ErrnoException).code === 'EADDRINUSE';
 }
 
-/** Whether a process listens. Other errors than these two, such as a full backlog or a missing permission, mean that one does. */
+/** Whether a process listens on a socket. Any error but ECONNREFUSED and ENOENT, such as a full backlog, counts as a listener. */
 function hasListener(path: string): Promise<boolean> {
   return new Promise((resolve) => {
     const probe = connect(path);

@@ -43,9 +43,11 @@ export class HookCalls {
   }
 
   /**
-   * @param network id, name, or CIDR; ignored if the body has `network` or `networks`
+   * Allocates an address for a VM.
+   *
+   * @param network ID, name, or CIDR; ignored if the body has `network` or `networks`
    * @param vrf may be undefined if only one VRF has such a network; the same applies to the other methods
-   * @param wait that of the body; undefined: it has none
+   * @param wait created from the body's `wait`; undefined if the request does not wait
    */
   async allocate(scope: Scope, network: string, body: AllocateRequest, vrf?: string, wait?: Wait): Promise<Reply> {
     const { allocations, waitQueue } = this.#services;
@@ -82,7 +84,7 @@ export class HookCalls {
     };
   }
 
-  /** Why fields of a request had no effect; undefined if all of them had. */
+  /** Explains which fields of a request had no effect, and why. Returns undefined if all took effect. */
   #warningsOf({ ip, mac, lifetime }: AllocateRequest, results: readonly AllocationResult[]): string[] | undefined {
     const warnings = new Set(results.flatMap((result) => result.warnings ?? []));
     if (ip && results.every(({ network }) => network.offsetOf(ip) === undefined)) {
@@ -136,8 +138,8 @@ function macWishOf(text: string): string | undefined {
 }
 
 /**
- * Callers take "IP not found" for "already released", so the error names the addresses that the VM has under a NIC's name or in other
- * networks. They are not released, because a retry must not free a second address.
+ * Adds to a not-found error the addresses that the VM has under a NIC's name or in other networks, because callers read "IP not found" as
+ * "already released". These addresses are not released, because a retry must not free a second address.
  */
 function withRemaining(error: PoolError, vmId: string, remaining: readonly ReleasedAllocation[]): PoolError {
   if (remaining.length === 0) return error;

@@ -102,7 +102,7 @@ export function hotPath(options: AppOptions, regular: Handler): Handler {
     if (ignored.length > 0 || reply.warnings) reply = { ...reply, body: withWarnings(reply, ignored) };
     const ofGuest = body.hostname || body.mac ? useCases.guestWarnings.of(scope) : undefined;
     if (ofGuest) for (const text of await ofGuest) addWarning(headers, text);
-    // While the request waits, its caller is identified again, which makes another scope.
+    // `caller.scope` is replaced when a waiting request is identified again, so this returns the scope that made the commit.
     return published ? { ...reply, usedScope: scope } : reply;
   };
   const allocate: Call = { operation: 'POST /api/v1/ip/allocate', reply: allocated };
@@ -151,7 +151,7 @@ export function hotPath(options: AppOptions, regular: Handler): Handler {
       const warning = published && usedScope && request.method !== 'GET' ? await published(usedScope) : undefined;
       if (warning !== undefined) addWarning(headers, warning);
       headers['Content-Type'] = JSON_TYPE;
-      headers['Content-Length'] = 0; // its place: sendJson knows the value
+      headers['Content-Length'] = 0; // reserves its position in the header order; sendJson sets the value
       if (revisions) Object.assign(headers, revisionHeaders(revisions, request.method, caller.scope));
       sendJson(response, status, headers, body);
     } catch (thrown) {

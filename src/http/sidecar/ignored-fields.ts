@@ -6,7 +6,7 @@ import type { Reply } from './hook-calls.ts';
 
 /** Adds `warnings` to the response of POST /api/v1/ip/allocate if it has ignored anything, because curl shows no headers. */
 export function withWarnings({ body: allocation, warnings: unmet = [] }: Reply, ignored: readonly Ignored[]): object {
-  // A client that sends a response back unchanged has what it asked for.
+  // If a client sends an earlier response back, the fields that match the result need no warning.
   const isSentBack = ignored.some(({ path }) => path === 'allocated_at');
   const lost = ignored.filter(
     ({ path, value, problem }) =>

@@ -11,12 +11,14 @@ import { EventViews } from '../views/event-view.ts';
 import { type OpenStreams, RETRY_MS } from './open-streams.ts';
 import { Tally } from './tally.ts';
 
-/** Between two messages, at least; milliseconds. */
+/** The minimum time between two messages, in milliseconds. */
 const EVERY_MS = 500;
-/** After a calm, a message waits so long for more, so that it tells a single change from the start of many; milliseconds. */
+/** After a quiet period, a message waits this many milliseconds for more events, to distinguish a single change from a burst. */
 const GATHER_MS = 100;
 
-/** Where a caller can read the result of each type of event. It learns of no other type, unless it may read the events. */
+/**
+ * Maps event types to the operation that shows their result. A caller learns of a type only if it may call that operation or list events.
+ */
 const SHOWN_BY: readonly (readonly [types: RegExp, OperationId])[] = [
   [/^ip_/, 'GET /api/v1/allocations'],
   [/^(?:networks?|container)_/, 'GET /api/v1/networks'],
@@ -32,7 +34,7 @@ const SHOWN_BY: readonly (readonly [types: RegExp, OperationId])[] = [
   [/^(?:node|member|leader)_/, 'GET /api/v1/cluster/status'],
 ];
 
-/** Streams whose callers have the same rights. They get the same messages, at times that depend on nothing they may not see. */
+/** Streams whose callers have the same rights. They get the same messages, and the timing depends only on events that they may see. */
 interface Audience {
   readonly scope: Scope;
   readonly streams: Set<EventStream>;
@@ -44,8 +46,8 @@ interface Audience {
 }
 
 /**
- * The streams that sum up what changes. An event is only counted, once for each audience; what is encoded and written does not
- * grow with the rate of changes.
+ * Manages the activity streams, which summarize changes. Each event is only counted, once for each audience, so the amount of data that
+ * is encoded and written does not grow with the rate of changes.
  *
  *     feed ──► tally of each audience ──► streams      every 500 ms at most
  */
@@ -62,7 +64,7 @@ export class ActivityStreams {
     this.#open = open;
   }
 
-  /** Begins a stream of what changes from now on. @param caller and errors as for {@link OpenStreams.add} */
+  /** Opens a stream that summarizes future changes. See {@link OpenStreams.add} for `caller` and the errors. */
   open(scope: Scope, caller?: string): EventStream {
     const stream = this.#open.add(caller);
     stream.send(`retry: ${RETRY_MS}\n\n`);

@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream';
 
-/** Characters that a client may lag behind before it is disconnected; it resumes by itself, at its own pace. */
+/** How many bytes a client may lag behind before it is disconnected. It then reconnects and resumes at its own pace. */
 const MAX_WAITING = 1024 * 1024;
 
 /** The body of a response that goes on until one side ends it (https://html.spec.whatwg.org/multipage/server-sent-events.html). */
@@ -17,7 +17,7 @@ export class EventStream extends Readable {
     done(error);
   }
 
-  /** Whether the client has got everything so far. */
+  /** Whether the client has read everything that was sent so far. */
   get isIdle(): boolean {
     return this.readableLength === 0;
   }
@@ -28,13 +28,13 @@ export class EventStream extends Readable {
     else if (!this.destroyed) this.push(bytes);
   }
 
-  /** Sends something as fast as the client reads. @returns resolves when it wants more; undefined: at once */
+  /** Sends with backpressure. Returns a promise that resolves when the client wants more, or undefined if more can be sent at once. */
   pass(bytes: string | Buffer): Promise<void> | undefined {
     if (this.destroyed || this.push(bytes)) return undefined;
     return new Promise((resolve) => (this.#drained = resolve));
   }
 
-  /** Ends it. The client connects again, maybe to another node. */
+  /** Ends the stream. The client then reconnects, possibly to another node. */
   end(): void {
     if (!this.destroyed) this.push(null);
   }

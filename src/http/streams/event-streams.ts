@@ -15,11 +15,11 @@ interface Group {
   readonly filter: string;
   readonly selects: Selects;
   readonly streams: Set<EventStream>;
-  /** They have got everything up to this event already; undefined: only what is behind it follows. */
+  /** The last event that these streams got while catching up. It becomes undefined once the feed has passed that event. */
   after: string | undefined;
 }
 
-/** Under load, events are written together, this long after those before; milliseconds. */
+/** Under load, events are written in batches, at most once in this many milliseconds. */
 const TOGETHER_MS = 50;
 
 /**
@@ -48,18 +48,18 @@ export class EventStreams {
   }
 
   /**
-   * Begins a stream.
+   * Opens a stream.
    *
-   * @param filter with the id of its network: equal ones share their streams
-   * @param start undefined: only new events
-   * @param caller who may have a part of all streams only; undefined: anybody may have all
+   * @param filter must name its network by ID, because streams with equal filters are grouped
+   * @param start undefined for new events only
+   * @param caller the key for the limit on streams per caller; if undefined, only the node's limit applies
    * @throws PoolError `position_gone`, `overloaded`, `rate_limited`
    */
   async open(scope: Scope, filter: EventFilter, start: EventStart | undefined, caller?: string): Promise<EventStream> {
     const selects = published(this.#events.selects(scope, filter));
     const from = start && (await this.#events.begin(start));
     const stream = this.#add(caller);
-    // Without an event, a client that is cut off would otherwise not know where to resume.
+    // Sends the current position first, so that a client that is disconnected before its first event knows where to resume.
     const newest = from ? undefined : this.#events.newest();
     stream.send(
       `retry: ${RETRY_MS}\n${newest === undefined ? '' : `id: ${this.#callerIds.showPosition(scope, newest)}\n`}\n`,
@@ -90,7 +90,7 @@ export class EventStreams {
     return stream;
   }
 
-  /** A stream that has caught up gets what follows together with the others. */
+  /** Moves a stream that has caught up to the shared subscription. */
   #join(view: Pick<Group, 'scope' | 'filter' | 'selects'>, stream: EventStream): void {
     this.#subscription ??= this.#events.subscribe(isPublished, undefined, {
       name: 'event streams',
@@ -131,7 +131,7 @@ export class EventStreams {
     this.#merge();
   }
 
-  /** Puts streams together whose groups are equal from now on. */
+  /** Merges the groups that will get the same events from now on, and drops empty groups. */
   #merge(): void {
     const groups: Group[] = [];
     for (const group of this.#groups) {
@@ -163,7 +163,7 @@ export class EventStreams {
 
 const isPublished: Selects = ({ type }) => isEventType(type);
 
-/** What this version stores but does not publish is left out. */
+/** Restricts a selector to published event types. Some types are stored but not published. */
 export function published(selects: Selects): Selects {
   return (event) => isPublished(event) && selects(event);
 }
@@ -173,7 +173,7 @@ function isSame(a: Group, b: Group): boolean {
   return hasSameLimits(a.scope, b.scope);
 }
 
-/** Equal filters have equal texts. */
+/** Serializes a filter, so that filters can be compared as strings. */
 function textOf(filter: EventFilter): string {
   return JSON.stringify(filter, (_, value: unknown) => (typeof value === 'bigint' ? String(value) : value));
 }

@@ -3,21 +3,21 @@ import { EventStream } from './event-stream.ts';
 
 /** How many streams may be open. A client that does not read needs up to 1 MiB. */
 interface StreamBounds {
-  /** On this node. */
+  /** The maximum for this node. */
   readonly all: number;
-  /** Of one caller. */
+  /** The maximum for one caller. */
   readonly each: number;
 }
 
 const MAX_STREAMS: StreamBounds = { all: 1024, each: 128 };
-/** Shorter than the 30 s after which this server, and the 60 s after which nginx, closes a silent connection. */
+/** Heartbeats keep a connection open. This server closes a silent connection after 30 s, and nginx after 60 s. */
 const HEARTBEAT_MS = 15_000;
-/** How long a client waits before it connects again; milliseconds. */
+/** How long a client waits before it reconnects, in milliseconds. */
 export const RETRY_MS = 2000;
 
-/** The streams of this node, whatever they send. It bounds their number, and keeps their connections open. */
+/** Tracks the event and activity streams of this node. It limits their number, and sends heartbeats to keep their connections open. */
 export class OpenStreams {
-  /** With their callers. */
+  /** Maps each open stream to its caller. */
   readonly #all = new Map<EventStream, string | undefined>();
   readonly #most: StreamBounds;
   #heartbeat: NodeJS.Timeout | undefined;
@@ -27,9 +27,9 @@ export class OpenStreams {
   }
 
   /**
-   * Makes a stream, which counts until it is closed.
+   * Creates a stream, which counts against the limits until it is closed.
    *
-   * @param caller who may have a part of all streams only; undefined: anybody may have all
+   * @param caller the key for the limit on streams per caller; if undefined, only the node's limit applies
    * @throws PoolError `overloaded`, `rate_limited`
    */
   add(caller: string | undefined): EventStream {

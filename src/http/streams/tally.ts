@@ -1,13 +1,13 @@
 import { type Change, MAX_CHANGES, MAX_LATEST } from '../../api/schemas/activity.ts';
 import type { Recorded } from '../../service/history/history.ts';
 
-/** Events, counted by network and type. It needs the same memory for any number of them. */
+/** Counts events by network and type. Its memory is bounded, however many events it counts. */
 export class Tally {
   count = 0;
   readonly changes: Change[] = [];
-  /** Whether some events are in `count` only. */
+  /** Whether `changes` is full, so that some events are included only in `count`. */
   hasMore = false;
-  /** Oldest first. */
+  /** The most recent events, oldest first. */
   latest: readonly Recorded[] = [];
   readonly #byNetwork = new Map<string | undefined, Change[]>();
 

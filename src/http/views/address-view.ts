@@ -3,7 +3,7 @@ import { countOf } from '../../net/count.ts';
 import type { ListedRun } from '../../service/search/address-list.ts';
 import type { Views } from './view.ts';
 
-/** An entry in the list of a network's addresses. */
+/** Converts a run of addresses to an entry in the list of a network's addresses. */
 export function viewRun(view: Views, { network, run }: ListedRun): Partial<Record<keyof ListedAddress, unknown>> {
   const { first, last, state, allocation, reservation, cooling, exclusion } = run;
   return {

@@ -32,7 +32,7 @@ export class BulkBody {
     this.#results.push(Buffer.from(this.#results.length === 0 ? text.slice(1) : text));
   }
 
-  /** What to log: one error for each network that has no address left. */
+  /** The errors to log: one for each network that has no address left. */
   get refusals(): readonly PoolError[] {
     return [...this.#exhausted.values()];
   }

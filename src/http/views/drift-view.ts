@@ -12,7 +12,7 @@ import { confirmationOf } from '../realization.ts';
 
 const time = (at: number) => new Date(at).toISOString();
 
-/** Converts a drift to the body of a response, with both of its sides. */
+/** Converts a drift to the body of a response, with both the observed and the desired state. */
 export function viewDrift(drifts: Drifts, prospects: Prospects, drift: Drift): DriftBody {
   const { id, kind, severity, vrf, subject, observation, other, remedies } = drift;
   const { action = null, proposal = null } = prospects(drift);

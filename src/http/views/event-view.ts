@@ -33,7 +33,7 @@ const POLICY_MATCH = ['provider', 'account', 'severity', 'kind', 'min_size', 'ma
 const PROPOSAL = ['proposal', 'action', 'description', 'calls'] as const;
 const CALL = ['proposal', 'call', 'provider', 'operation'] as const;
 
-/** What is published of the events of each type. What is stored may change; this only grows. */
+/** The published fields of each event type. The stored format may change, but fields may only be added to these lists. */
 const PUBLISHED: Readonly<Record<EventType, readonly string[]>> = {
   ip_allocated: ALLOCATION,
   ip_updated: ALLOCATION,
@@ -128,14 +128,14 @@ const TIMES: ReadonlySet<string> = new Set([
   'started_at',
   'until',
 ]);
-/** Without one, they are active. */
+/** The event types whose `data` always includes a `status`. An event that stores no status means `active`. */
 const WITH_STATUS: ReadonlySet<string> = new Set([
   ...['network_added', 'network_updated', 'container_added', 'container_updated'],
 ]);
 
 const isUpdate = (event: { readonly type: string }): event is IpUpdated => event.type === 'ip_updated';
 
-/** The id of an allocation is stored, or follows from the time at which it began. Updates of earlier releases may have neither. */
+/** Whether an event identifies its allocation, by a stored ID or by its start time. Updates from earlier releases may have neither. */
 function hasId(event: { readonly type: string }): boolean {
   if (isUpdate(event)) return (event.id ?? event.allocated_at) !== undefined;
   return event.type === 'ip_allocated' || event.type === 'ip_adopted' || event.type === 'ip_released';
@@ -163,7 +163,7 @@ function viewPart(part: NetworkPart): object {
   return { network_id: part.network, ...Object.fromEntries(settings), status: statusOf(part), ...part.meta };
 }
 
-/** Converts events to what programs outside get. */
+/** Converts stored events to the public format that streams and webhooks send. */
 export class EventViews {
   readonly #ids = new AllocationIds();
   readonly #times = new TimeFormatter();
@@ -184,7 +184,7 @@ export class EventViews {
     if (isMove(event)) data.from_vrf = event.vrf ?? DEFAULT_VRF;
     if (isUpdate(event) && event.before) data.before = viewBefore(event);
     if (event.type === 'proposals_tightened') data.proposals = Object.keys(facts.terms as object);
-    Object.assign(data, facts.meta); // of networks and containers, whose other settings are not in an object of their own
+    Object.assign(data, facts.meta); // metadata is flattened, like the other settings of networks and containers
     return {
       id,
       type: event.type,

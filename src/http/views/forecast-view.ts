@@ -4,9 +4,9 @@ import { MIN_DAYS, type NetworkForecast } from '../../service/reports/usage.ts';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 const PERCENTS = [80, 95, 100] as const;
-/** In days. */
+/** How many days ahead the forecast reports the expected usage. */
 const HORIZONS = [30, 90, 180, 365] as const;
-/** Of the capacity: what is free beyond it absorbs what no forecast knows. */
+/** The highest planned utilization. The remaining capacity is headroom for growth that the forecast cannot predict. */
 const MAX_USED = 0.8;
 
 /** The response that describes a forecast. */

@@ -16,13 +16,13 @@ export interface SpacedEntry extends TreeEntry {
   readonly free?: { readonly free_ranges: readonly string[] } | undefined;
 }
 
-/** Adds their free space to the containers of a tree, except to those that have too many free blocks. */
+/** Adds the free ranges to each container of a tree, unless the container has too many free blocks. */
 export async function* withFreeRanges(
   { carving, containers }: Services,
   scope: Scope,
   slices: AsyncIterable<readonly TreeEntry[]>,
 ): AsyncGenerator<SpacedEntry[]> {
-  /** Takes no longer with many children. */
+  /** Computes the free ranges by joining adjacent free blocks. Its cost does not depend on the number of children. */
   const joinFreeBlocks = async ({ id }: Block) => {
     const ranges: Range[] = [];
     let count = 0;
@@ -36,7 +36,7 @@ export async function* withFreeRanges(
     }
     return ranges;
   };
-  /** Shows nothing of the networks that the caller may not see. */
+  /** Computes the gaps between the children that a limited caller may see, so that it reveals nothing about hidden networks. */
   const findGaps = async ({ id, cidr }: Block) => {
     const ranges: Range[] = [];
     let rest = rangeOf(cidr);
@@ -54,7 +54,7 @@ export async function* withFreeRanges(
     const ranges = await (isLimited(scope) ? findGaps : joinFreeBlocks)(entry.block).catch(unlessRemoved);
     return { ...entry, free: ranges && { free_ranges: ranges.map(formatRange) } };
   };
-  // Together, so that the containers of a slice share one barrier of a cluster.
+  // The containers of a slice are read concurrently, so that they share one barrier in a cluster.
   for await (const slice of slices) yield await Promise.all(slice.map(spaced));
 }
 

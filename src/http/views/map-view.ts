@@ -2,7 +2,7 @@ import type { NetworkMap } from '../../api/schemas/map.ts';
 import { formatCidr } from '../../net/cidr.ts';
 import type { SearchService } from '../../service/search/search.ts';
 
-/** A map as the API has it. */
+/** Converts a network's map to the body of a response. */
 export function viewMap({
   network,
   prefix,

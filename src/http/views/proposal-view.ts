@@ -37,7 +37,7 @@ export function viewProposal(reviews: Reviews, scope: Scope, proposal: Proposal)
   };
 }
 
-/** Converts the result of proposing. What a dry run would make has no id, and nobody can approve it. */
+/** Converts the result of making a proposal. A new proposal from a dry run has no ID and cannot be approved. */
 export function viewProposed(reviews: Reviews, scope: Scope, result: ProposalResult, isDryRun: boolean): Proposed {
   const proposal = viewProposal(reviews, scope, result.proposal);
   const unmade = isDryRun && result.isNew && { id: '', cannot_approve: 'This is a dry run' };

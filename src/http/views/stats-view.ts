@@ -2,7 +2,7 @@ import type { NetworkStats as StatsResponse } from '../../api/schemas/networks.t
 import { countOf } from '../../net/count.ts';
 import type { NetworkStats } from '../../service/networks/network-stats.ts';
 
-/** The counts of a network as a response. */
+/** Converts a network's address counts to the body of a response. */
 export function viewStats(stats: NetworkStats): StatsResponse {
   const { network, total, allocated, available, reserved, cooling } = stats;
   const assignable = allocated + available + cooling;

@@ -4,7 +4,7 @@
  */
 export class TimeFormatter {
   #second = Number.NaN;
-  /** The text of that second, up to its decimal point. */
+  /** The formatted time of `#second`, up to and including the decimal point. */
   #prefix = '';
 
   /** @param at milliseconds since 1970 */

@@ -27,9 +27,15 @@ import {
 import type { LocatedReservation } from '../../service/allocations/reservations.ts';
 import { TimeFormatter } from './time-formatter.ts';
 
+/*
+ * The files in views/ convert the objects of the service to response bodies, whose types come from api/schemas/. `Views`, in this file,
+ * covers allocations, networks, containers, and reservations. Most other files cover one kind of object each, such as VMs, hosts, events,
+ * or drift. The handlers in routes/ call them after the use case has returned.
+ */
+
 /**
- * A value that JSON.stringify, which omits undefined members, turns into a T. Objects that always have the same members are
- * faster to create.
+ * A value that JSON.stringify turns into a T. Unlike in T, optional members may be undefined, so that objects can always have the same
+ * members, which makes them faster to create.
  */
 export type Serializable<T> = T extends readonly (infer Entry)[]
   ? readonly Serializable<Entry>[]
@@ -43,7 +49,7 @@ export class Views {
   readonly #times = new TimeFormatter();
   readonly #sightings: Sightings | undefined;
 
-  /** @param sightings without them, no view has `last_seen` */
+  /** @param sightings if absent, responses have no `last_seen` */
   constructor(sightings?: Sightings) {
     this.#sightings = sightings;
   }
@@ -69,7 +75,7 @@ export class Views {
   readonly sidecar = ({ network, allocation }: LocatedAllocation): Serializable<Allocation> => {
     const { vm_id, offset, allocated_at, attributes } = allocation;
     const { meta } = network.settings;
-    // One literal: with a second object spread into it, an allocation takes a third longer.
+    // This is a single literal, because spreading a second object into it makes an allocation request a third slower.
     const view = {
       ip: network.ipAt(offset),
       vm_id,
@@ -215,7 +221,7 @@ export class Views {
     };
   };
 
-  /** A container has the members of a network, and those that concern addresses say nothing. */
+  /** Converts a network or a container. A container has the same fields as a network, with placeholders in those that concern addresses. */
   readonly block = (block: Block): NetworkResponse => {
     if (block.kind === 'network') return this.network(block);
     const { id, vrf, cidr, cidrText, settings, created_at, updated_at } = block;
