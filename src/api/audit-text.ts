@@ -88,10 +88,10 @@ const SENTENCES: Readonly<Record<string, (resource: string, details: Facts) => s
   ip_released: (ip, details) => `Released ${ip}${text(' of ', nameOf(details))}${text(': ', details.reason)}`,
 };
 
-/** What the entries of the audit log are about. */
+/** The actions that an entry of the audit log can have. */
 export const ACTIONS: readonly string[] = Object.keys(SENTENCES);
 
-/** The details of an entry as a sentence: go-ipam's clients decode them into a string, and fail at an object. */
+/** Describes an audit entry in a sentence. go-ipam's clients decode `details` into a string, and fail if it is an object. */
 export function auditText({ action, resource, details }: Pick<AuditEntry, 'action' | 'resource' | 'details'>): string {
   return SENTENCES[action]?.(resource, details) ?? `${action.replaceAll('_', ' ')} ${resource}`;
 }

@@ -1,6 +1,6 @@
 import type { Chain } from './schemas/why.ts';
 
-// The words in which the CLI and the console show the chain of a VM.
+// The wording that the CLI and the console share for a VM's diagnosis (`ippool why`).
 
 export const LINK_TITLES: Readonly<Record<Chain['links'][number]['link'], string>> = {
   allocation: 'Allocation',
@@ -16,7 +16,7 @@ export const LINK_TITLES: Readonly<Record<Chain['links'][number]['link'], string
 
 export const IN_ORDER = "ippool's part is in order";
 
-/** Where to look next if no link of a running guest is broken. @param vm as a word for a shell */
+/** Says where to look next if a running guest has no broken link. @param vm the VM's name, already quoted for a shell */
 export function nextStepOf(vm: string, host = "the VM's host"): string {
   return `If the guest is unreachable, run ippool why ${vm} as root on ${host}. There, it also asks the guest and the gateway, and checks the firewall.`;
 }

@@ -1,6 +1,6 @@
 /**
- * A spreadsheet runs a cell that begins like this. A cell that begins so behind apostrophes of its own is guarded too:
- * taking one away gives back what was written.
+ * Matches a cell that a spreadsheet would run as a formula. A cell with apostrophes before such a character is escaped too, so that
+ * removing one apostrophe always restores the original text.
  */
 const FORMULA = /^'*[=+\-@\t\r]/;
 const GUARDED = /^'+[=+\-@\t\r]/;

@@ -1,4 +1,4 @@
-// Not in the file of the schemas, so that the command line has them without the schema library.
+// These constants are separate from the schemas, so that the CLI can use them without loading the schema library.
 
 export const DRIFT_SEVERITIES = ['critical', 'warning', 'info'] as const;
 
@@ -18,9 +18,9 @@ export const DRIFT_KINDS = [
   'default_network',
 ] as const;
 
-/** What makes a provider follow the plan: for `missing`, `unmanaged`, and `tag_mismatch`. */
+/** The actions that change a provider to match ippool. They resolve `missing`, `unmanaged`, and `tag_mismatch`, respectively. */
 export const DRIFT_ACTIONS = ['create_subnet', 'delete_subnet', 'tag_subnet'] as const;
-/** Proposals that one request makes from drift. */
+/** Maximum number of proposals that one request makes from drift. */
 export const PROPOSAL_LIMIT = 200;
 export const REMEDIES = ['import', 'link', 'unlink', 'correct', 'adopt', 'decline', 'release'] as const;
 export const DRIFT_STATUSES = ['open', 'ignored', 'all'] as const;
@@ -28,7 +28,7 @@ export const DRIFT_STATUSES = ['open', 'ignored', 'all'] as const;
 /** Maximum number of drifts that one request remedies, and of those that its response lists for each outcome. */
 export const REMEDY_LIMIT = 1000;
 
-/** The tags of an observed resource, without those in which ippool keeps its own notes about a sighting of an agent. */
+/** Returns the tags of an observed resource, without the internal tags that ippool stores with an agent's sighting. */
 export function shownTagsOf({
   provider,
   tags,

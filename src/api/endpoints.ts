@@ -34,8 +34,15 @@ import { VM_OPERATIONS } from './operations/vms.ts';
 import { WEBHOOK_OPERATIONS } from './operations/webhooks.ts';
 import { WHY_OPERATIONS } from './operations/why.ts';
 
-// The table of endpoints: the single source of the router, access control, rate limits, the parsing of parameters, the
-// validation of bodies, the OpenAPI document, and the API reference.
+/*
+ * This folder defines the API as data, for the server, the client, the CLI, and the console. Each file in operations/ exports a table of
+ * `Operation`s by path and method, and schemas/ has the schemas of their bodies. This file joins the tables, and derives types such as
+ * `OperationId` and `ResultOf` from them. The router, access control, rate limits, parsing, the OpenAPI document (openapi.ts), and the API
+ * reference all use these tables.
+ *
+ * validate.ts checks a body against its schema, and names.ts decides what happens to unknown names. Most other files hold constants and
+ * wording that several parts share.
+ */
 
 /** Endpoints of every node. */
 export const NODE_ENDPOINTS = {
@@ -89,7 +96,7 @@ type OperationOf<Table, Id extends string> = Id extends `${infer Method} ${infer
 export interface InputOf<Table, Id extends string> {
   readonly params: Readonly<ValuesOf<Extract<ParameterOf<OperationOf<Table, Id>>, { readonly in: 'path' }>>>;
   readonly query: Readonly<Partial<ValuesOf<Extract<ParameterOf<OperationOf<Table, Id>>, { readonly in: 'query' }>>>>;
-  /** Undefined if the endpoint has none, or if it is optional and absent. */
+  /** Undefined if the endpoint takes no body, or if the body is optional and absent. */
   readonly body: BodyOf<OperationOf<Table, Id>>;
 }
 

@@ -8,8 +8,8 @@ interface Described {
 }
 
 /**
- * Makes a test for the names that must not get lost among thousands of unknown ones: those that a body or a row of an import
- * declares, at any depth, and those that ask for something, such as a filter or a dry run.
+ * Creates a test for the keys that the parser must keep even among thousands of unknown ones: keys that the body or an import row declares
+ * at any depth, and keys that would change the result, such as a filter or a dry run.
  */
 export function essentialNames(body: object): (name: string) => boolean {
   let declared: ReadonlySet<string> | undefined;

@@ -6,7 +6,7 @@ export interface SchemaError {
   readonly params: object;
 }
 
-/** The keywords of a schema that say where a value is, and describe it. */
+/** The keywords of a schema that are needed to locate a value and to describe its rule. */
 export interface Described {
   readonly description?: string;
   readonly pattern?: string;
@@ -20,8 +20,8 @@ export interface Described {
 const LONG_LIST = 100;
 
 /**
- * Finds an error in an invalid value. TypeBox interprets the schema to list errors, which is far slower than its compiled check:
- * a second for 50,000 entries. So it gets a copy of the value in which each long list has one entry, an invalid one if possible.
+ * Finds an error in an invalid value. To list errors, TypeBox interprets the schema, which is far slower than its compiled check: a second
+ * for 50,000 entries. So TypeBox is given a copy of the value in which each long list has only one entry, an invalid one if possible.
  */
 export class FaultFinder {
   readonly #entryChecks = new Map<Described, Validator>();

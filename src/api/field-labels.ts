@@ -1,4 +1,4 @@
-/** Words that are not written as in a key of the API. */
+/** Words that are spelled differently in a label than in an API key. */
 const WORDS: ReadonlyMap<string, string> = new Map([
   ...[
     'id',
@@ -30,13 +30,13 @@ const WORDS: ReadonlyMap<string, string> = new Map([
   ['max', 'maximum'],
 ]);
 
-/** A key of the API as a label: `dns_servers` is "DNS servers", and `cooldown_seconds` is "Cool-down seconds". */
+/** Converts an API key to a label: `dns_servers` becomes "DNS servers", and `cooldown_seconds` becomes "Cool-down seconds". */
 export function labelOf(key: string): string {
   const text = wordsOf(key);
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
-/** As {@link labelOf}, for the middle of a sentence. */
+/** Like {@link labelOf}, but without capitalizing the first letter, for the middle of a sentence. */
 export function wordsOf(key: string): string {
   return key
     .split(/[_ ]/)

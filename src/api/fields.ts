@@ -55,7 +55,7 @@ export function macField(field: string, text: string): string {
   throw invalid(field, 'it must be a unicast MAC address such as 52:54:00:12:34:56');
 }
 
-/** Milliseconds since 1970 of a time with an offset, or of a date; see {@link parseTime}. */
+/** Parses a time with an offset, or a date, to milliseconds since 1970; see {@link parseTime}. */
 export function timeField(field: string, text: string): number {
   const at = parseTime(text);
   if (typeof at === 'number') return at;

@@ -1,6 +1,6 @@
 import type { Growth } from './schemas/reshaping.ts';
 
-/** Says which addresses of a grown network no VM gets yet, for the command and the console. */
+/** Explains which addresses of an enlarged network cannot be allocated yet. The CLI and the console both show these notes. */
 export function growthNotes({ reserved, held_back }: Growth): string[] {
   const notes = [`Reserved until every host reports that it serves the larger network: ${reserved.join(', ')}.`];
   if (held_back.length === 0) return notes;

@@ -8,7 +8,7 @@ const REASONS: Readonly<Record<KeptBy, string>> = {
   unchecked: 'the agent has not asked its hypervisor yet',
 };
 
-/** What the command line and the console say after a held address: its VM, and what keeps the hold. */
+/** Describes a hold for the CLI and the console, which show this text after the address: the VM, and the reason for the hold. */
 export function describeHold(hold: Hold): string {
   return `${hold.vrf === 'default' ? '' : `in VRF ${hold.vrf} `}for ${hold.vm_id}: ${reasonOf(hold)}`;
 }

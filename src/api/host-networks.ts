@@ -1,7 +1,7 @@
 import { parseCidr } from '../net/cidr.ts';
 import type { Host } from './schemas/hosts.ts';
 
-/** The networks of a host as people read them: by VRF, family, and address. The API has them in the order of the host's report. */
+/** Sorts a host's networks for display, by VRF, family, and address. The API returns them in the order of the host's report. */
 export function sortedNetworksOf({ networks }: Host): Host['networks'] {
   const keyOf = ({ vrf, cidr }: Host['networks'][number]) => {
     const { family = 4, base = 0n } = parseCidr(cidr) ?? {};

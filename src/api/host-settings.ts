@@ -4,13 +4,16 @@ import type { Host, HostSettings } from './schemas/hosts.ts';
 interface HostDifference {
   readonly network: { readonly id: string; readonly cidr: string; readonly vrf: string };
   readonly setting: keyof HostSettings;
-  /** The names of the hosts, by the flag of `ippool setup` that gives their value. */
+  /** The names of the hosts, grouped by the `ippool setup` flag that corresponds to their value. */
   readonly hosts: Readonly<Record<string, readonly string[]>>;
 }
 
 const SETTINGS = ['all_guests', 'keep_dhcp', 'filter'] as const;
 
-/** Such as `--keep-dhcp --filter report`. It names the networks only if their settings differ, and is empty if none are known. */
+/**
+ * Describes a host's settings as flags, such as `--keep-dhcp --filter report`. The text names the networks only if their settings differ,
+ * and is empty if no settings are known.
+ */
 export function describeSettings({ networks }: Host): string {
   const described = networks.flatMap(({ cidr, settings }) => {
     if (!settings) return [];
@@ -22,7 +25,7 @@ export function describeSettings({ networks }: Host): string {
   return described.map(({ cidr, text }) => `${cidr}: ${text}`).join('; ');
 }
 
-/** Leaves out dead hosts, and agents that do not report a setting. */
+/** Finds the settings in which hosts of the same network differ. Dead hosts, and agents that do not report a setting, are skipped. */
 export function differencesOf(hosts: readonly Host[]): HostDifference[] {
   const all = new Map<string, HostDifference & { readonly hosts: Record<string, string[]> }>();
   for (const { name, networks } of hosts.filter(({ status }) => status !== 'dead'))

@@ -1,11 +1,11 @@
-// Says what is wrong with an ID or a name. Its rule alone does not help with a character that cannot be seen.
+// Explains what is wrong with an ID or a name. Quoting the rule alone would not help if the wrong character is invisible.
 
 /** The fields whose values an error may repeat. Others may hold secrets. */
 const IDENTIFIER = /(?:^|\.)(?:vm_id|assigned_to|reserved_for|id|nic|host|hostname|name|network_name|vrf|pool|tenant)$/;
 
-/** Characters of a value that an error repeats. */
+/** Maximum number of characters of a value that an error message quotes. */
 const MAX_SHOWN = 64;
-/** No identifier is longer. */
+/** The length of the longest valid identifier. */
 const MAX_LENGTH = 255;
 
 const CHARACTER_NAMES: Readonly<Record<string, string>> = {
@@ -45,7 +45,7 @@ function nameOf(character: string): string {
   return CHARACTER_NAMES[character] ?? quoted(character);
 }
 
-/** Escapes what is invisible, or would affect a terminal. */
+/** Quotes a text, and escapes characters that are invisible or would affect a terminal. */
 function quoted(text: string): string {
   const shown = JSON.stringify(text.length > MAX_SHOWN ? `${text.slice(0, MAX_SHOWN)}…` : text);
   return shown.replaceAll(/(?! )[\p{C}\p{Z}]/gu, (character) => `\\u{${character.codePointAt(0)?.toString(16)}}`);

@@ -3,7 +3,7 @@ import { OPERATIONS_BY_ID } from './endpoints.ts';
 import { EFFECTIVE_NAMES } from './established-names.ts';
 import type { Operation } from './operations/operation.ts';
 
-// Recognizes the unknown names that ask for something, so that ignoring them would change the result of a request.
+// Recognizes unknown fields and parameters that the client expects to have an effect, so that ignoring them would change the result.
 
 /** Our `dry_run`, Kubernetes' `dryRun`, Google's `validateOnly`, and Azure's `whatIf`, with any case and separator. */
 const DRY_RUN = /^(?:dry[-_. ]?run|validate[-_. ]?only|what[-_. ]?if)$/i;
@@ -16,14 +16,14 @@ const REQUEST_WORDS: ReadonlySet<string> = new Set([
   ...['ttl', 'lease', 'expires', 'expiry', 'duration', 'valid', 'start', 'end', 'since', 'until', 'before', 'after'],
 ]);
 
-/** Names that ask for nothing special with these values: a list that is not paged is its own first page. */
+/** Parameters that are safe to ignore if they have these values. For example, a list without pages is its own first page. */
 const NEUTRAL_VALUES: ReadonlyMap<string, string> = new Map([
   ['page', '1'],
   ['offset', '0'],
   ['format', 'json'],
 ]);
 
-/** In a change, these say who makes it and why. In a list, they are filters. */
+/** In a change, these names only record who makes it and why, so they can be ignored. In a list request, they are filters. */
 const ANNOTATIONS: ReadonlySet<string> = new Set(['reason', 'source', 'user', 'actor', 'request_id', 'trace_id']);
 
 const queryNamesOf = ({ parameters = [] }: Pick<Operation, 'parameters'>) =>
@@ -62,8 +62,8 @@ export function isDeletionGuard(name: string): boolean {
 }
 
 /**
- * Whether a request presumably has the intended result without a name that its endpoint does not know. That is not so for a name
- * that has an effect on another endpoint, for what looks like a filter, a condition, or a lifetime, and for a list or an object.
+ * Whether an unknown name can probably be ignored without changing the intended result. That is false for a name that has an effect on
+ * another endpoint, for a name that looks like a filter, a condition, or a lifetime, and for any name whose value is a list or an object.
  */
 export function isHarmless(name: string, value: unknown, purpose: 'list' | 'change'): boolean {
   if (typeof value === 'object' && value !== null) return false;
@@ -78,7 +78,7 @@ export function isHarmless(name: string, value: unknown, purpose: 'list' | 'chan
   return !EFFECTIVE_NAMES.has(plain) && !words.some((word) => REQUEST_WORDS.has(word));
 }
 
-/** Whether a name, exactly as it is spelled, is known to ask for something. There are few such names, and the test is cheap. */
+/** Whether a name, in exactly this spelling, is known to affect a request's result. There are few such names, and the test is cheap. */
 export function isRequestName(name: string): boolean {
   return PARAMETERS.has(name) || SETTINGS.has(name) || REQUEST_WORDS.has(name) || DRY_RUN.test(name);
 }

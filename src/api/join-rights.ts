@@ -1,6 +1,6 @@
 import type { OperationId } from './endpoints.ts';
 
-/** Enough for a dry run of setup. */
+/** The operations that a join secret may call before it is claimed. They are enough for a dry run of setup. */
 const BEFORE_CLAIM: readonly OperationId[] = [
   'GET /api/v1/networks',
   'GET /api/v1/networks/{network}',
@@ -10,7 +10,7 @@ const BEFORE_CLAIM: readonly OperationId[] = [
   'POST /api/v1/hosts/{host}/join',
 ];
 
-/** Enough to adopt the host's VMs. service/holds/join-limits.ts limits what these operations may change. */
+/** The operations that a claimed join secret may call, to adopt the host's VMs. service/holds/join-limits.ts limits their changes. */
 const AFTER_CLAIM: readonly OperationId[] = [
   ...BEFORE_CLAIM,
   'PATCH /api/v1/networks/{network}',

@@ -4,7 +4,7 @@ export const ADDRESS_SORT_FIELDS = ['ip', 'state', 'vm', 'hostname', 'mac', 'hos
 /** The fields that VMs can be sorted by. */
 export const VM_SORT_FIELDS = ['name', 'host'] as const;
 
-/** What an address can be. */
+/** The states that an address can have. */
 export const ADDRESS_STATES = ['free', 'allocated', 'cooling', 'reserved', 'excluded'] as const;
 
 /** A field, with a `-` before it for descending order. */

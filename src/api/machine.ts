@@ -1,4 +1,4 @@
-// A machine is known by marks that are not on its disk, so a clone of that disk has other marks.
+// A machine is identified by hardware marks that are not stored on its disk, so a machine with a clone of that disk has different marks.
 
 /** `KIND:HASH`, for example of the DMI UUID or of the MAC of a physical NIC. */
 export const MACHINE_MARK = /^[a-z]{1,16}:[0-9a-f]{8,64}$/;

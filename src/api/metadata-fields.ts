@@ -2,24 +2,24 @@
 // come from this table. It loads no library, so that the command line starts fast.
 
 export interface MetadataField {
-  /** What a value is: `text` has at most 64 characters, `file` is a path or URL, and a plural is a list or a map. */
+  /** The type of the value. `text` has at most 64 characters, `file` is a path or URL, and the plural kinds are lists or maps. */
   readonly kind:
     'text' | 'domain' | 'address' | 'file' | 'whole' | 'flag' | 'labels' | 'domains' | 'addresses' | 'routes' | 'macs';
-  /** For error messages and the OpenAPI document: it must be … */
+  /** The rule for error messages and the OpenAPI document. It completes the sentence "it must be …". */
   readonly rule: string;
-  /** The only values. */
+  /** The allowed values, if they are restricted. */
   readonly choices?: readonly string[];
   readonly min?: number;
   readonly max?: number;
-  /** The names of other products for it. */
+  /** The names that other products use for this field. */
   readonly aliases?: readonly string[];
-  /** For the help of the flag. */
+  /** The help text of the field's CLI flag. */
   readonly help: string;
 }
 
 export const TIERS = ['dev', 'stg', 'sbx', 'prd'] as const;
 
-/** By name; also that of the flag and of the column. */
+/** The fields by name. The name is also used for the CLI flag and the CSV column. */
 export const METADATA_FIELDS = {
   role: { kind: 'text', rule: 'the role of the addresses, such as vms', help: 'Role, such as vms or management' },
   purpose: {

@@ -2,7 +2,10 @@ import type { MetadataField } from './metadata-fields.ts';
 
 // Metadata as text, in flags and in the columns of tables.
 
-/** Undefined: the text is not of this kind. The service checks the rest. Callers read flags themselves. */
+/**
+ * Parses the text of a field, or returns undefined if it does not fit the field's kind. The service validates the rest. Callers parse
+ * fields of the kind `flag` themselves.
+ */
 export function parseMetadata({ kind }: MetadataField, text: string): unknown {
   if (kind === 'whole') return /^\d{1,9}$/.test(text) ? Number(text) : undefined;
   if (kind === 'text' || kind === 'domain' || kind === 'address' || kind === 'file') return text;
@@ -14,7 +17,7 @@ export function parseMetadata({ kind }: MetadataField, text: string): unknown {
   return kind === 'labels' || kind === 'macs' ? Object.fromEntries(pairs) : pairs.map(([to, via]) => ({ to, via }));
 }
 
-/** The text that {@link parseMetadata} takes back. @param between the items of a list */
+/** Formats a value so that {@link parseMetadata} can parse it again. @param between the separator of list items */
 export function formatMetadata(kind: MetadataField['kind'], value: unknown, between = ','): string {
   if (value === undefined || value === null) return '';
   if (kind === 'labels' || kind === 'macs') return pairsOf(Object.entries(value as Record<string, string>), between);
@@ -32,7 +35,7 @@ function pairsOf(pairs: readonly (readonly [string, string])[], between: string)
   return pairs.map(([key, value]) => `${key}=${value.replaceAll(/[\\,]|\s(?=\s*$)/g, String.raw`\$&`)}`).join(between);
 }
 
-/** Separated by commas, and blanks around them; a backslash before one makes it a part of the item. */
+/** Splits a text at commas, and trims the items. A backslash escapes a comma or a space, so that it stays part of the item. */
 function itemsOf(text: string): string[] {
   const items = text.match(/(?:[^\\,]|\\.)+/gs) ?? [];
   return items

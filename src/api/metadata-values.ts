@@ -34,7 +34,10 @@ function addressText(field: string, text: string): string {
   return formatAddress(family, value);
 }
 
-/** A server that guests can reach. Clouds offer time at link-local addresses. `dns_servers` stays unchecked, for compatibility. */
+/**
+ * Normalizes the address of a server, and refuses special-use addresses that guests cannot reach. Link-local addresses are allowed, because
+ * clouds offer NTP there. `dns_servers` is not checked like this, for compatibility.
+ */
 function serverText(field: string, text: string): string {
   const { family, value } = addressField(field, text);
   const use = findSpecialUse({ family, base: value, prefixLength: BITS[family] });

@@ -38,7 +38,7 @@ export class NameBlock {
     return this.#digest;
   }
 
-  /** Whether reading {@link digest} takes no time. */
+  /** Whether {@link digest} is cached, so that reading it takes no time. */
   get hasDigest(): boolean {
     return this.#digest !== undefined;
   }

@@ -8,13 +8,15 @@ import type { Parameter } from './operations/parameter.ts';
 import { KnownNames } from './suggestion.ts';
 import { type Checked, checker } from './validate.ts';
 
-// The one rule for names that an endpoint does not declare. They are errors, because a request that is only partly understood
-// does something else than its sender wants. Frozen APIs, whose clients we cannot change, ignore them with a warning, but refuse
-// names that look like a known one. Their lists and deletions, and the other routes of our first release, ignore only names that
-// ask for nothing (see intent.ts). No endpoint ignores a request for a dry run.
+// Decides what happens to fields and query parameters that an endpoint does not declare. By default they are errors, because a request that
+// is only partly understood may not do what its sender wants. No endpoint ignores a request for a dry run.
 //
-// A field that is added to a lenient call never makes a request fail that passed before (see established-names.ts): a similar name
-// is still ignored, and so is the field itself if its value is invalid, unless the client asks for strict handling.
+// Two kinds of calls are lenient. Frozen APIs, whose clients we cannot change, ignore unknown names with a warning, but refuse names that
+// resemble a known one. The lists and deletions of frozen APIs, and the other routes of our first release, ignore only names that would not
+// affect the result (see intent.ts).
+//
+// Adding a field to a lenient call never breaks a request that worked before (see established-names.ts). A name similar to the new field is
+// still ignored, and so is the field itself if its value is invalid, unless the client asks for strict handling.
 
 /** A field or query parameter that had no effect. */
 export interface Ignored {
@@ -43,9 +45,9 @@ interface Members extends Names {
 }
 
 interface Member {
-  /** The members of its value, if that is an object or a list of objects. */
+  /** The members of this member's value, if the value is an object or a list of objects. */
   readonly inner: Members | undefined;
-  /** Only if its name is not established: returns what is wrong with a value. */
+  /** Returns what is wrong with a value. It is set only if the member's name is not established; see established-names.ts. */
   readonly problemOf: ((value: unknown) => string | undefined) | undefined;
 }
 
@@ -61,16 +63,16 @@ type Declared = Pick<
   'body' | 'parameters' | 'responses' | 'isFrozen' | 'isTolerant' | 'addedMembers' | 'refusedMembers'
 >;
 
-/** Characters of an unknown name that an error repeats. */
+/** Maximum number of characters of an unknown name that an error message quotes. */
 const MAX_SHOWN = 64;
 /** How many ignored names a response lists. */
 export const MAX_LISTED = 10;
 
 /**
- * Makes a check of the members of a body. It removes those that are ignored, because no schema has checked their values, and returns
- * them.
+ * Creates a check for unknown members of a body. The check returns the ignored members, and removes them from the body, because no schema
+ * has validated their values.
  *
- * @returns a function that throws PoolError `invalid_request`, with the known name that was probably intended
+ * @returns a function that throws PoolError `invalid_request` for a refused name, suggesting the name that was probably intended
  */
 export function memberRule(id: string, operation: Declared): (value: unknown) => readonly Ignored[] {
   const rule = stepwiseMemberRule(id, operation);
@@ -82,7 +84,7 @@ export function memberRule(id: string, operation: Declared): (value: unknown) =>
   };
 }
 
-/** As {@link memberRule}, for a body that may be large. */
+/** Like {@link memberRule}, for a body that may be large. */
 export function stepwiseMemberRule(
   id: string,
   operation: Declared,
@@ -100,7 +102,8 @@ export function stepwiseMemberRule(
     const found: FoundMember[] = [];
     yield* findUnestablished(value, members, '', found);
     if (found.length === 0) return NONE;
-    // Only a response has members such as `id` and `created_at`. Without them, a setting is a request for that setting.
+    // Members such as `id` and `created_at` show that the client is sending a response back. Without them, it wants a setting to take
+    // effect.
     const isSentBack =
       isFrozen || found.some(({ name, problemOf }) => !problemOf && returned.has(name) && !isSetting(name));
     const ignored: Ignored[] = [];
@@ -135,7 +138,7 @@ function establishedTest(id: string, { isFrozen, isTolerant }: Omit<Declared, 'r
   return (name) => names.has(name);
 }
 
-/** Makes a function that returns the members that are known in a body: all, except the added ones whose condition it does not meet. */
+/** Creates a function that returns the known members for a given body. An added member is known only if the body meets its condition. */
 function memberChooser(all: Members, added: readonly AddedMembers[]): (body: object) => Members {
   const [first, ...rest] = added;
   if (!first) return () => all;
@@ -167,9 +170,8 @@ export function rowChecker<S extends TSchema>(
 }
 
 /**
- * Makes a check of an unknown query parameter, which throws PoolError `invalid_request` unless the parameter may be ignored. A
- * misspelled filter would list, or delete, what its sender wants to exclude, and a `vm_id` that belongs in the body would be
- * lost.
+ * Creates a check for an unknown query parameter, which throws PoolError `invalid_request` unless the parameter may be ignored. Ignoring a
+ * misspelled filter would list or delete too much, and a `vm_id` that belongs in the body would be lost.
  */
 export function parameterRule(
   id: string,
@@ -192,11 +194,10 @@ export function parameterRule(
 }
 
 /**
- * Makes a check of the body of a call that declares none. A client that sends the `ip` of a conditional release there would
- * release the address without the condition. Other members are ignored.
+ * Creates a check for the body of a call that declares no body. It refuses members that are named like a query parameter: for example,
+ * ignoring the `ip` of a conditional release would release the address unconditionally. Other members are ignored.
  *
- * @returns a function that returns the names that it ignores, and throws PoolError `invalid_request` for those of a parameter
- *   and for a dry run
+ * @returns a function that returns the ignored names, and throws PoolError `invalid_request` for a misplaced parameter or a dry run
  */
 export function strayMemberRule(
   id: string,
@@ -261,7 +262,7 @@ interface FoundMember extends Pick<Member, 'problemOf'> {
   readonly names: Names;
 }
 
-/** @param found receives them */
+/** Finds the members, at any depth, whose names are unknown or not established, and appends them to `found`. */
 function* findUnestablished(value: unknown, members: Members, path: string, found: FoundMember[]): Steps<void> {
   if (typeof value !== 'object' || value === null) return;
   if (Array.isArray(value)) {
@@ -337,7 +338,7 @@ function problemFinder(name: string, schema: Described): Member['problemOf'] {
   };
 }
 
-/** The names of the resources in a response. A resource has an id; a report, such as that of an import, has none. */
+/** Yields the field names of the resources in a response schema. A resource has an `id`; a report, such as an import's, does not. */
 function* resourceNames(schema: object): Generator<string> {
   const { properties = {}, items, anyOf = [] } = schema as Described;
   if ('id' in properties) yield* Object.keys(properties);
@@ -345,7 +346,7 @@ function* resourceNames(schema: object): Generator<string> {
   for (const inner of items ? [items, ...anyOf] : anyOf) yield* resourceNames(inner);
 }
 
-/** What Go sends for a member without a value. */
+/** The zero value of Go's time.Time, which Go clients send for a time that is not set. */
 const ZERO_TIME = '0001-01-01T00:00:00Z';
 
 function isEmpty(value: unknown): boolean {

@@ -21,7 +21,7 @@ const OPERATIONS = {
   '/api/v1/health': SERVICE_OPERATIONS['/api/v1/health'],
 };
 
-/** @param version of ippool @param root the path at which the reader reaches the service */
+/** @param version the version of ippool @param root the path at which the client reaches the service */
 export function hookDocument(version: string, root: string): object {
   const document = finish(describeOperations(OPERATIONS, new SchemaNames({ AllocateResponse }), version, root));
   const { info, paths, components } = document;

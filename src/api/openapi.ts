@@ -31,14 +31,14 @@ const DESCRIPTIONS: Readonly<Record<number, string>> = {
 };
 
 /**
- * @param version of ippool
- * @param root the path at which the reader reaches the service
+ * @param version the version of ippool
+ * @param root the path at which the client reaches the service
  */
 export function openApiDocument(version: string, root = '/'): object {
   return finish(describeApi(version, root));
 }
 
-/** As {@link openApiDocument}, in steps. */
+/** Like {@link openApiDocument}, in interruptible steps. */
 export function describeApi(version: string, root: string): Steps<object> {
   return describeOperations(OPERATIONS, new SchemaNames(), version, root);
 }
@@ -49,7 +49,7 @@ interface Document extends Json {
   readonly components: Json & { readonly schemas: Json };
 }
 
-/** An OpenAPI 3.1 document with some operations, and with the schemas that they use. */
+/** Builds an OpenAPI 3.1 document with the given operations and the schemas that they use. */
 export function* describeOperations(
   operations: Operations,
   names: SchemaNames,
@@ -108,7 +108,7 @@ function describe(
       isStream,
       headers: hasETag ? ETAG : {},
     });
-  // An operation that cannot fail is a probe, or this document: nobody needs a token for it.
+  // Only the probes and the OpenAPI documents declare no errors, and they need no token.
   const refusals = errors.length > 0 ? [401, 403] : [];
   for (const status of [...refusals, ...errors, 405, 500]) responses[status] = response(status, ErrorBody);
   return {

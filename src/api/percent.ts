@@ -1,14 +1,14 @@
 /** The percentage from which `ippool status` and the console call a network nearly full. The summary counts networks at this level. */
 export const NEARLY_FULL = 80;
 
-/** A percentage with one decimal and no sign, as the console and the command line show it. Only none is 0.0, and only all is 100.0. */
+/** Formats a percentage with one decimal and without the % sign. Only exactly 0 becomes 0.0, and only exactly 100 becomes 100.0. */
 export function roundPercent(value: number): string {
   const text = value.toFixed(1);
   if (text === '0.0' && value > 0) return '<0.1';
   return text === '100.0' && value < 100 ? '>99.9' : text;
 }
 
-/** How full a network of the utilization report is. The report's own percentage is rounded already, which can make it look full or empty. */
+/** Computes a network's utilization from its counts. The report's own percentage is rounded, which can make it look full or empty. */
 export function utilizationOf(
   counts: Readonly<Record<'allocated' | 'available' | 'cooling', number | string>>,
 ): number {

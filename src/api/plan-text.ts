@@ -6,7 +6,7 @@ import type { Plan, PlannedBlock } from './schemas/plans.ts';
 export const PLAN_FORMATS = ['text', 'csv', 'tfvars'] as const;
 export type PlanFormat = (typeof PLAN_FORMATS)[number];
 
-/** A plan in another form than JSON, and its media type. */
+/** A plan in a format other than JSON, and its media type. */
 interface PlanText {
   readonly type: string;
   readonly text: string;
@@ -18,7 +18,7 @@ export function formatPlan(plan: Plan, format: PlanFormat): PlanText {
 }
 
 /**
- * The tree of what a plan adds, and what has no place.
+ * Draws the blocks of a plan as a tree, followed by the requirements that did not fit.
  *
  *     10.0.0.0/16
  *     ├ 10.0.0.0/21    customer

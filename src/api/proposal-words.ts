@@ -1,4 +1,4 @@
-// Not in the file of the schemas, so that the command line has them without the schema library.
+// These constants are separate from the schemas, so that the CLI can use them without loading the schema library.
 
 export const PROPOSAL_STATUSES = [
   'pending',
@@ -23,5 +23,5 @@ export const ACTION_KINDS = [
   'release_addresses',
 ] as const;
 
-/** The index is the number of people. */
+/** How many approvals a policy requires. The index of each word is the number of approvers. */
 export const APPROVALS = ['none', 'one', 'two'] as const;

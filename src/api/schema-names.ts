@@ -96,7 +96,7 @@ const MODULES: readonly Json[] = [
 
 /** Replaces the schemas that have a name with references, and collects those schemas. */
 export class SchemaNames {
-  /** By the JSON text of a schema, because TypeBox copies a schema when it makes a field optional. */
+  /** Maps the JSON text of a schema to its name. Identity would not work, because TypeBox copies a schema to make a field optional. */
   readonly #names = new Map<string, string>();
   readonly #used = new Map<string, unknown>();
 

@@ -4,8 +4,9 @@ import { WAIT_LIMIT } from './limits.ts';
 import { GUEST_METADATA } from './schemas/metadata.ts';
 import { ROUTE_WORDS, VM_ID } from './vm-id.ts';
 
-// The single source of types, validation (validate.ts), and the OpenAPI document (openapi.ts). The description of a request
-// field states its rule, because error messages contain it: "vm_id is invalid: it must be …".
+// This file has common schemas and those of the sidecar API; schemas/ has the rest, a file per topic. Each TypeBox schema is the single
+// source of a TypeScript type, of validation (validate.ts), and of the OpenAPI document (openapi.ts). The description of a request field
+// states its rule, because error messages contain it: "vm_id is invalid: it must be …".
 
 /** A field that may be null, which some clients send for an absent value. */
 export function nullable<T extends TSchema>(schema: T, description?: string) {
@@ -39,7 +40,7 @@ export const HOSTNAME_RULE = 'a string of at most 255 printable characters, or n
 /** Control characters, line separators, directional overrides, lone surrogates, and the replacement character. */
 export const UNPRINTABLE = '\\u0000-\\u001f\\u007f-\\u009f\\u2028-\\u202e\\u2066-\\u2069\\ud800-\\udfff\\ufeff\\ufffd';
 
-/** Any name of a VM. Code that writes DNS records decides whether it is a DNS name. Empty: none. */
+/** The name of a VM, which need not be a valid DNS name; code that writes DNS records checks that. An empty string means no name. */
 export const Hostname = Type.String({
   pattern: `^[^${UNPRINTABLE}]{0,255}$`,
   description: HOSTNAME_RULE,
@@ -48,7 +49,7 @@ export const Hostname = Type.String({
 
 export const HOST_RULE = '1 to 255 printable ASCII characters without spaces';
 
-/** The report of a hypervisor. */
+/** The fields with which a hypervisor reports that it runs a VM, or that the VM is migrating. */
 export const HOST_REPORT = {
   host: Type.Optional(
     nullable(
@@ -68,7 +69,7 @@ export const HOST_REPORT = {
   ),
 } as const;
 
-/** In an allocation: where in the network the address comes from. */
+/** The field of an allocation request that selects a pool within the network. */
 export const PoolOfRequest = Type.Optional(nullable(Name, `the name of a pool in the network: ${NAME_RULE}`));
 
 export const WaitOfRequest = Type.Optional(
@@ -127,7 +128,7 @@ const Ip = Type.String({ description: 'an IPv4 or IPv6 address', examples: ['172
 const Gateway = Type.Union([Ip, Type.Null()], { description: 'null if the network has none' });
 const Count = Type.Union([Type.Integer(), Type.String()], { description: 'a string of digits if larger than 2^53' });
 
-/** Where an allocation is in its network. */
+/** The fields that give an allocation's position in its network. */
 export const POSITION = {
   subnet: Type.Optional(
     Type.String({
@@ -185,7 +186,7 @@ export const Released = Type.Object({
 });
 export type Released = Static<typeof Released>;
 
-/** The companion of a count that is always a number. */
+/** The exact digits of a count above 2^53, sent next to a field that is always a number and is therefore rounded. */
 export const ExactCount = Type.Optional(
   Type.String({ description: 'all digits of the count with this name; only above 2^53, where that is rounded' }),
 );

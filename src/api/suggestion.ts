@@ -14,7 +14,7 @@ const OWNER = new RegExp(
 /** The name that DotMac uses for the `vm_id` of an allocation, next to others such as `assigned_resource_id`. */
 const DOTMAC_OWNER = 'assigned_to';
 
-/** Endings that say little: `network_id`, `networkName`, and `network` have the same stem. */
+/** Suffixes that are ignored in comparisons, so that `network_id`, `networkName`, and `network` have the same stem. */
 const ENDING = /(?<=.)[-_.]?(?:(?<!^uu)ids?|uuid|name|address|addr|ref)$/;
 
 /** Names longer than this are not compared. */
@@ -36,11 +36,11 @@ export class KnownNames {
   }
 
   /**
-   * The known name that a name probably stands for: one with another case, separator, or ending, or a typo of one (an edit in
-   * names of 4 letters or more, two edits from 8 letters on). Undefined if there is none, and for a name whose counterpart is
-   * present: `vm_name` next to `vm_id` is not a typo.
+   * Returns the known name that an unknown name probably stands for: one that differs in case, separators, or suffix, or by a typo (one
+   * edit in names of at least 4 letters, two edits in names of at least 8). Returns undefined if there is none, or if the request also has
+   * the known name: `vm_name` next to `vm_id` is not a typo.
    *
-   * @param isPresent whether the request has a known name
+   * @param isPresent tests whether the request contains a known name
    */
   suggestionFor(name: string, isPresent: (name: string) => boolean): string | undefined {
     if (name.length > MAX_LENGTH) return undefined;
@@ -62,7 +62,7 @@ export class KnownNames {
   }
 }
 
-/** As {@link KnownNames.suggestionFor}, for a single name. */
+/** Like {@link KnownNames.suggestionFor}, for a single lookup. */
 export function suggestionFor(
   name: string,
   known: readonly string[],

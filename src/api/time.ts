@@ -1,18 +1,18 @@
-// Times that people and programs write. Without the schema library, so that the command line loads quickly.
+// Parses times that users and programs write. This file does not import the schema library, so that the CLI starts quickly.
 
 const MINUTE_MS = 60_000;
 export const DAY_MS = 24 * 60 * MINUTE_MS;
-/** RFC 3339 has no text for later years. */
+/** RFC 3339 cannot represent this year or later ones. */
 const YEAR_10000 = Date.UTC(10_000, 0);
 
 const DATE = /^(\d{4})-(\d\d)-(\d\d)$/;
 const TIME = /^(\d{4}-\d\d-\d\d)[T ](\d\d):(\d\d)(?::(\d\d)(?:\.(\d{1,9}))?)?(Z|[+-]\d\d:\d\d)?$/i;
-/** A `+` in a query is a blank. */
+/** Matches a time whose offset has lost its `+`, which a query string decodes as a space. */
 const BLANK_OFFSET = /^\d{4}-\d\d-\d\d[T ][\d:.]+ \d\d:\d\d$/i;
 
 const UNIT_MS = { s: 1000, m: MINUTE_MS, h: 60 * MINUTE_MS, d: DAY_MS, w: 7 * DAY_MS } as const;
 const RELATIVE = /^(?:([+-]?)((?:\d{1,10}[smhdw])+)|((?:\d{1,10}[smhdw])+) ago)$/;
-/** Days from today, in UTC like every date. */
+/** The offset of each word from today, in days. Like all dates, these are in UTC. */
 const DAYS: ReadonlyMap<string, number> = new Map(Object.entries({ yesterday: -1, today: 0, tomorrow: 1 }));
 
 const TIME_RULE = 'an RFC 3339 time such as 2026-01-31T12:00:00Z, or a date such as 2026-01-31';
@@ -52,10 +52,11 @@ export function parseTime(text: string): number | TimeProblem {
 }
 
 /**
- * Also reads `now`, `today`, `yesterday`, `tomorrow`, and a duration such as `12h`, `1h30m`, `-2d`, `2d ago`, or `+1w`.
+ * Like {@link parseTime}, but also reads `now`, `today`, `yesterday`, `tomorrow`, and durations such as `12h`, `1h30m`, `-2d`, `2d ago`, or
+ * `+1w`.
  *
  * @param now milliseconds since 1970, as is the result
- * @param direction where a duration without a sign leads
+ * @param direction whether a duration without a sign points to the past or the future
  */
 export function parseRelativeTime(text: string, now: number, direction: 'past' | 'future'): number | TimeProblem {
   if (text === 'now') return now;
@@ -80,7 +81,7 @@ export function isDay(text: string): boolean {
 /** Midnight UTC of a day in the form 2026-01-31; undefined when the calendar has no such day. */
 function dayOf(text: string): number | undefined {
   const at = Date.parse(`${text}T00:00:00Z`);
-  // Some engines continue 30 February in March.
+  // Some JavaScript engines roll 30 February over into March.
   return Number.isNaN(at) || new Date(at).toISOString().slice(0, 10) !== text ? undefined : at;
 }
 

@@ -1,5 +1,5 @@
 import type { Static, TSchema } from 'typebox';
-// typebox/compile does the same here, and takes more than three times as long to import.
+// typebox/compile would work here too, but takes more than three times as long to import.
 import { Compile, type Validator } from 'typebox/schema';
 import { type Described, FaultFinder, type SchemaError } from './fault-finder.ts';
 import { identifierFault, isIdentifier } from './identifier-fault.ts';

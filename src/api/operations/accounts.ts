@@ -2,7 +2,7 @@ import { Account, AccountList, AccountRequest } from '../schemas/accounts.ts';
 import { ACTOR, CHANGE, type Operations } from './operation.ts';
 import { path, TEXT } from './parameter.ts';
 
-/** What the `account` of a network stands for. */
+/** Accounts, which describe the key in a network's `account` field. */
 export const ACCOUNT_OPERATIONS = {
   '/api/v1/accounts': {
     get: {

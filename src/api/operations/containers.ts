@@ -9,7 +9,7 @@ const KEY = header(
   'a repeated request with the same key returns the networks that the first request carved',
 );
 
-/** What lies in containers. */
+/** The children and blocks of containers. */
 export const CONTAINER_OPERATIONS = {
   '/api/v1/networks/{network}/children': {
     get: {

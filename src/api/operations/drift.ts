@@ -45,7 +45,7 @@ const FILTERS = [
 const DRIFT = path('drift', 'the id of the drift', TEXT);
 const WITH_BODY = [400, 404, 413, 415, ...CHANGE] as const;
 
-/** How the real network differs from the plan, and what is done about it. */
+/** Drift between the providers and ippool, and its remedies. */
 export const DRIFT_OPERATIONS = {
   '/api/v1/drift': {
     get: {

@@ -3,7 +3,7 @@ import { Event, EVENT_TYPE_LIST, EventList } from '../schemas/events.ts';
 import { type Operations, PAGE, PLACEMENT } from './operation.ts';
 import { NAME, query, TEXT, TIME, VRF } from './parameter.ts';
 
-/** What happened, and what happens. */
+/** Past events, and streams of new events. */
 export const EVENT_OPERATIONS = {
   '/api/v1/events': {
     get: {

@@ -13,7 +13,7 @@ import { path, TEXT } from './parameter.ts';
 
 const PROVIDER = path('provider', 'the name of the provider', TEXT);
 
-/** How operators stop, slow down, and repeat the changes of providers. */
+/** Freezes, limits, and retries, with which operators control the changes that ippool makes at providers. */
 export const EXECUTION_OPERATIONS = {
   '/api/v1/freezes': {
     get: {

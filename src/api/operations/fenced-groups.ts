@@ -14,7 +14,7 @@ const GROUP_NAME: ParameterType<string> = {
 
 const group = path('group', 'the name of the fenced group', GROUP_NAME);
 
-/** Hosts that a cluster manager fences, and the VMs that it runs. */
+/** Fenced groups: hosts that a cluster manager fences, and the VMs that the cluster manager runs on them. */
 export const FENCED_GROUP_OPERATIONS = {
   '/api/v1/fenced-groups': {
     get: {

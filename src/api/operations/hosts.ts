@@ -189,7 +189,7 @@ export const HOST_OPERATIONS = {
   },
 } as const satisfies Operations;
 
-/** What agents see on their segments. */
+/** Agents' reports about the devices that they see on their segments. */
 export const SIGHTING_OPERATIONS = {
   '/api/v1/hosts/{host}/sightings': {
     post: {

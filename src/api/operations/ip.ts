@@ -92,7 +92,7 @@ export const IP_OPERATIONS = {
       parameters: [
         ...PAGE,
         ...PLACEMENT,
-        // Clients of this API may send an empty one: every id has it.
+        // An empty prefix is allowed, because clients of this API may send one. It matches every ID.
         query('vm_id_prefix', 'only VMs whose id has this prefix', { ...TEXT, hasPlus: true }),
         query('ip', 'only this address', TEXT),
         HOST_FILTER,

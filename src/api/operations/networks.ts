@@ -28,7 +28,6 @@ export const NETWORK_PATH = path('network', 'the id, name, or CIDR (with %2F) of
 /** Only a reserved network can expire. In any other new network, `expires_at` is ignored with a warning. */
 export const NETWORK_END: AddedMembers = { names: ['expires_at'], onlyWith: ['status', 'reserved'] };
 
-/** Networks. */
 export const NETWORK_OPERATIONS = {
   '/api/v1/networks': {
     get: {

@@ -2,6 +2,13 @@ import type { TSchema } from 'typebox';
 import type { AccessRule } from '../../access/permissions.ts';
 import { header, ID_TEXT, integer, NAME, oneOf, type Parameter, query, RANGE, TEXT, VRF } from './parameter.ts';
 
+/*
+ * operations/ has a file for each topic, whose `Operations` ../endpoints.ts joins. An `Operation` declares who may call it, its
+ * rate class, its parameters (parameter.ts), and the schemas of its body and responses (../schemas/). The tables are constant types, so the
+ * compiler derives the inputs of the handlers and the results of the client from them. This file also has the parameters that many
+ * operations share.
+ */
+
 /**
  * The rate limit that a request counts against. A release counts as a read, which has the highest limit, because an address that
  * cannot be released is lost.
@@ -16,27 +23,27 @@ export interface Operation extends AccessRule {
   /** Values of the last path parameter that belong to other routes, such as `stats` in `/api/v1/ip/{vm_id}`. */
   readonly reserved?: readonly string[];
   readonly body?: TSchema;
-  /** Bytes; 64 KiB unless set. */
+  /** The maximum size of the body in bytes. The default is 64 KiB. */
   readonly bodyLimit?: number;
   readonly isBodyOptional?: boolean;
   /** The schema of each successful response; null if it has no body. */
   readonly responses: Readonly<Record<number, TSchema | object | null>>;
-  /** Of the successful responses; JSON unless set. */
+  /** The media type of the successful responses. The default is JSON. */
   readonly contentType?: string;
-  /** Media types of the same response as text, for people and other programs. */
+  /** The text media types in which the response is also available. */
   readonly texts?: readonly string[];
   /** The schema of a line, if the response is a list and therefore also available as application/x-ndjson. */
   readonly lines?: TSchema;
-  /** Whether the list is also available as text/event-stream, which goes on with what happens. */
+  /** Whether the list is also available as text/event-stream, which stays open and sends new entries. */
   readonly isStream?: boolean;
   /**
-   * An API of another product, whose clients may send names that are unknown here. They are ignored with a warning; elsewhere,
-   * they are errors. See names.ts.
+   * Marks an operation that is compatible with another product, whose clients may send names that ippool does not know. Such names are
+   * ignored with a warning instead of refused. See names.ts.
    */
   readonly isFrozen?: boolean;
-  /** A route of our first release, which ignored unknown names. Those that ask for nothing are still ignored, with a warning. */
+  /** Marks a route of our first release, which ignored unknown names. Names that would not affect the result still only cause a warning. */
   readonly isTolerant?: boolean;
-  /** Fields of its response that a request cannot set. They are refused, because ignoring them would give another result. */
+  /** Fields of the response that a request cannot set. They are refused, because ignoring them would give an unintended result. */
   readonly refusedMembers?: readonly string[];
   readonly addedMembers?: readonly AddedMembers[];
   /** Whether its successful responses have an ETag, for the header If-Match of a change. */
@@ -45,13 +52,13 @@ export interface Operation extends AccessRule {
   readonly errors: readonly number[];
 }
 
-/** Members that were added to a frozen body. Clients may have sent their names before, so they are known only beside another member. */
+/** Members that were added to a frozen body. Clients may already send these names, so they take effect only together with `onlyWith`. */
 export interface AddedMembers {
   readonly names: readonly string[];
   readonly onlyWith: readonly [name: string, value: unknown];
 }
 
-/** Path, method in lower case, operation. */
+/** A table of operations, by path and then by lowercase method. */
 export type Operations = Readonly<Record<string, Readonly<Record<string, Operation>>>>;
 
 /** Error statuses of every change: a request from another site, a service that is not ready, a full disk. */

@@ -6,15 +6,15 @@ import { DAY_MS, isDay } from '../time.ts';
 import { Vrf } from '../schemas/networks.ts';
 import { VmId } from '../schema.ts';
 
-// Parameters of operations. Requests are parsed by them, and the OpenAPI document is made from them.
+// The parameters of operations. These definitions both parse requests and describe the parameters in the OpenAPI document.
 
-/** What the text of a parameter stands for. */
+/** The type of a parameter: how its text is described and parsed. */
 export interface ParameterType<Value> {
   /** Describes the text in the OpenAPI document. */
   readonly schema: TSchema | object;
   /** @throws PoolError `invalid_request` that names the parameter and the rule */
   readonly parse: (name: string, text: string) => Value;
-  /** Whether a `+` in the text is likely and a blank is not. In a query, `+` is a blank, so a plain one is refused. */
+  /** Set if values may contain `+` but rarely a space. A query string decodes `+` as a space, so an unescaped `+` is then refused. */
   readonly hasPlus?: boolean;
 }
 
@@ -30,7 +30,7 @@ export interface Parameter<
 }
 
 export const TEXT: ParameterType<string> = { schema: { type: 'string' }, parse: (_, text) => text };
-/** A name to find things by. An empty one is that of an unset shell variable: without it, more would match. */
+/** A name to filter by. An empty value is refused, because it usually comes from an unset shell variable, and would match too much. */
 export const NAME: ParameterType<string> = {
   schema: { type: 'string', minLength: 1 },
   parse(name, text) {
@@ -47,7 +47,7 @@ export const SEARCH_TEXT: ParameterType<string> = {
     throw invalid(name, 'it must have 2 to 128 characters');
   },
 };
-/** An id that is compared, or a part of one. */
+/** An ID, or a part of an ID, to filter by. */
 export const ID_TEXT: ParameterType<string> = { ...NAME, hasPlus: true };
 export const VM_ID: ParameterType<string> = { schema: VmId, parse: vmIdField };
 /** Milliseconds since 1970. */
@@ -128,7 +128,7 @@ export function query<Name extends string, Value>(
   return { name, in: 'query', description, type };
 }
 
-/** Described only: middleware and handlers read headers themselves. */
+/** Declares a header for the OpenAPI document only. Middleware and handlers read headers themselves. */
 export function header<Name extends string>(name: Name, description: string): Parameter<Name, 'header', string> {
   return { name, in: 'header', description, type: TEXT };
 }

@@ -29,7 +29,7 @@ const DROP = {
   errors: [400, 404, 409, 413, 415, ...CHANGE],
 } as const;
 
-/** Changes that wait for approval, and the policies that say how much of it they need. */
+/** Changes that await approval, and the policies that decide how many approvals they need. */
 export const PROPOSAL_OPERATIONS = {
   '/api/v1/proposals': {
     get: {

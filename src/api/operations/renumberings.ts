@@ -14,7 +14,7 @@ const READS = { parameters: [NETWORK_PATH, VRF_QUERY], errors: [400, 404, 409, 5
 const CHANGES = { parameters: [NETWORK_PATH, VRF_QUERY, ACTOR], errors: [400, 404, 409, ...CHANGE] } as const;
 const WITH_BODY = { ...CHANGES, errors: [400, 404, 409, 413, 415, ...CHANGE] } as const;
 
-/** The move of all VMs of a network into another one. */
+/** Renumberings, which move all VMs of a network into another network. */
 export const RENUMBERING_OPERATIONS = {
   '/api/v1/renumberings': {
     get: {

@@ -16,7 +16,7 @@ const reshape = <Body extends TSchema>(summary: string, body: Body) =>
     },
   }) as const;
 
-/** What changes which addresses networks have, while these are in use. */
+/** Splitting, merging, resizing, and moving networks while their addresses are in use. */
 export const RESHAPING_OPERATIONS = {
   '/api/v1/networks/{network}/split': reshape(
     'Split a network into smaller ones; refused if anything in it would span two parts or become invalid',

@@ -5,7 +5,7 @@ import { NETWORK_PATH } from './networks.ts';
 import { NAMES_QUERY, type Operations, PAGE, VRF_QUERY } from './operation.ts';
 import { CIDR, integer, oneOf, path, query, SEARCH_TEXT, TEXT } from './parameter.ts';
 
-/** Which network, and how its map is drawn. */
+/** The parameters that select a network and control how its map is drawn. */
 export const MAP_PARAMETERS = [
   NETWORK_PATH,
   query('prefix', 'the prefix to show; default: the whole network, or the used part of a large network', CIDR),

@@ -5,7 +5,7 @@ import { HealthReport, Liveness, Readiness } from '../schema.ts';
 import { ACTOR, CHANGE, type Operations, VRF_QUERY } from './operation.ts';
 import { FLAG, NAME, query } from './parameter.ts';
 
-/** The only path that a port for metrics has. */
+/** The only operation that the separate metrics port serves. */
 export const METRICS_OPERATIONS = {
   '/metrics': {
     get: {
@@ -20,7 +20,7 @@ export const METRICS_OPERATIONS = {
   },
 } as const satisfies Operations;
 
-/** Export, import, health, metrics, and this description. */
+/** Export, import, health, metrics, and the OpenAPI documents. */
 export const SERVICE_OPERATIONS = {
   ...METRICS_OPERATIONS,
   '/api/v1/export': {

@@ -11,7 +11,7 @@ const SELECTION = [
   query('label', 'only the networks with this label: a key, or a key and a value such as team=web', NAME),
 ] as const;
 
-/** All networks at a glance, and one of them. */
+/** Summaries of all networks, and of a single network. */
 export const SUMMARY_OPERATIONS = {
   '/api/v1/summary': {
     get: {

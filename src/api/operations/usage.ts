@@ -7,7 +7,7 @@ import { oneOf, type ParameterType, query, TIME } from './parameter.ts';
 
 const GROUPINGS = ['network', 'pool', 'vrf', 'tenant', 'account', 'environment', 'region', 'site', 'role'] as const;
 
-/** What the networks of a group have in common. */
+/** The property by which networks are grouped. */
 const GROUPING: ParameterType<(typeof GROUPINGS)[number] | `label:${string}`> = {
   schema: { type: 'string', pattern: `^(?:${GROUPINGS.join('|')}|label:.+)$` },
   parse(name, text) {

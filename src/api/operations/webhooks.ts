@@ -13,7 +13,7 @@ import { path, TEXT } from './parameter.ts';
 
 const webhook = path('webhook', 'the id of the webhook', TEXT);
 
-/** Programs outside that get each event as a signed message. */
+/** Webhooks, which send each event to an external URL as a signed message. */
 export const WEBHOOK_OPERATIONS = {
   '/api/v1/webhooks': {
     get: {

@@ -34,7 +34,7 @@ export const AccountRequest = Type.Object(
 );
 export type AccountRequest = Static<typeof AccountRequest>;
 
-/** As an export writes it. */
+/** An account in the export format. */
 export const AccountRecord = Type.Object({ ...AccountRequest.properties, created_at: Time });
 export type AccountRecord = Static<typeof AccountRecord>;
 

@@ -3,11 +3,11 @@ import * as Type from 'typebox';
 import { Event } from './events.ts';
 import { nullable } from '../schema.ts';
 
-// What changes, in brief: for programs that show the present state, and need to know when to read it again.
+// Summaries of changes, for programs that display the current state and need to know when to reload it.
 
-/** Entries of `changes` in one message. */
+/** Maximum number of entries in the `changes` of one message. */
 export const MAX_CHANGES = 100;
-/** Events in one message. */
+/** Maximum number of events in the `latest` of one message. */
 export const MAX_LATEST = 8;
 
 const Change = Type.Object({

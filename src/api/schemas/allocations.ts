@@ -41,7 +41,7 @@ export const TtlHours = Type.Number({
   description: 'a number of hours greater than 0 and at most 87600',
 });
 
-/** At most {@link COUNT_LIMIT}, except for a prefix that a response describes: its count may be text. */
+/** A count is at most {@link COUNT_LIMIT}. The exception is a prefix sent back from a response, whose count may be a string of digits. */
 const RequestedCount = Type.Union([Type.Integer({ minimum: 0 }), Type.String({ pattern: '^[1-9]\\d{15,38}$' })]);
 
 const ATTRIBUTES = {

@@ -2,7 +2,7 @@ import type { Static } from 'typebox';
 import * as Type from 'typebox';
 import { Text } from './networks.ts';
 
-// What an operator should look at.
+// The findings of health checks, and recommendations.
 
 const Severity = Type.Union([Type.Literal('error'), Type.Literal('warning'), Type.Literal('info')]);
 

@@ -1,7 +1,7 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
 
-// The members of a cluster. The fields are those of go-ipam, from its code and its documentation, and some more.
+// The members of a cluster. The fields follow go-ipam's code and documentation, with some additions.
 
 const NODE_RULE = 'a node ID: a positive integer, or 1 to 64 letters, digits, and _ - .';
 export const NodeId = Type.Union(
@@ -9,7 +9,7 @@ export const NodeId = Type.Union(
   { description: NODE_RULE, examples: [4] },
 );
 
-/** From 1 to 65535. etcd accepts other ports, and then has a member that no other member can reach. */
+/** Matches a port from 1 to 65535. etcd accepts other numbers too, and then has a member that no other member can reach. */
 const PORT = '(?:[1-9]\\d{0,3}|[1-5]\\d{4}|6[0-4]\\d{3}|65[0-4]\\d{2}|655[0-2]\\d|6553[0-5])';
 const AddressText = Type.String({
   pattern: `^(?:[\\w.-]{1,253}|\\[[0-9A-Fa-f:.]{2,45}\\]):${PORT}$`,

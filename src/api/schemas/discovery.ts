@@ -14,7 +14,7 @@ const Id = Type.String({
 const ShortText = Text(255, 'a string');
 const Address = Type.String({ maxLength: 64, description: 'an address such as 10.1.0.1 or fd00:1::1' });
 
-/** The members of all kinds; docs/guides/observe.md says which kind has which. */
+/** The fields of all kinds of resources. docs/guides/observe.md lists which fields each kind has. */
 export const Resource = Type.Object({
   kind: ResourceKind,
   id: Id,
@@ -22,7 +22,7 @@ export const Resource = Type.Object({
   tags: Type.Optional(
     Type.Record(Type.String(), Text(1024, 'a string'), {
       maxProperties: 100,
-      // The value of a name with a line break would not be checked: a record's pattern for names is `^.*$`.
+      // Line breaks in keys are refused, because TypeBox matches a record's keys with `^.*$`, and would not check the value of such a key.
       propertyNames: { maxLength: 255, pattern: '^[^\\u0000-\\u001f\\u007f\\u2028\\u2029]*$' },
       description:
         'an object with at most 100 entries, with keys of up to 255 and string values of up to 1024 characters, without control characters',
@@ -67,7 +67,7 @@ export const DiscoveredResource = Type.Object({
   stale_since: Type.Union([Time, Type.Null()], {
     description: 'when the resource was first missing from a complete listing',
   }),
-  // What a provider reports need not be within the bounds of a push.
+  // This schema has no limits, because a polled provider may report values that exceed the limits for pushed resources.
   resource: Type.Unsafe<Resource>({
     type: 'object',
     required: ['kind', 'id'],

@@ -12,7 +12,7 @@ import { Time, Vrf } from './networks.ts';
 import { Confirmation, REASON } from './realization.ts';
 import { Name, nullable } from '../schema.ts';
 
-// How the real network differs from the plan, and what is done about it.
+// Drift between the providers and ippool, and its remedies.
 
 function oneOf<const Value extends string>(values: readonly Value[]) {
   const literals = values.map((value) => Type.Literal(value));

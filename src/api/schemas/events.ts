@@ -5,7 +5,7 @@ import { Time } from './networks.ts';
 import type { ParameterType } from '../operations/parameter.ts';
 import { nullable } from '../schema.ts';
 
-// What programs outside learn about changes, from the event stream and from webhooks. Members and types are only ever added.
+// The public format of events, as the event stream and webhooks send them. Fields and types may be added, but never removed.
 
 /** The types of events, which are also the actions of the audit log. */
 export const EVENT_TYPES = [

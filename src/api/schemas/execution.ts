@@ -3,7 +3,7 @@ import * as Type from 'typebox';
 import { Time } from './networks.ts';
 import { nullable, UNPRINTABLE } from '../schema.ts';
 
-// How operators stop, slow down, and repeat the changes of providers.
+// Freezes, limits, and retries, with which operators control the changes that ippool makes at providers.
 
 const ProviderName = Type.String({
   pattern: `^[^${UNPRINTABLE}]{1,64}$`,

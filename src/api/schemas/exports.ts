@@ -7,8 +7,8 @@ import { CooldownPolicy, Name, NetworkStatus, Strategy } from './networks.ts';
 import { Pool } from './pools.ts';
 import { ReservationKind } from './reservations.ts';
 
-// The records of an export. An import takes them as they are: a running service may hold what a new request may not ask for,
-// such as an address that was excluded later. Therefore, these schemas check types, and the pool checks the rest.
+// The records of an export. An import restores them unchanged, and a running service may hold data that a new request would refuse, such as
+// an allocated address that was excluded later. So these schemas check only types, and the pool checks the rest.
 
 /** The newest version that an import reads. */
 export const EXPORT_VERSION = 1;
@@ -26,7 +26,7 @@ const Seconds = Type.Integer({
   description: 'a whole number of seconds from 0 to 315360000',
 });
 
-/** Another member would be lost without a word: a newer release has written it, or a person has misspelled one. */
+/** Refuses unknown fields, which would otherwise be lost silently. They come from a newer release or from a typo. */
 const record = <P extends TProperties>(properties: P, description: string) =>
   Type.Object(properties, { additionalProperties: false, description });
 

@@ -4,7 +4,7 @@ import { Vrf } from './networks.ts';
 
 // The port filter of agents.
 
-/** The limit of findings in a report. */
+/** Maximum number of findings in a report. */
 export const MAX_FINDINGS = 100;
 
 const FilterFinding = Type.Object(

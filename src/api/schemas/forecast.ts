@@ -2,7 +2,7 @@ import type { Static } from 'typebox';
 import * as Type from 'typebox';
 import { ExactCount } from '../schema.ts';
 
-// How the use of a network goes on.
+// Forecasts of a network's address usage.
 
 const Day = (description: string) =>
   Type.Union([Type.String({ format: 'date' }), Type.Null()], {

@@ -4,7 +4,7 @@ import { Vrf } from './networks.ts';
 
 // What agents report about their guests, for `ippool why`.
 
-/** The limits of a report, which make it fit into one record of a cluster. */
+/** The size limits of a report, which ensure that it fits into one record of a cluster's log. */
 export const GUEST_LIMITS = { addresses: 200, faults: 20, subjects: 64, refusals: 10, macs: 16, text: 1000 } as const;
 
 const { addresses, faults, subjects, refusals, macs, text } = GUEST_LIMITS;

@@ -20,16 +20,16 @@ const RequestedPlace = Type.Object(
   { description: 'a JSON object such as {"vrf":"default","ip":"10.0.0.5"}' },
 );
 
-/** The limit of each list in a report that describes what the host keeps. */
+/** Maximum length of the lists of kept holds, missing VMs, unserved NICs, and disputed addresses in a host's report. */
 export const MAX_KEPT = 1000;
 
-/** The limit of a host's own addresses in a report. */
+/** Maximum number of the host's own addresses in a report. */
 export const MAX_ADDRESSES = 1024;
 
 const KeptBy = Type.Enum(['running', 'migration', 'saved', 'snapshot', 'unchecked'], {
   description: 'one of running, migration, saved, snapshot, unchecked',
 });
-/** What may still use a held address. `unchecked`: the agent has not been able to ask its hypervisor yet. */
+/** Why an address is still held. `unchecked` means that the agent has not been able to ask its hypervisor yet. */
 export type KeptBy = Static<typeof KeptBy>;
 
 const KeptHold = Type.Object(
@@ -128,7 +128,7 @@ export const Host = Type.Object({
 export type Host = Static<typeof Host>;
 export const HostList = Type.Array(Host);
 
-/** The limit of subnets in a report. */
+/** Maximum number of subnets in a report. */
 export const MAX_SUBNETS = 1024;
 
 const SubnetState = Type.Object(
@@ -399,7 +399,7 @@ export const HostVm = Type.Object({
 });
 export type HostVm = Static<typeof HostVm>;
 
-/** The limit of digests in a request for a feed. An agent that has more blocks of names gets the others again. */
+/** Maximum number of digests in a feed request. An agent that has more blocks of names receives the remaining blocks again. */
 export const MAX_KNOWN = 50_000;
 
 export const HostFeedRequest = Type.Object(

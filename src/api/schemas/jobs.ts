@@ -2,7 +2,7 @@ import type { Static } from 'typebox';
 import * as Type from 'typebox';
 import { ExactCount } from '../schema.ts';
 
-// Background jobs, and the report that one of them sums up.
+// Background jobs, and the utilization report.
 
 const Time = (description: string) =>
   Type.Union([Type.String({ format: 'date-time' }), Type.Null()], { description: `${description}; null: never` });

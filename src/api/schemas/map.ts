@@ -3,9 +3,9 @@ import * as Type from 'typebox';
 import { invalid } from '../fields.ts';
 import type { ParameterType } from '../operations/parameter.ts';
 
-// A network as a picture.
+// The map of a network, which shows its usage as a grid of cells.
 
-/** The most cells of a map: 64 rows of 64, each large enough to point at. */
+/** Maximum number of cells in a map: 64 rows of 64, so that each cell is still large enough to point at. */
 export const MAX_CELLS = 4096;
 
 const SUBJECTS = ['use', 'age', 'role', 'purpose', 'environment'] as const;

@@ -3,7 +3,7 @@ import { isMarkLabel, MAX_LABELS, MAX_MARK_LABELS } from '../../marks.ts';
 import { MAX_ALIASES } from '../../net/host-name.ts';
 import { METADATA_FIELDS, type MetadataField, type MetadataName } from '../metadata-fields.ts';
 
-// The schemas of metadata, made of the table of its fields.
+// The schemas of metadata, generated from the table in metadata-fields.ts.
 
 type Fields = typeof METADATA_FIELDS;
 interface KindValues {
@@ -35,7 +35,7 @@ const KINDS: Readonly<Record<MetadataField['kind'], (field: MetadataField) => ob
   flag: () => ({ type: 'boolean' }),
   domain: () => DOMAIN,
   domains: () => ({ type: 'array', maxItems: 16, items: { ...DOMAIN, maxLength: 253 } }),
-  // The field of a DHCP message has 128 bytes, including a final zero.
+  // The boot file field of a DHCP message has 128 bytes, including the terminating zero.
   file: () => ({ type: 'string', pattern: '^(?! )[ -~]{0,127}(?<! )$' }),
   address: () => ({ type: 'string', maxLength: 64 }),
   addresses: () => ({ type: 'array', maxItems: 16, items: { type: 'string', maxLength: 64 } }),
@@ -82,15 +82,15 @@ function requested(field: MetadataField, description: string): Type.TSchema {
   return Type.Optional(Type.Union([schemaOf(field), Type.Null()], { description }));
 }
 
-/** In responses: absent if not set. */
+/** The metadata fields of a response. A field that is not set is absent. */
 export const METADATA = Object.fromEntries(
   FIELDS.map(([name, field]) => [name, Type.Optional(schemaOf(field))]),
 ) as unknown as Schemas<Values>;
 
-/** CloudPAM and DotMac call them tags. */
+/** The schema of labels, which CloudPAM and DotMac call tags. */
 export const LABELS = Type.Unsafe<KindValues['labels']>(schemaOf(METADATA_FIELDS.labels));
 
-/** The part of it that a VM gets together with its address. */
+/** The metadata of a network that a VM receives together with its address. */
 export const GUEST_METADATA = {
   dns_servers: METADATA.dns_servers,
   domain: METADATA.domain,
@@ -122,7 +122,7 @@ const Ptr = Type.Unsafe<string>({
   description: PTR_RULE,
 });
 
-/** What an allocation may have of it. */
+/** The metadata fields that an allocation can have. */
 export const ALLOCATION_METADATA = {
   role: METADATA.role,
   purpose: METADATA.purpose,
@@ -133,7 +133,7 @@ export const ALLOCATION_METADATA = {
   ptr: Type.Optional(Ptr),
 } as const;
 
-/** In requests, also by the names of other products. Null: none. */
+/** The metadata fields of a request, including their aliases from other products. Null means no value. */
 export const REQUESTED_METADATA = Object.fromEntries(
   FIELDS.flatMap(([name, field]) => [
     [name, requested(field, field.rule)],

@@ -4,9 +4,9 @@ import { NetworkMap } from './map.ts';
 import { Network, NetworkStats } from './networks.ts';
 import { Reservation } from './reservations.ts';
 
-// One network at a glance.
+// The summary of one network.
 
-/** Of a summary, which is read again and again. */
+/** Maximum number of reservations in a summary. It is small, because clients reload the summary often. */
 export const MAX_RESERVATIONS = 100;
 
 export const NetworkSummary = Type.Object({

@@ -24,7 +24,7 @@ export const Tags = Type.Array(Type.String({ pattern: '^[A-Za-z0-9](?:[A-Za-z0-9
   maxItems: 32,
   description: TAGS_RULE,
 });
-/** Other products call labels so. */
+/** Accepts a list of tags, or an object of labels, because other products call their labels tags. */
 export const RequestedTags = Type.Optional(
   nullable(Type.Union([Tags, LABELS]), `${TAGS_RULE}; or labels such as {"team":"web"}`),
 );
@@ -105,7 +105,7 @@ export const SETTINGS = {
   pools: Type.Optional(nullable(PoolRequests)),
 } as const;
 
-/** It is not among the settings, because a template cannot have a fixed end. */
+/** `expires_at` is not part of SETTINGS, because a template cannot have a fixed expiry time. */
 export const ExpiresAt = Type.Optional(
   nullable(
     Type.String({ maxLength: 40 }),
@@ -121,7 +121,7 @@ const Ends = (which: string) =>
     ),
   );
 
-/** For networks that are new, whatever their CIDR. */
+/** Fields that apply only when a network is created, and that do not depend on its CIDR. */
 export const NEW_NETWORK = {
   reserve_first: Ends('first'),
   reserve_last: Ends('last'),
@@ -130,7 +130,7 @@ export const NEW_NETWORK = {
   ),
 } as const;
 
-/** What a template says about networks. */
+/** A template: default settings for new networks. */
 export const Template = Type.Object(
   (({ name: _, special: __, ...settings }) => ({
     ...settings,
@@ -166,7 +166,7 @@ const PLACE = { cidr: CidrText, vrf: Type.Optional(nullable(Vrf)), kind: Type.Op
 const EXAMPLE = {
   description: 'a JSON object such as {"cidr":"10.1.0.0/16","gateway":"10.1.0.1","name":"vms"}',
 } as const;
-/** A network that is only in the plan, as those of an import are. */
+/** A request for a network without the fields that create a subnet at a provider. The rows of an import use it. */
 export const PlainNetworkRequest = Type.Object(
   { ...PLACE, ...SETTINGS, expires_at: ExpiresAt, ...NEW_NETWORK, ...ALIASES },
   EXAMPLE,
@@ -235,7 +235,7 @@ const NETWORK = {
 } as const;
 export const Network = Type.Object(NETWORK);
 export type Network = Static<typeof Network>;
-/** A number up to 2^53, and a string of digits beyond; there, a member with the suffix `_float` is added. */
+/** A number up to 2^53, and a string of digits above that. In the statistics, a `_float` field then gives an approximate number. */
 export const Count = Type.Union([Type.Integer(), Type.String()]);
 
 export const NetworkStats = Type.Object({
@@ -280,7 +280,7 @@ export const NetworkStats = Type.Object({
 });
 export type NetworkStats = Static<typeof NetworkStats>;
 
-/** A network in a list, which may be the tree. */
+/** A network in a flat list or in the tree. */
 export const ListedNetwork = Type.Object({
   ...NETWORK,
   parent: Type.Optional(

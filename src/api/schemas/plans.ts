@@ -17,7 +17,7 @@ import {
 import { PLACEMENT, REALIZATION, TERMS } from './realization.ts';
 import { nullable } from '../schema.ts';
 
-// Plans: where networks of certain sizes have a place, before they exist.
+// Plans, which compute where networks of given sizes fit before they are created.
 
 export const PlanStrategy = Type.Union([Type.Literal('priority'), Type.Literal('size'), Type.Literal('balanced')], {
   description:
@@ -210,7 +210,6 @@ const SAVED = {
   user: Type.String({ description: 'who created or applied the plan' }),
 } as const;
 
-/** A plan that is kept. */
 export const SavedPlan = Type.Object({ ...SAVED, ...Plan.properties, dry_run: REALIZATION.dry_run });
 export type SavedPlan = Static<typeof SavedPlan>;
 

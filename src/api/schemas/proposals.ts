@@ -5,13 +5,13 @@ import { Time } from './networks.ts';
 import { ACTION_KINDS, APPROVALS, PROPOSAL_STATUSES } from '../proposal-words.ts';
 import { Name, nullable, UNPRINTABLE } from '../schema.ts';
 
-// Changes that wait for approval, and the policies that say how much of it they need.
+// Changes that await approval, and the policies that decide how many approvals they need.
 
 function oneOf<const Value extends string>(values: readonly Value[]) {
   return Type.Unsafe<Value>(Type.Enum([...values], { description: `one of ${values.join(', ')}` }));
 }
 
-/** Approvers read these texts: none can move the cursor of a terminal, or reverse what stands beside it. */
+/** A text that approvers read. It allows only printable characters, so it cannot move a terminal's cursor or reverse adjacent text. */
 function line(what: string, least: number, most: number) {
   const description = `${what} (${least} to ${most} printable characters)`;
   return Type.String({ pattern: `^[^${UNPRINTABLE}]{${least},${most}}$`, description });

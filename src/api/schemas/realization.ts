@@ -16,7 +16,7 @@ const text = (what: string, maxLength = 255) =>
 
 export const REASON = { reason: text('a note for the approvers', 1000) } as const;
 
-/** What a request says about the subnet of a network. The account and the region are those of its metadata. */
+/** The request fields that place a network's subnet at a provider. The account and the region come from the network's metadata. */
 export const PLACEMENT = {
   realize: Type.Optional(
     Type.Boolean({
@@ -30,7 +30,7 @@ export const PLACEMENT = {
   zone: text('the zone of the subnet; default: the zone of the other subnets, if they are all in one zone'),
 } as const;
 
-/** Of a request that may propose something. */
+/** The fields of a request that may create a proposal. */
 export const TERMS = {
   dry_run: Type.Optional(
     Type.Boolean({ description: 'true or false, only with realize; default: true if the request proposes something' }),
@@ -83,7 +83,7 @@ export const Realization = Type.Object(
 );
 export type Realization = Static<typeof Realization>;
 
-/** What a response has of it. */
+/** The realization fields of a response. */
 export const REALIZATION = {
   realization: Type.Optional(Realization),
   dry_run: Type.Optional(

@@ -2,7 +2,7 @@ import type { Static } from 'typebox';
 import * as Type from 'typebox';
 import { nullable, VmId } from '../schema.ts';
 
-// The move of all VMs of a network into another one.
+// Renumberings, which move all VMs of a network into another network.
 
 const Time = Type.String({ format: 'date-time', description: 'RFC 3339, UTC' });
 const ReleaseAt = Type.Optional(

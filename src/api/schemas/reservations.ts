@@ -7,14 +7,14 @@ import { nullable, VmId } from '../schema.ts';
 
 // Reservations of addresses in a network.
 
-/** An end that is not understood, or 0, must never mean "forever": these names have no value for "none". */
+/** A duration accepts neither 0 nor null, so that a mistaken value can never create a reservation that lasts forever. */
 const Seconds = Type.Integer({
   minimum: 1,
   maximum: 315_360_000,
   description: 'the duration, in whole seconds from 1 to 315360000',
 });
 
-/** The names of CloudPAM (the first) and DotMac. */
+/** Aliases from other products: `cidr_or_ip` is CloudPAM's, and the others are DotMac's. */
 const ALIASES = {
   cidr_or_ip: Type.Optional(Type.String({ maxLength: 96, description: 'an alias of range' })),
   ip_address: Type.Optional(Type.String({ maxLength: 96, description: 'an alias of range' })),

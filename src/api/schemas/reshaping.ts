@@ -3,7 +3,7 @@ import * as Type from 'typebox';
 import { CidrText, GatewayText, Network, Vrf } from './networks.ts';
 import { nullable } from '../schema.ts';
 
-// Networks that take the place of others.
+// Splitting, merging, resizing, and moving networks.
 
 const DRY_RUN = Type.Optional(
   Type.Boolean({ description: 'true or false; true previews the result without changing anything' }),

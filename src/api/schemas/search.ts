@@ -6,7 +6,7 @@ import { Count, Network, Time } from './networks.ts';
 import { Reservation } from './reservations.ts';
 import { LastSeen } from './sightings.ts';
 
-// Finding things, and what an address is.
+// Search results, and the state of addresses.
 
 export const SearchResult = Type.Object({
   networks: Type.Array(Network),

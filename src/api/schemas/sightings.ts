@@ -2,11 +2,11 @@ import type { Static, TObject } from 'typebox';
 import * as Type from 'typebox';
 import { Vrf } from './networks.ts';
 
-// What agents see on their segments.
+// Agents' reports about the devices that they see on their segments.
 
-/** The limit of each list in a report. */
+/** Maximum length of each list in a report. */
 export const MAX_SIGHTINGS = 1000;
-/** A report has no older sightings; seconds. */
+/** The maximum age of a sighting in a report, in seconds. */
 export const MAX_AGE = 120;
 
 const Source = Type.Enum(['neighbor', 'lease', 'interface'], { description: 'one of neighbor, lease, interface' });

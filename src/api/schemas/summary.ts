@@ -5,7 +5,7 @@ import { Host } from './hosts.ts';
 import { NetworkStats } from './networks.ts';
 import { ExactCount, HealthReport } from '../schema.ts';
 
-// Everything at a glance.
+// The summary of all networks, and its forecast.
 
 const Addresses = (description: string) => Type.Number({ description: `${description}; rounded above 2^53` });
 

@@ -3,12 +3,12 @@ import * as Type from 'typebox';
 import { Most, PREFIXES_RULE, Time } from './networks.ts';
 import { nullable } from '../schema.ts';
 
-// Tokens: who may call the API, and what for.
+// Tokens and tenants, which control who may call the API and what they may do.
 
 export const TOKEN_NAME = /^[A-Za-z0-9][A-Za-z0-9._@-]{0,63}$/;
 export const SECRET_RULE = '32 to 256 letters, digits, and _ ~ + / = -';
 
-/** Without dots, which tell an access token of OpenID Connect from ours. */
+/** A secret has no dots, because dots distinguish an OpenID Connect access token from our tokens. */
 export const Secret = Type.String({ pattern: '^[\\w~+/=-]{32,256}$', description: SECRET_RULE });
 
 const REQUESTS_RULE =

@@ -2,7 +2,7 @@ import type { Static } from 'typebox';
 import * as Type from 'typebox';
 import { Subject } from './check.ts';
 
-// Whether the parts of the state agree with each other.
+// The result of verification, which checks that the parts of the state are consistent.
 
 export const Conflict = Type.Object({
   kind: Type.Union(

@@ -4,7 +4,7 @@ import { EVENT_TYPES } from './events.ts';
 import { Time } from './networks.ts';
 import { nullable } from '../schema.ts';
 
-// Webhooks: programs outside that get each event as a signed message.
+// Webhooks, which send each event to an external URL as a signed message.
 
 const SECRET_RULE = 'whsec_ followed by 24 to 64 bytes in base64; default: a generated secret';
 
