@@ -14,12 +14,12 @@ export interface DeliveriesOptions {
   readonly webhooks: Webhooks;
   readonly events: Events;
   readonly sender: Sender;
-  /** Whether this node is the one of its cluster that delivers. */
+  /** Whether this node is the one in its cluster that delivers webhooks. */
   readonly isLeader: () => boolean;
   readonly log: { warn(facts: object, message: string): void; info(facts: object, message: string): void };
   /** Milliseconds since 1970. */
   readonly now: () => number;
-  /** Uniform in [0, 1). */
+  /** Returns a uniformly random number in [0, 1). */
   readonly random: () => number;
 }
 
@@ -27,41 +27,41 @@ export interface DeliveriesOptions {
 interface Running {
   readonly delivery: Delivery;
   readonly subscription: Subscription;
-  /** What was remembered last. */
+  /** The ID of the last event that was saved as the webhook's progress. */
   saved: string | undefined;
 }
 
 const POLL_INTERVAL_MS = 500;
 /**
- * At most 500 messages a second, of all webhooks together, and fewer the busier this process is: 140 if it works a tenth of the time,
- * 35 with a fifth. One costs as much as three allocations. While many VMs start, they wait in the history.
+ * All webhooks together send at most 500 messages a second, and fewer when this process is busy: 140 at 10% utilization, and 35 at 20%. A
+ * message costs as much as three allocations. While many VMs start, the events wait in the history.
  */
 const [MAX_PER_TURN, TURN_MS] = [50, 100] as const;
-/** How often the progress is remembered, if there is any; in so many looks. What came after it comes again after a crash. */
+/** Progress is saved once in this many polls, if it has changed. After a crash, the events since the last save are sent again. */
 const SAVE_TURNS = 20;
 
 /**
- * Receivers drop a message whose id they have seen, and every service numbers its events from 1. The id of the webhook tells
- * services apart. The time and the request tell apart two services that were restored from one backup.
+ * Builds a message ID that is unique across services. Receivers drop a message whose ID they have seen, and every service numbers its
+ * events from 1. The webhook's ID distinguishes services, and the time and request ID distinguish two that were restored from one backup.
  */
 function messageIdOf(webhook: string, { id, timestamp, request_id }: Event): string {
   return `${id}_${hash('sha256', `${webhook} ${timestamp} ${request_id}`).slice(0, 16)}`;
 }
 
-/** Delivers events to all webhooks while it is the turn of this node. */
+/** Delivers events to all webhooks while this node is the leader. */
 export class Deliveries {
   readonly #options: DeliveriesOptions;
   readonly #running = new Map<string, Running>();
-  /** Webhooks whose position is not in the history. */
+  /** The webhooks whose last delivered event is no longer in the history. */
   readonly #lost = new Set<string>();
   readonly #views = new EventViews();
   #timer: NodeJS.Timeout | undefined;
   #polling: Promise<void> | undefined;
-  /** Why the last poll failed; undefined: it did not. */
+  /** The error of the last poll, or undefined if it succeeded. */
   #pollError: string | undefined;
   #turn = 0;
   #since = 0;
-  /** Messages that may still be sent in this turn. */
+  /** How many more messages may be sent in the current interval of `TURN_MS`. */
   #left = 0;
   #load = performance.eventLoopUtilization();
 
@@ -81,7 +81,7 @@ export class Deliveries {
     this.#timer = setInterval(poll, POLL_INTERVAL_MS).unref();
   }
 
-  /** Stops sending, and remembers how far it has got. */
+  /** Stops sending, and saves the progress of each webhook. */
   async close(): Promise<void> {
     clearInterval(this.#timer);
     await this.#polling;
@@ -95,7 +95,7 @@ export class Deliveries {
     await Promise.all(running.map(([id, each]) => this.#save(id, each).catch((error: unknown) => warn(id, error))));
   }
 
-  /** Why the last message to a webhook failed; undefined: it did not, or another node sends them. */
+  /** Returns why the last message to a webhook failed, or undefined if it succeeded or another node delivers the messages. */
   problemOf(webhook: Webhook): string | undefined {
     const { webhook: id } = webhook.added;
     if (goneOf(webhook))
@@ -109,7 +109,7 @@ export class Deliveries {
     return this.#options.sender.send(url, secret, { id: messageIdOf(webhook, view), body: JSON.stringify(view) });
   }
 
-  /** Sends a message that is no event. @throws Error with the reason */
+  /** Sends a test message. @throws Error with the reason */
   ping({ added: { url, secret } }: Webhook, id: string, user: string): Promise<void> {
     const timestamp = new Date(this.#options.now()).toISOString();
     return this.#options.sender.send(url, secret, { id, body: JSON.stringify({ id, type: 'ping', timestamp, user }) });
@@ -160,7 +160,7 @@ export class Deliveries {
       now,
       random,
     });
-    // All types, so that the position of a webhook for rare events does not fall out of the history.
+    // Subscribes to all types, so that the position of a webhook that wants only rare events still advances and stays in the history.
     const subscription = events.subscribe(
       published(() => true),
       from,
@@ -180,7 +180,7 @@ export class Deliveries {
   async #positionOf(webhook: Webhook): Promise<EventPosition> {
     const { events, webhooks, log } = this.#options;
     const { added, after } = webhook;
-    // The id may be that of another store, from which everything was moved to this one.
+    // After a migration, the saved ID may be in the format of the previous store.
     const isForeign = after !== undefined && !events.isId(after);
     if (!isForeign && !this.#lost.has(added.webhook)) return events.begin({ after });
     const from = await webhooks.resume(webhook);

@@ -4,10 +4,10 @@ import type { Recorded } from '../service/history/history.ts';
 import { backoffMs, sleep } from '../retry.ts';
 import { Refusal } from './sender.ts';
 
-/** A message that is on its way, or waits for those of its network before it. */
+/** A message that is being sent, or that waits for earlier messages of its network. */
 interface Waiting {
   readonly event: Recorded;
-  /** This event, or the last of the skipped events that follow it. */
+  /** How far the progress advances once this message is done: to this event, or to the last skipped event after it. */
   reaches: Recorded;
   isDone: boolean;
 }
@@ -21,46 +21,46 @@ export interface Failure {
 export interface DeliveryOptions {
   /** @throws Error with the reason */
   readonly send: (event: Recorded) => Promise<void>;
-  /** Whether the webhook wants an event. The others only count as progress. Absent: it wants all. */
+  /** Whether the webhook wants an event. Unwanted events only advance the progress. If absent, the webhook wants all events. */
   readonly wants?: (event: Recorded) => boolean;
   /** Called when an event could not be delivered for a day, or the receiver is gone. Repeated until it succeeds. */
   readonly giveUp: (event: Recorded, failure: Failure) => Promise<void>;
   /** Milliseconds since 1970. */
   readonly now: () => number;
-  /** Uniform in [0, 1). */
+  /** Returns a uniformly random number in [0, 1). */
   readonly random: () => number;
-  /** Milliseconds before the first repeat; each further one waits twice as long. */
+  /** The delay before the first retry, in milliseconds. It doubles with each further retry, up to 15 minutes. */
   readonly firstRetryMs?: number;
 }
 
-/** Events that are read ahead of the oldest one that is not confirmed. They are also the most that may come twice after a crash. */
+/** How many events may be queued, counting from the oldest unconfirmed one, before reading pauses. */
 const MAX_WAITING = 1000;
-/** Messages to one webhook at the same time, of as many networks. */
+/** Maximum number of concurrent messages to one webhook. Each belongs to a different network. */
 const MAX_AT_ONCE = 8;
 const FIRST_RETRY_MS = 1000;
 const LAST_RETRY_MS = 15 * 60_000;
 const DAY_MS = 24 * 60 * 60 * 1000;
-/** Also for events that are older than a day when they are first sent, because no node was running. */
+/** An event gets this many attempts even if it is already older than a day at the first one, such as when no node was running. */
 const MIN_ATTEMPTS = 3;
 
 /**
- * Delivers events to one webhook: those of a network in their order, each when the one before is confirmed. A network whose
- * messages are refused holds up the others only when {@link MAX_WAITING} events wait.
+ * Delivers events to one webhook. The events of each network are sent in order, each after the previous one is confirmed. A network whose
+ * messages are refused blocks the other networks only once {@link MAX_WAITING} events are queued.
  */
 export class Delivery {
   readonly #options: DeliveryOptions;
-  /** In the order of the log. */
+  /** The queued messages, in the order of the log. */
   #waiting: Waiting[] = [];
-  /** By network; "" for what belongs to none. */
+  /** The queue of each network. The key "" holds the events that belong to no network. */
   readonly #lanes = new Map<string, Waiting[]>();
   readonly #abort = new AbortController();
   readonly #slots = new Semaphore(MAX_AT_ONCE);
   #hasRoom: (() => void) | undefined;
   /** Pending while the receiver has asked, with Retry-After, for no messages. */
   #pause: Promise<void> | undefined;
-  /** The last event up to which all are delivered or given up; undefined: none yet. */
+  /** The last event up to which all events have been delivered, skipped, or given up. Undefined until there is one. */
   after: Recorded | undefined;
-  /** Why the last attempt failed; undefined: it did not. */
+  /** The error of the last attempt, or undefined if it succeeded. */
   problem: string | undefined;
 
   constructor(options: DeliveryOptions) {
@@ -68,7 +68,7 @@ export class Delivery {
     setMaxListeners(0, this.#abort.signal); // each network may be waiting for its next attempt
   }
 
-  /** @returns resolves when there is room for more; undefined: at once */
+  /** Queues events. If the queue is then full, it returns a promise that resolves when there is room again. */
   add(events: readonly Recorded[]): Promise<void> | undefined {
     for (const event of events) {
       if (this.#options.wants?.(event) === false) {
@@ -93,13 +93,13 @@ export class Delivery {
     return this.#abort.signal.aborted;
   }
 
-  /** Sends nothing any more. */
+  /** Stops sending. */
   close(): void {
     this.#abort.abort();
     this.#hasRoom?.();
   }
 
-  /** Takes no place in the queue, however many events are skipped. */
+  /** Records an unwanted event as progress. Skipped events take no room in the queue, however many there are. */
   #skip(event: Recorded): void {
     const last = this.#waiting.at(-1);
     if (last) last.reaches = event;
@@ -117,7 +117,7 @@ export class Delivery {
     this.#lanes.delete(network);
   }
 
-  /** @returns whether the event is done: delivered, or given up; otherwise, this delivery was closed */
+  /** @returns true once the event is delivered or given up, or false if this delivery was closed first */
   async #deliver(event: Recorded): Promise<boolean> {
     const { now, random, giveUp, firstRetryMs = FIRST_RETRY_MS } = this.#options;
     const last = (event.event.at ?? 0) + DAY_MS;
@@ -138,7 +138,7 @@ export class Delivery {
     }
   }
 
-  /** @returns why it failed */
+  /** @returns the failure, or undefined on success */
   async #attempt(event: Recorded): Promise<Failure | undefined> {
     const [, release] = await this.#slots.acquire();
     try {
@@ -156,7 +156,7 @@ export class Delivery {
     }
   }
 
-  /** Holds back the messages of all networks, also until an earlier pause has ended. */
+  /** Pauses the messages of all networks for `ms`, or until an earlier pause ends if that is later. */
   #pauseFor(ms: number): void {
     const pause = Promise.all([this.#pause, sleep(ms, this.#abort.signal)]).then(() => {
       if (this.#pause === pause) this.#pause = undefined;

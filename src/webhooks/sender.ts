@@ -3,9 +3,9 @@ import type { Agent, IncomingMessage } from 'node:http';
 import { parseAddress } from '../net/address.ts';
 import type { Targets } from './target.ts';
 
-/** A message as a webhook gets it, and gets it again if it does not confirm it. */
+/** A message to a webhook. It is sent again unchanged until the receiver confirms it. */
 export interface Message {
-  /** The same in every attempt, so that the receiver can tell a repeat. */
+  /** The ID is the same in every attempt, so that the receiver can detect duplicates. */
   readonly id: string;
   /** JSON. */
   readonly body: string;
@@ -14,7 +14,7 @@ export interface Message {
 /** A response other than 2xx. */
 export class Refusal extends Error {
   readonly status: number;
-  /** How long the receiver wants no message; undefined: it does not say. */
+  /** The delay from the Retry-After header, or undefined if the response has none. */
   readonly retryAfterMs: number | undefined;
 
   constructor(status: number, retryAfterMs?: number) {
@@ -29,12 +29,12 @@ export interface SenderOptions {
   /** Milliseconds since 1970. */
   readonly now: () => number;
   readonly userAgent: string;
-  /** For a complete response; milliseconds. */
+  /** The timeout for the complete response, in milliseconds. */
   readonly timeoutMs?: number;
 }
 
 const TIMEOUT_MS = 10_000;
-/** Bytes of a response after which its connection is closed: nobody reads it. */
+/** The connection is closed if a response has more bytes than this, because its body is never used. */
 const MAX_RESPONSE = 64 * 1024;
 const PREFIX = 'whsec_';
 
@@ -47,7 +47,7 @@ export class Sender {
     this.#options = options;
   }
 
-  /** Resolves when the receiver has confirmed the message. @throws Error that says why not, without the secret */
+  /** Resolves when the receiver has confirmed the message. @throws Error with the reason, which never contains the secret */
   async send(url: string, secret: string, { id, body }: Message): Promise<void> {
     const { targets, now, userAgent, timeoutMs = TIMEOUT_MS } = this.#options;
     const target = new URL(url);
@@ -77,7 +77,7 @@ export class Sender {
       });
       request.once('response', resolve).once('error', reject).end(body);
     });
-    // What it says is of no interest, but a connection can only be used again when it was read.
+    // The body is discarded, but it must be read so that the connection can be reused.
     let length = 0;
     response
       .on('error', () => undefined)

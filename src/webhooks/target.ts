@@ -6,8 +6,8 @@ import { parseAddress } from '../net/address.ts';
 import { type Cidr, lastAddress, parseCidr } from '../net/cidr.ts';
 
 /**
- * Networks in which a URL of a webhook could reach what only this machine should: itself, its neighbors, and the metadata service of
- * a cloud. Of IPv6, only 2000::/3 is public, without the ranges there that stand for an IPv4 address.
+ * The networks that webhooks may not reach by default, to prevent server-side request forgery against this machine, its neighbors, or a
+ * cloud's metadata service. In IPv6, only 2000::/3 is public, except for its special ranges, such as those that embed an IPv4 address.
  */
 const PRIVATE: readonly (Cidr | undefined)[] = [
   ...['0.0.0.0/8', '10.0.0.0/8', '100.64.0.0/10', '127.0.0.0/8', '169.254.0.0/16', '172.16.0.0/12', '192.0.0.0/24'],
@@ -22,7 +22,7 @@ function isPublic(text: string): boolean {
   return address !== undefined && !PRIVATE.some((network) => network && contains(network, text));
 }
 
-/** Whether an address is one of this machine, whose firewall does not protect it from itself. */
+/** Whether an address belongs to this machine. A firewall does not protect a machine from its own connections. */
 function isOwn(address: string): boolean {
   return Object.values(networkInterfaces()).some((own) => own?.some((each) => each.address === address));
 }
@@ -33,7 +33,7 @@ function contains(network: Cidr, text: string): boolean {
   return address.value >= network.base && address.value <= lastAddress(network);
 }
 
-/** The URL of a webhook in one spelling. @throws PoolError `invalid_request` */
+/** Validates and normalizes the URL of a webhook. @throws PoolError `invalid_request` */
 export function urlOf(text: string): string {
   const url = URL.parse(text);
   if (!url) throw invalid('url', 'it is not a valid URL');
@@ -60,7 +60,7 @@ export class Targets {
     );
   }
 
-  /** Why a connection to an address is refused; undefined: it is permitted. @param host that the address was found for */
+  /** Returns why a connection to an address is refused, or undefined if it is allowed. @param host the name that resolved to `address` */
   refusal(host: string, address: string): string | undefined {
     if (this.#names.has(host) || (isPublic(address) && !isOwn(address))) return undefined;
     if (this.#networks.some((network) => contains(network, address))) return undefined;
@@ -70,8 +70,8 @@ export class Targets {
   }
 
   /**
-   * Looks a host up for a connection, which then goes to the very address that was checked: a name cannot point elsewhere in
-   * between. Addresses in a URL are not looked up; check them first.
+   * Resolves a host name for a connection, and checks its addresses. The connection then uses exactly those addresses, so DNS rebinding
+   * cannot bypass the check. Node does not call this for an IP address in a URL, so the caller must check that itself.
    */
   readonly lookup: LookupFunction = (host, options, done) => {
     this.#lookUp(host, { ...options, all: true }, (error, addresses) => {
