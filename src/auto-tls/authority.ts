@@ -10,7 +10,11 @@ import { type Authority, authorityCertificate, CURVE, keyText, newKey } from './
 
 const REMEDY = `Restore ${CA_KEY} and ${CA_CERTIFICATE} from your copy, or delete both to get a new CA, after which every host must join again`;
 
-/** Reads the CA in a folder, or creates it. It never replaces a file, because every host trusts it. @throws PoolError `usage` */
+/**
+ * Reads the CA in a folder, or creates it. It never replaces an existing file, because every host trusts that CA.
+ *
+ * @throws PoolError `usage`
+ */
 export async function openAuthority(dir: string): Promise<Authority & { readonly isNew: boolean }> {
   const [keyPath, certificatePath] = [resolve(dir, CA_KEY), resolve(dir, CA_CERTIFICATE)];
   const hasCertificate = existsSync(certificatePath);
@@ -52,7 +56,7 @@ async function create(path: string, text: string, mode: number): Promise<void> {
     } finally {
       await rm(temporary, { force: true });
     }
-    // The new folders may include the data folder.
+    // Syncs the parent of every new entry. The new folders may include the data folder itself.
     for (let entry = path; entry.length >= (firstCreated ?? path).length; entry = dirname(entry))
       await syncFolder(dirname(entry));
   } catch (cause) {

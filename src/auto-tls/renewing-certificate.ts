@@ -3,10 +3,10 @@ import type { Tls } from '../config/tls.ts';
 import { type Authority, keyText, newKey, serverCertificate } from './x509.ts';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
-/** Far longer than the time until the renewal, so that a wrong clock on either side does not keep VMs from starting. */
+/** The lifetime is far longer than the renewal interval, so that a wrong clock on either side does not keep VMs from starting. */
 const LIFETIME_MS = 3 * 365 * DAY_MS;
 const RENEWAL_MS = 30 * DAY_MS;
-/** Listing the addresses is slow on a host with many VMs. */
+/** How often the names are checked for changes. Listing the addresses is slow on a host with many VMs. */
 const CHECK_MS = 10_000;
 
 interface Options {

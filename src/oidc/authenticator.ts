@@ -5,15 +5,15 @@ import type { IdentityWatch } from './identity-watch.ts';
 import { type Provider, TOLERANCE_S } from './provider.ts';
 import { type ClaimNames, type Principal, principalOf } from './principal.ts';
 
-/** Tokens that are remembered at most. */
+/** Maximum number of verified tokens in the cache. */
 const REMEMBERED = 10_000;
-/** How long a check counts. It takes 0.4 ms, as long as a whole request. */
+/** How long a verified token is cached. Verifying it takes 0.4 ms, as long as a whole request. */
 const RECHECK_MS = 60_000;
 
 export interface Audiences {
-  /** Of access tokens: this service. */
+  /** The audience of access tokens, which is this service. */
   readonly audience: string;
-  /** Of ID tokens: the client that has asked for them; undefined: nobody signs in with a browser. */
+  /** The audience of ID tokens, which is the client that requested them. Undefined if browser sign-in is not configured. */
   readonly clientId: string | undefined;
 }
 
@@ -22,7 +22,7 @@ export interface Session {
   readonly person: Principal;
   /** The SHA-256 of its token, in hexadecimal digits. */
   readonly digest: string;
-  /** When its token is refused; milliseconds since 1970. */
+  /** When the session's token stops being accepted, in milliseconds since 1970. */
   readonly expires: number;
 }
 
@@ -30,7 +30,7 @@ interface Known extends Session {
   readonly until: number;
 }
 
-/** The people who have signed in with the provider of the site. */
+/** Authenticates users by their tokens from the OIDC provider, and caches the results. */
 export class Authenticator {
   readonly #provider: Pick<Provider, 'verify'>;
   readonly #audiences: Audiences;
@@ -38,12 +38,12 @@ export class Authenticator {
   readonly #now: () => number;
   readonly #signOuts: Pick<SignOuts, 'has'>;
   readonly #watch: IdentityWatch | undefined;
-  /** By the digest of the token and what was required of it; the oldest first. */
+  /** The cache of verified tokens, oldest first. The key has the required client, the audience, and the token's digest. */
   readonly #known = new Map<string, Known>();
 
   /**
-   * @param now milliseconds since 1970
-   * @param signOuts the sessions that are over before their time
+   * @param now returns milliseconds since 1970
+   * @param signOuts the sessions that users have ended before they expired
    */
   constructor(
     provider: Pick<Provider, 'verify'>,
@@ -61,12 +61,12 @@ export class Authenticator {
     this.#signOuts = signOuts;
   }
 
-  /** Whose access token it is. @throws PoolError `unauthorized`, `forbidden`, `login_unavailable` */
+  /** Returns the owner of an access token. @throws PoolError `unauthorized`, `forbidden`, `login_unavailable` */
   async byAccessToken(token: string): Promise<Principal> {
     return (await this.#find(token, this.#audiences.audience)).person;
   }
 
-  /** Whose session it is. @throws PoolError as {@link byAccessToken} */
+  /** Returns the user of a session. @throws PoolError as {@link byAccessToken} */
   async bySession(idToken: string): Promise<Principal> {
     return (await this.session(idToken)).person;
   }
@@ -78,10 +78,10 @@ export class Authenticator {
     return this.#find(idToken, clientId, clientId);
   }
 
-  /** @param party the client that must have asked for the token, if the token says who has */
+  /** @param party the client that must have requested the token; checked only if the token has an `azp` claim */
   async #find(token: string, audience: string, party?: string): Promise<Known> {
     const digest = hash('sha256', token);
-    // Also as an access token, which an ID token is where both have the same audience.
+    // This applies to access tokens too, because an ID token is accepted as an access token if both have the same audience.
     if (this.#signOuts.has(digest)) throw new PoolError('unauthorized', 'The session has ended: sign in again');
     const key = `${party ?? ''} ${audience} ${digest}`;
     const now = this.#now();

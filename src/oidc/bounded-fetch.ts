@@ -1,4 +1,4 @@
-/** Bytes of a response. The largest sets of keys have some 10 KiB; anything longer would only fill the memory. */
+/** The maximum size of a response, which protects memory. Even the largest key sets have only about 10 KiB. */
 const MAX_BYTES = 1024 * 1024;
 
 /** Fetches a response, and reads at most 1 MiB of it. */

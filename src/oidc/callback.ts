@@ -1,2 +1,2 @@
-/** Where the provider sends a browser back to. Apart from login.ts, so that the routes do not load openid-client. */
+/** The path to which the provider redirects a browser. It is separate from login.ts, so that the routes do not load openid-client. */
 export const CALLBACK = '/login/callback';

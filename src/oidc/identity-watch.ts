@@ -1,6 +1,6 @@
 import type { Principal } from './principal.ts';
 
-/** Names that are remembered at most. */
+/** Maximum number of user names that are remembered. */
 const REMEMBERED = 10_000;
 
 interface Log {

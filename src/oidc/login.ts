@@ -14,7 +14,7 @@ import { PoolError } from '../errors.ts';
 import { CALLBACK } from './callback.ts';
 import type { Provider } from './provider.ts';
 
-/** What the browser keeps while its user signs in. */
+/** The state of a sign-in, which the browser keeps in a cookie until the provider redirects back. */
 export interface Attempt {
   readonly state: string;
   readonly nonce: string;
@@ -29,7 +29,7 @@ export interface Attempt {
  */
 export class Login {
   readonly #provider: Pick<Provider, 'configuration' | 'unavailable'>;
-  /** Without a slash at its end. */
+  /** The URL has no trailing slash. */
   readonly #publicUrl: string;
 
   /** @param publicUrl where browsers find this service; it may have a path */
@@ -54,7 +54,9 @@ export class Login {
   }
 
   /**
-   * @param query of the callback, which the provider has sent the browser to
+   * Completes a sign-in.
+   *
+   * @param query the query string of the callback URL, to which the provider has redirected the browser
    * @returns the ID token, and for how many seconds it is valid
    * @throws PoolError `unauthorized`, `login_unavailable`
    */
@@ -75,8 +77,8 @@ export class Login {
   }
 
   /**
-   * Where the browser ends its session with the provider, too; undefined: nowhere. The URL does not have the ID token, which is
-   * optional: it would appear in logs and in the history of the browser, and it is the session.
+   * Returns the URL at which the browser also ends its session with the provider, or undefined if the provider has none. The URL omits the
+   * optional ID token, because that token is the session, and would appear in logs and in the browser's history.
    */
   async end(): Promise<string | undefined> {
     const configuration = await this.#provider.configuration();
@@ -86,7 +88,7 @@ export class Login {
   }
 }
 
-/** What an error says about the provider or the settings, and not about the attempt. */
+/** Error codes that indicate a problem with the provider or the settings, rather than with this sign-in attempt. */
 const FAULTS: ReadonlySet<string | undefined> = new Set([
   'OAUTH_TIMEOUT',
   'OAUTH_PARSE_ERROR',

@@ -1,37 +1,40 @@
 import { parseRole, type Role, ROLES } from '../access/roles.ts';
 import { PoolError } from '../errors.ts';
 
-/** Where the claims of a provider say what a person may do. */
+/** The names of the claims that determine a user's role, tenant, and identity. */
 export interface ClaimNames {
-  /** Claim with roles or groups; a dot leads into an object, as in `realm_access.roles`. */
+  /** The claim with the roles or groups. A dot selects a nested claim, as in `realm_access.roles`. */
   readonly role: string;
-  /** The role of each group; undefined: the claim has our own names. */
+  /** Maps each group to a role. If undefined, the claim contains ippool's own role names. */
   readonly roles: ReadonlyMap<string, Role> | undefined;
-  /** Claim with the tenant; undefined: people see the networks of all. */
+  /** The claim with the tenant. If undefined, users see the networks of all tenants. */
   readonly tenant?: string | undefined;
-  /** Claims that identify a person, of which the first that a token has counts; undefined: `sub`. */
+  /** The claims that identify a person. The first one that a token has is used. The default is `sub`. */
   readonly identity?: readonly string[] | undefined;
 }
 
 export interface Principal {
-  /** For the history. No token can have such a name. */
+  /** The name that the history records. It starts with `oidc:`, which no API token's name can. */
   readonly actor: string;
-  /** Issuer and subject (or the configured claim), which alone identify somebody (OpenID Connect Core 1.0, section 5.7). Absent: it is a program. */
+  /**
+   * The issuer and the subject (or the configured claim), which are the only stable identifier of a person (OpenID Connect Core 1.0,
+   * section 5.7). Absent if the token belongs to a program.
+   */
   readonly person?: string;
   readonly role: Role;
-  /** It has the role `approver` besides that one. */
+  /** Set if the user has the role `approver` in addition to `role`. */
   readonly isApprover?: true;
-  /** Whose networks it may see; undefined: those of all. An admin belongs to no tenant. */
+  /** The tenant whose networks the user may see. Undefined means all networks. An admin belongs to no tenant. */
   readonly tenant?: string;
 }
 
 type Claims = Readonly<Record<string, unknown>>;
 
 /**
- * Who a person is, and what it may do, according to the claims of its token. Of several roles, the one that may do most counts,
- * and `approver` is added to it.
+ * Determines a user's identity and rights from the claims of a token. Of several roles, the most privileged one applies, and `approver` is
+ * granted in addition.
  *
- * @throws PoolError `forbidden` when the claims have no role or identity, or not the tenant that they should
+ * @throws PoolError `forbidden` if the claims have no role or no identity, or if a tenant is required and they do not have exactly one
  */
 export function principalOf(claims: Claims, names: ClaimNames): Principal {
   const actor = `oidc:${nameIn(claims)}`;
@@ -53,7 +56,10 @@ export function principalOf(claims: Claims, names: ClaimNames): Principal {
   throw new PoolError('forbidden', `${actor} has no tenant: the claim ${names.tenant} ${found}`, { actor });
 }
 
-/** A token that a client has got for itself has its id as the subject (RFC 9068, section 2.2; Okta has `cid`). No issuer has a `#`. */
+/**
+ * Returns `ISSUER#SUBJECT`, which is unambiguous because no issuer contains `#`. Returns undefined for a program: a token that a client
+ * obtained for itself has the client's ID as its subject (RFC 9068, section 2.2; Okta puts the client's ID in `cid`).
+ */
 function identityOf(claims: Claims, { identity = ['sub'] }: ClaimNames, actor: string): string | undefined {
   const { iss, sub, client_id, azp, cid } = claims;
   if (typeof iss !== 'string' || typeof sub !== 'string' || [client_id, azp, cid].includes(sub)) return undefined;
@@ -64,14 +70,14 @@ function identityOf(claims: Claims, { identity = ['sub'] }: ClaimNames, actor: s
   throw new PoolError('forbidden', text, { actor });
 }
 
-/** In ASCII, because it appears in headers and logs. The detour replaces halves of surrogate pairs, which have no code. */
+/** Returns the user name in ASCII, for headers and logs. The Buffer round trip replaces lone surrogates, which encodeURI refuses. */
 function nameIn({ preferred_username, email, sub }: Claims): string {
   const [name = ''] = [preferred_username, email, sub].flatMap(textsOf).filter((text) => text !== '');
   return encodeURI(Buffer.from(name).toString()).slice(0, 120);
 }
 
 function claimAt(claims: Claims, path: string): unknown {
-  // A name may have dots itself, as https://example.com/roles.
+  // A claim's name may itself contain dots, such as https://example.com/roles.
   if (Object.hasOwn(claims, path)) return claims[path];
   let value: unknown = claims;
   for (const name of path.split('.')) {

@@ -12,7 +12,9 @@ import { PoolError } from '../errors.ts';
 import { within } from '../retry.ts';
 import { boundedFetch } from './bounded-fetch.ts';
 
-/** Signatures with a public key. A shared secret, or none, would let the holder of a public key sign. */
+/**
+ * Only public-key algorithms are accepted. With a shared-secret algorithm or `none`, anybody who knows the public key could forge tokens.
+ */
 const ALGORITHMS: readonly string[] = [
   'RS256',
   'RS384',
@@ -26,20 +28,20 @@ const ALGORITHMS: readonly string[] = [
   'EdDSA',
 ];
 const TIMEOUT_S = 5;
-/** How long a request waits for the provider. A hook gives up after 3 s. */
+/** How long a request waits for the provider. It is shorter than the 5 s after which the generic hook gives up on an attempt. */
 const WAIT_MS = 2_000;
-/** Difference between the clocks of the provider and of this machine. */
+/** The tolerated clock skew between the provider and this machine. */
 export const TOLERANCE_S = 30;
-/** Providers replace their keys, and drop old ones. */
+/** How often the keys are fetched again, because providers rotate their keys and drop old ones. */
 const RENEW_MS = 600_000;
 const RETRY_MS = 10_000;
-/** Tokens with unknown keys, which anybody can make, cause one look-up in this time. */
+/** The minimum time between look-ups that are caused by tokens with unknown keys, because anybody can make such tokens. */
 const PAUSE_MS = 30_000;
 
 export interface Client {
   readonly issuer: string;
   readonly clientId: string;
-  /** Undefined: a public client. */
+  /** Undefined for a public client. */
   readonly clientSecret?: string | undefined;
 }
 
@@ -48,7 +50,7 @@ export interface ProviderOptions {
     info(facts: object, message: string): void;
     warn(facts: object, message: string): void;
   };
-  /** Milliseconds; monotonic. */
+  /** Returns a monotonic time in milliseconds. */
   readonly elapsed: () => number;
 }
 
@@ -58,8 +60,8 @@ interface Found {
 }
 
 /**
- * The OpenID Connect provider of a site. Its endpoints and keys are looked up in the background, and kept while it is down: no
- * request makes another one to the provider, except for a token with a new key.
+ * The site's OpenID Connect provider. Its endpoints and keys are fetched in the background, and are kept while it is down. So verifying a
+ * token causes no request to the provider, unless the token was signed with an unknown key.
  */
 export class Provider {
   readonly #client: Client;
@@ -87,7 +89,7 @@ export class Provider {
   }
 
   /**
-   * The claims of a token that this provider has signed for an audience.
+   * Verifies that this provider has signed a token for an audience, and returns the token's claims.
    *
    * @param now milliseconds since 1970
    * @throws PoolError `unauthorized`, `login_unavailable`
@@ -116,7 +118,7 @@ export class Provider {
     }
   }
 
-  /** Logs why the provider cannot be used. The error is for callers, who need not know the inside of the site. */
+  /** Logs why the provider is unavailable, and returns an error for callers that does not reveal those internal details. */
   unavailable(cause: unknown): PoolError {
     const { issuer } = this.#client;
     const text = `the OpenID Connect provider ${issuer} is unavailable: ${reasonOf(cause)}`;
@@ -132,13 +134,13 @@ export class Provider {
 
   async #find(): Promise<Found> {
     this.start();
-    // After a failure, nobody waits: many requests that do would leave no room for others.
+    // After a failed look-up, requests do not wait, because many waiting requests would crowd out others.
     if (!this.#found && !this.#hasFailed) await this.#wait();
     if (!this.#found) throw this.#refusal();
     return this.#found;
   }
 
-  /** What is found after `found`, which lacks a key. */
+  /** Looks the provider up again because `found` lacks a token's key, at most once per `PAUSE_MS`. Returns the newest result. */
   async #findAgain(found: Found): Promise<Found> {
     if (this.#found === found) {
       if (this.#options.elapsed() - this.#lookedUpAt >= PAUSE_MS) this.#lookup = this.#lookUp();
@@ -184,7 +186,7 @@ export class Provider {
       timeout: TIMEOUT_S,
       [customFetch]: (url, init) => boundedFetch(url, init as RequestInit),
     };
-    // What every provider has to accept (RFC 6749, section 2.3.1).
+    // Every provider must support HTTP Basic authentication of clients (RFC 6749, section 2.3.1).
     const identity = clientSecret === undefined ? None() : ClientSecretBasic(clientSecret);
     const configuration = await discovery(issuer, clientId, clientSecret, identity, options);
     const place = new URL(configuration.serverMetadata().jwks_uri ?? '');
@@ -199,7 +201,7 @@ export class Provider {
   }
 }
 
-/** The message of an error, with that of its first cause: `fetch failed` alone helps nobody. */
+/** Returns the most specific reason for an error by following its causes, because `fetch failed` alone helps nobody. */
 function reasonOf(error: unknown): string {
   const {
     message = String(error),
