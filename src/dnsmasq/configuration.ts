@@ -4,9 +4,9 @@ import { parseAddress } from '../net/address.ts';
 import { type Cidr, contains, lastAddress } from '../net/cidr.ts';
 import { netmaskOf } from '../net/netmask.ts';
 
-// The configuration of a running dnsmasq, from its command line and its files; see dnsmasq(8).
+// Reads the configuration of a running dnsmasq from its command line and its files; see dnsmasq(8).
 
-/** What matters to us of a configuration. */
+/** The settings of dnsmasq that matter to ippool. */
 export interface Configuration {
   /** The paths of the configuration files. */
   readonly files: string[];
@@ -35,7 +35,7 @@ const LONG_NAMES: Readonly<Record<string, string>> = {
 };
 const RESOLVER_OPTIONS = { 4: ['6', 'option:dns-server'], 6: ['option6:23', 'option6:dns-server'] } as const;
 
-/** The configuration of a process, as far as we may read it. */
+/** Returns the configuration of a process. Files that we cannot read are skipped. */
 export function configurationOf(pid: number): Configuration {
   return parseConfiguration(textOf(`/proc/${pid}/cmdline`).split('\0').slice(1));
 }
@@ -45,7 +45,7 @@ export function systemConfiguration(): Configuration {
   return parseConfiguration(['--conf-dir=/etc/dnsmasq.d']);
 }
 
-/** Follows a command line into the files that it names. */
+/** Parses a command line, and the configuration files that it names. */
 export function parseConfiguration(args: readonly string[]): Configuration {
   const options = args.flatMap((arg, index): [string, string][] => {
     const [, long, value] = /^--([a-z-]+)(?:=(.*))?$/s.exec(arg) ?? [];
@@ -82,14 +82,14 @@ export function parseConfiguration(args: readonly string[]): Configuration {
   return found;
 }
 
-/** The static hosts that do not come from ippool. Their files may change while dnsmasq runs. */
+/** Returns the static hosts that do not come from ippool. Their files are read each time, because they may change while dnsmasq runs. */
 export function staticHostsOf({ hosts, hostFiles }: Configuration): string[] {
   return [...hosts, ...hostFiles.flatMap(linesOf)];
 }
 
 /** The address families for which a configuration tells DHCP clients their resolvers. */
 export function resolverFamiliesOf({ options }: Configuration): Cidr['family'][] {
-  // Tags come before the option. After `vendor:` or `encap:`, its number means something else.
+  // Skip the tags, which come before the option. After `vendor:` or `encap:`, an option number means something else.
   const isOption = (field: string) => /^(?:\d+$|(?:option6?|vendor|encap|vi-encap):)/.test(field);
   const names = options.map((option) =>
     option
@@ -122,7 +122,7 @@ export function isStaticFor(cidr: Cidr, range: string): boolean {
   return (/^\d+$/.test(size) && Number(size) <= 128 ? Number(size) : 64) <= cidr.prefixLength;
 }
 
-/** @param value `DIR[,.ignored][,*.required]` */
+/** Lists the files that dnsmasq reads from a `conf-dir`. @param value `DIR[,.ignored][,*.required]` */
 function filesIn(value: string): string[] {
   const [dir = '', ...filters] = value.split(',');
   const required = filters.filter((filter) => filter.startsWith('*')).map((filter) => filter.slice(1));
@@ -137,12 +137,12 @@ function filesIn(value: string): string[] {
   }
 }
 
-/** Without comments. */
+/** Returns the lines of a file, without comments. */
 function linesOf(path: string): string[] {
   return textOf(path).match(/^[^#\r\n]+/gm) ?? [];
 }
 
-/** Empty for a file that we cannot read, because this check must not keep us from serving guests. */
+/** Returns an empty text if the file cannot be read, because checking the configuration must not keep us from serving guests. */
 function textOf(path: string): string {
   try {
     return readFileSync(path, 'utf8');

@@ -6,14 +6,14 @@ import { readIfExists } from './folder.ts';
 import { readOwnAddresses } from './interfaces.ts';
 import { type Lease, releaseOf } from './leases.ts';
 
-// What we send to dnsmasq. Every datagram goes to an address of this host.
+// Sends DNS queries and DHCP releases to dnsmasq. Every datagram goes to an address of this host.
 
-/** dnsmasq answers nothing during a reload, which takes seconds with thousands of hosts. */
+/** How long to wait for an answer. dnsmasq is silent during a reload, which takes seconds with thousands of hosts. */
 const ANSWER_MS = 10_000;
 /** `version.bind CH TXT`, which dnsmasq answers itself; RFC 1035, section 4.1. */
 const QUERY = Buffer.from('\0\x01\0\0\0\x01\0\0\0\0\0\0\x07version\x04bind\0\0\x10\0\x03', 'latin1');
 
-/** More than the DHCP sockets of dnsmasq hold with the kernel's default buffers. */
+/** An upper bound on the requests that fit into dnsmasq's DHCP sockets with the kernel's default buffers. */
 const MAX_QUEUED = 512;
 
 /** dnsmasq has not answered in time. It may only be busy. */
@@ -31,13 +31,13 @@ export async function localAddressIn(cidr: Cidr): Promise<string | undefined> {
 async function sourceTowards(ip: string, cidr: Cidr): Promise<string | undefined> {
   // Not os.networkInterfaces(), which omits a bridge that has no running guest.
   const local = await connected(ip, 9, (socket) => socket.address().address).catch(() => undefined);
-  // Any other address is that of the interface towards a router, where another DNS or DHCP server may listen.
+  // An address outside the subnet belongs to the interface towards a router, where another DNS or DHCP server may listen.
   return local !== undefined && isIn(cidr, local) ? local : undefined;
 }
 
 /**
- * Whether this host has an IPv6 address in a subnet that it cannot use yet. Linux checks an address for duplicates only when its
- * link is up, which a bridge is not before its first guest starts.
+ * Whether this host has an IPv6 address in a subnet that is still tentative, and so unusable. Linux checks an address for duplicates only
+ * when its link is up, and a bridge is down until its first guest starts.
  */
 export function hasTentativeAddress(cidr: Cidr): boolean {
   const [TENTATIVE, DUPLICATE] = [0x40, 0x08];
@@ -56,10 +56,10 @@ export function isIn(cidr: Cidr, ip: string): boolean {
 }
 
 /**
- * Sends a DNS query. dnsmasq has one thread, and handles signals and changed files before queries, so an answer means that it has
- * handled those that came before. dnsmasq does not promise this order; the integration test checks it.
+ * Sends a DNS query as a barrier. dnsmasq has one thread, and handles signals and changed files before queries, so an answer means that it
+ * has handled all earlier signals and changes. dnsmasq does not promise this order; the integration test checks it.
  *
- * @returns the answer; undefined if nothing listens on that address
+ * @returns the answer, or undefined if nothing listens on that address
  * @throws NoAnswer
  */
 export async function roundTrip(serverIp: string): Promise<Buffer | undefined> {
@@ -81,14 +81,14 @@ export function keepsOldNames(answer: Buffer): boolean {
   return versionIn(answer) < 88;
 }
 
-/** The minor version of dnsmasq, such as 90 for 2.90; NaN if it hides it. @param answer from {@link roundTrip} */
+/** Returns the minor version of dnsmasq, such as 90 for 2.90, or NaN if it is hidden. @param answer from {@link roundTrip} */
 export function versionIn(answer: Buffer): number {
   return Number(/dnsmasq-2\.(\d+)/.exec(answer.toString('latin1'))?.[1]);
 }
 
 /**
- * Waits until dnsmasq has read the DHCP requests that are queued. It reads only one for each turn of its loop, and all changed files
- * first, so a steady flow of changes would make its socket overflow. The wait is limited, because the queue may be another server's.
+ * Waits until dnsmasq has read the queued DHCP requests. In each turn of its loop, it reads all changed files but only one request, so a
+ * steady flow of changes would overflow its socket. The wait is limited, because the queue may belong to another server.
  *
  * @throws NoAnswer
  */
@@ -102,7 +102,7 @@ function isDhcpQueued(): boolean {
   return ['udp', 'udp6'].some((name) => queued.test(readIfExists(`/proc/net/${name}`) ?? ''));
 }
 
-/** Releases a lease in the name of its client. @param serverIp the address of dnsmasq in the lease's subnet */
+/** Sends a DHCP release on behalf of a lease's client. @param serverIp the address of dnsmasq in the lease's subnet */
 export async function release(lease: Lease, serverIp: string): Promise<void> {
   const { port, message } = releaseOf(lease, serverIp);
   await connected(serverIp, port, (socket) => {

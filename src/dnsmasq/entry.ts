@@ -2,7 +2,7 @@ import type { DefaultRoute, GuestNetwork } from '../guest/dhcp.ts';
 import { parseAddress } from '../net/address.ts';
 import type { GivenNames, NameSpace } from '../net/host-name.ts';
 
-/** Where a dnsmasq that another program configures, such as libvirt, has its own files. Undefined: in our folder. */
+/** The paths of a dnsmasq that another program, such as libvirt, configures. A file without a path here is in our folder. */
 export interface OwnFiles {
   readonly pidFile?: string | undefined;
   readonly leasesFile?: string | undefined;
@@ -22,9 +22,9 @@ export interface Entry extends GivenNames {
   /** In the form of `formatAddress`. */
   readonly ip: string;
   readonly subnet: Subnet;
-  /** Undefined: the address is not served by DHCP. */
+  /** The MAC of the NIC. Without one, DHCP does not serve the address. */
   readonly mac?: string | undefined;
-  /** Of the addresses of a new MAC, DHCP offers the one with the lowest rank. */
+  /** If a new MAC has several addresses, DHCP offers the one with the lowest rank. */
   readonly rank?: number | undefined;
   readonly defaultRoute?: DefaultRoute | undefined;
   /** The ID of the VM that has the MAC. */

@@ -3,13 +3,18 @@ import { unreachedText } from './keeper.ts';
 
 /** A reason why dnsmasq does not serve some addresses. */
 export interface Fault {
-  /** The CIDRs of subnets, and single addresses. */
+  /** The affected subnets, as CIDRs, and the affected single addresses. */
   readonly subjects: readonly string[];
   /** The cause and the remedy. */
   readonly text: string;
 }
 
-/** @param problem that of the last sync, which concerns all subnets @param cidrs those subnets */
+/**
+ * Collects all faults of a dnsmasq.
+ *
+ * @param problem the problem of the last sync, which affects all subnets
+ * @param cidrs the CIDRs of all subnets
+ */
 export function faultsOf(
   { unreached, conflicts }: Pick<Dnsmasq, 'unreached' | 'conflicts'>,
   problem: string | undefined,

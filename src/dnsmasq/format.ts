@@ -39,7 +39,7 @@ export function namesIn(line = ''): string[] {
   return line.trimEnd().split(' ').slice(1);
 }
 
-/** A configuration file with everything except the interfaces. @param dir absolute */
+/** Returns a configuration file with everything except the interfaces. @param dir an absolute path */
 export function configText(dir: string, subnets: readonly Subnet[], { pidFile, leasesFile }: OwnFiles = {}): string {
   const path = (name: string) => quoted(join(dir, name));
   const lines = [
@@ -84,7 +84,7 @@ function sharedNetworkLine(subnet: Subnet): string[] {
   return gateway === undefined ? [] : [`shared-network=${gateway},${formatAddress(4, lastHost(subnet.cidr))}`];
 }
 
-/** Any text as one value. */
+/** Quotes any text so that dnsmasq reads it as a single value. */
 export function quoted(text: string): string {
   return `"${text.replaceAll(/["\\]/g, '\\$&').replaceAll('\n', '\\n')}"`;
 }

@@ -5,7 +5,7 @@ import { type Cidr, contains } from '../net/cidr.ts';
 
 // Reads /proc/net, because os.networkInterfaces() omits a bridge that has no running guest.
 
-/** About 4,000 routes. The time in which the kernel lists them grows with the square of their number. */
+/** The maximum size of a file that we read, about 4,000 routes. The kernel needs quadratic time to list routes. */
 const MAX_BYTES = 512 * 1024;
 
 /** An address of this machine. */
@@ -13,7 +13,7 @@ export interface OwnAddress extends Address {
   readonly ip: string;
   /** The interfaces that are attached to its subnet. There are none for an IPv4 address whose interface is switched off. */
   readonly devices: readonly string[];
-  /** That of the largest subnet around it on those interfaces. */
+  /** The prefix length of the largest subnet on those interfaces that contains the address. */
   readonly prefixLength: number;
 }
 
@@ -43,7 +43,7 @@ export function spansSubnet(cidr: Cidr, addresses: readonly OwnAddress[]): boole
   return devices.length > 0 && devices.every((device) => wide.includes(device));
 }
 
-/** The trie of routes has a local route for each address, but only the routing table names interfaces. */
+/** Parses the IPv4 addresses. The routing trie has a local route for each address, but only the routing table names interfaces. */
 function ipv4Addresses(trie: string, table = ''): OwnAddress[] {
   // INTERFACE DESTINATION GATEWAY FLAGS REFERENCES USES METRIC MASK, with hexadecimal numbers.
   const rows = [...table.matchAll(/^(\S+)\t(\w{8})\t0{8}(?:\t\w+){4}\t(\w{8})/gm)];
@@ -65,7 +65,7 @@ function ipv4Addresses(trie: string, table = ''): OwnAddress[] {
   });
 }
 
-/** For a router. A name such as `br0:1` is the label of an address on `br0`. */
+/** The fallback for a router, whose routing trie is too long to read. A name such as `br0:1` labels an address on `br0`. */
 function activeIpv4Addresses(): OwnAddress[] {
   try {
     return Object.entries(networkInterfaces()).flatMap(([name, all = []]) =>
@@ -106,7 +106,7 @@ function fromHostOrder(hex: string): bigint {
   return BigInt(endianness() === 'LE' ? bytes.readUInt32LE() : bytes.readUInt32BE());
 }
 
-/** Also returns undefined for a missing file, such as that of IPv6 in a kernel without it. */
+/** Reads a file, or returns undefined if it is too long or missing, as `if_inet6` is in a kernel without IPv6. */
 function readUnlessLong(path: string): string | undefined {
   const page = Buffer.allocUnsafe(4096);
   let file: number | undefined;

@@ -1,7 +1,7 @@
 import { within } from '../retry.ts';
 import type { Dnsmasq } from './dnsmasq.ts';
 
-/** How often failed work is retried, and a restart of dnsmasq is looked for; milliseconds. */
+/** How often to retry failed work and to check whether dnsmasq has restarted, in milliseconds. */
 const RETRY_MS = 2000;
 /** How often the files are compared with what they should contain; milliseconds. */
 const REPAIR_MS = 60_000;
@@ -15,9 +15,9 @@ interface KeeperOptions {
   readonly log: Log;
   /** How long {@link Keeper.wait} waits; milliseconds. */
   readonly waitMs: number;
-  /** What it reports after that time. */
+  /** The problem that {@link Keeper.wait} reports when it times out. */
   readonly slowText: string;
-  /** For how long after the start a dnsmasq that has not worked yet is no reason for a warning; milliseconds. */
+  /** How long after the start problems are logged as information instead of warnings, unless a sync succeeds first; milliseconds. */
   readonly graceMs?: number;
   /** Called before each sync, to bring the entries up to date. */
   readonly before?: () => void;
@@ -28,11 +28,11 @@ interface KeeperOptions {
 export class Keeper {
   readonly #dnsmasq: Pick<Dnsmasq, 'sync' | 'repair' | 'close'>;
   readonly #options: KeeperOptions;
-  /** Undefined: not running. Until the entries are known, a sync would remove the files of running guests. */
+  /** Undefined while the keeper is not running. It must not sync before the entries are known, which would remove running guests' files. */
   #timers: NodeJS.Timeout[] | undefined;
   #scheduled: NodeJS.Immediate | undefined;
   #problem: string | undefined;
-  /** Runs during the grace period. */
+  /** The timer that ends the grace period. It is set only during that period. */
   #grace: NodeJS.Timeout | undefined;
 
   constructor(dnsmasq: Pick<Dnsmasq, 'sync' | 'repair' | 'close'>, options: KeeperOptions) {
@@ -49,7 +49,7 @@ export class Keeper {
     return this.#problem;
   }
 
-  /** Call it once the entries are known. @returns as {@link wait} */
+  /** Starts syncing. Call it once the entries are known. @returns the same as {@link wait} */
   start(): Promise<string | undefined> {
     const { graceMs } = this.#options;
     if (!this.#timers && graceMs !== undefined) this.#grace = setTimeout(() => this.#endGrace(), graceMs).unref();
@@ -65,7 +65,7 @@ export class Keeper {
     this.#scheduled ??= setImmediate(() => void this.#sync());
   }
 
-  /** Waits a limited time until dnsmasq serves the entries. @returns what has prevented that */
+  /** Waits a limited time until dnsmasq serves the entries. @returns the problem, or undefined on success */
   async wait(): Promise<string | undefined> {
     const { waitMs, slowText } = this.#options;
     const problem = await within(

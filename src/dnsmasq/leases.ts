@@ -12,7 +12,7 @@ interface Ipv4Lease {
 interface Ipv6Lease {
   readonly ip: string;
   readonly iaid: number;
-  /** DUIDs, as hexadecimal octets with colons. */
+  /** The DUIDs of the client and the server, as hexadecimal octets with colons. */
   readonly client: string;
   readonly server: string;
 }
@@ -42,14 +42,14 @@ export function parseLeases(text: string): Lease[] {
   return leases;
 }
 
-/** The expiry of each lease in such a file, by address. */
+/** Returns the expiry of each lease in a lease file, by address. */
 export function parseExpiries(text: string): Map<string, string> {
   const lines = (text.trimStart().startsWith('[') ? fromLibvirt(text) : text).split('\n');
   const fields = lines.map((line) => line.split(' '));
   return new Map(fields.flatMap(([expiry = '', , ip = '', name]) => (name && parseAddress(ip) ? [[ip, expiry]] : [])));
 }
 
-/** Converts the JSON in which libvirt keeps the leases of its dnsmasq. A file that is being written has none. */
+/** Converts libvirt's JSON lease file to dnsmasq's format. A partly written file yields no leases. */
 function fromLibvirt(json: string): string {
   try {
     const lines = (JSON.parse(json) as Partial<Record<string, string>>[]).map((lease) => {
@@ -69,7 +69,7 @@ export function releaseOf(lease: Lease, serverIp: string): { readonly port: numb
     : { port: 547, message: ipv6Release(lease) };
 }
 
-/** A DHCP message from a client; RFC 2131, section 2. @param options those besides the type, encoded */
+/** Builds a DHCP message from a client; RFC 2131, section 2. @param options the encoded options other than the message type */
 export function ipv4Message(type: number, mac: string, options: readonly number[] = []): Buffer {
   const message = Buffer.alloc(300);
   message.set([1, 1, 6]); // a request, from Ethernet, with an address of 6 bytes
@@ -102,7 +102,7 @@ function ipv6Release({ ip, iaid, client, server }: Ipv6Lease): Buffer {
     option(OPTION.serverId, octets(server)),
     option(OPTION.association, idAndTimers, option(OPTION.address, address, lifetimes)),
   ];
-  // The address stands for both the link and the peer.
+  // The leased address serves as both the relay's link address and its peer address.
   return Buffer.concat([Buffer.from([RELAY_FORWARD, 0]), address, address, option(OPTION.relayed, ...release)]);
 }
 

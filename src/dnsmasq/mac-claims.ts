@@ -3,10 +3,10 @@ import { formatCidr } from '../net/cidr.ts';
 import { type Entry, routedGatewayOf, type Subnet } from './entry.ts';
 import { devicesIn, type OwnAddress } from './interfaces.ts';
 
-/** How many addresses a message names. The size of a header is limited. */
+/** The maximum number of addresses that a message lists, because the message must fit into an HTTP header. */
 const MAX_LISTED = 3;
 
-/** What decides between the addresses of one MAC. It is read only while a MAC has several of one family. */
+/** The facts about the host that decide which address of a MAC is served. They are read only if a MAC has several of one family. */
 export interface Surroundings {
   ownAddresses(): readonly OwnAddress[];
   /** Resolves with a function that tells when the lease of an entry ends, in seconds since 1970, or 0 if it has none. */
@@ -30,7 +30,7 @@ interface Claim extends Entry {
 
 /** The outcome for a MAC with several addresses of one family. */
 interface Contest {
-  /** The interfaces of its claims when it was decided. Undefined: the claims have changed since. */
+  /** The interfaces of the MAC's addresses at the time of the decision, as JSON. It is undefined if the addresses have changed since. */
   readonly devices?: string;
   readonly conflicts: readonly MacConflict[];
 }
@@ -45,7 +45,7 @@ interface Contest {
  */
 export class MacClaims {
   readonly #byAddress = new Map<string, Entry>();
-  /** By MAC and family, as is the next map. */
+  /** The entries, keyed by MAC and address family. `#contests` has the same keys. */
   readonly #byMac = new Map<string, readonly Entry[]>();
   readonly #contests = new Map<string, Contest>();
   readonly #refused = new Set<string>();
@@ -59,7 +59,7 @@ export class MacClaims {
     return [...this.#contests.values()].flatMap(({ conflicts }) => conflicts);
   }
 
-  /** The entry of an address, if it gets a line. */
+  /** Returns the entry of an address if the address gets a DHCP line. */
   servedAt(ip: string): Entry | undefined {
     return this.#refused.has(ip) ? undefined : this.#byAddress.get(ip);
   }
@@ -79,9 +79,9 @@ export class MacClaims {
   }
 
   /**
-   * Decides for each MAC whose addresses or bridges have changed.
+   * Decides which addresses are served for each MAC whose addresses or bridges have changed.
    *
-   * @param hasLine whether the files give an address to the MAC of its entry now
+   * @param hasLine whether the files currently give an entry's address to its MAC
    * @returns the addresses whose lines may have to change
    */
   async settle(hasLine: (entry: Entry) => boolean, surroundings: Surroundings): Promise<string[]> {
@@ -163,7 +163,7 @@ function sharesBridge(a: Claim, b: Claim): boolean {
   return a.subnet.cidr.base === b.subnet.cidr.base || a.devices.some((device) => b.devices.includes(device));
 }
 
-/** The order does not depend on the leases, so that the text of a conflict stays the same. */
+/** Lists addresses for a message. The order does not depend on the leases, so that the text of a conflict stays the same. */
 function listOf(claims: readonly Claim[]): string {
   const texts = claims.map(
     ({ ip, vm, devices: [device] }) => `${ip}${vm ? ` of ${vm}` : ''}${device ? ` on ${device}` : ''}`,

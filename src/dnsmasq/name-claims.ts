@@ -1,7 +1,7 @@
 import { Domains, type QualifiedNames } from '../net/host-name.ts';
 import type { Entry } from './entry.ts';
 
-/** A name that does not lead to its VM. */
+/** A DNS name that does not resolve to its VM alone. */
 export interface NameFault {
   /** Fully qualified. */
   readonly name: string;
@@ -9,7 +9,7 @@ export interface NameFault {
   readonly kind: 'withheld' | 'shared';
 }
 
-/** An address that asks for a DNS name. */
+/** An address's request for a DNS name. */
 interface Claim {
   readonly ip: string;
   /** Fully qualified. */
@@ -21,9 +21,9 @@ interface Claim {
 }
 
 /**
- * Decides which addresses get each name. Where several tenants share a domain or have none, the tenant that is being served a name keeps
- * it for as long as one of its addresses asks for it. Only the files record who that is, so it survives a restart. Within that tenant, a
- * host name displaces an alias.
+ * Decides which addresses get each DNS name. If several tenants ask for the same name, because they share a domain or have none, the tenant
+ * that currently has the name keeps it for as long as one of its addresses asks for it. Only the files record the current holder, so the
+ * choice survives a restart. Within that tenant, a host name displaces an alias.
  */
 export class NameClaims {
   readonly #byAddress = new Map<string, readonly Claim[]>();
@@ -55,7 +55,7 @@ export class NameClaims {
 
   /** The first fault among the valid names of an entry, as of the last {@link settle}. @param own all addresses of its VM */
   faultOf(entry: Entry, own: readonly string[]): NameFault | undefined {
-    // Without the other domains, this includes the names that those take away.
+    // Qualify with this subnet's domain alone, so that the list includes names that are withheld because of other domains.
     const wanted = claimsOf(entry, new Domains([entry.subnet]).qualifyAll(entry, entry.subnet));
     const granted = this.grantedTo(entry.ip);
     for (const { name, isAlias } of wanted) {
@@ -67,7 +67,7 @@ export class NameClaims {
     return undefined;
   }
 
-  /** @param entry undefined: the address is not served */
+  /** Replaces the claims of an address. An undefined entry removes them. */
   set(ip: string, entry: Entry | undefined, domains: Domains): void {
     const former = this.#byAddress.get(ip) ?? [];
     const claims = entry ? claimsOf(entry, domains.qualifyAll(entry, entry.subnet)) : [];
@@ -87,9 +87,9 @@ export class NameClaims {
   }
 
   /**
-   * Decides who has each name whose claims have changed.
+   * Decides which addresses get each name whose claims have changed.
    *
-   * @param isServed whether the files give a name to an address now
+   * @param isServed whether the files currently give a name to an address
    * @returns the addresses that have gained or lost a name
    */
   settle(isServed: (ip: string, name: string) => boolean): string[] {

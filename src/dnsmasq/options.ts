@@ -11,10 +11,10 @@ import { hexOf, HTTP_BOOT_TAG, tagOf, tagsOfMac, UEFI_TAG } from './tags.ts';
 
 // The lines for `dhcp-optsdir`; see dnsmasq(8). Every value is checked or quoted, so none can add a field or a line.
 
-/** dnsmasq reads lines of 1024 characters, including the tags and the name of the option. */
+/** The maximum length of an option's value. dnsmasq limits a line to 1024 characters, including the tags and the option's name. */
 const MAX_VALUE_LENGTH = 860;
 const ALL_ONES = '255.255.255.255';
-/** UEFI firmware that boots by HTTP asks for the vendor class, and ignores a boot file that comes without this one. */
+/** The vendor class that UEFI firmware expects when it boots by HTTP. It ignores a boot file that comes without this class. */
 const HTTP_CLASS = 'HTTPClient';
 
 /** Whether the boot file for UEFI is an HTTP or HTTPS URL. Only for IPv4: dnsmasq encodes a DHCPv6 vendor class incorrectly. */
@@ -27,13 +27,16 @@ export function optionLines(subnet: Subnet): string {
   return linesOf([tagOf(subnet.cidr)], subnet.cidr.family === 4 ? ipv4Options(subnet) : ipv6Options(subnet));
 }
 
-/** The options of one NIC; undefined if it has none. @param formerCidrs those by which dnsmasq may still know its subnet */
+/** Returns the options of one NIC, or undefined if it has none. @param formerCidrs old CIDRs by which dnsmasq may still know its subnet */
 export function nicOptionLines(entry: Entry, formerCidrs: readonly Cidr[]): string | undefined {
   const names = [entry.subnet.cidr, ...formerCidrs].map((cidr) => hostNameLine(entry, cidr));
   return [defaultRouteLines(entry), ...names].join('') || undefined;
 }
 
-/** Tells a guest its host name, without the network's domain. In its DHCP line, that would become a DNS name outside the domain. */
+/**
+ * Returns the option that tells a guest its host name, without the network's domain. The name cannot go into the guest's DHCP line, where
+ * it would become a DNS name outside the domain.
+ */
 function hostNameLine({ subnet, name, aliases, mac = '' }: Entry, cidr: Cidr): string | undefined {
   const [given = '', domain, checked] = [dnsName(name), dnsName(subnet.domain), parseMac(mac)];
   if (checked === undefined || subnet.cidr.family === 6) return undefined;
@@ -43,11 +46,11 @@ function hostNameLine({ subnet, name, aliases, mac = '' }: Entry, cidr: Cidr): s
   const short = domain !== undefined && given.endsWith(`.${domain}`) ? given.slice(0, -domain.length - 1) : given;
   const tags = [tagOf(cidr), ...tagsOfMac(checked)];
   if (short !== '' && short.length <= MAX_HOST_NAME_LENGTH) return linesOf(tags, [`12,${quoted(short)}`]);
-  // An option without a value is not sent. dnsmasq may also remove a `domain` of its own from an alias.
+  // An empty option stops dnsmasq from sending an alias as the host name, possibly shortened by its own `domain` setting.
   return aliases?.length ? linesOf(tags, ['12']) : undefined;
 }
 
-/** The options that take the default route from one NIC, if it needs any. dnsmasq prefers them to those with the tag of a range. */
+/** Returns the options that withhold the default route from a NIC, if needed. dnsmasq prefers them to options with a range's tag. */
 function defaultRouteLines({ subnet, mac = '', defaultRoute }: Entry): string | undefined {
   if (defaultRoute !== 'withheld' || subnet.cidr.family === 6) return undefined;
   const { router, routes } = dhcp4SettingsOf(subnet);
@@ -55,7 +58,7 @@ function defaultRouteLines({ subnet, mac = '', defaultRoute }: Entry): string | 
   const hop = router ?? routes.find(isDefault)?.via;
   if (hop === undefined || checked === undefined) return undefined;
   const others = routes.filter((route) => !isDefault(route));
-  // Only another list replaces the routes of the subnet, and a list cannot be empty.
+  // The subnet's routes can be overridden only by another list of routes, which cannot be empty.
   if (routes.length > 0 && others.length === 0) others.push(linkRouteTo(hop));
   return linesOf(tagsOfMac(checked), ['option:router', ...routesOption(others)]);
 }
@@ -109,7 +112,7 @@ function routesOption(all: readonly Route[]): string[] {
   return option('option:classless-static-route', isLong ? [encodeRoutes(routes).map(hexOf).join(':')] : values);
 }
 
-/** Nothing if there is no value. */
+/** Formats an option as a list of one line, or as an empty list if it has no value. */
 function option(name: string, values: readonly (string | undefined)[]): string[] {
   const present = values.filter((value) => value !== undefined);
   return present.length === 0 ? [] : [[name, ...present].join(',')];

@@ -14,7 +14,7 @@ export function findDnsmasq(pidFile: string): number | undefined {
   return /^\d+ \(dnsmasq\) [^ZX] /.test(readIfExists(`/proc/${pid}/stat`) ?? '') ? Number(pid) : undefined;
 }
 
-/** Makes dnsmasq read all its folders again, soon. @throws Error with the remedy */
+/** Sends SIGHUP, which makes dnsmasq reload all its folders asynchronously. @throws Error with the remedy */
 export function reload(pid: number): void {
   try {
     process.kill(pid, 'SIGHUP');

@@ -13,12 +13,12 @@ const UEFI_ARCHITECTURES = [6, 7, 9, 10, 11, 27] as const;
 /** The values that the same firmware sends when it boots by HTTP. */
 const HTTP_ARCHITECTURES = [15, 16, 18, 19, 28] as const;
 
-/** The range of a subnet sets it. */
+/** Returns the tag that the `dhcp-range` of a subnet sets. */
 export function tagOf(cidr: Cidr): string {
   return `ippool-${formatCidr(cidr).replaceAll(/[:/]/g, '_')}`;
 }
 
-/** @param mac in the form of `parseMac` */
+/** Returns the six tags that together select a MAC. @param mac in the form of `parseMac` */
 export function tagsOfMac(mac: string): string[] {
   return mac.split(':').map(tagOfByte);
 }
