@@ -5,7 +5,7 @@ import { packageVersion } from '../../host/version.ts';
 
 const TIMEOUT_MS = 20_000;
 
-/** Whether the agent follows its hypervisor. */
+/** Whether the agent is watching its hypervisor for changes, and the error if there is one. */
 interface Watch {
   readonly watching: boolean;
   readonly error?: string | null;
@@ -15,7 +15,7 @@ export interface AgentStatus extends Partial<Record<HypervisorName, Watch>> {
   readonly agent: ReturnType<Agent['status']>;
 }
 
-/** Whether the agent has not been restarted since ippool was upgraded. Earlier releases do not state their version. */
+/** Whether the agent runs another version than this command, as after an upgrade without a restart. Earlier releases report no version. */
 export function isOtherRelease({ agent }: AgentStatus): boolean {
   return agent.version !== packageVersion();
 }

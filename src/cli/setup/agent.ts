@@ -21,7 +21,11 @@ export async function restartRunningAgent(programs: Programs): Promise<void> {
   if (hasSystemd() && (await unit.shouldRun())) await unit.launchStep('Restart').run();
 }
 
-/** Writes the agent's settings and runs it with them. @param hasNewAccess whether earlier steps change its token, CA, or rights */
+/**
+ * Returns the steps that write the agent's settings, and start or restart the agent.
+ *
+ * @param hasNewAccess whether earlier steps change the agent's token, CA, or capabilities
+ */
 export async function agentSteps(settings: AgentSettings, hasNewAccess: boolean, programs: Programs): Promise<Step[]> {
   const writes = writeSteps(DEFAULT_SETTINGS_FILE, jsonText(settings));
   const status = await readAgentStatus(settings.socket);
@@ -59,7 +63,7 @@ export function connectionStep(settings: AgentSettings): Required<Step> {
   return { text: 'Wait until the agent has reached the service', run };
 }
 
-/** The agent sends each dnsmasq a query, and so knows whether it serves the networks. */
+/** Returns a step that waits until the agent reports no problem with these dnsmasqs. The agent tests each one with a query. */
 export function confirmationStep(settings: AgentSettings, folders: readonly string[]): Step {
   const run = () =>
     waitFor(settings, ({ bindings }) => {
@@ -68,18 +72,18 @@ export function confirmationStep(settings: AgentSettings, folders: readonly stri
   return { text: 'Check that dnsmasq answers', run };
 }
 
-/** Whether the agent has written a range for each network. dnsmasq reads them only when it starts. */
+/** Whether the agent has written a `dhcp-range` for each network. dnsmasq reads these lines only when it starts. */
 function hasRanges({ dnsmasq, networks = [] }: Binding): boolean {
   const config = textOf(join(dnsmasq, 'ippool.conf')) ?? '';
   return (config.match(/^dhcp-range=/gm) ?? []).length >= networks.length;
 }
 
-/** Whether a file has changed since the agent created its socket. */
+/** Whether the agent's settings, token, or CA have changed since it started. The time of its socket file shows when that was. */
 export function hasOldSettings({ socket, token_file = '', ca_file = '' }: AgentSettings): boolean {
   return [DEFAULT_SETTINGS_FILE, token_file, ca_file].some((path) => changedAt(path) > changedAt(socket));
 }
 
-/** @param problemIn returns undefined when all is well */
+/** Polls the agent's status until `problemIn` returns undefined, and throws the last problem after a timeout. */
 async function waitFor(
   { socket }: AgentSettings,
   problemIn: (status: AgentStatus['agent']) => string | undefined,

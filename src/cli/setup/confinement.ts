@@ -1,4 +1,4 @@
-// Lets a dnsmasq that AppArmor or SELinux confines use the agent's files.
+// Gives dnsmasq access to the agent's files if AppArmor or SELinux confines it.
 import { existsSync, readFileSync } from 'node:fs';
 import { rewriteFile, textOf } from './files.ts';
 import type { Programs } from './programs.ts';
@@ -6,17 +6,19 @@ import { DNSMASQ_FOLDER } from './record.ts';
 import type { Step } from './steps.ts';
 
 const PROFILE = '/etc/apparmor.d/usr.sbin.dnsmasq';
-/** The profile includes this file, and upgrades leave it alone. */
+/** dnsmasq's AppArmor profile includes this file, and package upgrades do not overwrite it. */
 const LOCAL_RULES = '/etc/apparmor.d/local/usr.sbin.dnsmasq';
 const RULES: readonly string[] = [`${DNSMASQ_FOLDER}/** r,`, `${DNSMASQ_FOLDER}/*/{pid,leases} rw,`];
 const BLOCK = `${['# Added by ippool setup.', ...RULES].join('\n')}\n`;
 
-/** The mode of dnsmasq's profile, such as `enforce` or `complain`; undefined: the kernel has not loaded it. */
+/** Returns the mode of dnsmasq's AppArmor profile, such as `enforce` or `complain`, or undefined if the profile is not loaded. */
 export function appArmorMode(): string | undefined {
   return /^(?:\S*\/)?dnsmasq \((\w+)\)$/m.exec(kernelText('/sys/kernel/security/apparmor/profiles'))?.[1];
 }
 
-/** A profile that only complains gets the rules too, because somebody may enforce it later. */
+/**
+ * Returns the step that adds ippool's AppArmor rules. They are added even in `complain` mode, because the profile may be enforced later.
+ */
 export function appArmorSteps(programs: Programs): Step[] {
   const text = textOf(LOCAL_RULES) ?? '';
   const lines = text.split('\n').map((line) => line.trim());
@@ -26,7 +28,7 @@ export function appArmorSteps(programs: Programs): Step[] {
   return [{ text: `Let AppArmor give dnsmasq access to ${DNSMASQ_FOLDER}, in ${LOCAL_RULES}`, run }];
 }
 
-/** The kernel keeps the rules until the profile is loaded again, which does no harm. */
+/** Returns the step that removes ippool's AppArmor rules. They stay in the kernel until the profile is reloaded, which is harmless. */
 export function appArmorRemovalSteps(): Step[] {
   const text = textOf(LOCAL_RULES) ?? '';
   const run = () => rewriteFile(LOCAL_RULES, text.replace(BLOCK, ''));
@@ -60,7 +62,7 @@ export async function seLinuxCommands(programs: Programs): Promise<string[]> {
   ];
 }
 
-/** Empty if the kernel lacks the feature, or hides it from a container. */
+/** Reads a file in /sys. Returns an empty string if the kernel lacks the feature, or hides it from a container. */
 function kernelText(path: string): string {
   try {
     return readFileSync(path, 'utf8');

@@ -8,12 +8,13 @@ import { tagsText } from '../../dnsmasq/tags.ts';
 import { textOf, writeFile } from './files.ts';
 import type { Step } from './steps.ts';
 
-// The agent leaves the ippool.conf of an earlier release alone, because a change needs a restart of dnsmasq. Setup may restart it.
+// Updates an ippool.conf that an earlier release has written. The agent does not, because the change needs a restart of dnsmasq, which only
+// setup may do.
 
-/** The option for a domain, or for the host name of a guest. */
+/** Matches the DHCP option for a domain name, or for the host name of a guest (option 12). */
 const NAME_OPTION = /,(?:option:domain-name|12)(?:,|$)/m;
 
-/** Whether guests miss their host names because ippool.conf lacks the tags. */
+/** Whether guests do not get their host names, because ippool.conf does not include tags.conf. */
 export function withholdsHostNames({ dnsmasq: folder }: Binding): boolean {
   const [config, options] = [textOf(join(folder, 'ippool.conf')), join(folder, 'options')];
   if (config === undefined || /^conf-file=/m.test(config) || !existsSync(options)) return false;
@@ -22,7 +23,11 @@ export function withholdsHostNames({ dnsmasq: folder }: Binding): boolean {
   );
 }
 
-/** A restart of dnsmasq must follow. @param pending settings that dnsmasq will get then, such as the XML of a libvirt network */
+/**
+ * Returns the step that updates ippool.conf. The caller must restart dnsmasq afterwards.
+ *
+ * @param pending other settings that dnsmasq will have after that restart, such as the XML of a libvirt network
+ */
 export function configUpgradeSteps(binding: Binding, pending = ''): Step[] {
   if (!withholdsHostNames(binding)) return [];
   const { dnsmasq: folder, pid_file = defaultPidFile(folder) } = binding;
@@ -30,7 +35,7 @@ export function configUpgradeSteps(binding: Binding, pending = ''): Step[] {
   const run = () => {
     if (!withholdsHostNames(binding)) return; // The restarted agent has rewritten it.
     const pid = findDnsmasq(pid_file);
-    // dnsmasq does not start with a second servers-file.
+    // Add a `servers-file` option only if dnsmasq has none yet, because it does not start with two.
     const hasNone =
       pid !== undefined && configurationOf(pid).serverFiles.length === 0 && !pending.includes('servers-file');
     if (!existsSync(tags)) writeFile(tags, tagsText());

@@ -9,7 +9,7 @@ import { DNSMASQ_UNIT } from './shipped.ts';
 import type { Step } from './steps.ts';
 import { hasSystemd, Unit } from './systemd.ts';
 
-// The dnsmasq of a plain bridge.
+// Starts and stops the dnsmasq of a plain bridge, which is a bridge that no libvirt network owns.
 
 export function dnsmasqUnit(bridge: string, programs: Programs): Unit {
   const text = DNSMASQ_UNIT.replace('/usr/sbin/dnsmasq', (path) => programs.find('dnsmasq') ?? path);

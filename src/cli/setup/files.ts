@@ -32,7 +32,7 @@ export function writeFile(path: string, text: string, mode = 0o644): void {
   renameSync(temporary, path);
 }
 
-/** As {@link writeFile}, for a file that the user may have written. It keeps its mode. */
+/** Like {@link writeFile}, but keeps the mode of an existing file, which the user may have written. */
 export function rewriteFile(path: string, text: string): void {
   writeFile(path, text, statSync(path, { throwIfNoEntry: false })?.mode);
 }
@@ -43,7 +43,7 @@ export function replaceLink(path: string, target: string): void {
   renameSync(temporary, path);
 }
 
-/** An unused name beside a file. */
+/** Returns the path of a temporary file in the same folder, and removes any leftover file at that path. */
 function temporaryFor(path: string): string {
   const temporary = join(dirname(path), `.${basename(path)}.tmp`);
   rmSync(temporary, { force: true });
@@ -64,7 +64,7 @@ export function removeSteps(...paths: readonly string[]): Step[] {
     .map((path) => ({ text: `Remove ${path}`, run: () => rmSync(path, { recursive: true }) }));
 }
 
-/** In milliseconds since 1970; 0 for a missing file. */
+/** Returns a file's modification time in milliseconds since 1970, or 0 if the file is missing. */
 export function changedAt(path: string): number {
   return statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0;
 }

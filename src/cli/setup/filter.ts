@@ -24,16 +24,16 @@ CapabilityBoundingSet=CAP_NET_ADMIN
 
 interface FilterSetup {
   readonly input: Input;
-  /** Undefined: `--filter` applies to all segments. */
+  /** The segment that `--filter` applies to. If it is undefined, the flag applies to all segments. */
   readonly selected: Pick<Binding, 'libvirt_network' | 'bridge'> | undefined;
   readonly hypervisor: Hypervisor;
   readonly programs: Programs;
-  /** The mode of new segments, by their labels, if it is not `report`. */
+  /** The default filter mode of each new segment, by its label. A segment without an entry gets `report`. */
   readonly defaultFilters?: ReadonlyMap<string, Binding['filter']>;
 }
 
 /**
- * The filter of a segment's binding. `off` is left out, because earlier agents refuse the setting.
+ * Chooses the filter mode of a segment's binding. For `off`, the field is omitted, because earlier agents refuse the setting.
  *
  * @throws PoolError only for an explicit `--filter`
  */
@@ -62,7 +62,7 @@ export function filterSteps(settings: AgentSettings, agent: Unit, programs: Prog
   if (!hasSystemd()) return [];
   if (!settings.bindings.some(usesNftables)) {
     const removal = filterRemovalSteps(settings, programs);
-    // A running agent would put its table back.
+    // Stop the agent first, because it would recreate its table.
     return removal.length > 0 ? [agent.pauseStep(), ...removal] : [];
   }
   const run = () => {
@@ -72,7 +72,7 @@ export function filterSteps(settings: AgentSettings, agent: Unit, programs: Prog
   return textOf(DROP_IN_PATH) === DROP_IN ? [] : [{ text: `Let the agent filter ports, in ${DROP_IN_PATH}`, run }];
 }
 
-/** They must run while the agent is stopped. */
+/** Returns the steps that remove the agent's nftables tables and its CAP_NET_ADMIN. They must run while the agent is stopped. */
 export function filterRemovalSteps({ state_dir }: AgentSettings, programs: Programs): Step[] {
   const marker = join(state_dir, STATE_FILES.filter);
   const removeTables = async () => {
@@ -92,7 +92,7 @@ export function filterRemovalSteps({ state_dir }: AgentSettings, programs: Progr
   ];
 }
 
-/** Why the agent's rules cannot work, with the remedy. */
+/** Returns why the agent's nftables rules cannot work on a bridge, with the remedy, or undefined if they can. */
 export async function obstacleOn({ bridge }: Pick<Segment, 'bridge'>, programs: Programs): Promise<string | undefined> {
   if (programs.find('nft') === undefined) return 'nft is not installed. Install the package nftables';
   if ((await readLinks(programs)).some(({ name, isOpenVswitch }) => name === bridge && isOpenVswitch))
@@ -103,7 +103,10 @@ export async function obstacleOn({ bridge }: Pick<Segment, 'bridge'>, programs: 
   );
 }
 
-/** Only a filter that is already reporting knows what the running guests send. */
+/**
+ * Refuses to enforce the filter if that could cut off running guests. Only a filter that is already in `report` mode knows what they send,
+ * so guests that it has not watched are a reason to refuse too.
+ */
 async function refuseAffected(segment: Segment, { socket }: AgentSettings, { hypervisor }: FilterSetup): Promise<void> {
   const label = labelOf(segment);
   const bindings = (await readAgentStatus(socket))?.agent.bindings ?? [];

@@ -10,15 +10,18 @@ import type { Plan, Step } from './steps.ts';
 /** The parts of a setup that depend on the hypervisor. Every method only reads; changes happen when a step runs. */
 export interface Hypervisor {
   readonly name: HypervisorName;
-  /** The segment that the flags ask for, when setup does not know it yet. @param networks what the service has */
+  /** Builds the segment that the flags ask for, if it is not set up yet. @param networks the networks that exist in the service */
   newSegment(input: Input, networks: readonly Network[]): Promise<NewSegment>;
-  /** Connects a segment to the agent's files. The steps run after the `used` addresses are in ippool and the agent is ready. */
+  /**
+   * Plans how to connect a segment to the agent's files, and returns the addresses that are already in use there as `used`. The steps run
+   * after those addresses are recorded in ippool, and after the agent is ready.
+   */
   planSegment(segment: Segment): Promise<Plan & { readonly used: readonly UsedAddress[] }>;
   /** The VMs of this host that have a NIC on a plain bridge. */
   existingVms(segment: Segment): Promise<ExistingVm[]>;
   /** @throws PoolError if a running VM would lose its address */
   planRemoval(segment: Segment): Promise<Plan>;
-  /** These steps follow all other changes, so that a setup that fails keeps no VM from starting. */
+  /** Plans the installation of the hooks. These steps run after all other changes, so that a failed setup does not block VM starts. */
   planHooks(settings: AgentSettings): Plan;
   hookRemovalSteps(): Step[];
   /** Removes what the agent has stored in the hypervisor's folders, after the agent has stopped. */

@@ -4,7 +4,7 @@ import { existsSync, lstatSync, readFileSync, readlinkSync, realpathSync } from 
 import { replaceLink, rewriteFile } from './files.ts';
 import type { Step } from './steps.ts';
 
-/** The installation by npm. The units in config/ name this program, and the tarball is linked there too. */
+/** The paths of an installation by npm. The units in config/ refer to this program, and a tarball installation is linked there too. */
 export const LOCAL = { program: '/usr/local/bin/ippool', folder: '/usr/local/lib/node_modules/ippool' } as const;
 export const PACKAGE = { program: '/usr/bin/ippool', folder: '/usr/lib/ippool' } as const;
 
@@ -13,7 +13,7 @@ export function isPackaged(): boolean {
   return process.execPath.startsWith(`${PACKAGE.folder}/`);
 }
 
-/** The program for the units. A checkout will not do: it may move, and the sandbox of the service hides home folders. */
+/** Returns the program for the units to run. A git checkout is not used: it may move, and the service's sandbox hides home folders. */
 export function installedProgram(): string | undefined {
   return isPackaged() ? PACKAGE.program : [LOCAL.program, PACKAGE.program].find((path) => existsSync(path));
 }
@@ -25,7 +25,7 @@ export function withPackagePaths(text: string): string {
     .replaceAll(new RegExp(`${LOCAL.program}(?![\\w.-])`, 'g'), PACKAGE.program);
 }
 
-/** Points a user's file or link to the package, if it names an installation by npm. */
+/** Returns a step that replaces the paths of an npm installation with those of the Debian package, in a user's file or symbolic link. */
 export function repointingSteps(path: string): Step[] {
   if (!isPackaged()) return [];
   const stats = lstatSync(path);
@@ -36,13 +36,13 @@ export function repointingSteps(path: string): Step[] {
   return [{ text: `Point ${path} to the package`, run }];
 }
 
-/** Empty for a file that would not survive being read as text and written again. */
+/** Reads a file as text. Returns an empty string if it is not valid UTF-8, because rewriting it would corrupt it. */
 function plainTextOf(path: string): string {
   const bytes = readFileSync(path);
   return isUtf8(bytes) ? bytes.toString() : '';
 }
 
-/** @returns the cause and the remedy, if the command `ippool` does not reach the package */
+/** @returns the cause and the remedy, if another installation hides the package's `ippool` on the PATH */
 export function shadowingProgram(): [what: string, remedy: string] | undefined {
   if (!isPackaged() || !existsSync(LOCAL.program) || realpathSync(LOCAL.program) === PACKAGE.program) return undefined;
   return [

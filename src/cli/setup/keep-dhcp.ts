@@ -7,7 +7,7 @@ import { labelOf, type Segment } from './record.ts';
 
 interface KeepDhcpSetup {
   readonly input: Input;
-  /** Undefined: the flag applies to all plain bridges. */
+  /** The segment that `--keep-dhcp` applies to. If it is undefined, the flag applies to all plain bridges. */
   readonly selected: Pick<Binding, 'libvirt_network' | 'bridge'> | undefined;
 }
 
@@ -24,7 +24,7 @@ export function withKeepDhcp(segments: readonly Segment[], { input, selected }: 
   });
 }
 
-/** Says what is left to do if the agent cannot drop the other server's replies. */
+/** Returns a note with the remedy if the agent cannot drop the replies of the other DHCP server. */
 export async function keepDhcpNotes(segment: Segment, programs: Programs): Promise<string[]> {
   const obstacle = segment.keep_dhcp && (await obstacleOn(segment, programs));
   if (obstacle === undefined) return [];

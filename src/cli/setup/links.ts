@@ -6,17 +6,17 @@ import type { Programs } from './programs.ts';
 export interface Link {
   readonly name: string;
   readonly isBridge: boolean;
-  /** It is a bridge or an internal port of Open vSwitch. */
+  /** Whether the link is a bridge or an internal port of Open vSwitch. */
   readonly isOpenVswitch: boolean;
-  /** As a bridge, it keeps VLANs apart by itself. */
+  /** Whether the link is a bridge with VLAN filtering. */
   readonly isVlanAware: boolean;
-  /** Set if it is the interface of a VLAN. */
+  /** Set if the link is a VLAN interface. */
   readonly vlan: { readonly parent: string; readonly id: number } | undefined;
-  /** Without link-local ones. */
+  /** The link's addresses, except link-local addresses. */
   readonly addresses: readonly { readonly ip: string; readonly cidr: Cidr }[];
-  /** The bridge that it is a port of. */
+  /** The bridge that this link is a port of. */
   readonly bridge: string | undefined;
-  /** As a port, it cannot reach other isolated ports. */
+  /** Whether the link is an isolated bridge port, which cannot reach other isolated ports. */
   readonly isIsolated: boolean;
 }
 
@@ -30,7 +30,7 @@ export interface Route {
 interface ReportedLink {
   readonly ifname: string;
   readonly master?: string;
-  /** Its parent. */
+  /** The parent interface, for example of a VLAN. */
   readonly link?: string;
   readonly linkinfo?: {
     readonly info_kind?: string;

@@ -1,7 +1,7 @@
 import { textOf } from './files.ts';
 import type { Programs } from './programs.ts';
 
-/** A process of this host that accepts connections. */
+/** A process of this host that listens on a TCP port. */
 interface Listener {
   readonly pid: number;
   readonly name: string;
@@ -13,7 +13,7 @@ export function loopbackPortOf(server: string): number | undefined {
   return port === undefined ? undefined : Number(port);
 }
 
-/** The process that has a TCP port of 127.0.0.1. Only root sees those of other users. */
+/** Finds the process that listens on a TCP port of 127.0.0.1. Only root can see the processes of other users. */
 export async function listenerOn(port: number, programs: Programs): Promise<Listener | undefined> {
   const { stdout } = await programs.attempt(
     'ss',

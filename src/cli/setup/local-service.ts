@@ -24,18 +24,21 @@ export function serviceUnit(programs: Programs): Unit {
   return new Unit('ippool.service', SERVICE_UNIT, programs);
 }
 
-/** Whether setup has started the service. Before setup.json had a version, only the unit's file showed that. */
+/** Whether setup has started the service. For a setup.json without a version, only the header of the unit file shows that. */
 export function isOurService(programs: Programs): boolean {
   return readRecord().has_service || serviceUnit(programs).isOurs;
 }
 
 /**
- * Starts the service. Any other address than its own may be that of a tunnel or a proxy which is only down, and an empty service
- * there would give out addresses that are in use.
+ * Plans the start of this host's service after a connection has failed. It does so only if the unreachable address is the service's own.
+ * Any other address may be a tunnel or a proxy that is temporarily down, and an empty service there would allocate addresses that are in
+ * use.
  *
- * @param error says where ippool does not answer
- * @param chosenPort from `--port`
- * @throws the error, unless that is the address of this host's stopped service; PoolError
+ * @param error the failure, which has the unreachable address
+ *
+ * @param chosenPort the value of `--port`
+ *
+ * @throws `error`, unless the address belongs to this host's stopped service; PoolError
  */
 export async function planServiceStart(
   error: Unreachable,
@@ -68,7 +71,7 @@ export async function planServiceStart(
   return joined(await planServiceLaunch(port, programs, environmentOf(unit)), { steps: [], notes });
 }
 
-/** The service's settings, if its variables turn on TLS. They outlast an uninstallation. */
+/** Returns the service's settings if its variables turn on TLS. These variables remain after ippool is uninstalled. */
 export function tlsConfigOf(unit: Unit): Config | undefined {
   if (!hasSystemd() || !/^\s*IPPOOL_TLS_/m.test(textOf(SETTINGS) ?? '')) return undefined;
   try {
@@ -79,7 +82,7 @@ export function tlsConfigOf(unit: Unit): Config | undefined {
   }
 }
 
-/** Installs, starts, and enables the stopped service. @param env its variables by then @throws PoolError */
+/** Installs, starts, and enables the stopped service. @param env the variables that it will start with @throws PoolError */
 export async function planServiceLaunch(port: number, programs: Programs, env: NodeJS.ProcessEnv): Promise<Plan> {
   const unit = serviceUnit(programs);
   const listener = await listenerOn(port, programs);
@@ -89,7 +92,7 @@ export async function planServiceLaunch(port: number, programs: Programs, env: N
     );
   await requireRunnable(unit, programs);
 
-  // A service that the user has enabled stays the user's.
+  // If the user has enabled the service, setup does not record it as its own, so an undo will not stop it.
   const has_service = isOurService(programs) || (!unit.isUsers && !(await unit.isEnabled()));
   const preparations = [
     ...recordSteps({ ...readRecord(), has_service }, 'the service'),
@@ -125,7 +128,7 @@ export async function planServiceUpgrade(programs: Programs): Promise<Plan> {
   return { steps: [...unit.updateSteps(), ...restart], notes: copy.notes };
 }
 
-/** For a service that answers: upgrades one that setup has started, and warns of one that somebody has started by hand. */
+/** Plans the maintenance of a running service: upgrades it if setup has started it, and warns if it was started by hand. */
 export async function planServiceUpkeep(service: Service, programs: Programs): Promise<Plan> {
   if (!hasSystemd()) return planOf([]);
   const unit = serviceUnit(programs);
@@ -148,7 +151,7 @@ export async function trialServerAt(server: string, programs: Programs): Promise
   return `${server} is process ${listener.pid}, which was started by hand and will be gone after a reboot`;
 }
 
-/** A service with settings of its own may serve other hosts. */
+/** Plans the removal of a service that setup has started. If the user has configured it, it stays, because it may serve other hosts. */
 export async function planServiceRemoval(programs: Programs): Promise<Plan> {
   const unit = serviceUnit(programs);
   if (!hasSystemd() || !isOurService(programs)) return planOf([]);

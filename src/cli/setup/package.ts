@@ -1,4 +1,4 @@
-// What the scripts of the Debian package ask ippool to do, besides `ippool setup upgrade`.
+// The commands that the scripts of the Debian package call, besides `ippool setup upgrade`.
 import type { Context } from '../command.ts';
 import { localAgent } from '../connect/agent-target.ts';
 import { serviceUnit } from './local-service.ts';

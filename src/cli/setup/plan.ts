@@ -27,7 +27,7 @@ import { joinSteps, planToken } from './token.ts';
 
 export interface Setup {
   readonly input: Input;
-  /** The segment that the flags name; undefined: all that have been set up, or else the hypervisor's default. */
+  /** The segment that the flags name. Undefined means all segments that are set up or, if there are none, the hypervisor's default. */
   readonly selected: Pick<Binding, 'libvirt_network' | 'bridge'> | undefined;
   readonly hypervisor: Hypervisor;
   readonly service: Service;
@@ -40,7 +40,9 @@ export interface Setup {
 }
 
 export interface SetupPlan extends Plan {
-  /** Starts or upgrades the service on this host, or joins another. The other steps depend on the result, so plan again afterwards. */
+  /**
+   * The steps that start or upgrade this host's service, or join a remote one. The other steps depend on them, so plan again afterwards.
+   */
   readonly first: Plan;
   readonly segments: readonly Segment[];
 }
@@ -86,7 +88,12 @@ export async function planSetup(setup: Setup): Promise<SetupPlan> {
   return { first, segments: wanted, ...joined(plan, last) };
 }
 
-/** A dry run only mentions a port that is in use, because the old DHCP server runs until the move. @throws PoolError */
+/**
+ * Refuses the setup if a port that dnsmasq needs is in use. A dry run only returns a note, because the old DHCP server is expected to run
+ * until the real setup.
+ *
+ * @throws PoolError
+ */
 async function checkPorts(segments: readonly Segment[], { input, programs }: Setup): Promise<string[]> {
   for (const segment of segments) {
     const conflict = await findPortConflict(segment, programs);
@@ -97,7 +104,7 @@ async function checkPorts(segments: readonly Segment[], { input, programs }: Set
   return [];
 }
 
-/** A join secret cannot create a network, so the usual advice to pass `--range` would not help. */
+/** Builds the new segment. A join secret cannot create a network, so with one, the error that asks for `--range` is replaced. */
 async function newSegment({ input, hypervisor, service }: Setup, networks: readonly Network[]): Promise<NewSegment> {
   try {
     return await hypervisor.newSegment(input, networks);
@@ -108,7 +115,11 @@ async function newSegment({ input, hypervisor, service }: Setup, networks: reado
   }
 }
 
-/** Makes the host match a record. @param networks what the service has; undefined: it does not run yet */
+/**
+ * Plans the steps that make this host match a record.
+ *
+ * @param networks the networks that exist in the service, or undefined if it is not running yet
+ */
 export async function planSegments(
   setup: Setup,
   record: SetupRecord,
@@ -129,9 +140,9 @@ export async function planSegments(
     const plan = await hypervisor.planSegment(segment);
     const current = withCurrentCidrs(segment, site.networks);
     adoptions.push(...(await adoptionSteps(current, plan.used, site)));
-    // Guests without the hookscript have not been served so far, so they are adopted as on a new bridge.
+    // When --all-guests is turned on, guests without the hookscript have not been served so far, so adopt them as on a new bridge.
     const served = addsGuests ? [] : former.bindings;
-    // The host's own token does not see the imported VMs and the reservations, and would try to adopt them again.
+    // After a finished join, skip the adoption: the host's token cannot see imported VMs and reservations, so they would be adopted again.
     const isAdopted = service.join?.isFinished && served.some((each) => labelOf(each) === labelOf(segment));
     const adopted = isAdopted ? planOf([]) : await adoption.plan(current, site, served);
     adoptions.push(...adopted.steps);
@@ -172,14 +183,14 @@ export async function planSegments(
   return { steps, notes: [...notes, ...hooks.notes] };
 }
 
-/** A new binding observes. An existing one keeps its setting, unless `--observe` applies to it. */
+/** Turns on `observe` for a new binding. An existing binding keeps its setting, unless `--observe` applies to it. */
 function withObserve(binding: Binding, former: readonly Binding[], { input, selected = binding }: Setup): Binding {
   const known = former.find((each) => labelOf(each) === labelOf(binding));
   const observe = !known || (input.on('observe') && labelOf(selected) === labelOf(binding)) || known.observe;
   return observe === undefined ? binding : { ...binding, observe };
 }
 
-/** Two agents with one name, as on cloned hosts, would serve each other's VMs. */
+/** Refuses a host name that is in use. Two agents with the same name, as on cloned hosts, would serve each other's VMs. */
 async function requireUnusedName({ client, settings: { host } }: Service): Promise<void> {
   const other = await client.hosts.get(host).catch((error: unknown) => {
     if (error instanceof ApiError && (error.status === 403 || error.status === 404)) return undefined;
@@ -191,7 +202,7 @@ async function requireUnusedName({ client, settings: { host } }: Service): Promi
   );
 }
 
-/** Setup does not change the networks of a segment, so it must not ignore a flag that asks for that. */
+/** Refuses flags that differ from the recorded segment. Setup never changes a segment's networks, and must not ignore such a request. */
 function requireSame(segment: Segment, input: Input): void {
   const { networks, vrf } = segment;
   const recorded = {

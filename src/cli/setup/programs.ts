@@ -33,12 +33,12 @@ const PACKAGES = {
 } as const;
 type Program = keyof typeof PACKAGES;
 
-/** Longer than systemd waits for the start of ippool.service. */
+/** The time limit for any program. It is longer than the time that systemd waits for ippool.service to start. */
 export const TIMEOUT_MS = 360_000;
 
-/** The programs of this host. */
+/** Finds and runs the external programs that setup and doctor need. */
 export class Programs {
-  /** Includes the folders that `su` leaves out. */
+  /** The environment of the programs. Its PATH includes the sbin folders, which `su` leaves out. */
   readonly environment: { readonly PATH: string };
 
   constructor({ PATH = '/usr/bin:/bin' }: NodeJS.ProcessEnv) {

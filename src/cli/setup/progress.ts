@@ -10,7 +10,7 @@ export class Progress {
   readonly #isDryRun: boolean;
   readonly #steps: string[] = [];
   readonly #notes: string[] = [];
-  /** The step at which the user must take over. */
+  /** The first step that the user must do by hand. */
   #pending: Step | undefined;
 
   constructor({ input, out }: Context) {
@@ -31,8 +31,12 @@ export class Progress {
   }
 
   /**
-   * @param summary the last lines, if all steps have run
-   * @param fields further ones for `--json`
+   * Prints the notes and the outcome.
+   *
+   * @param summary the last lines, which are printed only if all steps have run
+   *
+   * @param fields additional fields for `--json`
+   *
    * @returns the exit code
    */
   async finish(summary: readonly string[], fields: object = {}): Promise<number> {

@@ -8,7 +8,7 @@ import { jsonText, removeSteps, SETTINGS_FOLDER, textOf, writeFile } from './fil
 import { refusal, type Step } from './steps.ts';
 
 export const RECORD_PATH = join(SETTINGS_FOLDER, 'setup.json');
-/** A file without a version lacks `has_service`. Version 2 adds `server`, and version 3 `keep_dhcp` and `vlan`. */
+/** The format version of setup.json. A file without one lacks `has_service`. Version 2 adds `server`, and 3 `keep_dhcp` and `vlan`. */
 const VERSION = 3;
 export const DNSMASQ_FOLDER = '/var/lib/ippool-dnsmasq';
 
@@ -21,11 +21,11 @@ export interface Segment {
   /** Whether other hosts may use the same subnets for other VMs, as behind NAT. */
   readonly is_local: boolean;
   readonly vrf: string;
-  /** Its networks in ippool, as setup creates them if they are missing. */
+  /** The requests with which setup creates the segment's networks in ippool, if they are missing. */
   readonly networks: readonly NetworkRequest[];
-  /** The CIDRs of those that did not exist before. */
+  /** The CIDRs of the networks that did not exist before the setup. */
   readonly created: readonly string[];
-  /** For an adopted libvirt network: the `<dhcp>` elements that setup took out, by the address of their `<ip>`. */
+  /** For an adopted libvirt network: the `<dhcp>` elements that setup has removed, by the address of their `<ip>` element. */
   readonly former_dhcp?: Readonly<Record<string, string>>;
   /** For a plain bridge: whether another DHCP server, such as the router's, stays on. */
   readonly keep_dhcp?: true;
@@ -33,15 +33,15 @@ export interface Segment {
 
 /** What `ippool setup server` has set up. */
 interface ServerRecord {
-  /** The URL for programs on this machine. */
+  /** The URL at which programs on this machine reach the service. */
   readonly url: string;
-  /** From `--name`. */
+  /** The additional names of the service, from `--name`. */
   readonly names: readonly string[];
   /** Whether setup has enabled the backup timer, and may therefore disable it. */
   readonly has_timer: boolean;
 }
 
-/** What setup has been asked for on this host, so that it can repair and undo that. */
+/** The content of setup.json. It records what was set up on this host, so that setup can repair and undo it. */
 export interface SetupRecord {
   readonly segments: readonly Segment[];
   /** Whether setup has created the host's token, and may therefore replace and revoke it. */
@@ -100,14 +100,14 @@ export function recordSteps(record: SetupRecord, subject = 'this setup'): Step[]
   return [{ text: `Record ${subject} in ${RECORD_PATH}`, run: () => writeFile(RECORD_PATH, text) }];
 }
 
-/** Forgets the hypervisor's setup, but not the server's. */
+/** Returns the steps that remove the hypervisor's setup from the record. The entry for `ippool setup server` stays. */
 export function recordRemovalSteps(record: SetupRecord): Step[] {
   return record.server
     ? recordSteps({ ...record, segments: [], has_token: false }, 'the change')
     : removeSteps(RECORD_PATH);
 }
 
-/** Such as `the libvirt network default` or `the bridge br0`. It also identifies the segment. */
+/** Returns a label such as `the libvirt network default` or `the bridge br0`, which is used in messages and as the segment's key. */
 export function labelOf({ libvirt_network, bridge = '' }: Pick<Binding, 'libvirt_network' | 'bridge'>): string {
   return libvirt_network === undefined ? `the bridge ${bridge}` : `the libvirt network ${libvirt_network}`;
 }

@@ -1,3 +1,14 @@
+/*
+ * This folder implements `ippool setup`. Setup first inspects the host and builds a `Plan` (steps.ts), which lists only the `Step`s that
+ * are still needed. `Progress` then runs them, or only prints them in a dry run. So repeating the command repairs a host, or continues a
+ * setup that has failed.
+ *
+ * A `Segment` (record.ts) is a bridge whose VMs get their addresses from ippool; it becomes a binding in the agent's settings. plan.ts
+ * assembles the steps for all segments, and undo.ts and upgrade.ts plan their removal and upgrade. libvirt/ and proxmox/ implement
+ * `Hypervisor`, adoption/ lets existing VMs keep their addresses, join/ joins a remote service, and server/ opens this host's service to
+ * other hosts.
+ */
+
 import { hypervisorOf } from '../../agent/settings.ts';
 import { ApiError } from '../../client/errors.ts';
 import { ProviderError } from '../../provider/error.ts';
@@ -79,7 +90,7 @@ async function carryOut(setup: Setup, context: Context): Promise<number> {
       `SELinux may block dnsmasq and the hooks. These commands should help, but are untested: ${commands.join('; ')}`,
     );
   let plan = await planSetup(setup);
-  // Scripts recognize a setup that changes nothing by its first line.
+  // If nothing needs to change, skip even the notes of `plan.first`: scripts recognize that case by the first line of the output.
   if (plan.first.steps.length + plan.steps.length > 0) await progress.run(plan.first);
   if (plan.first.steps.length > 0 && !input.on('dry-run')) plan = await planSetup(setup);
   const changed = plan.steps.length > 0 ? plan.segments : [];

@@ -14,7 +14,7 @@ import { type Unit, valuesIn } from './systemd.ts';
 const STORE_FLAGS: readonly string[] = ['data', 'db', 'config'];
 const BACKUPS = '/var/backups/ippool';
 
-/** The variables that systemd gives a unit. Those in files win. */
+/** Returns the variables that systemd gives a unit. `EnvironmentFile` takes precedence over `Environment`. */
 export function environmentOf(unit: Unit, read = textOf): NodeJS.ProcessEnv {
   const text = unit.text('planned');
   const files = valuesIn(text, 'EnvironmentFile').map((path) => read(path.replace(/^-/, '')) ?? '');
@@ -27,10 +27,10 @@ function wordsIn(unitText: string, key: string): string[] {
 }
 
 /**
- * Copies the data folder of the stopped service, if its next start will convert the data. Unlike a backup that this version writes, the
- * copy can be read by the version before.
+ * Copies the data folder of the stopped service, if its next start will convert the data. The previous version can read that copy, but
+ * could not read a backup that this version writes.
  *
- * @throws PoolError if there is no room for it, or if the data is newer than this version
+ * @throws PoolError if there is no room for the copy, or if the data is newer than this version
  */
 export async function planDataCopy(unit: Unit, programs: Programs, env = environmentOf(unit)): Promise<Plan> {
   const folder = dataFolderOf(configOf(unit, env));
@@ -91,7 +91,7 @@ function dataFolderOf({ data, memory, etcd, postgres }: Config): string | undefi
   return memory || (etcd ?? postgres) !== undefined ? undefined : data;
 }
 
-/** The service's settings with these variables. Of the unit's flags, only those that can name a data folder count. */
+/** Returns the service's settings for an environment. Of the flags in the unit, only those that can name a data folder are read. */
 export function configOf(unit: Unit, env: NodeJS.ProcessEnv): Config {
   const args = wordsIn(unit.text('planned'), 'ExecStart');
   const options = Object.fromEntries(STORE_FLAGS.map((name) => [name, { type: 'string' } as const]));

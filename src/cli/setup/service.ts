@@ -26,15 +26,15 @@ const TIMEOUT_MS = 30_000;
 
 /** The ippool service, as the agent of this host will reach it. */
 export class Service {
-  /** The agent's current settings, with what the flags change. */
+  /** The agent's current settings, with the changes from the flags. */
   readonly settings: AgentSettings;
-  /** The certificate that belongs in {@link CA_PATH}, if a new one is given. */
+  /** The CA certificate to write to {@link CA_PATH}, if a new one is given. */
   readonly ca: string | undefined;
   /** The secret of `--token-file`. */
   readonly hostSecret: string | undefined;
   /** The port that the user has chosen for a service on this host. */
   readonly port: number | undefined;
-  /** If present, it determines the servers, the CA, the name of this host, and the token. */
+  /** Set when joining with a secret, which then determines the servers, the CA, the name of this host, and the token. */
   readonly join: Join | undefined;
   readonly #token: string | undefined;
   #options: ConstructorParameters<typeof Client>[0];
@@ -64,7 +64,7 @@ export class Service {
     if (former && host !== undefined && host !== former.host)
       throw flagError('host', `cannot change from ${former.host}, which holds the VMs: undo the setup first`);
 
-    // The agent keeps the CA that it has for this service: a login may be older.
+    // If the agent already has a CA for this service, keep it, because the CA in the login may be older.
     const hasCa = former?.ca_file !== undefined && serversOf(former).includes(server);
     if (joining) this.ca = joining.location.ca;
     else this.ca = cacert === undefined ? (hasCa ? undefined : login?.ca) : readText(cacert, '--cacert');
@@ -87,13 +87,13 @@ export class Service {
     this.#token = givenToken ?? this.hostSecret ?? token ?? this.storedSecret;
   }
 
-  /** Acts as the user who runs the setup. */
+  /** A client with the token of the user who runs the setup, or with the join secret. */
   get client(): Client {
     return this.clientWith(this.join?.token ?? this.#token);
   }
 
   /**
-   * Chooses the node for all further requests. Unlike those of an agent, they cannot be repeated on another node.
+   * Chooses the node for all further requests, because setup's requests, unlike an agent's, cannot be retried on another node.
    *
    * @returns the nodes that are not ready
    */
@@ -111,7 +111,7 @@ export class Service {
     return existsSync(path) ? readText(path, 'token_file').trim() : undefined;
   }
 
-  /** Whether it runs on another host, and so probably serves several. */
+  /** Whether the service runs on another host, and so probably serves several hypervisors. */
   get isRemote(): boolean {
     return !serversOf(this.settings).every(isLocalServer);
   }
@@ -120,7 +120,7 @@ export class Service {
     return new Client({ ...this.#options, token, strict: true });
   }
 
-  /** The networks that the user can see. @returns the error if no ippool responds */
+  /** Lists the networks that the user can see. If no ippool responds, it returns the error instead of throwing it. */
   async networks(): Promise<Network[] | Unreachable> {
     try {
       const networks: unknown = await this.client.networks.list();

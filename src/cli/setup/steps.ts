@@ -4,11 +4,11 @@ import { PoolError } from '../../errors.ts';
 export interface Step {
   /** An imperative sentence without a full stop. */
   readonly text: string;
-  /** Absent: only the user can do this, and the later steps must wait for it. */
+  /** Makes the change. If it is absent, the user must do this step by hand, and the later steps wait until then. */
   readonly run?: () => unknown;
 }
 
-/** Making a plan checks the input and the state of the host, and changes nothing. */
+/** The steps that a setup needs. Making a plan checks the input and the state of the host, but changes nothing. */
 export interface Plan {
   readonly steps: readonly Step[];
   /** What the user should know afterwards. */
@@ -31,7 +31,8 @@ export function refusal(message: string): PoolError {
 /**
  * Runs steps in order, and announces each one first.
  *
- * @returns the step at which the user must take over; undefined: all have run
+ * @returns the first step that the user must do by hand, or undefined if all steps have run
+ *
  * @throws PoolError that names the step
  */
 export async function runSteps(

@@ -1,4 +1,4 @@
-// To the kernel, an internal port of Open vSwitch looks like a bridge, but no VM names it.
+// Handles the internal ports of Open vSwitch. To the kernel, such a port looks like a bridge, but no VM's configuration refers to it.
 import type { Binding } from '../../agent/settings.ts';
 import { flagError } from '../parse/input.ts';
 import type { Link } from './links.ts';
@@ -18,7 +18,7 @@ export async function switchVlanOf(
   throw portError(wanted, bridge, `Give ${bridge} an address, and pass it instead`);
 }
 
-/** Refuses every internal port, for a hypervisor whose tagged NICs are not served. @throws PoolError */
+/** Refuses any internal port. This is for a hypervisor on which ippool does not serve NICs with a VLAN tag. @throws PoolError */
 export async function refuseSwitchPort(programs: Programs, links: readonly Link[], wanted: string): Promise<void> {
   const vlan = await switchVlanOf(programs, links, wanted);
   if (!vlan) return;

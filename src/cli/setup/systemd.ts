@@ -16,15 +16,15 @@ export function hasSystemd(): boolean {
 }
 
 /**
- * A service of systemd, such as `ippool-dnsmasq@br0.service`. Its file comes from the package, from setup, or from the user. In a
- * file that the user has edited, only the path of ippool is ever changed.
+ * A systemd unit, such as `ippool-dnsmasq@br0.service`. Its file comes from the Debian package, from setup, or from the user. In a file
+ * that the user has edited, only the path of ippool is ever changed.
  */
 export class Unit {
   readonly name: string;
-  /** The file of setup or of the user, which hides that of the package. */
+  /** The unit file in /etc, written by setup or by the user. It overrides the package's file. */
   readonly path: string;
   readonly #packagePath: string;
-  /** Exists from a {@link pauseStep} until the next start, so that a repeated command starts the unit again. */
+  /** A file that exists from a {@link pauseStep} until the next start, so that rerunning an interrupted command starts the unit again. */
   readonly #pauseMark: string;
   readonly #shipped: string;
   readonly #programs: Programs;
@@ -40,7 +40,7 @@ export class Unit {
     this.#programs = programs;
   }
 
-  /** Whether setup has written its file. */
+  /** Whether setup has written the unit file. */
   get isOurs(): boolean {
     return textOf(this.path)?.startsWith(HEADER) === true;
   }
@@ -49,14 +49,14 @@ export class Unit {
     return existsSync(this.path) && !this.isOurs;
   }
 
-  /** The text of its file with its drop-ins, now or after {@link installSteps}. */
+  /** Returns the text of the unit file with its drop-ins, as it is now or as it will be after {@link installSteps}. */
   text(when: 'now' | 'planned'): string {
     const main = (when === 'now' ? textOf(this.path) : this.#wantedFile()) ?? textOf(this.#packagePath);
     const text = [main, ...this.#dropIns().map(textOf)].join('\n');
     return when === 'planned' && isPackaged() ? withPackagePaths(text) : text;
   }
 
-  /** As `systemctl is-active` prints it. A unit that keeps restarting is `activating`. */
+  /** Returns the state that `systemctl is-active` prints. A unit that keeps restarting is `activating`. */
   async state(): Promise<string> {
     return (await this.#programs.attempt('systemctl', 'is-active', this.name)).stdout.trim();
   }
@@ -65,7 +65,7 @@ export class Unit {
     return (await this.state()) === 'active';
   }
 
-  /** Whether it runs or tries to, as opposed to having been stopped by the user. */
+  /** Whether the unit is running or is meant to run, as opposed to having been stopped by the user. */
   async shouldRun(): Promise<boolean> {
     if (existsSync(this.#pauseMark)) return true;
     const state = await this.state();
@@ -76,7 +76,7 @@ export class Unit {
     return (await this.#programs.attempt('systemctl', 'is-enabled', '--quiet', this.name)).isSuccess;
   }
 
-  /** The last line that its program has logged since the boot; empty if there is none. */
+  /** Returns the last line that the unit's program has logged since the boot, or an empty string. */
   async lastMessage(): Promise<string> {
     const flags = ['--boot', '--quiet', '--lines=30', '--all', '--output=json', `--unit=${this.name}`];
     const lines = (await this.#programs.attempt('journalctl', ...flags)).stdout.split('\n').filter(Boolean);
@@ -84,7 +84,7 @@ export class Unit {
     const messages = entries.flatMap(({ _PID, MESSAGE }) =>
       _PID !== '1' && typeof MESSAGE === 'string' ? MESSAGE : [],
     );
-    // The lines of a stack trace are indented.
+    // Skip indented lines, which belong to a stack trace.
     return messages.findLast((message) => /^\S/.test(message)) ?? '';
   }
 
@@ -104,15 +104,15 @@ export class Unit {
     return [{ text: this.isUsers ? `Update ${this.path}` : `Install ${this.path}`, run }];
   }
 
-  /** As {@link installSteps}, but only for a unit that has a file of its own already. */
+  /** Like {@link installSteps}, but never creates a unit file that does not exist yet. */
   updateSteps(): Step[] {
     return existsSync(this.path) ? this.installSteps() : this.#dropInSteps();
   }
 
   /**
-   * A unit is enabled only once it has started.
+   * Returns the steps that start the unit and then enable it, so a unit that fails to start is not enabled.
    *
-   * @param isOutdated whether a running process must be replaced
+   * @param isOutdated whether a running process must be restarted
    */
   async startSteps(isOutdated: boolean): Promise<Step[]> {
     const [isActive, isEnabled] = [await this.isActive(), await this.isEnabled()];
@@ -165,7 +165,7 @@ export class Unit {
     return this.isOurs ? [{ text: `Remove ${this.path}`, run }] : [];
   }
 
-  /** What {@link path} should contain; undefined: the package has the right file. */
+  /** Returns what {@link path} should contain, or undefined if it should not exist because the package's file is correct. */
   #wantedFile(): string | undefined {
     const installed = textOf(this.path) ?? '';
     if (this.isUsers && !isReleasedUnit(installed)) return isPackaged() ? withPackagePaths(installed) : installed;
@@ -200,7 +200,7 @@ export class Unit {
   }
 }
 
-/** The values of a setting in the text of a unit. An empty one discards those before it. */
+/** Returns the values of a setting in the text of a unit. As in systemd, an empty value discards the earlier values. */
 export function valuesIn(text: string, key: string): string[] {
   const lines = text.replaceAll('\\\n', ' ').matchAll(new RegExp(`^[ \\t]*${key}[ \\t]*=(.*)$`, 'gm'));
   const values = Array.from(lines, ([, value = '']) => value.trim().replaceAll('%S', '/var/lib'));

@@ -8,13 +8,16 @@ import { refusal, type Step } from './steps.ts';
 
 interface TokenPlan {
   readonly steps: readonly Step[];
-  /** Undefined: the service needs no token. */
+  /** The path of the agent's token, or undefined if the service needs no token. */
   readonly file: string | undefined;
   /** Whether setup has created the token, or will. */
   readonly isOurs: boolean;
 }
 
-/** Joining ends the agent's token. It gets the new one at once, so that new VMs still start if a later step fails. */
+/**
+ * Returns the first steps of a join. If joining revokes the agent's current token, the agent gets the new token at once, so that new VMs
+ * can still start if a later step fails.
+ */
 export async function joinSteps({ join, settings: { token_file } }: Service, programs: Programs): Promise<Step[]> {
   if (!join) return [];
   if (token_file === undefined || !(await join.endsStoredToken())) return join.firstSteps();
@@ -47,7 +50,7 @@ export async function planToken(service: Service, { segments, has_token }: Setup
     return { steps: isSwitched || storedSecret === join.hostSecret ? [] : [step], file, isOurs: true };
   }
   if (hostSecret !== undefined && hostSecret !== storedSecret) {
-    // The networks may not exist until this step runs.
+    // Check the token when the step runs, because earlier steps may have to create the networks first.
     const run = async () => {
       const missing = await missingFor(hostSecret);
       if (missing) throw new Error(`The token in --token-file is invalid, or cannot see ${missing.cidr}`);
@@ -70,7 +73,7 @@ export async function planToken(service: Service, { segments, has_token }: Setup
   const run = async () => {
     const networks = [];
     for (const { cidr, vrf } of needed) networks.push((await client.networks.get(cidr, { vrf })).id);
-    // The networks of a token cannot change.
+    // Replace an existing token, because the networks of a token cannot be changed.
     if (exists) await client.tokens.revoke(host);
     save((await client.tokens.create({ name: host, role: 'allocator', own: true, networks })).secret);
   };

@@ -20,13 +20,13 @@ import { CA_PATH, ifPermitted, type Service, TOKEN_PATH } from './service.ts';
 import { joined, type Plan, planOf, refusal, type Step } from './steps.ts';
 import { hasSystemd } from './systemd.ts';
 
-/** Removes the selected segment, or all. With the last one go the hooks and the agent. @throws PoolError, ApiError */
+/** Removes the selected segment, or all. Removing the last segment also removes the hooks and the agent. @throws PoolError, ApiError */
 export async function planUndo(setup: Setup): Promise<Plan> {
   const { selected, hypervisor, service, programs } = setup;
   const record = readRecord();
   const removed = record.segments.filter((each) => !selected || labelOf(each) === labelOf(selected));
   if (selected && removed.length === 0) throw refusal(`Cannot undo ${labelOf(selected)}: setup has not bound it`);
-  // Without a record, an agent is the user's own, and may need the service.
+  // If there is an agent but no record, the user has set up that agent by hand, and it may need the service.
   if (removed.length === 0 && existsSync(DEFAULT_SETTINGS_FILE)) return planOf([]);
   if (removed.length === 0)
     return joined(
@@ -39,7 +39,7 @@ export async function planUndo(setup: Setup): Promise<Plan> {
 
   const disconnections: Plan[] = [];
   for (const segment of removed) {
-    // For a plain bridge, the hypervisor only checks that no VM runs.
+    // For a plain bridge, `planRemoval` only checks that no VM is running, so --force can skip it.
     const isForced = segment.libvirt_network === undefined && setup.input.on('force');
     if (!isForced) disconnections.push(await hypervisor.planRemoval(segment));
     if (segment.libvirt_network === undefined)
@@ -88,7 +88,7 @@ async function agentRemovalSteps({ service, programs }: Setup): Promise<Step[]> 
   return [...(await agent.stopSteps()), ...units.flatMap((unit) => unit.uninstallSteps())];
 }
 
-/** The user may have chosen a folder that has other content too. */
+/** Removes only the agent's own files, because the user may have chosen a folder that has other content too. */
 function stateRemovalSteps(folder: string): Step[] {
   const run = () => {
     for (const name of Object.values(STATE_FILES)) rmSync(join(folder, name), { recursive: true, force: true });
@@ -128,7 +128,7 @@ async function planNetworkRemoval(
   return { steps, notes };
 }
 
-/** Otherwise the service would hold the host's released addresses until its agent returns. */
+/** Removes this host from the service, which would otherwise hold the host's released addresses until its agent returns. */
 async function planHostRemoval({ client, settings: { host } }: Service): Promise<Plan> {
   if (!(await ifPermitted(client.tokens.list())))
     return { steps: [], notes: [`Retire this host as an admin: ippool host declare-dead ${shellWord(host)}`] };

@@ -21,7 +21,7 @@ interface Fault {
   readonly remedy: string;
 }
 
-/** Lets systemd run `ippool --version` with the settings of a unit. A unit with another program is the user's concern. */
+/** Has systemd run `ippool --version` with a unit's settings, and returns any fault. A unit that runs another program is not checked. */
 export async function programFault(unitText: string, programs: Programs): Promise<Fault | undefined> {
   const program = valuesIn(unitText, 'ExecStart')[0]?.split(' ')[0];
   if (program !== LOCAL.program && program !== PACKAGE.program) return undefined;

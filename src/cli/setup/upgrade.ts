@@ -15,8 +15,8 @@ import { hasSystemd } from './systemd.ts';
 import { requireRunnable } from './unit-program.ts';
 
 /**
- * Moves this host to the installed version. It needs neither a token nor the service, starts no stopped service or agent, and leaves
- * dnsmasq and the hypervisor running, so the package can run it unattended.
+ * Upgrades this host's setup to the installed version. It needs neither a token nor the service, starts no stopped service or agent, and
+ * leaves dnsmasq and the hypervisor running, so the package can run it unattended.
  */
 export async function planUpgrade(programs: Programs): Promise<Plan> {
   if (!hasSystemd())
@@ -27,7 +27,7 @@ export async function planUpgrade(programs: Programs): Promise<Plan> {
   const migration = isBound || record.has_service ? recordSteps(record) : [];
   const shadow = shadowingProgram();
   return joined(
-    // Only an older record lacks these units. Otherwise, the user has turned them off.
+    // Start the checksum units only when migrating an older record. With a current record, a stopped unit was turned off by the user.
     planOf(
       migration.length > 0
         ? await checksumSteps(record.segments, programs)
@@ -50,7 +50,7 @@ async function agentUpgradeSteps(programs: Programs): Promise<Step[]> {
   return [...unit.updateSteps(), unit.launchStep('Restart')];
 }
 
-/** Older hooks work with this agent, so an obstacle here must not hold up the rest of the upgrade. */
+/** Older hooks work with this agent, so a failure here becomes a note, and does not block the rest of the upgrade. */
 async function planHookUpgrade(programs: Programs): Promise<Plan> {
   try {
     const settings = readSettings();

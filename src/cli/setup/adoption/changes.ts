@@ -14,7 +14,11 @@ export function rangeSteps({ cidr, vrf, forNewVms, needsLimit }: Subnet, { clien
   return needsLimit ? [{ text, run: () => limitRanges(client, { network: cidr, vrf }, forNewVms) }] : [];
 }
 
-/** Records the address of a NIC with its MAC, by which the service recognizes the VM. @param all none has a conflict */
+/**
+ * Returns the step that records a NIC's address with its MAC, by which the service recognizes the VM.
+ *
+ * @param all all findings that are adopted, none of which has a conflict
+ */
 export function allocationSteps(finding: Finding, all: readonly Finding[], { client, host }: Site): Step[] {
   const { vm, mac, ip, subnet, sources } = finding;
   if (ip === undefined) return [];
@@ -27,7 +31,7 @@ export function allocationSteps(finding: Finding, all: readonly Finding[], { cli
   }
   const vm_id = ownerOf(finding, all);
   const reservation = holder ? undefined : subnet.reservationAt(ip);
-  // A stopped VM that answers is running on another host, which must be able to take it.
+  // If a stopped VM answers at its address, it is running on another host. Leave the host unset, so that the other host can claim it.
   const isHere = vm.isRunning || !sources.includes('neighbor');
   const run = async () => {
     const nic = reservation?.vm_id ? reservation.nic : await nicName(client, vm_id, mac);
@@ -38,7 +42,7 @@ export function allocationSteps(finding: Finding, all: readonly Finding[], { cli
   return [{ text: `Allocate ${ip} to ${vm.name}, which has it`, run }];
 }
 
-/** Keeps new VMs from the addresses of other clients, such as the VMs of other hosts. */
+/** Reserves the addresses of other clients, such as the VMs of other hosts, so that new VMs do not get them. */
 export function reservationSteps(subnet: Subnet, others: readonly Clue[], { client }: Site): Step[] {
   return others
     .filter(({ ip }) => subnet.isOffered(ip))
@@ -50,7 +54,10 @@ export function reservationSteps(subnet: Subnet, others: readonly Clue[], { clie
     });
 }
 
-/** The token of a host cannot change a network, and does not see the imported VMs that would have changed the plan. */
+/**
+ * Adds advice to a step's 403 and 409 errors. A host's token cannot change a network, and cannot see imported VMs, so a plan made with it
+ * may conflict with them.
+ */
 export function withTokenAdvice(step: Step): Step {
   const run = async () => {
     try {

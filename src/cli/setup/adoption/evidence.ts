@@ -20,13 +20,13 @@ export interface ExistingVm {
   /** Its UUID. */
   readonly id: string;
   readonly name: string;
-  /** Proxmox's number for it, which a sheet may use instead of its name. */
+  /** The VM's number in Proxmox, which an imported spreadsheet may use instead of its name. */
   readonly vmid?: string;
   readonly isRunning: boolean;
   readonly macs: readonly string[];
-  /** What its configuration and its guest agent say. A guest without an agent is not an error. */
+  /** Returns the addresses in the VM's configuration and from its guest agent. A missing guest agent is not an error. */
   readonly clues: () => Promise<Clue[]>;
-  /** A command without which the VM does not use ippool. */
+  /** Set if the VM lacks the hookscript, and so does not use ippool: the command that adds it. */
   readonly missingHook?: string | undefined;
 }
 
@@ -57,7 +57,10 @@ export async function fileClues(
   });
 }
 
-/** Names the last lease of each NIC of which nothing newer is known. It is no clue, because another machine may have the address by now. */
+/**
+ * Returns a note for each NIC that has only an expired lease. Such a lease is not used as a clue, because another machine may have the
+ * address by now.
+ */
 export function lastLeaseNotes(
   vms: readonly ExistingVm[],
   expired: readonly Lease[],
@@ -81,7 +84,7 @@ export interface GuestAddress {
   readonly prefixLength: unknown;
 }
 
-/** A guest can report anything, so it is only believed about its own NICs. */
+/** A guest can report anything, so only the addresses of its own NICs are accepted. */
 export function guestAgentClues(reported: readonly GuestAddress[], macs: readonly string[]): Clue[] {
   return reported.flatMap((address): Clue[] => {
     const [ip, mac] = [canonicalAddress(address.ip), parseMac(address.mac)];

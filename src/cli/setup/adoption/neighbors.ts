@@ -3,7 +3,7 @@ import { type Cidr, formatCidr, parseCidr } from '../../../net/cidr.ts';
 import type { Segment } from '../record.ts';
 import { refusal } from '../steps.ts';
 
-/** A /20 takes less than three minutes. A /16 would use up most of the hour that a join secret lasts. */
+/** The largest subnet that is swept without --sweep. A /20 takes under three minutes; a /16 would take most of a join secret's hour. */
 const SHORTEST_UNASKED_PREFIX = 20;
 
 export interface Neighbor {
@@ -11,7 +11,7 @@ export interface Neighbor {
   readonly mac: string;
 }
 
-/** Asks every IPv4 address of a bridge who has it. A host rarely talks to its guests, so its neighbor table lacks most of them. */
+/** Probes every IPv4 address of a bridge's subnets. A host rarely talks to its guests, so its neighbor table lacks most of them. */
 export async function sweepBridge(segment: Segment): Promise<Neighbor[]> {
   try {
     return await sweepSubnets(segment);
@@ -20,7 +20,9 @@ export async function sweepBridge(segment: Segment): Promise<Neighbor[]> {
   }
 }
 
-/** As {@link sweepBridge}, for a user who has not asked for it. @returns the answers, or why there are none, with the remedy */
+/**
+ * Like {@link sweepBridge}, for a user who has not passed --sweep. Returns the neighbors, or else a text with the reason and the remedy.
+ */
 export async function sweepUnasked(segment: Segment): Promise<Neighbor[] | string> {
   const large = subnetsOf(segment).find(({ prefixLength }) => prefixLength < SHORTEST_UNASKED_PREFIX);
   if (large) return `Probing ${formatCidr(large)} takes long: add --sweep to do it anyway`;

@@ -20,7 +20,7 @@ export interface AdoptionRow {
   readonly conflict: string | null;
 }
 
-/** How many other clients a note lists. */
+/** The maximum number of other clients that a note lists. */
 const LISTED = 10;
 
 const TABLE: Listed<AdoptionRow> = {
@@ -53,7 +53,13 @@ export function conflictError(conflicts: readonly Finding[]): PoolError {
   return new PoolError('precondition_failed', text, { vms: conflicts.map(rowOf) });
 }
 
-/** @param kept those of the findings whose addresses are recorded @param others the other clients of the old DHCP server */
+/**
+ * Returns the notes for the user about an adoption.
+ *
+ * @param kept the findings whose addresses are recorded in ippool
+ *
+ * @param others the other clients of the old DHCP server
+ */
 export function notesOf(findings: readonly Finding[], kept: readonly Finding[], others: readonly Clue[]): string[] {
   const rest = findings.filter((each) => !kept.includes(each));
   const unknown = rest.filter(({ ip }) => ip === undefined);
@@ -80,7 +86,10 @@ export function notesOf(findings: readonly Finding[], kept: readonly Finding[], 
   return notes;
 }
 
-/** A stopped VM may be the leftover of a migration, so another host is no conflict. If its address answers, it does run elsewhere. */
+/**
+ * Returns advice for stopped VMs that ippool has on another host. That is not a conflict, because a migration may have left the definition
+ * behind. A VM whose address answers gets no advice, because it really runs elsewhere.
+ */
 export function otherHostNotes(kept: readonly Finding[], host: string): string[] {
   const notes = kept.flatMap(({ vm, recorded, sources }) =>
     recorded && !sources.includes('neighbor') ? (otherHostAdvice(vm.name, recorded, host) ?? []) : [],
@@ -100,7 +109,10 @@ function sourceOf({ sources, by_name }: AdoptionRow): string {
   return `${sources.join(', ') || 'nothing found'}${by_name ? ' (by name)' : ''}`;
 }
 
-/** Setup does not change what an existing network tells its guests, and an imported network tells them nothing. */
+/**
+ * Suggests a command if an existing network lacks the wanted gateway, domain, or DNS servers, as an imported network does. Setup does not
+ * change these settings itself.
+ */
 export function settingsNotes({ networks, vrf }: Segment, site: Site): string[] {
   return networks.flatMap(({ cidr, gateway = 'none', domain, dns_servers }) => {
     const network = findNetwork(site.networks, cidr, vrf);

@@ -15,7 +15,7 @@ import { Join } from './join.ts';
 
 export const JOIN_KEY_PATH = join(SETTINGS_FOLDER, 'join.key');
 
-/** The join that `--join` or `--join-file` asks for; undefined: none. @throws PoolError, ApiError */
+/** Opens the join that `--join` or `--join-file` asks for, or returns undefined without these flags. @throws PoolError, ApiError */
 export async function joinOf(input: Input, env: NodeJS.ProcessEnv): Promise<Join | undefined> {
   const secret = secretIn(input);
   if (!secret) return undefined;
@@ -25,7 +25,7 @@ export async function joinOf(input: Input, env: NodeJS.ProcessEnv): Promise<Join
       `This host has been set up as ${former.host}, but the join secret is for ${secret.host}. Get one from: ippool host add ${shellWord(former.host)}`,
     );
   const fileOf = (name: string) => input.text(name) ?? setIn(env, `IPPOOL_${name.toUpperCase()}`);
-  // IPPOOL_CACERT may still name the CA that was lost.
+  // If the secret has a fingerprint, ignore IPPOOL_CACERT: it may still name an old CA that the service has lost.
   const cacert = secret.fingerprint === undefined ? fileOf('cacert') : input.text('cacert');
   const files = { cacert, cert: fileOf('cert') ?? former?.cert_file, key: fileOf('key') ?? former?.key_file };
   return Join.open(secret, {
@@ -38,7 +38,7 @@ export async function joinOf(input: Input, env: NodeJS.ProcessEnv): Promise<Join
   });
 }
 
-/** A file may contain the whole line that `host add` prints. @throws PoolError `usage` */
+/** Reads the join secret from the flags. The text may be the whole command that `host add` prints. @throws PoolError `usage` */
 export function secretIn(input: Input): JoinSecret | undefined {
   const file = input.text('join-file');
   const text = file === undefined ? input.text('join') : readText(file, '--join-file');

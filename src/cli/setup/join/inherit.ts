@@ -25,18 +25,21 @@ interface Joining {
 
 interface Inherited {
   readonly segment: Segment;
-  /** Undefined: the usual default, or the flag. */
+  /** The inherited filter mode. If it is undefined, `--filter` or the usual default applies. */
   readonly filter?: FilterMode | undefined;
   readonly notes: readonly string[];
 }
 
-/** The setting applies to all bridges of a host, so only a new host takes it. */
+/** Whether to inherit --all-guests. That setting applies to all bridges of a host, so only a host without bindings inherits it. */
 export function inheritsAllGuests({ input, others, former }: Pick<Joining, 'input' | 'others' | 'former'>): boolean {
   const isOpen = former.bindings.length === 0 && input.switch('all-guests') === undefined;
   return isOpen && others.some(({ settings }) => settings.all_guests);
 }
 
-/** Where the other hosts disagree, a switch is on if any of them has it, and the filter only reports. */
+/**
+ * Applies the other hosts' settings to a new segment. If they disagree, a switch is on if any host has it on, and the filter gets its
+ * default mode, `report`.
+ */
 export async function inherit(segment: Segment, networks: readonly Network[], joining: Joining): Promise<Inherited> {
   const { input, hypervisor, former } = joining;
   const ids = withCurrentCidrs(segment, networks).networks.map(
@@ -66,7 +69,10 @@ export async function inherit(segment: Segment, networks: readonly Network[], jo
   };
 }
 
-/** A filter that has not watched the running guests could cut them off. */
+/**
+ * Lowers the inherited filter mode if necessary: to `off` if the filter cannot work here, and to `report` if guests are running, because
+ * enforcing could cut off guests that the filter has not watched yet.
+ */
 async function possibleFilter(
   wanted: FilterMode | undefined,
   segment: Segment,

@@ -16,10 +16,10 @@ const TIMEOUT_MS = 30_000;
 
 interface ThisHost {
   readonly tls: ClientTls;
-  /** The marks of its hardware. */
+  /** The identifiers of this machine's hardware, from `readMachine`. */
   readonly machine: readonly string[];
   readonly keyPath: string;
-  /** Whether it has an agent's settings. */
+  /** Whether the agent's settings file exists. */
   readonly isSetUp: boolean;
   /** The agent's current token. */
   readonly storedSecret: string | undefined;
@@ -47,7 +47,7 @@ export class Join {
     this.location = location;
     this.#thisHost = thisHost;
     this.#key = textOf(thisHost.keyPath)?.trim() || randomBytes(32).toString('hex');
-    // A clone of this disk has the key, but other marks.
+    // Include the hardware identifiers, so that a clone of this disk, which has the same key, derives different secrets.
     const derive = (purpose: string) =>
       `ipp_${createHmac('sha256', this.#key)
         .update([purpose, token, ...thisHost.machine].join(' '))
@@ -77,7 +77,7 @@ export class Join {
     return { ...this.#thisHost.tls, ca: this.location.ca };
   }
 
-  /** How the other hosts serve the networks of the secret. */
+  /** The settings of the other hosts that serve the join secret's networks. */
   get others(): OtherHosts['hosts'] {
     return this.#others;
   }
@@ -86,13 +86,13 @@ export class Join {
     return this.#stage === 'finished';
   }
 
-  /** Whether {@link firstSteps} will end a token that the agent still uses. */
+  /** Whether {@link firstSteps} will revoke a token that the agent still uses. */
   async endsStoredToken(): Promise<boolean> {
     const { storedSecret = '' } = this.#thisHost;
     return this.#stage === 'created' && /^[!-~]+$/.test(storedSecret) && this.#isValid(storedSecret);
   }
 
-  /** These must run before any other change. Plan again afterwards. */
+  /** Returns the step that claims the join secret. It must run before any other change, and the caller must plan again afterwards. */
   firstSteps(): Step[] {
     const run = async () => {
       this.#saveKey();
@@ -107,7 +107,13 @@ export class Join {
     return this.isFinished ? [] : [{ text: 'Revoke the join secret', run }];
   }
 
-  /** The host's token will have exactly the networks of the secret. @param covered those networks @throws PoolError */
+  /**
+   * Refuses a segment with a network that the join secret does not cover, because the host's token gets exactly the secret's networks.
+   *
+   * @param covered the networks of the secret
+   *
+   * @throws PoolError
+   */
   requireNetworks(segment: Segment, covered: readonly Network[]): void {
     const { networks, vrf } = withCurrentCidrs(segment, covered);
     const missing = networks.find(({ cidr }) => !findNetwork(covered, cidr, vrf));
@@ -131,7 +137,8 @@ export class Join {
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       if (error.code === 'host_conflict' && !isDryRun) {
-        // Only a real claim records this machine for `host replace`. It fails too, unless that command has just run.
+        // Repeat the claim without a dry run, because only then does the service record this machine for `host replace`. This claim also
+        // fails, unless `host replace` has just been run.
         await this.#claim({ dryRun: false });
         this.#saveKey();
       } else if (error.code !== 'unauthorized') throw error;
@@ -178,7 +185,9 @@ export class Join {
   }
 }
 
-/** Includes the ranges, because guests with a static configuration may use the other addresses. */
+/**
+ * Returns the command that creates a network. It includes the ranges, because guests with a static configuration may use other addresses.
+ */
 function creationOf({ cidr, vrf, gateway, ranges, domain, dns_servers }: Segment['networks'][number]): string {
   const sticky = `${STICKY_DAYS}d`;
   const values = { vrf, gateway, range: ranges?.join(), domain, 'dns-servers': dns_servers?.join(), sticky };

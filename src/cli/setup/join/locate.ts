@@ -10,16 +10,17 @@ const TIMEOUT_MS = 10_000;
 export interface Location {
   /** One URL for each node. */
   readonly servers: readonly string[];
-  /** A node that has passed the check. */
+  /** The URL of a node that has passed the check. */
   readonly server: string;
-  /** In PEM format; undefined: the public CAs. */
+  /** The CA certificate in PEM format. If it is undefined, the public CAs are trusted. */
   readonly ca: string | undefined;
 }
 
 /**
- * Finds the URLs at which this host reaches the service, and checks its certificate. It sends no secret.
+ * Finds the URLs at which this host reaches the service, and checks the service's certificate. It sends no secret.
  *
- * @param tls its CA, if any, replaces the one in the secret
+ * @param tls the TLS options; a CA in them replaces the CA in the join secret
+ *
  * @throws PoolError if no URL passes
  */
 export async function locate(secret: Omit<JoinSecret, 'token'>, tls: ClientTls): Promise<Location> {
@@ -52,7 +53,7 @@ async function check(
   let ca = tls.ca?.toString() ?? included;
   try {
     if (ca === undefined && fingerprint !== undefined) ca = await caWithFingerprint(server, fingerprint, tls);
-    // Unlike a probe, this request also shows whether the service accepts the name in the URL.
+    // Unlike a health check, this request also shows whether the service accepts the host name in the URL.
     await new Client({ server, fetch: nodeFetch(undefined, { ...tls, ca }), timeout: TIMEOUT_MS }).networks.list();
     return new Unreachable(server, 'that service has no tokens, so the secret is not from there');
   } catch (error) {

@@ -9,7 +9,7 @@ export async function existingVms(libvirtd: Libvirtd, segment: Segment): Promise
     ...parseNetwork(live),
     xml: live,
   }));
-  // A libvirt network may be only another name for the bridge. The definition of a stopped domain then has only that name.
+  // A libvirt network may be only an alias for the bridge. The definition of a stopped domain then names the network, not the bridge.
   const aliases = networks.filter(({ bridge }) => bridge === segment.bridge);
   const leadsToBridge = (network?: string, portGroup?: string) =>
     aliases.some(({ name, xml }) => name === network && !isTagging(xml, portGroup));

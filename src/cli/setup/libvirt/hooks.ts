@@ -8,7 +8,7 @@ import { type Plan, refusal, type Step } from '../steps.ts';
 
 const FOLDER = '/etc/libvirt/hooks';
 export const HOOK_PATHS: readonly string[] = [join(FOLDER, 'qemu.d/ippool'), join(FOLDER, 'network.d/ippool')];
-/** libvirt would run a file that is only renamed inside qemu.d. */
+/** The folder to which replaced hooks are moved. Renaming them inside qemu.d is not enough, because libvirt would still run them. */
 const REPLACED = join(SETTINGS_FOLDER, 'replaced-hooks');
 const DAEMONS: readonly string[] = ['libvirtd', 'virtqemud', 'virtnetworkd'];
 
@@ -17,7 +17,10 @@ const COPY = /^# +vm-hook\.sh start VM_ID/m;
 /** The lines of the wrapper in docs/reference/generic-hook.md: comments, variables, and the call. */
 const WRAPPER_LINE = /^\s*(?:#.*|(?:export +)?IPPOOL_\w+.*|(?:exec +)?\S*vm-hook\.sh "\$@"\s*)?$/;
 
-/** Installs the agent's hook, in place of config/vm-hook.sh: the two would allocate twice, and that one releases at every stop. */
+/**
+ * Installs the agent's hook in place of config/vm-hook.sh. With both, a VM would get two allocations, and vm-hook.sh releases its address
+ * at every stop.
+ */
 export function planHooks(settings: AgentSettings): Plan {
   const replaced = oldHooks();
   const mixed = replaced.find((name) => !isOnlyOldHook(textOf(join(FOLDER, name)) ?? ''));
@@ -77,7 +80,7 @@ function isOnlyOldHook(text: string): boolean {
   return COPY.test(text) || text.split('\n').every((line) => WRAPPER_LINE.test(line));
 }
 
-/** Includes symbolic links that lead nowhere. */
+/** Lists the QEMU hooks in a folder, including dangling symbolic links. */
 function qemuHooksIn(folder: string): string[] {
   const several = existsSync(join(folder, 'qemu.d')) ? readdirSync(join(folder, 'qemu.d')) : [];
   const names = ['qemu', ...several.map((name) => join('qemu.d', name))];
@@ -92,7 +95,7 @@ function moveStep(from: string, to: string): Step {
   return { text: `Move ${from} to ${to}`, run };
 }
 
-/** libvirt looks for new hooks when it starts and at SIGHUP, which leaves its guests alone. */
+/** Sends SIGHUP to libvirt, which looks for new hooks only then and at its start. Running guests are not affected. */
 function reloadDaemons(): void {
   for (const daemon of DAEMONS) {
     const pid = Number(textOf(`/run/${daemon}.pid`));

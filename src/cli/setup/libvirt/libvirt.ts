@@ -1,3 +1,10 @@
+/*
+ * This folder implements `Hypervisor` for libvirt. A segment is a new NAT network (new-network.ts), an adopted libvirt network
+ * (adoption.ts), or a plain bridge. Setup "binds" a libvirt network by editing its XML (network-xml.ts), so that its dnsmasq serves the
+ * agent's files instead of libvirt's own DHCP ranges; former-dhcp.ts restores those ranges in an undo. hooks.ts installs the hooks, and
+ * `Libvirtd` wraps virsh.
+ */
+
 import { isDeepStrictEqual } from 'node:util';
 import type { Network } from '../../../client/client.ts';
 import { formatCidr } from '../../../net/cidr.ts';
@@ -60,7 +67,7 @@ export class Libvirt implements Hypervisor {
     return newNetworkSegment(input, {
       onHost: [
         ...links.flatMap(({ addresses }) => addresses.map(({ cidr }) => formatCidr(cidr))),
-        // A VPN replaces the default route with two routes of the length 1.
+        // Ignore /1 routes: a VPN replaces the default route with two of them, which would overlap every subnet.
         ...routes.flatMap(({ to }) => (to && to.prefixLength > 1 ? formatCidr(to) : [])),
         ...definitions.flatMap(({ prefixes }) => prefixes.map(({ cidr }) => cidr)),
         ...segments.flatMap((segment) => segment.networks.map(({ cidr }) => cidr)),
@@ -164,8 +171,9 @@ export class Libvirt implements Hypervisor {
   }
 
   /**
-   * The options of dnsmasq change only when the network restarts. libvirt then creates a new bridge, and leaves the running guests
-   * detached. If the network does not start with the new definition, it starts with the old one.
+   * Returns a step that redefines a network and restarts it if it is active, because dnsmasq's options change only at a restart. libvirt
+   * then creates a new bridge and leaves the running guests detached, so the step reattaches them. If the network does not start with the
+   * new definition, the old one is restored.
    */
   async #redefineStep(
     text: string,

@@ -7,9 +7,9 @@ const URI = 'qemu:///system';
 
 export interface LibvirtNetwork {
   readonly name: string;
-  /** As it runs; undefined: it is stopped. */
+  /** The XML of the running network, or undefined if it is stopped. */
   readonly live: string | undefined;
-  /** As it will start next. */
+  /** The persistent XML, which applies at the network's next start. */
   readonly stored: string;
   readonly isPersistent: boolean;
   readonly isAutostarted: boolean;
@@ -60,7 +60,7 @@ export class Libvirtd {
     return paused.includes(uuid) ? (await this.#each('domname', [uuid])).get(uuid) : undefined;
   }
 
-  /** The names of those of some domains that libvirt starts at boot. */
+  /** Returns the names of the domains among `uuids` that libvirt starts at boot. */
   async autostartedAmong(uuids: readonly string[]): Promise<string[]> {
     const all = await this.#virsh.uuids('list', deadline(), '--all --autostart');
     const definitions = await this.#each(
@@ -72,7 +72,7 @@ export class Libvirtd {
 
   /** The addresses that the guest agent of a running domain reports; empty if it has no agent. */
   async guestAddresses(uuid: string): Promise<GuestAddress[]> {
-    // This needs a connection that may write. Unlike qemu-agent-command, it does not mark the domain as tainted.
+    // This command needs a read-write connection. Unlike qemu-agent-command, it does not mark the domain as tainted.
     const command = ['domifaddr', uuid, '--source', 'agent', '--full'];
     const { stdout } = await this.#programs.attempt('virsh', '--quiet', '--connect', URI, ...command);
     const rows = [...stdout.matchAll(/ (\S{17}) +ipv[46] +([^\s/]+)\/(\d+)/g)];
@@ -87,7 +87,7 @@ export class Libvirtd {
     return this.#virsh.change(command, network, deadline());
   }
 
-  /** Leaves out an object that has just been deleted. */
+  /** Runs a command for each UUID, and returns the outputs by UUID. An object that has just been deleted is left out. */
   async #each(command: string, uuids: readonly string[]): Promise<Map<string, string>> {
     const { outputs } = await this.#virsh.each(command, uuids, deadline());
     return new Map([...outputs].filter(([, xml]) => xml !== ''));

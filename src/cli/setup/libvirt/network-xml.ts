@@ -11,12 +11,12 @@ import { restoreDhcp } from './former-dhcp.ts';
 
 const NAMESPACE = 'http://libvirt.org/schemas/network/dnsmasq/1.0';
 
-/** Without this option, libvirt tells guests only to make up IPv6 addresses, and most never ask DHCP for theirs. */
+/** Without this option, libvirt tells guests only to autoconfigure IPv6 addresses (SLAAC), and most of them never ask DHCPv6. */
 export const ANNOUNCE_DHCPV6 = 'enable-ra';
 
 /** What setup needs to know beyond the provider's `parseNetwork`. */
 export interface NetworkFacts {
-  /** `none` for an isolated network. */
+  /** The forward mode, or `none` for an isolated network. */
   readonly forward: string;
   readonly domain: string | undefined;
   readonly hasDns: boolean;
@@ -51,7 +51,7 @@ export function includeOption(folder: string): string {
   return `conf-file=${join(folder, 'ippool.conf')}`;
 }
 
-/** A bound NAT network, whose host has the first address of each subnet. */
+/** Returns the XML of a new, bound NAT network. The host gets the first address of each subnet. */
 export function newXml(segment: Segment): string {
   const { libvirt_network: name = '', bridge, networks } = segment;
   const domain = networks[0]?.domain;
@@ -69,14 +69,15 @@ export function newXml(segment: Segment): string {
     }),
   ]);
   if (domain) {
-    // With a domain, dnsmasq would also serve the short name of each lease, and search all names for each one at every new lease.
+    // Without `dhcp-fqdn`, a dnsmasq with a domain also serves the short name of each lease, and compares all names with each other at
+    // every new lease.
     const option = new XmlElement('dnsmasq:option', { value: 'dhcp-fqdn' });
     root.children.push(new XmlElement('dnsmasq:options', {}, [option]));
   }
   return boundXml(format(root), segment);
 }
 
-/** A definition without its own DHCP and with the agent's. Everything else stays. */
+/** Removes a network's own DHCP settings from its XML, and makes its dnsmasq read the agent's files. Everything else is kept. */
 export function boundXml(xml: string, segment: Segment): string {
   const root = parse(unboundXml(xml, { ...segment, former_dhcp: {} }));
   for (const ip of below(root, 'ip')) remove(ip, below(ip, 'dhcp'));
@@ -88,7 +89,7 @@ export function boundXml(xml: string, segment: Segment): string {
   return format(root);
 }
 
-/** The reverse of {@link boundXml}. It keeps what has been edited since. */
+/** Reverses {@link boundXml}, and keeps any edits that were made since. */
 export function unboundXml(xml: string, segment: Segment): string {
   const root = parse(xml);
   for (const options of below(root, 'dnsmasq:options')) {

@@ -8,11 +8,11 @@ export const DEFAULT_NAME = 'ippool';
 const DEFAULT_DOMAIN = 'vm.internal';
 const NAME = /^[A-Za-z0-9][\w.-]{0,59}$/;
 
-/** What a new network must stay clear of. */
+/** The subnets and bridge names that a new network must avoid. */
 interface Taken {
   /** The subnets of this host's interfaces, routes, and libvirt networks. */
   readonly onHost: readonly string[];
-  /** Those of ippool's networks, which only the default avoids. */
+  /** The CIDRs of ippool's networks. Only the default subnet avoids them; `--cidr` may overlap them. */
   readonly inService: readonly string[];
   readonly bridges: readonly string[];
 }

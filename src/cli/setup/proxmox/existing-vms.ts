@@ -49,7 +49,7 @@ async function askGuest({ kind, vmid, options }: VmConfig, programs: Programs): 
     return guestAddressesIn((await programs.attempt('qm', 'guest', 'cmd', vmid, 'network-get-interfaces')).stdout);
   }
   if (programs.find('lxc-attach') === undefined) return [];
-  // This runs the node's own program, as Proxmox does when it changes a container's address.
+  // Enter only the container's network namespace, and run the node's own `ip`, as Proxmox does when it changes a container's address.
   const { stdout } = await programs.attempt(
     'lxc-attach',
     '-n',

@@ -1,10 +1,10 @@
-// Proxmox's firewall drops all that a node's rules do not accept. DHCPfwd, DHCPv6, and DNS are macros of pve-firewall(8).
+// Proxmox's firewall drops all traffic that a node's rules do not accept. DHCPfwd, DHCPv6, and DNS are macros of pve-firewall(8).
 import { parseCidr } from '../../../net/cidr.ts';
 
 /**
- * The rules that let guests reach dnsmasq. Those for DHCP have no source, because a first request comes from 0.0.0.0.
+ * Returns the rules that let guests reach dnsmasq. The DHCP rules have no source, because a first request comes from 0.0.0.0.
  *
- * @param networks as a binding lists them. Setup uses CIDRs, but a user may have written names
+ * @param networks the networks of a binding; setup writes CIDRs there, but a user may have written names
  */
 export function guestRules(bridge: string, networks: readonly string[]): string[] {
   const rules = networks.flatMap((text) => {

@@ -3,10 +3,12 @@ import { flagError } from '../../parse/input.ts';
 import type { Link } from '../links.ts';
 
 /**
- * The VLAN of a bridge that a link reaches: as the interface of that VLAN, or as a bridge with such an interface among its ports.
+ * Returns the bridge and the VLAN tag that the link `wanted` is connected to. The link is either that VLAN's interface, or a bridge that
+ * has such an interface as a port.
  *
  * @returns undefined for any other link
- * @throws PoolError if `wanted` stands for a VLAN, but would not reach the guests with its tag
+ *
+ * @throws PoolError if `wanted` names a VLAN, but would not reach the guests that have its tag
  */
 export function vlanOf(links: readonly Link[], wanted: string): Vlan | undefined {
   const bridgeNamed = (name: string | undefined) => links.find((link) => link.name === name && link.isBridge);

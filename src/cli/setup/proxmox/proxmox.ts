@@ -72,7 +72,7 @@ export class Proxmox implements Hypervisor {
     const vlan = (await switchVlanOf(this.#programs, links, bridge)) ?? vlanOf(links, bridge);
     const servable = links.map((link) => (vlan && link.name === bridge ? { ...link, isBridge: true } : link));
     const segment = bridgeSegment(bridge, input, { links: servable, routes, networks });
-    // Earlier releases do not know the field, and need none if the name says the same.
+    // Omit `vlan` if the bridge's name implies it, so that earlier releases, which do not know the field, can still read the record.
     return vlan && !isDeepStrictEqual(vlan, vlanInName(bridge)) ? { ...segment, vlan } : segment;
   }
 
@@ -109,7 +109,7 @@ export class Proxmox implements Hypervisor {
 
   planHooks(settings: AgentSettings): Plan {
     const { node } = this.cluster;
-    // The agent recognizes the other nodes of its cluster by such names.
+    // The agent recognizes the other nodes of its cluster by host names of the form NODE or NODE.DOMAIN.
     if (!`${settings.host}.`.startsWith(`${node}.`))
       throw flagError(
         'host',
@@ -127,7 +127,7 @@ export class Proxmox implements Hypervisor {
     return removeSteps(sharedFolderOf(this.cluster.node));
   }
 
-  /** Proxmox refuses to start a VM whose hookscript is missing. */
+  /** Removes the hookscript from the guests before deleting its file, because Proxmox refuses to start a VM whose hookscript is missing. */
   hookRemovalSteps(): Step[] {
     const detachments = this.vms
       .filter(({ options }) => options.hookscript === HOOKSCRIPT)

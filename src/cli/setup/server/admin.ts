@@ -31,7 +31,7 @@ export class Admin {
     this.secret = secret ?? saved ?? newSecret();
   }
 
-  /** A dry run does not start the service, and assumes that it is empty. */
+  /** Returns a stand-in for a dry run, which does not start the service and assumes that it has no tokens. */
   static ofStoppedService({ host, users }: ServiceSettings): Admin {
     return new Admin((token) => new Client({ server: urlOf('http', host, users.port), token }), []);
   }
@@ -57,12 +57,12 @@ export class Admin {
     );
   }
 
-  /** Works once {@link firstTokenSteps} have run. */
+  /** A client with the admin token. It works only after {@link firstTokenSteps} have run. */
   get client(): Client {
     return this.#connect(this.secret);
   }
 
-  /** @param own the host that setup reconnects @throws PoolError if another host is online */
+  /** @param own the name of this host, which is ignored because setup reconnects it @throws PoolError if another host is online */
   async requireNoOtherHosts(own: string | undefined, remedy: string): Promise<void> {
     const hosts = await (this.tokens.length > 0 ? this.client : this.#connect()).hosts.list();
     const names = hosts.filter(({ name, status }) => status === 'online' && name !== own).map(({ name }) => name);
@@ -104,7 +104,10 @@ export function secretIn(path: string): string | undefined {
   return SECRET.exec(textOf(path)?.trim() ?? '')?.[0];
 }
 
-/** The user may have changed the certificate's settings since the service started, so the former CA is trusted too. */
+/**
+ * Returns a function that connects to the running service. It also trusts the former CA, because the user may have changed the
+ * certificate's settings since the service started.
+ */
 async function connectorOf(settings: ServiceSettings): Promise<Connect> {
   const { host, users } = settings;
   const hasTls = (await servedCertificate(urlOf('https', host, users.port), TIMEOUT_MS)) !== undefined;

@@ -24,7 +24,7 @@ export async function backupTokenSteps(admin: Admin): Promise<Step[]> {
   const former = textOf(BACKUP_SETTINGS) ?? '';
   const variables: NodeJS.ProcessEnv = parseEnv(former);
   if (await admin.accepts(variables.IPPOOL_TOKEN)) return [];
-  // An existing token may be in use on another machine.
+  // Choose an unused name, because an existing backup token may be in use on another machine.
   let name = 'backup';
   for (let number = 2; admin.tokens.includes(name); number++) name = `backup-${number}`;
   const others = former.replaceAll(/^\s*IPPOOL_TOKEN=.*\n?/gm, '');
@@ -37,13 +37,17 @@ export async function backupTokenSteps(admin: Admin): Promise<Step[]> {
   ];
 }
 
-/** Makes one backup after any change, so that a mistake shows now and not at night. @param variables how to reach the service */
+/**
+ * Sets up the nightly backup. After any change, it also makes one backup, so that a mistake shows now and not at night.
+ *
+ * @param variables the variables with which the backup reaches the service
+ */
 export async function backupSteps(variables: Variables, admin: Admin, programs: Programs): Promise<Step[]> {
   const { service, timer } = backupUnits(programs);
   const changes = [...settingsSteps(variables), ...service.installSteps(), ...timer.installSteps()];
   const starts = await timer.startSteps(false);
   if (changes.length + starts.length === 0) return [];
-  // A new service beside older backups is probably about to be restored, and `ippool restore` picks the newest backup.
+  // Make no backup of a new service if older backups exist: one is probably about to be restored, and `ippool restore` picks the newest.
   if (admin.tokens.length === 0 && (await seriesIn(BACKUP_FOLDER)).length > 0) return [...changes, ...starts];
   return [...changes, { ...service.launchStep('Start'), text: `Make a backup in ${BACKUP_FOLDER}` }, ...starts];
 }

@@ -21,7 +21,10 @@ interface OwnServer {
   readonly caFile: string | undefined;
 }
 
-/** If this machine's service has TLS, a hypervisor's setup uses it even without a login, unless it names another service. */
+/**
+ * If this machine's service has TLS, adds its URL, CA, and admin token to the context, so that a hypervisor's setup can use it without a
+ * login. The context is unchanged if it names another service.
+ */
 export async function withOwnServer(context: Context): Promise<Context> {
   const { input, env } = context;
   const { port, ...flags } = input.flags;
@@ -47,7 +50,7 @@ function recordedServer(): OwnServer | undefined {
   return url === undefined ? undefined : { url, caFile: existsSync(PUBLIC_CA_PATH) ? PUBLIC_CA_PATH : undefined };
 }
 
-/** A service whose TLS was turned on by hand, if nothing names a service. @throws PoolError if its CA is unknown */
+/** Finds a local service whose TLS was turned on by hand, unless another setting names a service. @throws PoolError if its CA is unknown */
 async function configuredServer({ input, env }: Context): Promise<OwnServer | undefined> {
   const isNamed = (input.flags.server ?? setIn(env, 'IPPOOL_SERVER') ?? readAgent() ?? rootLogin(env)) !== undefined;
   const unit = serviceUnit(new Programs(env));

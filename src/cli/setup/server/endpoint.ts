@@ -27,7 +27,13 @@ export interface Endpoint {
   readonly ca: () => string | undefined;
 }
 
-/** @param givenCa from `--cacert` @throws PoolError if clients would not accept the user's certificate */
+/**
+ * Returns the URL and the CA with which local programs reach the service.
+ *
+ * @param givenCa the certificate from `--cacert`
+ *
+ * @throws PoolError if clients would not accept the user's certificate
+ */
 export async function endpointOf(config: Config, givenCa?: string): Promise<Endpoint> {
   const { tls, host, port } = config;
   const chain = certificatesIn(tls?.current.cert?.toString());

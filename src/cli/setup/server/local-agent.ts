@@ -24,7 +24,10 @@ export async function localAgent(port: number): Promise<AgentSettings | undefine
   return other === undefined && (await isThisService(server, port)) ? agent : undefined;
 }
 
-/** The agent gets its token at once, so that new VMs still start if a later step fails. */
+/**
+ * Returns the step that creates the agent's token. The agent is restarted with it at once, so that new VMs can still start if a later step
+ * fails.
+ */
 export async function agentTokenSteps(
   agent: AgentSettings,
   admin: Admin,
@@ -72,7 +75,7 @@ export async function planReconnection(endpoint: Endpoint, programs: Programs): 
   return { steps: [{ text: `Connect the agent to ${endpoint.url}`, run }], notes };
 }
 
-/** Orders the keys like the hypervisor's setup, which would otherwise write the file again. */
+/** Writes the keys in the same order as the hypervisor's setup, which would otherwise see a change and write the file again. */
 function writeSettings({ token_file, bindings, ...rest }: AgentSettings): void {
   writeFile(DEFAULT_SETTINGS_FILE, jsonText({ ...rest, token_file, bindings }));
 }

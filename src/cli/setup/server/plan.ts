@@ -1,4 +1,4 @@
-// `ippool setup server`. The order of the steps keeps the service closed: it gets its tokens before it listens for other hosts.
+// Plans `ippool setup server`. The steps create the tokens before the service listens for other hosts, so it is never open to everyone.
 import { X509Certificate } from 'node:crypto';
 import { serversOf } from '../../../agent/settings.ts';
 import { parseTlsNames, TLS_NAMES_RULE } from '../../../config/auto-tls.ts';
@@ -23,7 +23,7 @@ import type { Variables } from './variables.ts';
 /** The service as it should be after the setup. */
 export interface Goal {
   readonly settings: ServiceSettings;
-  /** From `--name`, now or earlier. */
+  /** The additional names of the service, from `--name` or from an earlier setup. */
   readonly names: readonly string[];
   readonly variables: Variables;
   readonly config: Config;
@@ -85,13 +85,13 @@ export async function planStart({ settings, names, config: { port } }: Goal, pro
 /** Plans everything after {@link planStart}. @throws PoolError, ApiError, Unreachable */
 export async function planServer(goal: Goal, { input, env }: Context, programs: Programs): Promise<Plan> {
   const { names, variables, config, endpoint, hasCa } = goal;
-  // The start may have changed the port.
+  // Read the settings again, because the steps of `planStart` may have changed the port.
   const settings = new ServiceSettings(programs);
   const isRunning = !input.on('dry-run') || (await settings.unit.isActive());
   const admin = isRunning ? await Admin.connect(settings, env) : Admin.ofStoppedService(settings);
   const agent = (await localAgent(goal.settings.users.port)) ?? (await localAgent(config.port));
   const isServed = isRunning && (await answersAt(endpoint));
-  // After an undo, hosts count as online for a while, and reconnect with the CA and the tokens that they have.
+  // After an undo, hosts still count as online for a while. They are not lost, because they reconnect with their existing CA and tokens.
   const isReopening = isLoopback(settings.host) && endpoint.ca() !== undefined;
   const keepsHosts = (isServed || isReopening) && admin.tokens.length > 0;
   if (isRunning && !keepsHosts && !input.on('force'))

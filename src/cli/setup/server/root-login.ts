@@ -26,7 +26,7 @@ export function loginStep({ url, ca }: Endpoint, token: string | undefined, env:
   };
 }
 
-/** Under `sudo -E`, HOME is another user's folder. Under cloud-init, it is not set. */
+/** Returns an environment with root's HOME. Under `sudo -E`, HOME is another user's folder, and under cloud-init, it is not set. */
 function rootEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   const isRoots = statSync(env.HOME ?? '', { throwIfNoEntry: false })?.uid === 0;
   return isRoots ? env : { HOME: userInfo().homedir };

@@ -1,3 +1,10 @@
+/*
+ * This folder implements `ippool setup server`, which opens this machine's service to other hosts with TLS, tokens, and nightly backups.
+ * plan.ts derives a `Goal` from the flags and the user's settings. `planStart` then starts the service on loopback, and `planServer`
+ * creates the tokens through `Admin`, restarts the service with its new `ServiceSettings`, and reconnects the local agent. `Endpoint` is
+ * the URL and the CA that local programs use, and undo.ts reverses the setup.
+ */
+
 import { X509Certificate } from 'node:crypto';
 import { clusterBackend } from '../../../config/cluster-backend.ts';
 import type { Context } from '../../command.ts';
@@ -57,7 +64,7 @@ function adviceFor({ config, endpoint, hasCa }: Goal): string[] {
   return [
     `Open TCP port ${port} in your firewall for the other hosts.`,
     `Local scripts need the URL ${endpoint.url} (IPPOOL_SERVER, or IPPOOL_URL in hooks)${ca}, and a token from ippool token create (IPPOOL_TOKEN). Root's ippool commands use the saved login.`,
-    // systemd makes the folder a symbolic link, which tar and cp would copy without the files.
+    // The advice has `/*`, because systemd makes the folder a symbolic link, which tar and cp would copy without the files.
     `Copy ${BACKUP_FOLDER}/* to another machine regularly.`,
     ...(autoTls ? [`Keep a private copy of the CA in ${autoTls.dir}, which backups do not contain.${sharing}`] : []),
   ];

@@ -16,7 +16,7 @@ import { textWith, type Variables, writeOrRemove } from './variables.ts';
 
 export class ServiceSettings {
   readonly unit: Unit;
-  /** The settings without setup's lines. */
+  /** The user's own settings, without the lines that setup has added. */
   readonly users: Config;
   readonly #programs: Programs;
 
@@ -40,7 +40,7 @@ export class ServiceSettings {
       throw refusal(`Setup cannot manage a service with ${setting}. Remove it from ${SETTINGS}, ${byHand}`);
   }
 
-  /** The address on which the service listens with the files as they are. */
+  /** The address on which the service listens according to its current settings files, including setup's lines. */
   get host(): string {
     return environmentOf(this.unit).IPPOOL_HOST || this.users.host;
   }
@@ -56,13 +56,13 @@ export class ServiceSettings {
     return { IPPOOL_TLS_AUTO: 'true', ...this.#extended('IPPOOL_TLS_NAME', names) };
   }
 
-  /** The variables that let other hosts connect. An address that the user has chosen for them stays. */
+  /** Returns the variables that let other hosts connect. If the user has already chosen a non-loopback address, it is kept. */
   openVariables(): Variables {
     const { host } = this.users;
     const any = this.host === '::' || machineAddresses().some((address) => isIPv6(address)) ? '::' : '0.0.0.0';
     return {
       ...(isLoopback(host) && { IPPOOL_HOST: any }),
-      // A restore may bring back data from before the first token.
+      // Always require a token, because a restore may bring back data from before the first token existed.
       IPPOOL_REQUIRE_TOKEN: 'true',
     };
   }
@@ -79,20 +79,20 @@ export class ServiceSettings {
     return isDeepStrictEqual(environmentOf(this.unit), this.environmentWith(variables));
   }
 
-  /** For a stopped service. */
+  /** Returns the step that writes the variables without a restart, for a stopped service. */
   writeSteps(variables: Variables, purpose: string): Step[] {
     const run = () => writeOrRemove(SETTINGS, textWith(SETTINGS, variables));
     return this.has(variables) ? [] : [{ text: `${purpose}: change ${SETTINGS}`, run }];
   }
 
-  /** For a running service. If it does not start with the new settings, it gets the former ones back. */
+  /** Plans a restart of the running service with new variables. If it fails to start with them, the former settings are restored. */
   async planRestart(variables: Variables, purpose: string): Promise<Plan> {
     const { unit } = this;
     await requireRunnable(unit, this.#programs);
     const copy = await planDataCopy(unit, this.#programs, this.environmentWith(variables));
     const run = async () => {
       const former = textOf(SETTINGS) ?? '';
-      // Stop first, so that an interruption cannot leave a running service with other settings than the file has.
+      // Stop first, so that an interruption cannot leave the service running with settings that differ from the file.
       await unit.pauseStep().run();
       try {
         writeOrRemove(SETTINGS, textWith(SETTINGS, variables));

@@ -9,7 +9,7 @@ const OWN_LINE = /^IPPOOL_(?:HOST|ALLOW_HOST|TLS_AUTO|TLS_NAME|REQUIRE_TOKEN|SER
 
 export type Variables = Readonly<Record<string, string>>;
 
-/** The text that a file would have with these variables from setup. Other lines between the markers are moved above them. */
+/** Returns a file's text with setup's block replaced by these variables. Lines that the user has added inside the block move above it. */
 export function textWith(path: string, variables: Variables): string {
   const users = (textOf(path) ?? '')
     .replace(BLOCK, (_, lines: string) => lines.replaceAll(new RegExp(OWN_LINE, 'gm'), ''))
