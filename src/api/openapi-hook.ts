@@ -19,7 +19,7 @@ const OPERATIONS = {
     post: { ...IP_OPERATIONS['/api/v1/ip/allocate'].post, responses: { 200: AllocateResponse, 201: AllocateResponse } },
   },
   '/api/v1/health': SERVICE_OPERATIONS['/api/v1/health'],
-};
+} as const;
 
 /** @param version the version of ippool @param root the path at which the client reaches the service */
 export function hookDocument(version: string, root: string): object {

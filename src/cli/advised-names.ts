@@ -4,9 +4,6 @@ import { isUuid } from '../pool/uuid.ts';
 import { shellWord } from '../shell-quote.ts';
 import { vmIdOf } from './find-vm.ts';
 
-/** Matches a suggested command that also accepts a host name, and captures the command and its UUID. */
-const ADVICE = /\bippool (why|vm move|exemption add) ([\da-f-]{36})\b/gi;
-
 /** Replaces a UUID with a host name only if the suggested command would find the same VM by that name. */
 export class AdvisedNames {
   readonly #client: Client;
@@ -18,7 +15,9 @@ export class AdvisedNames {
 
   async apply(text: string): Promise<string> {
     let result = text;
-    for (const [advice, words = '', id = ''] of text.matchAll(ADVICE)) {
+    // Matches a suggested command that also accepts a host name, and captures the command and its UUID.
+    const commands = /\bippool (why|vm move|exemption add) ([\da-f-]{36})\b/gi;
+    for (const [advice, words = '', id = ''] of text.matchAll(commands)) {
       if (!this.#names.has(id)) this.#names.set(id, await this.#safeNameOf(id).catch(() => undefined));
       const name = this.#names.get(id);
       if (name !== undefined && (words === 'why' || (await this.#seesAllVms())))

@@ -45,7 +45,7 @@ async function handoverOf(client: Client, input: Input, from: string, to: string
   const [given, second] = await allocationsOf(from);
   if (!given || second || given.floating) return undefined;
   const { vrf, ip, network_id } = given;
-  const nics = (await allocationsOf(to)).flatMap((each) => (each.network_id === network_id ? (each.nic ?? '') : []));
+  const nics = (await allocationsOf(to)).flatMap((each) => (each.network_id === network_id ? each.nic : []));
   if (nics.length === 0) return undefined;
   const connection = CONNECTION_FLAGS.map(({ name }) => [name, input.flags[name]] as const);
   const flags = {

@@ -49,6 +49,7 @@ function ownAddressWarnings(pool: AddressSpace): string[] {
   for (const { ip, family, value } of readOwnAddresses()) {
     // An IPv6 address from SLAAC may change every day, and no allocation is likely to hit it.
     if (family === 6 && BigInt.asUintN(64, value) >= 2n ** 32n) continue;
+    // eslint-disable-next-line ippool/no-unfiltered-lookup -- the warning goes to the server's log, which no caller sees
     for (const network of pool.networksAt(ip, DEFAULT_VRF)) {
       const offset = network.offsetOf(ip);
       if (offset === undefined || network.assignable.unassignableAt(offset) !== undefined) continue;

@@ -12,8 +12,8 @@ export interface Offer {
 }
 
 const DISCOVER = 1;
-const [SERVER_PORT, CLIENT_PORT, BROADCAST] = [67, 68, '255.255.255.255'];
-const [OPTIONS_START, SERVER_ID, PAD, END] = [240, 54, 0, 255];
+const [SERVER_PORT, CLIENT_PORT, BROADCAST] = [67, 68, '255.255.255.255'] as const;
+const [OPTIONS_START, SERVER_ID, PAD, END] = [240, 54, 0, 255] as const;
 const ANSWER_MS = 1500;
 const POLL_MS = 20;
 /** A locally administered MAC that no VM has. It is always the same, so that a server sets aside at most one address for it. */

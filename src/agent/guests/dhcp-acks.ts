@@ -2,6 +2,7 @@
 import type { GuestAddress } from '../../api/schemas/guests.ts';
 import { formatAddress } from '../../net/address.ts';
 import type { Nft } from '../filter/nft.ts';
+import { CHADDR, TYPES, YIADDR } from '../shared-dhcp/fields.ts';
 
 export const ACK_TABLE = 'bridge ippool_leases';
 /** Longer than the time after which guests usually renew a lease; milliseconds. */
@@ -9,10 +10,6 @@ const LIFETIME_MS = 7 * 86_400_000;
 /** How often the table is read while no guest is about to get a lease; milliseconds. */
 const IDLE_MS = 30_000;
 
-// The fields of a DHCP message (RFC 2131), by their bits from the start of the UDP header.
-const [YIADDR, CHADDR] = ['@th,192,32', '@th,288,48'];
-/** The type of a message is its first option, or follows the server's ID. Linux cannot look further than 255 bytes. */
-const TYPES = ['@th,1984,24', '@th,2032,24'];
 const ACK = '0x350105';
 const KEY = `${CHADDR} . ${YIADDR} . ip saddr`;
 

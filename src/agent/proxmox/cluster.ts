@@ -177,7 +177,8 @@ export class ProxmoxFiles {
     const { version: changes, ids = {} } = JSON.parse(list) as VmList;
     const sdn = await this.#readSdn();
     // A changed vnet concerns the NICs of unchanged files.
-    if (sdn !== this.#sdn) [this.#sdn, this.#vlans, this.#cache] = [sdn, this.#vlansIn(sdn), new Map()];
+    if (sdn !== this.#sdn)
+      [this.#sdn, this.#vlans, this.#cache] = [sdn, this.#vlansIn(sdn), new Map<string, VmConfig>()];
     const vms = new Map<string, VmConfig>();
     for (const [vmid, { node, type, version }] of Object.entries(ids)) {
       if (type !== 'qemu' && type !== 'lxc') continue;

@@ -2,7 +2,6 @@
  * A node has several names for one VLAN. For VLAN 20 of vmbr0, a NIC can have `bridge=vmbr0,tag=20`, or name an SDN vnet with that tag.
  * The node's own interface can be vmbr0.20, the bridge vmbr0v20, the vnet, or anything else that setup has recorded in the binding.
  */
-import { isObject } from '../../input/json.ts';
 import type { Binding } from '../settings.ts';
 
 export type Vlan = NonNullable<Binding['vlan']>;
@@ -55,11 +54,14 @@ function vnetsIn(text: string): Map<string, Vlan> {
   );
 }
 
+type Fields = Readonly<Record<string, unknown>>;
+
 /** Like Proxmox, it takes a file that is not valid JSON for an empty one. */
-function sectionOf(text: string, name: string): [id: string, fields: Readonly<Record<string, unknown>>][] {
+function sectionOf(text: string, name: string): [id: string, fields: Fields][] {
   try {
-    const { ids = {} } = (JSON.parse(text) as Partial<Record<string, { ids?: object }>>)[name] ?? {};
-    return Object.entries(ids).flatMap(([id, fields]) => (isObject(fields) ? [[id, fields]] : []));
+    const { ids = {} } =
+      (JSON.parse(text) as Partial<Record<string, { ids?: Record<string, Fields | null> }>>)[name] ?? {};
+    return Object.entries(ids).flatMap(([id, fields]) => (fields ? [[id, fields]] : []));
   } catch {
     return [];
   }

@@ -5,7 +5,6 @@ import { sleep, within } from '../../retry.ts';
 import type { AddressBook } from '../address-book.ts';
 import { type Nft, removalOf } from '../filter/nft.ts';
 import { mayBeLive, type ServedEntry, type VmRecord } from '../record.ts';
-import type { Records } from '../records.ts';
 import type { Segment } from '../segment.ts';
 import { DHCP_TABLE, renewalOf } from './ruleset.ts';
 
@@ -27,7 +26,8 @@ export interface ReplyFilterStatus {
 interface ReplyFilterOptions {
   readonly nft: Nft;
   readonly book: AddressBook;
-  readonly records: () => Pick<Records, 'all' | 'changes'>;
+  /** `changes` rises whenever a record changes. */
+  readonly records: () => { readonly all: readonly VmRecord[]; readonly changes: number };
   readonly log: Log;
   readonly ownAddresses?: () => readonly string[];
 }

@@ -1,17 +1,12 @@
 // The rules that drop the replies of other DHCP servers, in the language of nft. They work with nft 1.0.6 and Linux 6.1.
 import { parseAddress } from '../../net/address.ts';
 import { parseMac } from '../../net/mac.ts';
+import { CHADDR, CIADDR, TYPES, YIADDR } from './fields.ts';
 
 export const DHCP_TABLE = 'bridge ippool_dhcp';
 /** How long the kernel keeps a NIC that the agent does not renew; seconds. */
 const LIFETIME = 30;
 
-// The fields of a DHCP message (RFC 2131), by their bits from the start of the UDP header.
-const CIADDR = '@th,160,32';
-const YIADDR = '@th,192,32';
-const CHADDR = '@th,288,48';
-/** The type of a message is its first option, or follows the server's ID. Linux cannot look further than 255 bytes. */
-const TYPES = ['@th,1984,24', '@th,2032,24'];
 const NAK = '0x350106';
 
 /** A NIC that must get its address from this host. */

@@ -77,7 +77,7 @@ export const reconcile: Command = {
     const { checked, missing, unsafe, without_host = 0, unlisted_hosts } = response;
     if (without_host > 0) out.note(`Skipped ${plural(without_host, 'allocation')} without a host.`);
     if (unsafe !== undefined) {
-      const isEmptyHost = request.host !== undefined && request.live.length === 0;
+      const isEmptyHost = input.text('host') !== undefined && request.live.length === 0;
       const list = { missing: missing.length, checked, isEmptyHost, hasOtherHosts: unlisted_hosts !== undefined };
       out.note(`Nothing was recorded. ${incompleteListMessage(list)}`);
     }

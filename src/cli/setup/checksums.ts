@@ -6,7 +6,7 @@ import type { Step } from './steps.ts';
 import { hasSystemd, Unit } from './systemd.ts';
 
 const LEGACY = 'iptables-legacy';
-const MANGLE = ['--wait', '--table', 'mangle'];
+const MANGLE = ['--wait', '--table', 'mangle'] as const;
 
 export function checksumUnit(bridge: string, programs: Programs): Unit {
   // Some distributions have only iptables-nft.

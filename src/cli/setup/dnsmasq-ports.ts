@@ -1,8 +1,8 @@
 // Finds a program that would keep the dnsmasq of a plain bridge from starting.
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { createServer } from 'node:net';
-import { familyOf } from '../../guest/settings.ts';
+import { createServer, isIPv6 } from 'node:net';
+import { parseCidr } from '../../net/cidr.ts';
 import { isRunning } from './dnsmasq.ts';
 import { textOf } from './files.ts';
 import { readLinks } from './links.ts';
@@ -27,7 +27,7 @@ export async function findPortConflict(segment: Segment, programs: Programs): Pr
   const ports = [
     ...addresses.map(({ ip }): Port => ({ service: 'DNS', protocol: 'tcp', address: ip, number: 53 })),
     ...networks.map(({ cidr }): Port =>
-      familyOf(cidr) === 4
+      parseCidr(cidr)?.family === 4
         ? { service: 'DHCP', protocol: 'udp', address: '0.0.0.0', number: 67 }
         : { service: 'DHCPv6', protocol: 'udp', address: '::', number: 547 },
     ),
@@ -63,7 +63,7 @@ async function isInUse({ protocol, address, number }: Port): Promise<boolean> {
   const socket =
     protocol === 'tcp'
       ? createServer().listen(number, address)
-      : createSocket({ type: familyOf(address) === 4 ? 'udp4' : 'udp6', reuseAddr: true }).bind(number, address);
+      : createSocket({ type: isIPv6(address) ? 'udp6' : 'udp4', reuseAddr: true }).bind(number, address);
   try {
     await once(socket, 'listening');
     return false;

@@ -5,9 +5,9 @@ import { parseMac } from '../../net/mac.ts';
 import type { Scope } from '../../service/core/scope.ts';
 import type { AllocationResult, Allocations, ReleaseConditions } from '../../service/allocations/allocations.ts';
 import type { Listing } from '../../service/allocations/listing.ts';
+import type { Wishes } from '../../service/allocations/request-types.ts';
 import type { VmAddresses } from '../../service/allocations/vm-addresses.ts';
 import type { Wait, AllocationWaitQueue } from '../../service/allocations/wait-queue.ts';
-import type { Wishes } from '../../service/allocations/wishes.ts';
 import { hostReportOf } from '../requests/allocation-body.ts';
 import { Views, type Serializable } from '../views/view.ts';
 
@@ -77,9 +77,10 @@ export class HookCalls {
       allocations.allocateAll(scope, requests),
     );
     const addresses = results.map(this.#view);
+    const all = { ...addresses[0], addresses } as Serializable<DualAllocation>;
     return {
       status: results.some(({ created }) => created) ? 201 : 200,
-      body: { ...addresses[0], addresses } as Serializable<DualAllocation>,
+      body: all,
       warnings: mayWarn ? this.#warningsOf(body, results) : undefined,
     };
   }

@@ -15,53 +15,17 @@ import { leaseWithin } from '../../pool/decide/lease.ts';
 import { decideUpdate } from '../../pool/decide/update.ts';
 import type { Decision } from '../core/decision.ts';
 import type { Forwarding } from './forwarding.ts';
-import { ownerLockKey, type LockKey } from '../core/inflight.ts';
+import { ownerLockKey } from '../core/inflight.ts';
 import { AllocationIds } from '../../pool/allocation-id.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Scope } from '../core/scope.ts';
-import { decideWishes, type Wishes } from './wishes.ts';
+import type { AllocationRequest, AllocationResult, NetworkReference, RequestPart } from './request-types.ts';
+import { decideWishes } from './wishes.ts';
 
-export interface AllocationResult extends LocatedAllocation {
-  /** The granted lease in seconds. It is set only if the pool does not permit the requested lease. */
-  readonly limitedTtl?: number | undefined;
-  /** Whether this request has created the allocation. */
-  readonly created: boolean;
-  /** Why wishes of the request were not granted. */
-  readonly warnings?: readonly string[] | undefined;
-}
-
-/** A network by its id, name or CIDR. */
-export interface NetworkReference {
-  readonly network: string;
-  /** May be omitted if only one VRF has such a network. */
-  readonly vrf?: string | undefined;
-}
-
-/** A request to allocate in a network. */
-export interface AllocationRequest extends AllocationSpec, NetworkReference {
-  /** Takes over the allocation at `ip` if no VM has it. */
-  readonly claim?: boolean | undefined;
-  /** The id of the allocation at `ip`, which identifies it if it has no owner. */
-  readonly id?: string | undefined;
-  /** If false, the request is refused when the VM's allocation names another host than the request's report does. */
-  readonly takesOver?: boolean | undefined;
-  readonly wishes?: Wishes | undefined;
-}
+export type { AllocationRequest, AllocationResult, NetworkReference, RequestPart };
 
 /** The outcome of one of many requests. */
 export type Outcome = AllocationResult | { readonly error: PoolError };
-
-/** One of several requests, with the network that it names. */
-export interface RequestPart {
-  readonly network: Network;
-  readonly request: AllocationRequest;
-  readonly index: number;
-  readonly subject: LockKey | undefined;
-  /** The host that the caller is limited to; see {@link Scope.host}. */
-  readonly host: string | undefined;
-  /** Whether the request names a network that is renumbered into this one. */
-  readonly isForwarded: boolean;
-}
 
 /** @throws PoolError `network_not_found`, `ambiguous_vrf` */
 export function partOf(forwarding: Forwarding, scope: Scope, request: AllocationRequest, index: number): RequestPart {

@@ -9,8 +9,8 @@ interface Filter {
   readonly mac?: string | undefined;
 }
 
-const BY_ADDRESS = ['network', 'vrf', 'after', 'ip', 'cidr', 'within', 'containing'];
-const HIDDEN_OWNER = { vm_id: HIDDEN_VM, nic: '' };
+const BY_ADDRESS: readonly string[] = ['network', 'vrf', 'after', 'ip', 'cidr', 'within', 'containing'];
+const HIDDEN_OWNER = { vm_id: HIDDEN_VM, nic: '' } as const;
 
 /**
  * Returns a matching allocation with its owner hidden, or undefined if it must not be listed. A filter could reveal the owner too, so only

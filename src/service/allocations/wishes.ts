@@ -6,15 +6,7 @@ import { findSameMac } from '../../pool/decide/mac.ts';
 import type { Network } from '../../pool/network.ts';
 import { isOnRequest } from '../../pool/space/assignable.ts';
 import type { Decision } from '../core/decision.ts';
-import type { AllocationRequest, AllocationResult, RequestPart } from './allocation-request.ts';
-
-/** What a request for one address would like to have. As in DHCP, a wish that cannot be granted never makes the request fail. */
-export interface Wishes {
-  /** The preferred address for a new allocation. A network that does not contain this address ignores it without a warning. */
-  readonly ip?: string | undefined;
-  /** The preferred MAC for an allocation that has none: a canonical MAC, or `auto`. */
-  readonly mac?: string | undefined;
-}
+import type { AllocationRequest, AllocationResult, RequestPart } from './request-types.ts';
 
 type Decide = (request: AllocationRequest) => Decision<AllocationResult>;
 

@@ -10,7 +10,7 @@ import type { Domain, LocalRequest, ResolvedNic } from './domain.ts';
 import type { DomainVm } from './domain-vm.ts';
 
 /** Sticky addresses are found by the name of their NIC, so these names are tried. An agent reports at most 16 NICs. */
-const USUAL_NAMES = Array.from({ length: 16 }, (_, number) => `eth${number}`);
+const USUAL_NAMES: readonly string[] = Array.from({ length: 16 }, (_, number) => `eth${number}`);
 
 /**
  * Names the NICs that an agent reports. Each NIC gets the first of these names that applies:

@@ -23,7 +23,7 @@ export async function formerAddressRemedy(
   for await (const { event } of history.search({ types: ['ip_released'], vm_id: vm.id, ip, vrf: network.vrf })) {
     if (!isPoolEvent(event) || event.type !== 'ip_released' || event.floating) continue;
     if (!visibility.canSeeEvent(scope, event)) continue;
-    const giveBack = event.nic?.includes('#')
+    const giveBack = event.nic.includes('#')
       ? command('allocate', '--vm', vm.id, '--nic', event.nic, '--network', network.cidrText, '--ip', ip, ...vrf)
       : command('vm set', vm.id, '--ip', ip, '--replace', ...vrf);
     return `The VM had ${ip} before, and it is still free. Remove it in the guest, or give it back to the VM: ${giveBack}`;

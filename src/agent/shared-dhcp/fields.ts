@@ -1,0 +1,6 @@
+// The fields of a DHCP message (RFC 2131) in the language of nft, by their bits from the start of the UDP header.
+export const CIADDR = '@th,160,32';
+export const YIADDR = '@th,192,32';
+export const CHADDR = '@th,288,48';
+/** The type of a message is its first option, or follows the server's ID. Linux cannot look further than 255 bytes. */
+export const TYPES = ['@th,1984,24', '@th,2032,24'] as const;
