@@ -19,11 +19,11 @@ interface VmAddress {
 interface OtherAddress {
   readonly ip: string;
   readonly reason: string;
-  /** How long its lease lasts; undefined: forever. */
+  /** The remaining time of the lease, in seconds. Undefined if the address is in use permanently. */
   readonly seconds: number | undefined;
 }
 
-/** Allocates to each VM the address that it has, and reserves those of other clients. */
+/** Returns the steps that allocate to each VM the address that it already uses, and that reserve the addresses of other clients. */
 export async function adoptionSteps(
   { networks, vrf }: Segment,
   used: readonly UsedAddress[],
@@ -40,7 +40,7 @@ export async function adoptionSteps(
       for await (const allocation of client.allocations.list({ network, vrf })) allocations.push(allocation);
       reserved.push(...(await client.networks.reservations(network, { vrf })).map(({ range }) => range));
     }
-    // The hook for single VMs records an address without telling the guest, so the guest may have leased another one.
+    // config/vm-hook.sh allocates an address without telling the guest, so the guest may have leased another one. Release such allocations.
     const unused = allocations.filter(({ ip, vm_id, mac }) => {
       return addresses.some((each) => 'vm' in each && each.vm.id === vm_id && each.vm.mac === mac && each.ip !== ip);
     });
@@ -63,7 +63,7 @@ export async function adoptionSteps(
       const { id, name, mac } = address.vm;
       const holder = kept.find((allocation) => allocation.ip === ip || allocation.mac === mac);
       if (holder?.vm_id === id && holder.mac === mac) continue;
-      // The first start links an imported address by its MAC.
+      // An imported allocation needs no step: at the VM's first start, it is linked to the VM by its MAC.
       if (holder?.ip === ip && holder.mac === mac && !isUuid(holder.vm_id ?? '') && (holder.linked_uuid ?? id) === id) {
         const advice = otherHostAdvice(name, holder, host);
         if (advice === undefined) continue;
@@ -81,7 +81,7 @@ export async function adoptionSteps(
   return [...releases, ...steps];
 }
 
-/** What to do about a VM of this host whose allocation names another host. Undefined if it does not. */
+/** Returns advice for a VM of this host whose allocation is assigned to another host, and undefined otherwise. */
 export function otherHostAdvice(name: string, allocation: NetworkAllocation, host: string): string | undefined {
   const { vm_id, vrf, host: entered, migrating_to } = allocation;
   if (!vm_id || entered === undefined || [entered, migrating_to].includes(host)) return undefined;
@@ -89,7 +89,7 @@ export function otherHostAdvice(name: string, allocation: NetworkAllocation, hos
   return `ippool has ${name} on the host ${entered}, so it cannot start on ${host}. If it belongs here, run: ippool vm move ${words.map(shellWord).join(' ')}`;
 }
 
-/** As the service names the NICs that an agent declares: the name that has this MAC, or else the first free `ethN`. */
+/** Names a NIC as the service does for an agent: the existing NIC with this MAC, or else the first unused `ethN`. */
 export async function nicName(client: Client, vm_id: string, mac: string): Promise<string> {
   const names = new Set<string>();
   for await (const allocation of client.allocations.list({ vm_id })) {

@@ -11,19 +11,19 @@ import { findNetwork, isInRanges, type NewSegment } from './networks.ts';
 import { labelOf, readRecord, type Segment } from './record.ts';
 import { refusal } from './steps.ts';
 
-/** The name goes into a unit's name and a path. */
+/** The allowed names of a bridge. The name becomes part of a systemd unit's name and of a path. */
 const NAME = /^\w[\w.-]{0,14}$/;
 
 interface Surroundings {
   readonly links: readonly Link[];
   readonly routes: readonly Route[];
-  /** What the service has. */
+  /** The networks that exist in the service. */
   readonly networks: readonly Network[];
 }
 
 /**
- * The segment for `--bridge`: each subnet of the bridge that has a `--range`, or that ippool knows already, and each routed
- * network whose gateway is the bridge.
+ * Builds the segment for `--bridge`. It includes each subnet of the bridge that has a `--range` or already exists in ippool, and each
+ * routed network whose gateway is an address of the bridge.
  *
  * @throws PoolError
  */
@@ -75,7 +75,7 @@ export function bridgeSegment(bridge: string, input: Input, { links, routes, net
         cidr: text,
         name: cidr.family === 4 ? bridge : `${bridge}-v6`,
         gateway: gateway ?? 'none',
-        // The record of the segment must be enough to create the network again.
+        // Copy these settings too, because the recorded segment must be enough to create the network again.
         ...defined({ gateway_on_link: existing?.gateway_on_link, point_to_point: existing?.point_to_point }),
         ranges: served,
         excluded: own.filter((ip) => served.length === 0 || isInRanges(served, ip)),
@@ -91,7 +91,7 @@ export function bridgeSegment(bridge: string, input: Input, { links, routes, net
   return { bridge, is_local: false, networks: requests };
 }
 
-/** dnsmasq serves a routed IPv4 network from the address of its gateway, without an address in its CIDR. */
+/** Returns the routed IPv4 networks whose gateway is an address of the link. dnsmasq can serve them without an address in their CIDR. */
 function routedThrough({ addresses }: Link, networks: readonly Network[], vrf: string): Cidr[] {
   return networks
     .filter((each) => each.vrf === vrf && (each.gateway_on_link ?? each.point_to_point))
@@ -99,7 +99,7 @@ function routedThrough({ addresses }: Link, networks: readonly Network[], vrf: s
     .flatMap(({ cidr }) => parseCidr(cidr) ?? []);
 }
 
-/** What the user should know about a bridge that is being added. @param more the hypervisor's own notes */
+/** Returns the notes for the user about a bridge, unless it is already set up. @param more the hypervisor's own notes */
 export function bridgeNotes(segment: Segment, ...more: readonly string[]): string[] {
   const { bridge } = segment;
   if (readRecord().segments.some((each) => labelOf(each) === labelOf(segment))) return [];
@@ -111,7 +111,7 @@ export function bridgeNotes(segment: Segment, ...more: readonly string[]): strin
   ];
 }
 
-/** What the flags say about the guests of any new network. */
+/** Reads --domain and --dns-servers, which apply to the guests of any new network. */
 export function guestSettings(input: Input): Pick<NetworkRequest, 'domain' | 'dns_servers'> {
   const servers = input.list('dns-servers');
   const invalid = servers?.find((text) => !parseAddress(text));

@@ -15,7 +15,7 @@ export function checksumUnit(bridge: string, programs: Programs): Unit {
   return new Unit(`ippool-checksum@${bridge}.service`, text, programs);
 }
 
-/** Whether a segment has IPv4, and a bridge whose name can be part of a unit's. */
+/** Whether a segment has IPv4, and a bridge whose name is valid in the name of a systemd unit. */
 export function needsChecksums({ bridge, networks }: Segment): boolean {
   return hasSystemd() && /^[\w.-]+$/.test(bridge) && networks.some(({ cidr }) => !cidr.includes(':'));
 }
@@ -27,7 +27,7 @@ export async function checksumSteps(segments: readonly Segment[], programs: Prog
   return [...(units[0]?.installSteps() ?? []), ...starts.flat(), ...(await checksumMoveSteps(segments, programs))];
 }
 
-/** Takes the rules of a running unit of an earlier release out of nftables. The current unit must be installed before these steps. */
+/** Removes the rules that an earlier release's running unit has added to nftables. The current unit must be installed first. */
 export async function checksumMoveSteps(segments: readonly Segment[], programs: Programs): Promise<Step[]> {
   if (programs.find('iptables-nft') === undefined) return [];
   const steps: Step[] = [];

@@ -48,7 +48,7 @@ export async function findPortConflict(segment: Segment, programs: Programs): Pr
   return undefined;
 }
 
-/** A process with a socket on that port, unless the socket is limited to another address or interface. */
+/** Finds a process that listens on the port, ignoring sockets that are bound to another address or interface. */
 async function holderOf({ protocol, address, number }: Port, bridge: string, programs: Programs) {
   const flags = ['--listening', `--${protocol}`, '--numeric', '--processes'];
   const { stdout } = await programs.attempt('ss', ...flags, `sport = :${number}`);
@@ -58,7 +58,7 @@ async function holderOf({ protocol, address, number }: Port, bridge: string, pro
   return undefined;
 }
 
-/** Only an attempt shows whether the other socket shares its port, as those of several dnsmasqs with `bind-dynamic` do. */
+/** Tries to bind the port. Only that shows whether the other socket shares it, as several dnsmasqs with `bind-dynamic` do. */
 async function isInUse({ protocol, address, number }: Port): Promise<boolean> {
   const socket =
     protocol === 'tcp'

@@ -9,27 +9,27 @@ import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { Segment } from './record.ts';
 import { refusal, type Step } from './steps.ts';
 
-/** For how long a VM that was undefined gets its address back. */
+/** The sticky period of the networks that setup creates: a VM that is defined again within this time gets its old address back. */
 export const STICKY_DAYS = 7;
 
-/** A segment that has no place in ippool yet. */
+/** A segment whose VRF has not been chosen yet; see {@link placeSegment}. */
 export type NewSegment = Omit<Segment, 'vrf' | 'created'>;
 
 export interface Site {
   readonly host: string;
   /** Whether the service runs on another host. */
   readonly isRemote: boolean;
-  /** What the service has. */
+  /** The networks that exist in the service. */
   readonly networks: readonly Network[];
-  /** The user's choice. */
+  /** The value of --vrf. */
   readonly vrf: string | undefined;
 }
 
 /**
  * Chooses the VRF of a segment, and which of its networks to create.
  *
- * Every libvirt host has the same NAT subnet, for different VMs. So a host-local segment gets a VRF named after its host, unless
- * the service runs on this host and the default VRF has room for it.
+ * Every libvirt host has the same NAT subnet, for different VMs. So a host-local segment gets a VRF named after its host, unless the
+ * service runs on this host and the segment conflicts with nothing in the default VRF.
  *
  * @throws PoolError if a network overlaps another one, or is local to another host
  */
@@ -45,7 +45,7 @@ export function placeSegment(segment: NewSegment, site: Site): Segment {
     const wanted = asName(name ?? '');
     const request = {
       ...network,
-      // `default` is the network of requests that name none.
+      // Never name a network `default`, because requests that name no network would allocate from it.
       ...(wanted !== '' && wanted !== 'default' && !names.has(wanted) && { name: wanted }),
       ...(segment.is_local && { labels: changeLabels(undefined, { marks: { localTo: site.host } }) }),
       vrf,
@@ -63,7 +63,7 @@ export function findNetwork(networks: readonly Network[], cidr: string, vrf: str
   return networks.find((network) => network.kind === 'network' && network.cidr === cidr && network.vrf === vrf);
 }
 
-/** The CIDR that a network has now, if it has been resized since the host was set up. The agent follows it by itself. */
+/** Returns the current CIDR of a network, which may have been resized since the setup. The agent follows a resize by itself. */
 export function currentCidrOf(networks: readonly Network[], cidr: string, vrf: string): string {
   const [only, another] = networks.filter(
     (each) => each.kind === 'network' && each.vrf === vrf && isOverlap(each.cidr, cidr),
@@ -71,7 +71,7 @@ export function currentCidrOf(networks: readonly Network[], cidr: string, vrf: s
   return only && !another ? only.cidr : cidr;
 }
 
-/** A segment with the {@link currentCidrOf} each network. */
+/** Returns the segment with the CIDR of each network replaced by {@link currentCidrOf}. */
 export function withCurrentCidrs(segment: Segment, existing: readonly Network[]): Segment {
   const networks = segment.networks.map((each) => ({ ...each, cidr: currentCidrOf(existing, each.cidr, segment.vrf) }));
   return { ...segment, networks };
@@ -137,7 +137,7 @@ export function isOverlap(first: string, second: string): boolean {
   return a !== undefined && b !== undefined && overlaps(a, b);
 }
 
-/** The nearest valid name of a network or VRF. */
+/** Converts a text to a valid name for a network or a VRF. */
 function asName(text: string): string {
   return text
     .replaceAll(/[^\w.-]/g, '-')

@@ -1,4 +1,4 @@
-// Looks for DHCP servers besides ippool's on a plain bridge, and words what setup and doctor say about them.
+// Looks for other DHCP servers on a plain bridge, and writes the messages that setup and doctor print about them.
 import type { Binding, HypervisorName } from '../../agent/settings.ts';
 import { ApiError, type Client, Unreachable } from '../../client/client.ts';
 import { discoverServers, type Offer } from '../../dnsmasq/discover.ts';
@@ -14,9 +14,10 @@ export interface Advice {
 }
 
 /**
- * The bridge of a libvirt network is local to this host, so it is not searched.
+ * Sends a DHCP request on a plain bridge. The bridge of a libvirt network is local to this host, so it is not searched.
  *
- * @returns one offer of each server; undefined if there is nothing to search
+ * @returns one offer from each server; undefined for a libvirt network, or if this host has no IPv4 address in the binding's networks
+ *
  * @throws Error if the request cannot be sent
  */
 export async function findOtherServers({ bridge, libvirt_network, networks }: Binding): Promise<Offer[] | undefined> {
@@ -61,14 +62,14 @@ export async function overlap(
   };
 }
 
-/** Begins the search, so that setup can run its steps meanwhile. @returns a function that gives the notes and the warnings */
+/** Starts the search in the background while setup runs its steps. @returns a function that waits for the notes and the warnings */
 export function watchForOtherServers(
   segment: Segment,
   hypervisor: HypervisorName,
   client: Client,
 ): () => Promise<{ notes: string[]; warnings: string[] }> {
   const binding = bindingOf(segment);
-  // Setup works without the answer, and doctor says why a search fails.
+  // Ignore a failure: setup does not need the result, and doctor reports why a search fails.
   const search = findOtherServers(binding).catch(() => undefined);
   const sentences = ({ what, remedy }: Advice) => `The ${what}. To fix that, ${remedy}`;
   return async () => {
@@ -85,7 +86,7 @@ export function watchForOtherServers(
   };
 }
 
-/** Other checks report a service that is down or refuses the token. */
+/** Returns undefined if the service is down or refuses the call, because other checks report that. */
 function ifAnswered<T>(call: Promise<T>): Promise<T | undefined> {
   return call.catch((error: unknown) => {
     if (error instanceof ApiError || error instanceof Unreachable) return undefined;

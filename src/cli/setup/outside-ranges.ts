@@ -1,16 +1,16 @@
-// Existing guests often have addresses outside `--range`. A service before 0.4.0 cannot record those, so its network gets the pools
-// that pool/ranges.ts describes instead of ranges.
+// Existing guests often have addresses outside `--range`. A service before 0.4.0 cannot record such addresses. There, the network gets no
+// ranges, and pools cover the addresses that new VMs must not get; see pool/ranges.ts.
 import type { AllocationRequest, Client } from '../../client/client.ts';
 import { isExistingPool, rangesWithout } from '../../pool/ranges.ts';
 import { isInRanges } from './networks.ts';
 
 interface InNetwork {
-  /** Its CIDR. */
+  /** The CIDR of the network. */
   readonly network: string;
   readonly vrf: string;
 }
 
-/** Allocates the address that a guest has already, wherever it lies in its network. */
+/** Allocates the address that a guest already uses, even if it is outside the network's ranges. */
 export async function recordAddress(
   client: Client,
   request: AllocationRequest & InNetwork & { readonly ip: string },
@@ -22,7 +22,7 @@ export async function recordAddress(
   await client.allocations.create(isOutside && !needsPools ? { ...request, outside_ranges: true } : request);
 }
 
-/** Gives a network its ranges. The allocations outside them stay. */
+/** Limits new allocations in a network to `ranges`. Existing allocations outside them are kept. */
 export async function limitRanges(client: Client, where: InNetwork, ranges: readonly string[]): Promise<void> {
   const { network, vrf } = where;
   if (await isOlderService(client)) await surroundWithPools(client, where, ranges);

@@ -1,3 +1,10 @@
+/*
+ * This folder lets the VMs that are already on a plain bridge keep their addresses. `Adoption.plan` first collects `Clue`s (evidence.ts)
+ * from guest agents, VM configurations, the bridge's neighbors, and the old DHCP server's files. findings.ts compares them with ippool's
+ * state of each `Subnet`, and makes a `Finding` for each NIC. conflicts.ts marks the findings that cannot be adopted, changes.ts turns the
+ * others into steps, and report.ts shows them to the user.
+ */
+
 import type { Binding } from '../../../agent/settings.ts';
 import type { Context } from '../../command.ts';
 import { confirm } from '../../confirm.ts';
@@ -27,26 +34,26 @@ import {
 } from './report.ts';
 import { type Site, Subnet } from './subnet.ts';
 
-/** How many guests are asked at once. Each question starts a process, and may wait for some seconds. */
+/** The number of guest agents that are queried at once. Each query starts a process, and may take several seconds. */
 const PARALLEL_GUESTS = 8;
 
-/** What a host knows about a bridge, without the service. */
+/** The VMs and the evidence that this host has found on a bridge, without asking the service. */
 interface Survey {
   readonly vms: readonly ExistingVm[];
   readonly clues: readonly Clue[];
-  /** Whether the neighbors have just been asked. */
+  /** Whether the neighbors come from a sweep, which probes every address, instead of only from the kernel's neighbor table. */
   readonly isSwept: boolean;
-  /** Why a host that joins could not ask them, with the remedy. */
+  /** Why the automatic sweep of a joining host has not run, with the remedy. */
   readonly obstacle?: string;
-  /** The user's answer about the matches by name; undefined: not asked yet. */
+  /** Whether the user accepts addresses that match a VM only by its name. Undefined until the user has been asked. */
   acceptsNames?: boolean;
 }
 
-/** The ways to look at a bridge. */
+/** The functions that find the VMs and the neighbors on a bridge. */
 interface Host {
   readonly vms: Hypervisor['existingVms'];
   readonly neighbors: (segment: Segment) => Promise<readonly Neighbor[]>;
-  /** Present if setup looks for running VMs without being told to. */
+  /** Present if setup sweeps the bridge even without --sweep, as it does when joining. */
   readonly sweep?: typeof sweepUnasked;
 }
 
@@ -54,7 +61,7 @@ interface Host {
 export class Adoption {
   readonly #context: Pick<Context, 'input' | 'out'>;
   readonly #host: Host;
-  /** By bridge. Setup plans again after it has started the service, but asks the guests and the user only once. */
+  /** The survey of each bridge. Setup plans again after it has started the service, but asks the guests and the user only once. */
   readonly #surveys = new Map<string, Survey>();
   readonly #rows = new Map<string, AdoptionRow[]>();
 
@@ -79,9 +86,11 @@ export class Adoption {
   }
 
   /**
-   * The steps must run before the agent serves the bridge, because it gives an address to each running VM that has none.
+   * Plans the adoption of the VMs on a plain bridge. The steps must run before the agent serves the bridge, because the agent gives a new
+   * address to each running VM that has none in ippool.
    *
-   * @param bindings what the agent serves already
+   * @param bindings the bindings that the agent already serves
+   *
    * @throws PoolError for a conflict
    */
   async plan(segment: Segment, site: Site, bindings: readonly Binding[]): Promise<Plan> {
@@ -124,7 +133,8 @@ export class Adoption {
     const kept = accepted.filter(({ conflict }) => conflict === undefined);
     const others = subnets.flatMap((subnet) => otherClients(subnet, clues, kept));
     const clients = others.filter(({ source }) => source === 'lease' || source === 'static host');
-    // The agent gives such a VM an address at once, before it has reported what is on the wire.
+    // A running VM that is not adopted gets a new address at once, before the agent has reported which addresses are in use. In that case,
+    // reserve every address that was seen, not only the old DHCP server's clients.
     const isAnyLeftOut =
       input.list('skip') !== undefined || findings.some((each) => each.vm.isRunning && !kept.includes(each));
     const taken = isAnyLeftOut && !isServed ? others : clients;
@@ -193,8 +203,8 @@ export class Adoption {
 }
 
 /**
- * Whether a conflict stops the setup. Once the bridge is served, stopping would protect nothing, and would prevent a repair.
- * A VM that is the router configures its own address.
+ * Whether a conflict stops the setup. Once the bridge is served, stopping would protect nothing, and would prevent a repair. A VM that has
+ * the gateway's address does not stop it either, because a router configures its own address.
  */
 function isObstacle({ conflict, ip, subnet }: Finding, isServed: boolean): boolean {
   return conflict !== undefined && !isServed && ip !== subnet.gateway;

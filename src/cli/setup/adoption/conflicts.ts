@@ -7,7 +7,7 @@ import { kindOf } from '../../../pool/reservation-kind.ts';
 
 type Found = Finding & { readonly ip: string };
 
-/** Adds to each finding why its NIC cannot keep its address, if there is a reason. @param isSwept whether the neighbors are fresh */
+/** Sets `conflict` on each finding whose NIC cannot keep its address. @param isSwept whether the neighbors come from a fresh sweep */
 export function withConflicts(
   findings: readonly Finding[],
   clues: readonly Clue[],
@@ -24,7 +24,7 @@ export function withConflicts(
   return findings.map((each) => ({ ...each, conflict: each.ip && conflictOf({ ...each, ip: each.ip }) }));
 }
 
-/** The ID under which ippool has a VM or will have it. All its addresses need the same one, or its domain cannot be linked. */
+/** Returns the ID that a VM has in ippool, or will get. All its addresses need the same ID, or its domain cannot be linked to them. */
 export function ownerOf({ vm }: Finding, all: readonly Finding[]): string {
   return all.find((each) => each.vm === vm && each.recorded?.vm_id)?.recorded?.vm_id ?? vm.id;
 }
@@ -43,12 +43,12 @@ function amongVms(found: Found, all: readonly Found[]): string | undefined {
 
 function inEvidence({ vm, mac, ip, alternatives, sources, subnet }: Found, clues: readonly Clue[]): string | undefined {
   if (alternatives.length > 0) return `it also has ${alternatives.join(', ')}`;
-  // The hookscript would refuse the next start.
+  // If `ipconfig` sets another address, the hookscript would refuse the VM's next start.
   const configured = clues.find((each) => {
     return each.source === 'ipconfig' && each.mac === mac && each.ip !== ip && isInRanges([subnet.cidr], each.ip);
   });
   if (configured) return `its ipconfig sets ${configured.ip}`;
-  // What a guest visibly uses outweighs a file, which may be out of date.
+  // If the guest was seen using the address, ignore conflicting entries in files, which may be out of date.
   const isSeen = sources.includes('neighbor') || sources.includes('guest agent');
   const other = clues.find((each) => {
     if (each.ip !== ip || each.mac === undefined || vm.macs.includes(each.mac)) return false;
@@ -57,7 +57,7 @@ function inEvidence({ vm, mac, ip, alternatives, sources, subnet }: Found, clues
   return other && `${other.mac} has this address (${other.source})`;
 }
 
-/** Linux may keep a neighbor for months after it has changed its address. */
+/** Reports a conflict if only the neighbor table has the address, and a lease has another. Linux may keep a stale neighbor for months. */
 function inLeases({ mac, sources, subnet }: Found, clues: readonly Clue[]): string | undefined {
   if (sources.join() !== 'neighbor') return undefined;
   const lease = clues.find((each) => each.source === 'lease' && each.mac === mac && isInRanges([subnet.cidr], each.ip));
@@ -73,7 +73,7 @@ function inAllocations({ vm, mac, ip, recorded, subnet }: Found, host: string): 
   if (holder.mac !== null && holder.mac !== mac) return `ippool has this address with the MAC ${holder.mac}`;
   if (holder.mac === null && name !== '' && !isNamedAfter(vm, name, holder.hostname))
     return `ippool has this address for ${name}`;
-  // A VM that has migrated may have left its definition behind.
+  // Another host is a conflict only for a running VM. A stopped VM may be a definition that a migration has left behind.
   const isElsewhere = holder.host !== undefined && holder.host !== host && holder.migrating_to !== host;
   return vm.isRunning && isElsewhere ? `ippool has it on the host ${holder.host}, not on ${host}` : undefined;
 }
@@ -84,7 +84,7 @@ function inNetwork(found: Found, all: readonly Found[]): string | undefined {
   if (ip === subnet.gateway) return 'it is the gateway';
   if (isInRanges(subnet.excluded, ip) || !isForHosts(subnet.cidr, ip)) return 'the network excludes this address';
   const reservation = subnet.reservationAt(ip);
-  // An older service sends no kind.
+  // `kindOf` also handles an older service, which sends no kind.
   if (!reservation || kindOf({ ...reservation, reservation: reservation.id }) === 'preexisting') return undefined;
   return reservation.vm_id === ownerOf(found, all) ? undefined : `the reservation ${reservation.id} has this address`;
 }

@@ -10,19 +10,19 @@ export interface Finding {
   readonly vm: ExistingVm;
   readonly mac: string;
   readonly subnet: Subnet;
-  /** Undefined: nothing was found. */
+  /** The NIC's address, or undefined if none was found. */
   readonly ip: string | undefined;
   /** Other addresses for which the evidence is just as good. */
   readonly alternatives: readonly string[];
   readonly sources: readonly (Source | 'ippool')[];
-  /** Whether only the name of the VM connects it to the address. */
+  /** Whether the address was matched only by the VM's name, and not by its MAC. */
   readonly isByName: boolean;
-  /** The allocation with this MAC, or else one without a MAC under the name of the VM. It may have another address. */
+  /** The allocation with this MAC, or else one without a MAC that has the VM's name. Its address may differ from `ip`. */
   readonly recorded: NetworkAllocation | undefined;
   readonly conflict?: string | undefined;
 }
 
-/** The best source first. A running guest shows what it has, and a stopped one will get what is configured for it. */
+/** The sources in order of trust. For a running guest, the address in use counts most; for a stopped one, the configured address. */
 const OF_RUNNING: readonly Source[] = ['guest agent', 'neighbor', 'ipconfig', 'lease', 'static host'];
 const OF_STOPPED: readonly Source[] = ['ipconfig', 'static host', 'lease', 'neighbor'];
 
@@ -56,7 +56,7 @@ export function findAddresses(vms: readonly ExistingVm[], subnet: Subnet, all: r
   });
 }
 
-/** Whether any of the names is that of a VM, in any case, and with or without a domain. */
+/** Whether any of the names matches the VM's ID, name, or VMID, ignoring case and a domain suffix. */
 export function isNamedAfter(
   { id, name, vmid }: ExistingVm,
   ...names: readonly (string | null | undefined)[]
@@ -69,7 +69,7 @@ export function isNamedAfter(
   });
 }
 
-/** The addresses of the first list that has any. Each later list may narrow them down. */
+/** Returns the addresses of the first list that is not empty. Each later list narrows them down, if it has any of them. */
 function agreed(lists: readonly (readonly { readonly ip: string }[])[]): string[] {
   let candidates: string[] = [];
   for (const list of lists) {

@@ -10,21 +10,21 @@ import type { ExistingVm } from './evidence.ts';
 export interface Site {
   readonly client: Client;
   readonly host: string;
-  /** What the service has. */
+  /** The networks that exist in the service. */
   readonly networks: readonly Network[];
 }
 
-/** What ippool has in one network of a bridge, or will have once setup has created that network. */
+/** ippool's settings, allocations, and reservations for one network of a bridge. The network need not have been created yet. */
 export class Subnet {
   readonly cidr: string;
   readonly vrf: string;
   readonly gateway: string | null | undefined;
   readonly excluded: readonly string[];
-  /** Empty: the whole network. */
+  /** The ranges from which new VMs get addresses. An empty list means the whole network. */
   readonly forNewVms: readonly string[];
   /** Whether `--range` limits a network that has no limit yet, such as one from an import. */
   readonly needsLimit: boolean;
-  /** By their first address. */
+  /** The allocations of single addresses, by address. Ranges and prefixes are in `#blocks`. */
   readonly #allocations = new Map<string, NetworkAllocation>();
   readonly #blocks: NetworkAllocation[] = [];
   readonly #exists: boolean;
@@ -42,7 +42,7 @@ export class Subnet {
     this.#exists = network !== undefined;
   }
 
-  /** Reads the allocations and reservations. @param vms those of this host */
+  /** Reads the allocations and reservations. @param vms the VMs of this host */
   async load(client: Client, vms: readonly ExistingVm[]): Promise<void> {
     if (!this.#exists) return;
     const { cidr: network, vrf } = this;
@@ -54,7 +54,10 @@ export class Subnet {
     if (this.fixed.some(({ vm_id }) => vm_id === HIDDEN_VM)) await this.#findHidden(client, vms);
   }
 
-  /** A join secret sees a VM of another host only by its ID and its MAC. This host knows both if it has a definition of that VM. */
+  /**
+   * With a join secret, the VMs of other hosts are hidden unless a query has both their ID and their MAC. This makes such a query for each
+   * VM that is defined on this host.
+   */
   async #findHidden(client: Client, vms: readonly ExistingVm[]): Promise<void> {
     const { cidr: network, vrf } = this;
     for (const { id, name, macs } of vms)
@@ -78,7 +81,7 @@ export class Subnet {
     return this.#reservations.find(({ range }) => isInRanges([range], ip));
   }
 
-  /** Whether a new VM could get an address. */
+  /** Whether a new VM could be given this address. */
   isOffered(ip: string): boolean {
     if (!isInRanges(this.forNewVms.length > 0 ? this.forNewVms : [this.cidr], ip)) return false;
     return ip !== this.gateway && !isInRanges(this.excluded, ip) && !this.allocationAt(ip) && !this.reservationAt(ip);

@@ -41,7 +41,7 @@ export function adoptedSegment(network: LibvirtNetwork, guests: object): NewSegm
   return { libvirt_network: name, bridge, is_local: LOCAL_MODES.includes(forward), networks, former_dhcp: dhcp };
 }
 
-/** What shows that an address is in use. */
+/** The sources that show which addresses of a libvirt network are in use. */
 export interface Evidence {
   /** The XML of the network. */
   readonly xml: string;
@@ -60,12 +60,12 @@ interface Sighting {
   readonly seconds?: number;
 }
 
-/** A neighbor may be a guest with a static configuration, or one that has just left. */
+/** How long a neighbor's address is reserved. It may be a guest with a static configuration, or a device that has just left. */
 const NEIGHBOR_SECONDS = 86_400;
 
 /**
- * The address of each NIC on a segment, and the other addresses that are taken. A running VM has the address of its lease, and a
- * stopped one would get that of its static host.
+ * Returns the address of each NIC on a segment, and the other addresses that are in use. For a running VM, its lease takes precedence; for
+ * a stopped VM, its static `<host>` entry does, because it would get that address at its next start.
  */
 export function usedAddresses(segment: Segment, evidence: Evidence): { used: UsedAddress[]; notes: string[] } {
   const leases = leasesIn(evidence.leases, evidence.now);
@@ -108,7 +108,7 @@ export function macsOn({ libvirt_network, bridge }: Segment, { interfaces }: Lib
     .flatMap(({ mac }) => mac ?? []);
 }
 
-/** The leases that have not expired, the latest first. An expiry of 0 means never. */
+/** Returns the leases that have not expired, the latest first. An expiry of 0 means that the lease never expires. */
 function leasesIn(json: string, now: number): Sighting[] {
   const leases = JSON.parse(json.trim() || '[]') as {
     'ip-address': string;

@@ -1,18 +1,19 @@
-// Gives an adopted libvirt network its own DHCP back, however its definition has been edited in between.
+// Restores the original DHCP settings of an adopted libvirt network, even if its definition has been edited since.
 import { XmlElement } from '@rgrove/parse-xml';
 import { formatAddress, parseAddress } from '../../../net/address.ts';
 import { firstHost, lastAddress, parseCidr } from '../../../net/cidr.ts';
 import { below, prefixesOf } from '../../../provider/libvirt/definition.ts';
 import { isInRanges } from '../networks.ts';
 
-/** libvirt refuses two hosts that share one of these. */
+/** libvirt refuses two `<host>` entries that have the same value in one of these attributes. */
 const HOST_KEYS = ['ip', 'mac', 'id', 'name'] as const;
 
 /**
- * Adds what still fits of a former `<dhcp>`. Ranges and hosts that have been added since take precedence.
+ * Restores the parts of a former `<dhcp>` element that still fit the network. Ranges and hosts that were added since take precedence.
  *
- * @param ips the `<ip>` elements, which this changes
- * @param address that of the `<ip>` which had the element
+ * @param ips the network's `<ip>` elements, which are modified in place
+ *
+ * @param address the address of the `<ip>` element that contained `former`
  */
 export function restoreDhcp(ips: readonly XmlElement[], address: string, former: XmlElement): void {
   const cidrsOf = (ip: XmlElement) => prefixesOf(ip).map(({ cidr }) => cidr);
@@ -38,7 +39,10 @@ export function restoreDhcp(ips: readonly XmlElement[], address: string, former:
   );
 }
 
-/** Gives a range the same place in a subnet that may have changed. It never grows, because guests with static addresses may be beside it. */
+/**
+ * Moves a range to the same offset in a subnet that may have changed. The range never grows, because guests with static addresses may be
+ * next to it.
+ */
 function movedInto(text: string, { attributes, children }: XmlElement): XmlElement[] {
   const [cidr, start, end] = [
     parseCidr(text),
