@@ -12,7 +12,7 @@ import type { Folder } from './state-folder.ts';
 /** Gives each segment its entries: DHCP for the VMs of this host, and DNS for the whole network. */
 export class AddressBook {
   readonly segments: readonly Segment[];
-  /** Whether the state folder had the networks. */
+  /** Whether the state folder had saved networks for all segments when the agent started. */
   readonly isRemembered: boolean;
   /** Resolves when {@link isComplete} is true. */
   readonly completed: Promise<void>;
@@ -21,7 +21,7 @@ export class AddressBook {
   readonly #log: Log;
   readonly #saving = new Mutex();
   #names: Names;
-  /** The VMs that have each address. There are several only while a guest uses an address that the pool has given away. */
+  /** The VMs that use each address. An address has several only while a guest still uses it after the pool has given it to another VM. */
   readonly #users = new Map<string, Map<string, VmRecord>>();
   #isSaved = true;
   #servesStopped = true;
@@ -66,7 +66,7 @@ export class AddressBook {
     return this.segments.some((segment) => segment.binding === binding && segment.includes(place));
   }
 
-  /** Takes the networks of all segments from the service. @returns whether they have changed */
+  /** Applies the networks that the service has sent for each segment. @returns whether they have changed */
   async setNetworks(bindings: RegisteredHost['bindings']): Promise<boolean> {
     const before = JSON.stringify(this.#networks);
     const changed = this.segments.filter((segment, index) => bindings[index] && segment.setNetworks(bindings[index]));
@@ -80,7 +80,7 @@ export class AddressBook {
     return true;
   }
 
-  /** The digests of the blocks of names, which tell the service what this host has. */
+  /** The digests of the blocks of names. They tell the service which names this host already has. */
   get digests(): string[] {
     return this.#names.digests;
   }
@@ -106,7 +106,7 @@ export class AddressBook {
     this.#rebuild();
   }
 
-  /** Follows the change of a VM's record. */
+  /** Updates the entries after a VM's record has changed. */
   changeVm(before: VmRecord | undefined, after: VmRecord): void {
     for (const entry of before?.dhcp ?? []) this.#users.get(keyOf(entry))?.delete(after.id);
     for (const entry of after.dhcp) {
@@ -126,10 +126,10 @@ export class AddressBook {
     return live.find(({ isForced }) => !isForced) ?? live[0] ?? (this.#servesStopped ? users.at(-1) : undefined);
   }
 
-  /** Writes the networks and names to the state folder if they have changed. A failure is logged, and repeated by the next call. */
+  /** Writes the networks and names to the state folder if they have changed. A failure is logged, and the next call tries again. */
   save(): Promise<void> {
     return this.#saving.runExclusive(async () => {
-      // The file tells the next run that the cache is complete.
+      // An incomplete cache is not saved, because the next run takes the existence of the file to mean that the cache is complete.
       if (this.#isSaved || !this.isComplete) return;
       this.#isSaved = true;
       const networks = Object.fromEntries(this.segments.map((each) => [each.binding.dnsmasq, each.networks]));
@@ -173,7 +173,7 @@ export class AddressBook {
     const rank = dhcp.findIndex((each) => keyOf(each) === key);
     const entry = dhcp[rank];
     if (!entry) return undefined;
-    // The record of a VM that has just started is ahead of the feed.
+    // Use the name in the record as well, because for a VM that has just started it is newer than the feed.
     const name = entry.name ?? undefined;
     if (this.segments.some((segment) => segment.isLeftToRouter(dhcp, entry))) return { name };
     const defaultRoute = view && defaultRouteOf(view.vm.nics, place);

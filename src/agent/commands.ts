@@ -1,19 +1,19 @@
-// The commands that the remedies of this host name.
+// The shell commands that the agent's error messages recommend.
 import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
 import { shellWord } from '../shell-quote.ts';
 import type { Binding } from './settings.ts';
 
-/** Guests keep running meanwhile. @param daemon the one to restart if libvirt runs as separate daemons */
+/** Returns the command that restarts libvirt; guests keep running. @param daemon the one to restart if libvirt runs as separate daemons */
 export function restartLibvirtCommand(daemon: 'virtqemud' | 'virtnetworkd'): string {
   return `systemctl restart ${existsSync(`/run/libvirt/${daemon}-sock`) ? daemon : 'libvirtd'}`;
 }
 
-/** It also starts a dnsmasq that is not running. Undefined for one that the operator runs in another way. */
+/** Returns the command that starts or restarts a binding's dnsmasq, or undefined if the operator runs dnsmasq in some other way. */
 export function restartDnsmasqCommand({ libvirt_network, bridge, dnsmasq, pid_file }: Binding): string | undefined {
   if (libvirt_network !== undefined && pid_file !== undefined) {
     const name = shellWord(libvirt_network);
-    // The network gets a new bridge. libvirt plugs the running guests into it only when it starts.
+    // The restarted network gets a new bridge, and libvirt reconnects the running guests to it only when its daemon starts.
     return `virsh net-destroy ${name}; virsh net-start ${name} && ${restartLibvirtCommand('virtqemud')}`;
   }
   // config/ippool-dnsmasq@.service expects this folder.

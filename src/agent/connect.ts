@@ -8,19 +8,19 @@ import { type AgentSettings, serversOf } from './settings.ts';
 /** A VM's start waits this long for a service that does not respond, unless the VM is in the cache; milliseconds. */
 const TIMEOUT_MS = 15_000;
 
-/** What the errors of a client with several nodes call its server. */
+/** The server name that appears in the errors of a client with several nodes. */
 const CLUSTER = 'the cluster';
 
 type Surroundings = Pick<FailoverOptions, 'log' | 'now'>;
-/** For a client that makes only a few requests: it logs nothing, and never returns to a former node. */
+/** The default for a client that makes only a few requests: it logs nothing, and never fails back to a former node. */
 const SHORT_LIVED: Surroundings = { log: { info: () => undefined, warn: () => undefined }, now: () => 0 };
 
 /**
- * The client with which an agent reaches the service. With several nodes, its `server` is the one in use, and it repeats requests:
- * see {@link Failover}.
+ * Creates the client with which an agent reaches the service. With several nodes, the client's `server` is the node in use, and failed
+ * requests are repeated on other nodes; see {@link Failover}.
  *
- * @param token instead of the one in `token_file`
- * @throws PoolError `usage` if a file of the settings cannot be read
+ * @param token overrides the token in `token_file`
+ * @throws PoolError `usage` if a file that the settings name cannot be read
  */
 export function clientOf(settings: AgentSettings, token?: string, surroundings = SHORT_LIVED): Client {
   const read = (name: 'token_file' | 'ca_file' | 'cert_file' | 'key_file') => {

@@ -10,7 +10,7 @@ import type { Reconciler } from './reconciler.ts';
 import type { Records } from './records.ts';
 import type { Reporter } from './reporter.ts';
 
-/** The pauses before another connection; milliseconds. */
+/** The first and the longest pause before reconnecting, in milliseconds. */
 const [FIRST_PAUSE_MS, MAX_PAUSE_MS] = [100, 3000] as const;
 
 /**
@@ -56,7 +56,7 @@ export class Follower {
     return this.#problem;
   }
 
-  /** The restore after which all VMs were compared with the pool. */
+  /** The time of the last restore after which all VMs have been compared with the pool. */
   get checkedAfter(): string | undefined {
     return this.#checkedAfter;
   }
@@ -130,7 +130,7 @@ export class Follower {
     }
   }
 
-  /** @param messages they cover everything */
+  /** Reconciles all VMs after connecting. @param messages the first messages of the feed, which together hold its complete state */
   async #catchUp(messages: readonly HostFeedMessage[], restoredAt: string | undefined): Promise<void> {
     const { book, records, reporter, reconciler, client, log } = this.#options;
     if (!this.#isConnected) log.info(`Connected to ${client.server}`);
@@ -149,7 +149,7 @@ export class Follower {
   }
 }
 
-/** The digests of the blocks that the service has too. An older service confirms none, and sends all names. */
+/** Returns the digests of the blocks of names that the service confirms as current. An older service confirms none, and sends all names. */
 function confirmedOf(known: readonly string[], messages: readonly HostFeedMessage[]): Set<string> {
   const confirmed = new Set(known);
   for (const digest of messages.find(({ stale }) => stale)?.stale ?? known) confirmed.delete(digest);

@@ -1,6 +1,6 @@
 import type { Records } from './records.ts';
 
-/** An idle host skips one round for this many VMs. */
+/** An idle host skips one more round for every this many VMs. */
 const VMS_PER_SKIP = 70;
 const MAX_SKIPPED = 14;
 

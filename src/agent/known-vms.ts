@@ -43,21 +43,22 @@ export interface KnownVm {
   readonly wasForgotten: boolean;
   /** See {@link VmRecord.transientInBoot}. */
   readonly transientInBoot: string | undefined;
-  /** Whether the pool has released all its addresses, and only holds them. */
+  /** Whether the pool has released all the VM's addresses, and now only holds them. */
   readonly isReleased: boolean;
 }
 
 /** One comparison of all VMs with the hypervisor. */
 export interface Inspection {
-  /** Call it before {@link images}, which lets the agent confirm holds. */
+  /** Reports the NICs of the running guests. Call it before {@link images}, which lets the agent confirm holds. */
   readonly nics: UnservedNics['update'];
   /**
-   * Call it with all images of a VM, after its state has been reported, unless a hook has run for it since the inspection began.
+   * Reports all images of a VM. Call it after reporting the VM's state, and not at all if a hook has run for the VM since the inspection
+   * began.
    *
    * @param isStarting whether its start can still fail
    */
   images(id: string, images: readonly ImageName[], isStarting?: boolean): Promise<void>;
-  /** Call it when all VMs have been compared. @param missing those that are kept although the hypervisor lacks them */
+  /** Call it when all VMs have been compared. @param missing the VMs that keep their addresses although the hypervisor lacks them */
   complete(missing?: readonly MissingVm[]): void;
 }
 
@@ -163,7 +164,7 @@ export class KnownVms {
     };
   }
 
-  /** Releases a VM that is neither defined nor running here, if this host is its holder. One that is migrating away is handed over. */
+  /** Releases a VM that is neither defined nor running here, if the service places it on this host. A migrating VM is handed over. */
   async release(id: string): Promise<void> {
     await this.#change(id, asDeleted);
     await this.#tell(id);
@@ -174,18 +175,20 @@ export class KnownVms {
     return this.#change(id, (record) => withMissing(record, isMissing));
   }
 
-  /** @param bootId that of the host, for a VM that runs without a definition; undefined for any other */
+  /**
+   * Notes whether a VM is transient, that is, runs without a definition. @param bootId the host's boot ID if so, and otherwise undefined
+   */
   setTransient(id: string, bootId: string | undefined): Promise<void> {
     return this.#change(id, (record) => withTransientBoot(record, bootId));
   }
 
-  /** Passes on a name that differs from the one that the hypervisor reported last. */
+  /** Tells the service a VM's new name, if it differs from the name that the hypervisor reported last. */
   async rename(id: string, name: string): Promise<void> {
     await this.#change(id, (record) => withHostname(record, nearestHostName(name)));
     await this.#tell(id);
   }
 
-  /** Stops serving the addresses of a peer to a VM that no longer runs here. */
+  /** Stops serving the addresses that were borrowed from a peer, once the VM no longer runs here. */
   async returnLoan(id: string): Promise<void> {
     await this.#change(id, withoutLoan);
     if (this.#follower.isConnected) await this.#reconciler.reconcile(id);
@@ -195,7 +198,7 @@ export class KnownVms {
     return this.#records.change(id, (record) => withEntries(changeOf(record), this.#now()));
   }
 
-  /** Tells the service the news of a VM. If it is unreachable, the next connection does. */
+  /** Reconciles a VM if the service has something to learn about it. If the service is unreachable, that happens after reconnecting. */
   async #tell(id: string): Promise<void> {
     const record = this.#records.find(id);
     if (record && this.#follower.isConnected && this.#reconciler.hasWork(record)) await this.#reconciler.reconcile(id);

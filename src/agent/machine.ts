@@ -5,10 +5,10 @@ import { join } from 'node:path';
 const MAX_MACS = 32;
 
 /**
- * Reads the marks of this machine; see {@link ../api/machine.ts}. They are hashed, because only root may read the DMI UUID.
+ * Reads the marks that identify this machine; see {@link ../api/machine.ts}. They are hashed, because only root may read the DMI UUID.
  *
  * @param sys where sysfs is mounted
- * @returns nothing in a container without hardware
+ * @returns an empty list in a container without hardware
  */
 export function readMachine(sys = '/sys'): string[] {
   const uuid = read(join(sys, 'class/dmi/id/product_uuid'));
@@ -17,13 +17,13 @@ export function readMachine(sys = '/sys'): string[] {
     const mac = permanentMac(join(net, name));
     return mac === undefined ? [] : [{ mac, device: realpathSync(join(net, name, 'device')) }];
   });
-  // The management controllers of many servers have the same MAC on their USB interface.
+  // Prefer NICs that are not on USB, because the management controllers of many servers have the same MAC on their USB interface.
   const builtIn = nics.filter(({ device }) => !/\/usb\d+\//.test(device));
   const marks = [...new Set((builtIn.length > 0 ? builtIn : nics).map(({ mac }) => markOf('mac', mac)))].sort();
   return [...(uuid === undefined ? [] : [markOf('dmi', uuid)]), ...marks.slice(0, MAX_MACS)];
 }
 
-/** The MAC that a NIC's maker has given it. Virtual interfaces and functions have none that survives a reboot. */
+/** Returns a NIC's factory MAC. Virtual interfaces and SR-IOV virtual functions have none that survives a reboot. */
 function permanentMac(dir: string): string | undefined {
   if (!existsSync(join(dir, 'device')) || existsSync(join(dir, 'device/physfn'))) return undefined;
   const isPermanent = read(join(dir, 'addr_assign_type')) === '0';

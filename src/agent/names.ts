@@ -6,7 +6,7 @@ import type { SavedNetworks } from './state-folder.ts';
 
 type SavedNames = Pick<SavedNetworks, 'names' | 'aliased'>;
 
-/** The DNS names of the networks that this host serves, in the same blocks as the service has them. */
+/** The DNS names of the networks that this host serves, divided into the same blocks as in the service. */
 export class Names {
   readonly #networks = new Map<string, { readonly vrf: string; readonly cidr: Cidr; readonly blocks: NameBlocks }>();
 
@@ -30,12 +30,12 @@ export class Names {
     return this.#blockOf(place)?.names.get(place.ip);
   }
 
-  /** Ignores an address outside the networks. @returns whether its names have changed */
+  /** Sets the names of an address, unless it is outside the networks. @returns whether they have changed */
   set(address: NamedAddress): boolean {
     return this.#blockOf(address)?.set(address.ip, address.name ?? undefined, address.aliases) ?? false;
   }
 
-  /** The form of the state folder. */
+  /** Returns the names in the format of the state folder. */
   toSaved(): SavedNames {
     const all = [...this];
     return {
@@ -44,7 +44,7 @@ export class Names {
     };
   }
 
-  /** The addresses in all blocks that have none of these digests. */
+  /** Returns the named addresses of all blocks whose digest is not among these. */
   outside(digests: ReadonlySet<string>): Place[] {
     const others = this.#blocks.filter(({ digest }) => !digests.has(digest));
     return others.flatMap(({ vrf, names }) => Array.from(names.keys(), (ip) => ({ vrf, ip })));

@@ -5,7 +5,9 @@ import type { Place } from './record.ts';
 export interface Peers {
   /** The hosts of the cluster, including this one. Empty while they are not known. */
   readonly names: readonly string[];
-  /** The restore after which the files of dead peers were removed, and the VMs that have started from them were reconciled. */
+  /**
+   * The time of the last restore after which dead peers' files were removed, and the VMs that started from shared files were reconciled.
+   */
   readonly cleanedAfter: string | undefined;
   /** Called after each report. @param states undefined if the service does not keep track of peers */
   onReport(states: PeerStates | undefined, restoredAt?: string): void;
@@ -18,7 +20,7 @@ export interface Peers {
   withdraw(id: string, lost: readonly Place[]): Promise<void>;
 }
 
-/** Addresses that a peer keeps from other VMs, and with which this host may start the VM while the service is unreachable. */
+/** Addresses that a peer protects from other VMs, and with which this host may start the VM while the service is unreachable. */
 export interface Loan {
   readonly view: HostVm;
   /** Call it with the VM's lock before the addresses are served. @throws Error if they are no longer available */

@@ -1,17 +1,21 @@
 import { keyOf, type Remembered, type VmRecord } from './record.ts';
 
-/** When each lease of dnsmasq ends, by VRF and address. Only a change of the value has a meaning. */
+/** The expiry of each lease of dnsmasq, by VRF and address. The values are only compared, to notice a renewal. */
 export type Expiries = ReadonlyMap<string, string>;
 
 /** Notices that a running guest has renewed the lease of its new address, which proves that it has given up the former one. */
 export class Renewals {
-  /** The first expiry that was seen of each lease. A record has a new list when an address retires or its guest starts. */
+  /**
+   * The first expiry seen for each lease, keyed by the record's `retired` list, which is replaced when an address retires or a guest
+   * starts.
+   */
   readonly #first = new WeakMap<readonly Remembered[], Map<string, string>>();
 
   /**
-   * The retired addresses that the guest no longer has.
+   * Returns the retired addresses that the guest has provably given up.
    *
-   * @param hasUnservedNic such a NIC renews nothing here, and may have any address whose MAC is unknown
+   * @param hasUnservedNic whether the guest has a NIC that this host does not serve. Such a NIC renews no lease here, and may have any
+   * address whose MAC is unknown
    */
   givenUp({ state, retired, dhcp }: VmRecord, expiries: Expiries, hasUnservedNic = false): Remembered[] {
     if (state !== 'running') return [];

@@ -34,9 +34,9 @@ interface ReporterOptions {
   readonly state: () => HostState;
   readonly peers: () => Peers | undefined;
   readonly ownAddresses: () => string[];
-  /** The restore after which all VMs were compared with the pool, if there is one. */
+  /** Returns the time of the last restore after which all VMs have been compared with the pool, if any. */
   readonly checkedAfter: () => string | undefined;
-  /** The addresses that the pool has refused to register. Undefined: not known yet. */
+  /** Returns the addresses that the pool has refused to register, or undefined while that is not known yet. */
   readonly disputed: () => DisputedAddress[] | undefined;
   /** Called when a report has shown that the networks have changed, or that a backup was restored. */
   readonly onChange: () => void;
@@ -46,7 +46,7 @@ function withinLimits(problems: readonly string[]): string[] {
   return problems.slice(0, MAX_PROBLEMS).map((text) => text.slice(0, MAX_PROBLEM_LENGTH));
 }
 
-/** What a host that joins takes from this one. A binding without a hypervisor has none of these settings. */
+/** Returns the settings that a joining host copies from this one. A binding without a hypervisor has none of them. */
 function reportedSettings(settings: AgentSettings): NonNullable<HostReport['settings']> {
   const guests = hypervisorOf(settings) === 'proxmox' && { all_guests: settings.all_guests ?? false };
   return settings.bindings.flatMap((each, binding) => {
@@ -63,7 +63,7 @@ export class Reporter {
   #next: Promise<RegisteredHost> | undefined;
   #restoredAt: string | undefined;
   #hasDeadPeer = false;
-  /** The host's own addresses in the last report that has arrived. */
+  /** The host's own addresses, as sent in the last successful report. */
   #addresses: readonly string[] = [];
   #inventory: ConfiguredGuest[] | undefined;
   #reportedInventory: ConfiguredGuest[] | undefined;
@@ -72,7 +72,7 @@ export class Reporter {
     this.#options = options;
   }
 
-  /** When a backup was restored, while the service waits for this host's VMs. */
+  /** The time at which a backup was restored. It is set only while the service waits for this host to register its VMs again. */
   get restoredAt(): string | undefined {
     return this.#restoredAt;
   }
@@ -86,7 +86,7 @@ export class Reporter {
     if (JSON.stringify(guests) !== JSON.stringify(this.#inventory)) this.#inventory = guests;
   }
 
-  /** Sends a report. Calls that arrive during one share the next. @throws ApiError, Unreachable */
+  /** Sends a report. Calls that arrive while one is in flight share the next report. @throws ApiError, Unreachable */
   report(): Promise<RegisteredHost> {
     this.#next ??= this.#last.then(() => {
       this.#next = undefined;
@@ -108,7 +108,7 @@ export class Reporter {
     try {
       while (ids.some((id) => this.#confirmed.has(id))) await this.report();
     } finally {
-      // The caller decides again before its next attempt.
+      // Drop unsent confirmations, because the caller decides anew before its next attempt.
       for (const id of ids) this.#confirmed.delete(id);
     }
   }
@@ -181,7 +181,7 @@ export class Reporter {
     return response;
   }
 
-  /** Only the reports for a service that refuses the inventory include these. */
+  /** Warns of unprotected static addresses. Only the fallback reports for a service that refuses the inventory include this. */
   #problemsWithoutInventory(): string[] {
     const { book } = this.#options;
     const exposed = this.#inventory
@@ -202,7 +202,10 @@ export class Reporter {
     return addresses.length === 0 ? { recovered_from: restored_at } : { disputed: { restored_at, addresses } };
   }
 
-  /** An older service, or an older node of a cluster, refuses newer fields as unknown or as too large, so the next version omits them. */
+  /**
+   * Sends the first version of a report that the service accepts. An older service, or an older node of a cluster, refuses newer fields as
+   * unknown or as too large, so each further version has fewer fields.
+   */
   async #put([report, ...older]: readonly [HostReport, ...HostReport[]]): Promise<RegisteredHost> {
     const { hosts, host } = this.#options;
     try {

@@ -6,9 +6,9 @@ import type { Image, VmRecord } from './record.ts';
 import { hasUnseenRun } from './unseen.ts';
 
 interface Resume {
-  /** Those of the guest's NICs. */
+  /** The MACs of the guest's NICs. */
   readonly macs: readonly string[];
-  /** Whether the saved state may be in a user's file, of which the hypervisor keeps no track. */
+  /** Whether the saved state may be in a user's file, which the hypervisor does not track. */
   readonly isFromFile: boolean;
   /** Asks the service whether the VM has kept every address that it has had. */
   readonly hasKeptAllAddresses: () => Promise<boolean>;
@@ -43,15 +43,18 @@ async function isTraced(record: VmRecord, { isFromFile, hasKeptAllAddresses }: R
 }
 
 /**
- * Whether a guest may have arrived and been saved since the hypervisor was last inspected. No hold may be about to end, because the
- * service still counts its address as kept.
+ * Whether a guest may have arrived and been saved since the hypervisor was last inspected. This is false while a hold is about to be
+ * confirmed, because the service would still count that address as kept.
  */
 function mayHaveMissedSave(record: VmRecord): boolean {
   return record.unchecked.length > 0 && needlessHolds(record).length === 0;
 }
 
 /**
- * @param resumes whether the guest resumes from a saved state; undefined: the hook cannot tell. Any start may revert to a snapshot
+ * Refuses a start if the guest could wake up with an address that the VM has lost. Snapshots are always checked, because any start may be a
+ * revert.
+ *
+ * @param resumes whether the guest resumes from a saved state, or undefined if the hook cannot tell
  * @throws PoolError `address_mismatch` if an image has an address that may have gone to another VM
  */
 export function refuseLostAddress(record: VmRecord, resumes: boolean | undefined, book: AddressBook): void {

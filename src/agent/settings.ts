@@ -27,7 +27,7 @@ const Binding = Type.Object(
         { description: 'a JSON object such as {"bridge":"vmbr0","tag":20}' },
       ),
     ),
-    /** Each NIC gets one address in each. Absent: dnsmasq serves all networks of the VRF that enforce unique MACs. */
+    /** The networks in which each NIC gets an address. By default, dnsmasq serves all networks of the VRF that enforce unique MACs. */
     networks: Type.Optional(
       Type.Array(Type.String({ minLength: 1, maxLength: 64 }), {
         minItems: 1,
@@ -35,13 +35,13 @@ const Binding = Type.Object(
         description: 'a list of 1 to 4 networks, each by ID, name, or CIDR',
       }),
     ),
-    /** Absent: `default`. */
+    /** The VRF of the networks; `default` if absent. */
     vrf: Type.Optional(Vrf),
     /** The folder in which the agent writes the files for dnsmasq. */
     dnsmasq: Path,
-    /** Absent: `pid` in that folder. */
+    /** The pid file of dnsmasq. The default is `pid` in the `dnsmasq` folder. */
     pid_file: Type.Optional(Path),
-    /** In the format of dnsmasq or of libvirt. Absent: `leases` in that folder. */
+    /** The lease file, in the format of dnsmasq or of libvirt. The default is `leases` in the `dnsmasq` folder. */
     leases_file: Type.Optional(Path),
     /** Whether the agent reports the addresses that it sees in use on this segment. Absent: false. */
     observe: Type.Optional(Type.Boolean({ description: 'true or false' })),
@@ -70,7 +70,7 @@ export function usesNftables(binding: Binding): boolean {
 
 const SettingsFile = Type.Object(
   {
-    /** A list names the nodes of one cluster. */
+    /** The URL of the service, or a list with the URLs of a cluster's nodes. */
     server: Type.Optional(
       Type.Union([Type.String({ pattern: '^(?:https?://.|unix:/)' }), Type.Array(Type.String(), { minItems: 1 })], {
         description: "a URL such as https://ippool:8080, unix:PATH, or a list with the URLs of a cluster's nodes",
@@ -82,7 +82,7 @@ const SettingsFile = Type.Object(
     key_file: Type.Optional(Path),
     /** The name of this host. A token that is limited to a host must have the same name. */
     host: Type.Optional(Type.String({ pattern: '^[!-~]{1,255}$', description: HOST_RULE })),
-    /** Whose hooks the agent answers. Absent: `libvirt`. */
+    /** The hypervisor whose hooks the agent answers. The default is `libvirt`. */
     hypervisor: Type.Optional(Type.Enum(['libvirt', 'proxmox'], { description: 'libvirt or proxmox' })),
     /** On Proxmox: whether guests without the hookscript are served too. Absent: false. */
     all_guests: Type.Optional(Type.Boolean({ description: 'true or false' })),
@@ -109,7 +109,7 @@ export function usesHook({ bindings }: SettingsFile): boolean {
   return bindings.some(isHooked);
 }
 
-/** The service, or the nodes of its cluster; without final slashes. */
+/** Returns the URL of the service, or the URLs of its cluster's nodes, without trailing slashes. */
 export function serversOf({ server }: Pick<AgentSettings, 'server'>): string[] {
   return [server].flat().map((url) => url.replace(/\/+$/, ''));
 }
@@ -120,7 +120,7 @@ export function splitServers(text: string): string[] {
   return isSingle ? [text] : text.split(',').map((url) => url.trim());
 }
 
-/** @returns what is wrong with a list of nodes, to follow the name of its setting or flag */
+/** Validates a list of nodes. @returns the problem, worded to follow the name of the setting or flag, or undefined if there is none */
 export function problemOfNodes(server: string[]): string | undefined {
   const seen = new Set<string>();
   for (const text of serversOf({ server })) {

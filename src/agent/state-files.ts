@@ -4,20 +4,21 @@ import { Check } from 'typebox/schema';
 import { isGuarded, type VmRecord } from './record.ts';
 
 /**
- * Version 2 has added the memory of guests, the epoch, and the machine. An agent discards the files of a version that it does not know,
- * and a released version gains no field (test/compatibility checks that).
+ * The version of the format. Version 2 added the memory of guests, the epoch, and the machine. An agent discards files with a version that
+ * it does not know, and a released version never gains a field (test/compatibility checks that).
  */
 const VERSION = 2;
 /**
- * The same format, for a Proxmox guest without a UUID. An older agent cannot see such a guest, and would release its addresses while it
- * runs. Without the record, that agent keeps them for a VM that is yet to be defined.
+ * The version for the record of a Proxmox guest without a UUID. The format is the same, but the number makes an older agent discard the
+ * file. That agent cannot see such a guest, and would release its addresses while it runs; without the record, it keeps them as it does for
+ * a VM that is yet to be defined.
  */
 const VERSION_WITHOUT_UUID = 3;
 
 /** Checks the content of a file, and converts it to the current version. */
 type Reader = (content: unknown, version: number) => unknown;
 
-// Of what the service has sent, these schemas check only the outline, so that the answers of any release stay readable.
+// These schemas check only the outline of the data from the service, so that the responses of any release stay readable.
 const PLACE = { vrf: Type.String(), ip: Type.String() } as const;
 const Places = Type.Array(Type.Object(PLACE));
 const Entries = Type.Array(Type.Object({ ...PLACE, mac: Type.String() }));
@@ -78,7 +79,7 @@ function checked(schema: Type.TSchema, content: unknown): unknown {
   return content;
 }
 
-/** The first version ignored saved guests and snapshots, so any of a VM's addresses may be in one. */
+/** Converts a record of version 1. That version ignored saved guests and snapshots, so any of a VM's addresses may be in such an image. */
 function fromVersion1(content: unknown): VmRecord {
   const record = content as Omit<VmRecord, 'epoch' | 'unchecked' | 'images'>;
   const served = record.dhcp.filter(isGuarded).map(({ vrf, ip, mac }) => ({ vrf, ip, mac }));

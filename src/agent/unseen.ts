@@ -1,4 +1,5 @@
-// Runs on this host that the pool knows of, and that the agent has not seen. `withCauseOfUnseenRun` in transitions.ts notes their cause.
+// Tests for VMs that the pool says have run on this host, although the agent has not seen them run. `withCauseOfUnseenRun` in
+// transitions.ts records the cause.
 import { hasNeverStarted, type VmRecord } from './record.ts';
 
 /** Whether only a restored backup places a VM on this host. If the hypervisor lacks it, it was probably deleted after that backup. */

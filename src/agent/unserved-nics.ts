@@ -4,8 +4,8 @@ import type { Segment } from './segment.ts';
 import type { LocalVm } from './starts.ts';
 
 /**
- * The NICs of this host's guests that have no address, for example because their MAC belongs to another VM. Such a NIC may lease that
- * VM's address from any host, so the service must know the guest before it frees the address.
+ * Tracks the NICs of this host's guests that have no address, for example because their MAC belongs to another VM. Such a NIC may lease
+ * that VM's address from any host, so the service must know about the guest before it frees the address.
  */
 export class UnservedNics {
   readonly #records: Records;
@@ -18,7 +18,7 @@ export class UnservedNics {
     this.#segments = segments;
   }
 
-  /** Undefined until the hypervisor has been asked. */
+  /** The unserved NICs, or undefined until the hypervisor has been asked. */
   get all(): UnservedNic[] | undefined {
     return this.#known && [...this.#known.values()].flat().filter((nic) => !this.#isServed(nic));
   }

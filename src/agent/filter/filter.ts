@@ -1,3 +1,11 @@
+/*
+ * The port filter reports or blocks guests that use addresses or MACs which are not theirs, or that act as a DHCP server or router.
+ *
+ * `PortFilter` collects the VMs' records and the hypervisor's ports. `rules.ts` computes a `Zone` for each filtered binding and `PortRules`
+ * for each port, `ruleset.ts` translates them to nft scripts, and `nftables.ts` runs those. The kernel records each violation as a `Use`;
+ * `monitor.ts` polls them, and keeps the recent ones as findings (`findings.ts`).
+ */
+
 import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { Mutex } from 'async-mutex';
@@ -15,11 +23,11 @@ const PATIENCE_MS = 3000;
 
 /** A port as the hypervisor reports it. */
 export interface GuestPort extends Pick<Port, 'name' | 'vmid' | 'mac' | 'staticIps' | 'undecidedIps'> {
-  /** Undefined if the NIC is not bound. The port then only loses the rules of an earlier one with its name. */
+  /** The NIC's binding, or undefined if it has none. An unbound port only clears the rules of an earlier port with the same name. */
   readonly binding: Binding | undefined;
 }
 
-/** It does not depend on the order of the bindings, which may change while the table stays. */
+/** Returns the ID of a binding's zone. It does not depend on the order of the bindings, which may change while the table stays. */
 export function zoneIdOf({ dnsmasq }: Binding): string {
   return `zone_${createHash('sha256').update(dnsmasq).digest('hex').slice(0, 8)}`;
 }
@@ -33,12 +41,12 @@ export class PortFilter {
   recheckPorts: (() => void) | undefined;
   readonly #table: Table;
   readonly #log: Log;
-  /** By the ID of their zone. */
+  /** The filtered segments, by zone ID. */
   readonly #segments: ReadonlyMap<string, Segment>;
   readonly #mutex = new Mutex();
-  /** They are ahead of those in ../records.ts, so that an address works before dnsmasq offers it. */
+  /** The VMs' records. They are updated before those in ../records.ts, so that an address passes the filter before dnsmasq offers it. */
   readonly #records = new Map<string, VmRecord>();
-  /** Both by name. */
+  /** The ports, by name. `#rules` has the same keys. */
   readonly #ports = new Map<string, Port>();
   readonly #rules = new Map<string, PortRules>();
   #zones: ReadonlyMap<string, Zone> = new Map();
@@ -62,7 +70,7 @@ export class PortFilter {
     return { zones: this.#zones, ports: new Map(this.#rules) };
   }
 
-  /** Including those that are not filtered. */
+  /** All ports on filtered bindings, including ports that currently have no rules. */
   get ports(): Port[] {
     return [...this.#ports.values()];
   }
@@ -75,7 +83,7 @@ export class PortFilter {
     await this.refresh();
   }
 
-  /** Call it when the networks have changed. */
+  /** Recomputes and writes all rules. Call it when the networks have changed. */
   refresh(): Promise<void> {
     const records = [...this.#records.values()];
     this.#zones = new Map(Array.from(this.#segments, ([id, segment]) => [id, zoneOf(id, segment, records)]));
@@ -84,7 +92,7 @@ export class PortFilter {
     return this.#write();
   }
 
-  /** Resolves when the ports of the VM follow its new record. Other ports learn of its MACs in the next {@link takeUses}. */
+  /** Resolves when the rules of the VM's ports match its new record. The rules of other ports get its MACs in the next {@link takeUses}. */
   async setRecord(record: VmRecord): Promise<void> {
     if (isEmpty(record)) this.#records.delete(record.id);
     else this.#records.set(record.id, record);
@@ -95,8 +103,8 @@ export class PortFilter {
   /**
    * Replaces the ports of some VMs.
    *
-   * @param guests by the ID of the VM
-   * @param isGone whether another VM has lost its ports
+   * @param guests the new ports, by VM ID
+   * @param isGone whether a VM that is not in `guests` has lost its ports
    */
   async setPorts(guests: ReadonlyMap<string, readonly GuestPort[]>, isGone?: (vmId: string) => boolean): Promise<void> {
     const former = this.ports.filter(({ vmId }) => guests.has(vmId) || isGone?.(vmId));
@@ -116,7 +124,7 @@ export class PortFilter {
     if (this.#decide(names)) await this.#write();
   }
 
-  /** Returns the wrong uses since the last call, and repairs the table. Call it every few seconds. */
+  /** Returns the violations that the kernel has recorded since the last call, and repairs the table. Call it every few seconds. */
   async takeUses(): Promise<Use[]> {
     const uses = await this.#mutex.runExclusive(() => this.#table.takeUses()).catch(() => []);
     await (this.#areZonesOutdated ? this.refresh() : this.#write());
@@ -128,7 +136,7 @@ export class PortFilter {
     return this.#mutex.waitForUnlock();
   }
 
-  /** @returns whether the rules of one of these ports have changed */
+  /** Recomputes the rules of the named ports. @returns whether any have changed */
   #decide(names: Iterable<string>): boolean {
     let isChanged = false;
     for (const name of names) {
@@ -143,7 +151,7 @@ export class PortFilter {
     return isChanged;
   }
 
-  /** Calls that arrive during one write share the next. */
+  /** Writes the rules to the kernel, and waits a limited time for that. Calls that arrive during a write share the next write. */
   #write(): Promise<void> {
     const next = (this.#nextWrite ??= this.#mutex.runExclusive(async () => {
       this.#nextWrite = undefined;
@@ -161,7 +169,7 @@ export class PortFilter {
     );
   }
 
-  /** Outdated rules could cut off a guest that is right. @returns the problem */
+  /** Removes the table after a failed write, because outdated rules could cut off a well-behaved guest. @returns the problem to report */
   #giveUp({ message }: Error): Promise<string> {
     return this.#table.remove().then(
       () => `${message}. All traffic passes`,

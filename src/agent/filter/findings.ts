@@ -1,11 +1,11 @@
 import { type FilterFinding, MAX_FINDINGS } from '../../api/schemas/filter.ts';
 import { isWrong, type Rules, type Use } from './rules.ts';
 
-/** How long a finding outlasts its last packet; milliseconds. */
+/** How long a finding is kept after its last packet, in milliseconds. */
 const LIFETIME_MS = 600_000;
-/** When a finding becomes past. A guest that keeps an address answers the host's probes more often; milliseconds. */
+/** A finding is marked as past after this many milliseconds. A guest that still uses the address answers the host's probes sooner. */
 const CURRENT_MS = 90_000;
-/** A router that is not exempt uses many addresses, and must not hide the other guests. */
+/** The limit of findings per port. A router that is not exempt uses many addresses, and must not crowd out other guests' findings. */
 const MAX_PER_PORT = 8;
 
 interface Entry {
@@ -15,11 +15,11 @@ interface Entry {
   readonly at: number;
 }
 
-/** The recent wrong uses. Times are in milliseconds. */
+/** The recent violations of the port filter's rules. Times are in milliseconds. */
 export class Findings {
   readonly #entries = new Map<string, Entry>();
 
-  /** @param zone undefined: in all zones */
+  /** Returns the findings of a zone, or of all zones if none is given. */
   list(zone?: string): FilterFinding[] {
     return [...this.#entries.values()].flatMap((entry) => (entry.zone === (zone ?? entry.zone) ? entry.finding : []));
   }
@@ -30,7 +30,7 @@ export class Findings {
     return [...this.#entries.values()].filter((entry) => entry.use.port === use.port).length < MAX_PER_PORT;
   }
 
-  /** Adds uses, and forgets those that are old or no longer wrong. @returns the new findings */
+  /** Adds violations, and forgets findings that are old or that the rules now allow. @returns the new findings */
   update(rules: Rules, uses: readonly Use[], now: number): FilterFinding[] {
     for (const [key, entry] of this.#entries) {
       const { use, finding, at } = entry;

@@ -1,2 +1,2 @@
-/** The command line needs them without loading the schema of the settings. */
+/** The modes of the port filter. They have their own file so that the command line need not load the schema of the settings. */
 export const FILTER_MODES = ['off', 'report', 'enforce'] as const;

@@ -87,7 +87,7 @@ export class FilterMonitor {
       uses.flatMap((use) => (this.findings.isNew(use) ? (ports.get(use.port)?.vmId ?? []) : [])),
     );
     if (suspects.size > 0) this.#filter.recheckPorts?.();
-    // A VM may have just got the address, so the service is asked before its guest is blamed.
+    // The VM may have just been given the address, so ask the service before reporting its guest.
     const ask = () => Promise.all(Array.from(suspects, (id) => reconciler.reconcile(id)));
     if (follower.isConnected) await within(ROUND_MS, ask, () => undefined);
     const added = this.findings.update(this.#filter.rules, uses, now());
@@ -95,7 +95,7 @@ export class FilterMonitor {
     if (follower.isConnected) this.#reportSightings(added);
   }
 
-  /** An address that was not blocked is in use on the wire. Only an observing binding can tell when that ends. */
+  /** Reports unblocked addresses as in use on the wire, but only on bindings with `observe`, since only those notice when the use ends. */
   #reportSightings(findings: readonly FilterFinding[]): void {
     const { hosts, host, book, log } = this.#options;
     const seen = findings.flatMap(({ vrf, ip, mac, blocked }) => {

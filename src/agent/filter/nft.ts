@@ -4,7 +4,7 @@ const TIMEOUT_MS = 10_000;
 /** Linux limits one argument to 128 KiB. */
 const MAX_ARGUMENT = 100_000;
 
-/** Runs a script as one transaction, and resolves with its output. It throws an Error with the message of nft. */
+/** Runs an nft script as one transaction, and resolves with its output. On failure, it throws an Error with nft's message. */
 export type Nft = (script: string, ...flags: readonly string[]) => Promise<string>;
 
 export function nftIn(PATH = '/usr/bin:/bin'): Nft {
@@ -27,7 +27,7 @@ export function nftIn(PATH = '/usr/bin:/bin'): Nft {
   };
 }
 
-/** The script also succeeds if there is no such table. @param table with its family */
+/** Returns a script that removes a table, and also succeeds if there is no such table. @param table its family and name */
 export function removalOf(table: string): string {
   return `add table ${table}\ndelete table ${table}\n`;
 }

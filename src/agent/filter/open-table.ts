@@ -18,8 +18,8 @@ export const TABLES: readonly { readonly name: string; readonly isNeededBy: (bin
 ];
 
 /**
- * Removes the tables of an earlier run that no binding needs any more, and returns that of the port filter if a binding has one. An empty
- * file in the state folder marks a run with tables, so an agent that has never had one never calls nft.
+ * Removes the tables of an earlier run that no binding needs any more, and returns the port filter's table if any binding is filtered. An
+ * empty marker file in the state folder records that tables were used, so an agent that has never used them never calls nft.
  */
 export async function openTable(
   { bindings, state_dir }: AgentSettings,
@@ -30,7 +30,7 @@ export async function openTable(
   const needless = TABLES.flatMap(({ name, isNeededBy }) => (bindings.some(isNeededBy) ? [] : name));
   const removeNeedless = () => nftIn(PATH)(needless.map(removalOf).join(''));
   if (bindings.some(usesNftables)) {
-    // The parts that need nft report its failure.
+    // A failure is ignored here, because the parts that need nft will report it.
     if (needless.length > 0 && existsSync(marker)) await removeNeedless().catch(() => undefined);
     // The agent reports an unusable state folder when it opens it.
     await mkdir(state_dir, { recursive: true, mode: 0o700 })

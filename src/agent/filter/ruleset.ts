@@ -1,4 +1,4 @@
-// The rules in the language of nft. They work with nft 1.0.6 and Linux 6.1.
+// Translates the port filter's rules to nft scripts, and parses nft's listings. The scripts work with nft 1.0.6 and Linux 6.1.
 import { formatAddress, parseAddress } from '../../net/address.ts';
 import { normalizeRanges, parseRange } from '../../net/range.ts';
 import { removalOf } from './nft.ts';
@@ -11,7 +11,7 @@ const TARGET = '@nh,384,128';
 const SENDER = 'iifname . ether saddr';
 const MAC = /^[\da-f:]{17}$/;
 
-/** The sets in which the kernel notes wrong uses. */
+/** The sets in which the kernel records violations. */
 export const SEEN: Readonly<Record<string, { readonly kind: Use['kind']; readonly type: string }>> = {
   seen4: { kind: 'address', type: 'type ifname . ether_addr . ipv4_addr' },
   seen6: { kind: 'address', type: 'type ifname . ether_addr . ipv6_addr' },
@@ -20,7 +20,7 @@ export const SEEN: Readonly<Record<string, { readonly kind: Use['kind']; readonl
   seen_servers: { kind: 'server', type: 'type ifname . ether_addr' },
 };
 
-/** The chains that note a wrong use, each with its update. */
+/** The chains that record a violation, each with the set update that it performs. */
 const OBJECTIONS = {
   wrong_arp: `@seen4 { ${SENDER} . arp saddr ip }`,
   wrong4: `@seen4 { ${SENDER} . ip saddr }`,
@@ -47,7 +47,7 @@ export function replacementOf(rules: Rules): string {
   const seen = Object.entries(SEEN).map(
     ([name, { type }]) => `set ${name} { ${type}; flags dynamic; timeout 10m; size 4096; }`,
   );
-  // An update fails when its set is full, so `drop` needs a rule of its own.
+  // An update fails when its set is full, which would skip the rest of the rule, so `drop` needs a rule of its own.
   const objections = Object.entries(OBJECTIONS).map(
     ([name, update]) => `chain ${name} { update ${update}; update @news { iifname }; iifname @enforced drop; }`,
   );
@@ -67,14 +67,14 @@ export function replacementOf(rules: Rules): string {
   ${differenceOf({ zones: new Map(), ports: new Map() }, rules)}`;
 }
 
-/** The commands that turn one state into another. Empty: there is nothing to do. Undefined: the table must be replaced. */
+/** Returns the commands that turn one state into another (empty if there is no change), or undefined if the table must be replaced. */
 export function changeOf(before: Rules, after: Rules): string | undefined {
   const shapeOf = ({ zones }: Rules) => JSON.stringify(Array.from(zones.values(), ({ id, ranges }) => [id, ranges]));
   const isSameShape = before.zones === after.zones || shapeOf(before) === shapeOf(after);
   return isSameShape ? differenceOf(before, after) : undefined;
 }
 
-/** Reads the output of `nft list map`. Its comments tell a restarted agent, and the hook, whose each port is. */
+/** Parses the output of `nft list map`. The elements' comments tell a restarted agent, and the hook, which VM each port belongs to. */
 export function parsePorts(listing: string): Port[] {
   return Array.from(
     listing.matchAll(/"(\S+)" comment "([^"]+)" : goto (\w+)/g),
@@ -95,8 +95,11 @@ export function parseUses(listing: string, kind: Use['kind']): Use[] {
 }
 
 /**
- * Without the rules for fragments, Linux 6.1 takes their data for ports. Without `meta protocol`, nft compares the Ethernet type, which
- * differs in VLAN 0. A DHCP client may try to renew an address that it has lost.
+ * Returns the sets and the chain of a zone. Some rules need an explanation:
+ *
+ * Fragments are accepted early, because Linux 6.1 would read their payload as port numbers. `meta protocol` is needed because nft would
+ * otherwise compare the Ethernet type, which differs in VLAN 0. DHCP requests are accepted from any address, because a client may try to
+ * renew an address that it has lost.
  */
 function zoneText({ id }: Zone): string {
   return `set ${id}_macs { type ether_addr; }
@@ -132,7 +135,7 @@ function differenceOf(before: Rules, after: Rules): string {
   return commandsOf('delete', only(old, current)) + commandsOf('add', only(current, old));
 }
 
-/** The elements of the zones and ports that two states do not share, by their text. */
+/** Returns the set elements of the zones and ports that are not the same objects in `other`, keyed by their text. */
 function elementsNotIn({ zones, ports }: Rules, other: Rules): Map<string, Element> {
   const elements: Element[] = [];
   for (const zone of zones.values()) if (other.zones.get(zone.id) !== zone) elements.push(...zoneElementsOf(zone));

@@ -18,23 +18,23 @@ interface Question {
   readonly segment: Segment;
   /** When the last probe was sent, or found to be impossible; 0 if the next one is due at once. */
   askedAt: number;
-  /** The interfaces on which an answer is awaited. */
+  /** The interfaces on which an answer is awaited. It is set only while a probe is pending. */
   devices?: readonly string[] | undefined;
   /** Whether the last probe went unanswered. */
   wasSilent?: boolean;
-  /** Absent until the first probe has ended. It has no answer if the address cannot be probed. */
+  /** The result, which is absent until the first probe has ended. It has no `answer` if the address cannot be probed. */
   result?: Pick<GuestAddress, 'answer'>;
 }
 
 /**
- * Finds out who answers at the addresses whose leases prove nothing. dnsmasq deletes a declined lease, and leaves an IPv6 lease untouched
- * when the guest asks with another DUID, so only the wire tells these cases from a static configuration.
+ * Probes the addresses whose leases are inconclusive, to find out which MAC answers there. dnsmasq deletes a declined lease, and leaves an
+ * IPv6 lease untouched when the guest asks with another DUID, so only a probe can tell these cases from a static configuration.
  */
 export class Answers {
   readonly #segments: readonly Segment[];
   #questions = new Map<string, Question>();
 
-  /** @param segments those on which the agent may send probes */
+  /** @param segments the segments on which the agent may send probes */
   constructor(segments: readonly Segment[]) {
     this.#segments = segments;
   }
@@ -99,7 +99,7 @@ function isInDoubt({ guest, lease, ip }: GuestAddress): boolean {
 }
 
 function isDue({ address, askedAt, devices, result }: Question, now: number): boolean {
-  // After another server has given the guest a different address, the first answer may come from the kernel's memory.
+  // If another DHCP server has given the guest a different address, the first answer may be a stale cache entry, so probe again soon.
   const isSettled = result?.answer === address.mac && (address.other_lease?.ip ?? address.ip) === address.ip;
   return !devices && Math.abs(now - askedAt) >= (isSettled ? ROUTINE_MS : RETRY_MS);
 }
@@ -109,9 +109,9 @@ function settle(question: Question, neighbors: readonly Neighbor[], now: number)
   const { address, devices, askedAt } = question;
   const neighbor = neighbors.find(({ ip, device }) => ip === address.ip && devices?.includes(device));
   if (neighbor?.state !== 'REACHABLE' && Math.abs(now - askedAt) < ANSWER_MS) return;
-  // The kernel drops the MAC of an entry that it could not verify. It never asks for a permanent one.
+  // The kernel drops the MAC of an entry that it could not verify. It never verifies a permanent entry, so that proves nothing.
   const result = neighbor?.state === 'PERMANENT' ? {} : { answer: neighbor?.mac ?? null };
-  // The kernel asks only the MAC that it knows, so another device needs a second probe to answer.
+  // The kernel first asks only the MAC that it has cached, so a second probe is needed before another device can answer.
   if (result.answer === null && !question.wasSilent) question.askedAt = 0;
   else question.result = result;
   question.wasSilent = result.answer === null;

@@ -30,7 +30,7 @@ const [ROUND_MS, ROUND_MS_PER_VM] = [2000, 2] as const;
 const MAX_BACKOFF_MS = 60_000;
 /** How often everything is sent again, in case the service has lost it; milliseconds. */
 const REPEAT_MS = 300_000;
-/** How many refused starts wait for the service. */
+/** The maximum number of refused starts that are queued for the next report. */
 const MAX_WAITING = 100;
 
 interface GuestReporterOptions {
@@ -54,11 +54,11 @@ export class GuestReporter {
   /** Undefined if the agent has no right to use nftables. */
   readonly #acks: DhcpAcks | undefined;
   #refusals: readonly (Omit<RefusedStart, 'age'> & { readonly at: number })[] = [];
-  /** What the service knows, as JSON, and when it last got everything. */
+  /** The addresses and faults that were last sent to the service, as JSON, and the time of the last full report. */
   #sent: { readonly addresses: ReadonlyMap<string, string>; readonly faults: string; readonly at: number } | undefined;
-  /** Since the last report that succeeded. */
+  /** The number of failed rounds since the last successful report. */
   #failures = 0;
-  /** The faults of ports in the last round, and those among them that the round before has found too. */
+  /** The port faults that the last round found (`latest`), and those of them that the round before found too (`lasting`). */
   #portFaults: Record<'latest' | 'lasting', PortReport['faults']> = { latest: [], lasting: [] };
 
   constructor(options: GuestReporterOptions) {
@@ -69,12 +69,12 @@ export class GuestReporter {
     this.#acks = mayUseNft ? new DhcpAcks(nft, () => readOwnAddresses().map(({ ip }) => ip)) : undefined;
   }
 
-  /** Whether the service can rely on what it has been told. */
+  /** Whether reports are succeeding, so that the service can rely on them. */
   get isWorking(): boolean {
     return this.#failures === 0;
   }
 
-  /** Why running guests are cut off. A new port is on no bridge for a moment, which this leaves out. */
+  /** Why running guests are cut off from their bridge. A fault must last two rounds, because a new port is briefly on no bridge. */
   get portProblems(): string[] {
     return this.#portFaults.lasting.map(({ text }) => text);
   }
@@ -172,7 +172,7 @@ export class GuestReporter {
     this.#failures = 0;
   }
 
-  /** A service before 0.4.0 refuses what a report says about other DHCP servers. */
+  /** Sends a report. A service before 0.4.0 refuses the fields about other DHCP servers, so it then gets the report without them. */
   async #send(report: Required<GuestReport>): Promise<void> {
     const { hosts, host } = this.#options;
     try {
@@ -186,7 +186,7 @@ export class GuestReporter {
   }
 }
 
-/** Adds what dnsmasq does with an address and its names. */
+/** Adds whether the address is left to another DHCP server, and any fault of its DNS names. */
 function withServedFacts(book: AddressBook, address: GuestAddress): GuestAddress {
   const record = book.userOf(address);
   if (!record) return address;
@@ -197,7 +197,7 @@ function withServedFacts(book: AddressBook, address: GuestAddress): GuestAddress
   return { ...address, ...(external && { external }), ...(name_fault && { name_fault }) };
 }
 
-/** A fault with many subjects is split. */
+/** Converts faults for a report. A fault with more subjects than the API allows is split into several. */
 function reportedFaultsOf(faults: PortReport['faults']): DhcpFault[] {
   const size = GUEST_LIMITS.subjects;
   return faults.flatMap(({ vrf, subjects, text }) =>

@@ -11,7 +11,7 @@ import type { Binding } from '../settings.ts';
 
 const FOLDER = '/sys/class/net';
 const IFF_UP = 1;
-/** The ports of a Proxmox guest, by its VMID. With its firewall, a second port joins a bridge of its own to the real one. */
+/** Matches the ports of a Proxmox guest, and captures its VMID. With the firewall on, `fwpr` joins the NIC's own bridge to the real one. */
 const PROXMOX_PORT = /^(?:tap|veth|fwpr)(\d+)[ip]\d+$/;
 /** All ports of Open vSwitch have this master. */
 const OPEN_VSWITCH = 'ovs-system';
@@ -52,7 +52,7 @@ export function checkPorts(
   running: readonly VmRecord[],
   segments: readonly Segment[],
 ): PortReport {
-  // libvirt gives a tap the MAC of its guest, with another first byte.
+  // libvirt gives a tap the MAC of its guest, except for the first byte.
   const byGuest = new SetMap<string, Port>();
   for (const port of ports) byGuest.add(PROXMOX_PORT.exec(port.name)?.[1] ?? port.mac.slice(2), port);
   const checked = new Set<Port>();
@@ -86,7 +86,10 @@ function libvirtFaultOf(ports: readonly Port[], { bridge }: Binding): PortFault 
   return faults.includes(undefined) ? undefined : faults[0];
 }
 
-/** The record does not say which port belongs to which NIC, and an operator may disconnect one on purpose. So all NICs must be cut off. */
+/**
+ * Reports a fault only if all NICs are cut off, because an operator may disconnect one on purpose, and the record does not say which port
+ * belongs to which NIC.
+ */
 function proxmoxFaultOf(ports: readonly Port[]): PortFault | undefined {
   const nicOf = ({ name }: Port) => /\d+$/.exec(name)?.[0];
   const faulty = ports.filter((port) => faultOf(port, undefined));

@@ -10,9 +10,9 @@ type State = Pick<GuestAddress, 'guest' | 'lease' | 'other_lease'>;
 /** A start that this process has served. */
 interface Boot {
   readonly at: number;
-  /** Whether the guest has brought its memory along, so that it need not ask for a lease. */
+  /** Whether the guest resumes with its memory, in which case it need not ask for a lease. */
   readonly resumes: boolean;
-  /** The addresses that have not been leased since, each with the expiry that its lease had before. */
+  /** The addresses that have not been leased since the start, each with the expiry of its earlier lease, if any. */
   readonly waiting: Map<string, string | undefined>;
 }
 
@@ -40,10 +40,10 @@ export class GuestStates {
   }
 
   /**
-   * The state of each served address.
+   * Returns the state of each served address.
    *
-   * @param expiries those of the current leases, by {@link keyOf}
-   * @param acksOf what DHCP servers have acknowledged to a MAC, the latest first
+   * @param expiries the expiries of the current leases, by {@link keyOf}
+   * @param acksOf returns the DHCP acknowledgements that a MAC has received, the latest first
    */
   read(
     records: readonly VmRecord[],

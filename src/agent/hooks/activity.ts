@@ -1,4 +1,4 @@
-/** Tracks the VMs whose hooks are running, so that reconciliation does not act on what it has read about them before. */
+/** Tracks the VMs whose hooks are running, so that reconciliation does not act on information that a hook has made outdated. */
 export class Activity {
   readonly #running = new Set<{ readonly uuid: string }>();
   readonly #watches = new Set<Set<string>>();
@@ -15,7 +15,10 @@ export class Activity {
     }
   }
 
-  /** @param task gets the UUIDs of the VMs whose hooks have run since it began. What the hypervisor has said about them may be outdated */
+  /**
+   * Runs a task with a live set of the UUIDs whose hooks have run since the task began. What the hypervisor has said about those VMs may be
+   * outdated.
+   */
   async watch<Result>(task: (touched: ReadonlySet<string>) => Promise<Result>): Promise<Result> {
     const touched = new Set([...this.#running].map(({ uuid }) => uuid));
     this.#watches.add(touched);

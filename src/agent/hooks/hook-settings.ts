@@ -9,7 +9,7 @@ const ENTITIES: Readonly<Record<string, string>> = { '&': 'amp', '<': 'lt', '>':
 
 type HookSource = Pick<AgentSettings, 'socket' | 'bindings'> & { readonly state_dir?: string };
 
-/** The one setting that an operator adds. */
+/** Matches the only setting that an operator may add to the file: how long the hook waits. */
 const WAIT = /^IPPOOL_HOOK_WAIT=(?:\d+|'\d+'|"\d+")$/m;
 
 /** The text of the installed file, decoded as the hooks do it. It is empty if the file cannot be read, so that setup replaces it. */
@@ -22,9 +22,9 @@ export function installedHookSettings(path = HOOK_SETTINGS_PATH): string {
 }
 
 /**
- * The hook's settings, in shell syntax. They tell it which domains cannot start without the agent.
+ * Returns the hook's settings in shell syntax. They tell the hook which domains cannot start without the agent.
  *
- * @param installed the text of the current file, whose time to wait is kept
+ * @param installed the text of the current file, whose IPPOOL_HOOK_WAIT is kept
  */
 export function hookSettings({ socket, bindings, state_dir = DEFAULT_STATE_DIR }: HookSource, installed = ''): string {
   const names = (key: 'libvirt_network' | 'bridge') => bindings.flatMap((binding) => binding[key] ?? []);

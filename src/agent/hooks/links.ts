@@ -7,7 +7,10 @@ export function unlinkedMacs(agent: Agent): Set<string> {
   return new Set(entered.flatMap(({ nics }) => nics.map(({ mac }) => mac)));
 }
 
-/** The domains that can be linked without a start. If several have the same MAC, the one that starts first is linked instead. */
+/**
+ * Returns the domains that can be linked to an entered VM before they start. If several domains have the same MAC, none is returned, and
+ * the first to start is linked.
+ */
 export function linkable<Vm extends LocalVm>(agent: Agent, domains: readonly Vm[]): Vm[] {
   const macs = unlinkedMacs(agent);
   const isUnique = (mac: string) => domains.filter(({ nics }) => nics.some((nic) => nic.mac === mac)).length === 1;

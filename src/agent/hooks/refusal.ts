@@ -17,16 +17,16 @@ const RISKS: Readonly<Record<string, string>> = {
 };
 const GENERAL_RISK = 'it may get no address, or use one that another guest has';
 
-/** What the user of a hypervisor types. */
+/** The hypervisor's terms for the commands that a refusal recommends. */
 export interface Terms {
-  /** The VM as `ippool force` takes it. Undefined for an incoming migration, whose guest keeps running on its source. */
+  /** The VM's argument for `ippool force`. It is undefined for an incoming migration, whose guest keeps running on its source. */
   readonly vm: string | undefined;
   /** The verb that deletes a VM. */
   readonly remove: string;
 }
 
 /**
- * Words any refusal for the user of a hypervisor: its cause, what could go wrong, and the command that overrides it.
+ * Turns any error into a refusal for the hypervisor's user, with the cause, the risk of starting anyway, and the command to force it.
  *
  * @param hint a sentence that follows the cause
  */
@@ -41,7 +41,7 @@ export function refusalOf(error: unknown, { vm, remove }: Terms, hint?: string):
   return Object.assign(new Error(sentences.join('. '), { cause: error }), { code });
 }
 
-/** The user sees only the message, and cannot set the fields of a request. */
+/** Rewords API errors where needed, because the hypervisor's user sees only the message, and cannot set the fields of a request. */
 function causeOf(error: unknown, remove: string): string {
   if (!(error instanceof ApiError)) return (error as Error).message;
   const { host, network, cidr, vrf, retry_after } = error.details;

@@ -20,7 +20,7 @@ export type Handler = (
   hasManagedSave: boolean,
 ) => string | Promise<string>;
 
-/** By method and path, such as `GET /status`. */
+/** The handlers, keyed by method and path, such as `GET /status`. */
 export type Routes = Readonly<Record<string, Handler>>;
 
 /**
@@ -67,7 +67,7 @@ async function listen(server: Server, path: string): Promise<void> {
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
   // An agent that was killed leaves its socket behind.
   if (statSync(path, { throwIfNoEntry: false })?.isSocket()) rmSync(path);
-  // `listen` creates the socket before it returns, so nobody else can connect even for a moment.
+  // `listen` creates the socket before it returns, so with this umask no other user can connect, even for a moment.
   const umask = process.umask(0o177);
   try {
     server.listen({ path, backlog: 4096 });

@@ -1,3 +1,10 @@
+/*
+ * This folder has the parts of hook handling that libvirt and Proxmox share. `socket.ts` receives a hook's request on a Unix socket, and
+ * the hypervisor's own handler passes each start through `StartGate`, which applies `ippool force` and words refusals (`refusal.ts`).
+ * `activity.ts` tells the reconcilers which VMs a hook has touched. `hook-settings.ts` and `dhcp-servers.ts` produce files that the hook
+ * scripts read.
+ */
+
 import type { Log } from '../../dnsmasq/keeper.ts';
 import { shellWord } from '../../shell-quote.ts';
 import type { AddressBook } from '../address-book.ts';
@@ -29,9 +36,9 @@ interface StartGateOptions {
 /** Every start that a hook asks for passes through here. A forced one always succeeds, and every refusal names the override. */
 export class StartGate {
   readonly #options: StartGateOptions;
-  /** By {@link Terms.vm}. On Proxmox that is the VMID, because copies of a VM can share a UUID. */
+  /** The VMs whose next start is forced, keyed by {@link Terms.vm}. On Proxmox that is the VMID, because copies can share a UUID. */
   readonly #forced = new Expiring<true>(FORCE_MINUTES * 60_000);
-  /** By the ID of the VM, when a hook began to wait for a start that is not forced. */
+  /** The time at which a hook began to wait for an unforced start, by VM ID. */
   readonly #waitingSince = new Map<string, number>();
 
   constructor(options: StartGateOptions) {
@@ -51,7 +58,7 @@ export class StartGate {
     return this.#forced.get(id) ?? false;
   }
 
-  /** For how many milliseconds a hook has waited for a VM. Undefined unless a refusal would keep that VM from starting. */
+  /** Returns how many milliseconds a hook has waited for a VM, or undefined if no hook is waiting for an unforced start of it. */
   waitedMs(id: string): number | undefined {
     const since = this.#waitingSince.get(id);
     return since === undefined ? undefined : this.#options.now() - since;
@@ -79,7 +86,7 @@ export class StartGate {
     }
   }
 
-  /** What `force` prints. @param name the VM as the user knows it */
+  /** Returns the message that `ippool force` prints. @param name the VM as the user knows it */
   forceText(id: string, name: string): string {
     const { records, book, ownership, now } = this.#options;
     const record = records.find(id);

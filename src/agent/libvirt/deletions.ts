@@ -3,10 +3,10 @@ import type { Agent, KnownVm } from '../agent.ts';
 import type { Domains } from './domains.ts';
 import type { HookCalls } from './hook-calls.ts';
 
-/** The limit keeps a hook from deadlocking if the query itself waits for that hook. */
+/** How long a hook waits for pending checks. The limit prevents a deadlock if the query to libvirt is itself waiting for that hook. */
 const MAX_WAIT_MS = 2000;
 
-/** What was seen of a domain. It may prove a deletion if the domain is missing afterwards. Each sighting is a new object. */
+/** The last relevant event of a domain, which may prove a deletion if the domain is missing later. Each event gets a new object. */
 interface Evidence {
   readonly event: 'undefined' | 'stopped' | 'saved';
 }
@@ -27,8 +27,8 @@ export class Deletions {
   }
 
   /**
-   * Call it for an `Undefined` event. It releases a stopped VM at once, so that a VM that starts next can have its address, even in a
-   * full network. A pass is too late for that: libvirt does not list its domains while one of them is starting.
+   * Handles an `Undefined` event. It releases a stopped VM at once, so that the next VM to start can have its address, even in a full
+   * network. The reconciler's pass would be too late, because libvirt does not list its domains while one of them is starting.
    */
   undefined(uuid: string): void {
     const known = this.#agent.vms.get(uuid);
@@ -45,7 +45,7 @@ export class Deletions {
     this.#evidence.set(uuid, { event: this.#evidence.get(uuid)?.event === 'undefined' ? 'undefined' : 'stopped' });
   }
 
-  /** Call it when a guest has been saved. Whatever was seen before does not prove a deletion any more. */
+  /** Call it when a guest has been saved. Earlier events then no longer prove a deletion. */
   saved(uuid: string): void {
     this.#evidence.set(uuid, { event: 'saved' });
   }
@@ -61,7 +61,7 @@ export class Deletions {
     return event === 'undefined' || (event === 'stopped' && !images.some(({ kind }) => kind === 'file'));
   }
 
-  /** Call it before a pass. @returns what to call after it with the domains that it has skipped; the other evidence is used up */
+  /** Call it before a pass. It returns a function to call afterwards, which discards the old evidence except for skipped domains. */
   beginPass(): (skipped: ReadonlySet<string>) => void {
     const before = [...this.#evidence];
     return (skipped) => {

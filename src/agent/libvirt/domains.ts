@@ -4,11 +4,11 @@ import { Virsh } from '../../provider/libvirt/virsh.ts';
 /** A domain that is defined or running. */
 export interface ListedDomain {
   readonly name: string;
-  /** It has a QEMU process, which may be paused or still receiving a migration. */
+  /** Whether it has a QEMU process, which may be paused or still receiving a migration. */
   readonly isActive: boolean;
 }
 
-/** The two are the same unless the domain is active. */
+/** A domain's live and persistent definitions. They differ only while the domain is active. */
 export interface Definitions {
   readonly live: DomainDefinition;
   readonly persistent: DomainDefinition;
@@ -26,15 +26,20 @@ export interface Snapshot {
   readonly created: string;
 }
 
-/** What libvirt has on this host, by UUID. A query may wait until a hook has returned, so a hook must never depend on one. */
+/**
+ * Queries libvirt about the domains on this host, by UUID. A query may block until a hook has returned, so a hook must never depend on one.
+ */
 export interface Domains {
   /** @throws Error unless the list is complete */
   list(): Promise<ReadonlyMap<string, ListedDomain>>;
-  /** Leaves out a domain that cannot be read. */
+  /** Returns the definitions of these domains, except any that cannot be read. */
   definitions(uuids: readonly string[]): Promise<ReadonlyMap<string, Definitions>>;
-  /** Leaves out a domain that cannot be read, and an active one unless it has a managed save, which outlives a revert. */
+  /**
+   * Returns how the guest of each domain has ended. It omits unreadable domains, and active domains unless they have a managed save, which
+   * outlives a revert.
+   */
   endings(uuids: readonly string[]): Promise<ReadonlyMap<string, Ending>>;
-  /** Leaves out a domain that cannot be read. */
+  /** Returns the snapshots with memory of these domains, except any that cannot be read. */
   snapshots(uuids: readonly string[]): Promise<ReadonlyMap<string, readonly Snapshot[]>>;
   /** Of these domains, those that certainly do not exist. Unlike `list`, it does not wait for the hooks of other domains. */
   missing(uuids: readonly string[]): Promise<string[]>;
@@ -56,7 +61,7 @@ const ENDINGS: Readonly<Record<string, Ending>> = {
   'shut off (destroyed)': 'ended',
   'shut off (crashed)': 'ended',
 };
-/** The name, the time, and the state. */
+/** Matches a row of `virsh snapshot-list`, which has the name, the time, and the state. */
 const SNAPSHOT_ROW = /^ *(.*?) +(\d{4}-\d\d-\d\d \d\d:\d\d:\d\d [+-]\d{4}) +\S+ *$/;
 
 export function virshDomains(uri: string, PATH: string | undefined, signal: AbortSignal): Domains {
@@ -77,7 +82,7 @@ export function virshDomains(uri: string, PATH: string | undefined, signal: Abor
     },
   });
   const each = async (command: string, uuids: readonly string[]) => (await virsh.each(command, uuids, signal)).outputs;
-  // A failure prints nothing, just as a domain without snapshots does, so the domain that has failed is found by bisection.
+  // A failure prints nothing, just like a domain without snapshots, so bisect the list to find the domain that has failed.
   const snapshots = async (uuids: readonly string[]): Promise<Map<string, Snapshot[]>> => {
     const { outputs, isPartial } = await virsh.each('snapshot-list --active', uuids, signal);
     if (!isPartial) return new Map([...outputs].map(([uuid, output]) => [uuid, parseSnapshots(output)]));

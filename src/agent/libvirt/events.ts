@@ -13,12 +13,12 @@ export interface DomainEvent {
 }
 
 export interface EventListener {
-  /** Earlier events are lost. */
+  /** Called when the connection is established. Any earlier events are lost. */
   connected(): void;
   event(event: DomainEvent): void;
 }
 
-/** Older releases of virsh do not quote the name. The name may contain anything but a line break; the rest has no colon. */
+/** Matches an event. Older versions of virsh do not quote the name, which may contain anything but a line break; the rest has no colon. */
 const LINE = /^event '(lifecycle|device-added|device-removed)' for domain (?:'(.*)'|(.*)): (\S+) ?([^:]*)$/s;
 
 export function parseEvent(line: string): DomainEvent | undefined {
@@ -35,10 +35,10 @@ export async function followEvents(
   listener: EventListener,
   signal: AbortSignal,
 ): Promise<string> {
-  // `event` prints nothing until something happens, so `uri` shows that there is a connection.
+  // `event` prints nothing until something happens, so the output of `uri` signals that the connection is up.
   const args = ['--quiet', '--readonly', '--connect', uri, 'uri; event --all --loop'];
   const child = spawn('virsh', args, { env: { PATH, LC_ALL: 'C' }, stdio: ['ignore', 'pipe', 'pipe'] });
-  // The option `signal` would leave a listener behind whenever virsh is missing.
+  // Kill the child by hand, because spawn's `signal` option would leak a listener whenever virsh is missing.
   const kill = () => child.kill();
   signal.addEventListener('abort', kill);
   createInterface({ input: child.stdout }).on('line', (line) => {

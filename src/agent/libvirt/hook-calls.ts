@@ -38,11 +38,11 @@ interface Migration {
   readonly ticket: string;
   /** The version of the definition that this host had when the migration began, if that is known. */
   readonly storedVersion: string | undefined;
-  /** It has only defined the domain, so the next `prepare` is an ordinary start. */
+  /** Whether the migration has only defined the domain, so that the next `prepare` is an ordinary start. */
   isOffline: boolean;
 }
 
-/** What a hook of version 2 or later says about a start. Earlier ones pass on neither tickets nor `restore`. */
+/** What a hook of version 2 or later reports about a start. Older hooks pass on neither tickets nor `restore`. */
 interface Start {
   /** The ticket in the domain's XML, if it has one. */
   readonly ticket: string | undefined;
@@ -52,13 +52,13 @@ interface Start {
 export class HookCalls {
   readonly activity = new Activity();
   readonly #agent: Agent;
-  /** By UUID. */
+  /** The announced incoming migrations, by UUID. */
   readonly #migrations = new Expiring<Migration>(ANNOUNCEMENT_MS);
   /** The UUIDs of the domains that are between `restore` and `prepare`. */
   readonly #restores = new Expiring<true>(ANNOUNCEMENT_MS);
-  /** By UUID and MAC, the NICs that are being plugged in. The XML of a domain shows them only afterwards. */
+  /** The NICs that are being hot-plugged, by UUID and MAC. A domain's XML shows them only afterwards. */
   readonly #plugs = new Expiring<true>(PLUG_MS);
-  /** By UUID, the forced domains that have passed `prepare`. Their ports follow, and may have no address. */
+  /** The forced domains that have passed `prepare`, by UUID. Their `port-created` calls follow, and must pass even without an address. */
   readonly #forcedVms = new Expiring<LocalVm>(PLUG_MS);
 
   constructor(agent: Agent) {
@@ -72,7 +72,7 @@ export class HookCalls {
     try {
       // Even an offline migration is reported, so that the source hands the VM over instead of releasing it when it is undefined.
       await this.#serve(domain, (vm) => this.#agent.starts.receive(vm));
-      // The wait for the service and dnsmasq may have outlasted the entry.
+      // Set the entry again, because it may have expired during the wait for the service and dnsmasq.
       this.#migrations.set(domain.uuid, migration);
       return migration.ticket;
     } catch (error) {
@@ -98,7 +98,7 @@ export class HookCalls {
     const { uuid } = domain;
     const migration = this.#migrations.get(uuid);
     if (start && migration?.isOffline === false && start.ticket !== migration.ticket) this.#migrations.delete(uuid);
-    const resumes = start ? false : undefined; // `restore` has checked a guest that resumes
+    const resumes = start ? false : undefined; // a guest that resumes was already checked by `restore`
     try {
       return await this.#serve(domain, (vm, force) =>
         this.#start(vm, () => this.#agent.starts.start(vm, { force, resumes })).finally(() => {
@@ -110,7 +110,7 @@ export class HookCalls {
     }
   }
 
-  /** @param domain with only the new interface */
+  /** Handles the hook `port-created`. @param domain a definition with only the new interface */
   portCreated(domain: DomainDefinition): Promise<Served | undefined> {
     return this.#serve(domain, (vm, force) => {
       if (vm.nics.every((nic) => hasNic(this.#forcedVms.get(vm.id)?.nics ?? [], nic))) return undefined;
@@ -118,7 +118,8 @@ export class HookCalls {
       const isLive = known?.state === 'running' || known?.state === 'incoming';
       if (isLive && vm.nics.every((nic) => hasNic(known.nics, nic))) return undefined; // `prepare` has served it
       for (const { mac } of vm.nics) this.#plugs.set(`${vm.id} ${mac}`, true);
-      // `start` would take this NIC for the only one. `prepare` sees no NIC of a network that forwards to a bound bridge.
+      // Use `addNic`, because `start` would treat this NIC as the VM's only one. A NIC may first appear here during a start, since
+      // `prepare` does not see the NICs of a libvirt network that forwards to a bound bridge.
       if (isLive) return this.#agent.starts.addNic(vm);
       return this.#start(vm, () => (force ? this.#agent.starts.start(vm, { force }) : this.#agent.starts.addNic(vm)));
     });
@@ -148,13 +149,16 @@ export class HookCalls {
     this.#agent.gate.force(uuid);
   }
 
-  /** Forces one call of a hook that keeps the permit itself. A call that has nothing to serve must not leave it to the next start. */
+  /**
+   * Forces a single call, for a hook that stores the permit itself. The force is cleared afterwards, so that a call with nothing to serve
+   * does not pass it on to the next start.
+   */
   whileForced<T>(uuid: string, call: () => Promise<T>): Promise<T> {
     this.#agent.gate.force(uuid);
     return call().finally(() => this.#agent.gate.endForce(uuid));
   }
 
-  /** Call it for a `Defined` event. Before a `prepare`, that is the end of an offline migration. */
+  /** Handles a `Defined` event. If it comes before `prepare`, it marks the end of an offline migration. */
   defined(name: string, storedVersion?: string): void {
     for (const migration of this.#migrations.values()) {
       // If the definition has not changed, the event is from before the migration.
@@ -180,12 +184,12 @@ export class HookCalls {
     this.#plugs.delete(`${uuid} ${mac}`);
   }
 
-  /** @param serve unless the start belongs to a migration */
+  /** Serves a start as an incoming migration if one was announced, and otherwise calls `serve`. */
   async #start(vm: LocalVm, serve: () => Promise<Served>): Promise<Served> {
     if (this.#migrations.get(vm.id)?.isOffline === false) return this.#agent.starts.receive(vm);
     if (this.#migrations.get(vm.id)) await this.#waitForHandover(vm.id);
     this.#migrations.delete(vm.id);
-    // The target of a pending migration may start the VM beside the source, so that migration must end first.
+    // The service lets the target of a pending migration run the VM alongside the source, so that migration must be aborted first.
     if (this.#agent.vms.get(vm.id)?.state === 'incoming') await this.#agent.vms.stopped(vm.id);
     return serve();
   }

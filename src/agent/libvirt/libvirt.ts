@@ -1,3 +1,11 @@
+/*
+ * This folder connects the agent to libvirt, in two ways. Before a guest runs, libvirt's hook calls the routes in this file, and
+ * `hook-calls.ts` serves the VM; a hook never releases addresses. Everything else is found afterwards: `watcher.ts` follows libvirt's
+ * events (`events.ts`) and schedules passes, in which `reconciler.ts` compares the domains (`domains.ts`) with the agent's records.
+ *
+ * `stops.ts` finds out why a guest has stopped, and `deletions.ts` and `missing.ts` decide when a domain is gone for good.
+ */
+
 import { renderConfig } from '../../guest/render.ts';
 import { readBootId } from '../../host/process-identity.ts';
 import { type DomainDefinition, parseDomain, parsePort } from '../../provider/libvirt/definition.ts';
@@ -20,16 +28,16 @@ const URI = 'qemu:///system';
 interface LibvirtOptions {
   readonly agent: Agent;
   readonly log: { warn(text: string): void };
-  /** Where virsh is found. */
+  /** The search path for virsh. */
   readonly PATH: string | undefined;
 }
 
-/** How the agent reaches a libvirt: the real one, or a model of it. */
+/** The agent's interface to libvirt. Tests replace it with a model. */
 export interface Libvirt {
   readonly domains: Domains;
-  /** It changes at each boot of the host. */
+  /** The host's boot ID, which changes at each boot. */
   readonly bootId: string;
-  /** Resolves with the reason when the connection ends. */
+  /** Follows libvirt's events. When the connection ends, it resolves with the reason. */
   readonly follow: (listener: EventListener) => Promise<string>;
   readonly missedStops: MissedStops;
   /** The ticket in the persistent definition of a domain, by its name. */
@@ -41,7 +49,8 @@ export interface Libvirt {
 export async function startLibvirt({ agent, log, PATH }: LibvirtOptions): Promise<{ close(): Promise<void> }> {
   const stop = new AbortController();
   let isFirst = true;
-  // The first connection may start a libvirt that has only exited for being idle. Later, an operator has stopped it.
+  // The first connection may start a libvirt that has only exited for being idle. If libvirt is down later, an operator has stopped it, so
+  // it must not be started again.
   const follow = async (listener: EventListener) => {
     if (!isFirst && ((await wouldStartLibvirt(PATH)) || stop.signal.aborted)) return 'libvirt has been stopped';
     isFirst = false;
@@ -65,7 +74,7 @@ export async function startLibvirt({ agent, log, PATH }: LibvirtOptions): Promis
   };
 }
 
-/** @returns the answers to the hook, and the function that follows libvirt until a signal is aborted */
+/** @returns the routes for the hook, and a function that follows libvirt until its signal is aborted */
 export function connectLibvirt(
   agent: Agent,
   log: LibvirtOptions['log'],
@@ -93,7 +102,7 @@ export function connectLibvirt(
     if (!agent.vms.get(domain.uuid)) await deletions.settled();
     await stops.beforeStart(domain.uuid);
   };
-  /** An offline migration stores its ticket with the definition, so that an ordinary start has it too. */
+  /** Returns the migration ticket in the XML, unless an offline migration has stored it in the definition, where any start would see it. */
   const ticketOf = ({ name }: DomainDefinition, xml: string) => {
     const ticket = ticketIn(xml);
     return ticket !== undefined && ticket !== libvirt.storedTicket?.(name) ? ticket : undefined;
@@ -114,7 +123,7 @@ export function connectLibvirt(
       await beforeStart(domain);
       return answer(await hooks.prepare(domain, version >= 2 ? { ticket: ticketOf(domain, xml) } : undefined));
     }),
-    // A failure of dnsmasq is left to `prepare`, after which libvirt reports that the start or the migration has failed.
+    // A failure of dnsmasq is ignored here. `prepare` reports it next, and libvirt then fails the start or the migration.
     'POST /libvirt/restore': hook(parseDomain, async (domain, _xml, _version, hasManagedSave) => {
       await beforeStart(domain);
       await hooks.restore(domain, hasManagedSave);
@@ -188,7 +197,7 @@ function domainIn(xml: string, parse: (xml: string) => DomainDefinition): Domain
   );
 }
 
-/** @param line the name or UUID of a domain. No hook is waiting, so this may ask libvirt */
+/** Resolves a domain's name or UUID to its UUID. No hook is waiting, so this may query libvirt. */
 async function uuidOf(line: string, domains: Domains): Promise<string> {
   const wanted = line.replace(/\n$/, '');
   if (UUID.test(wanted.toLowerCase())) return wanted.toLowerCase();

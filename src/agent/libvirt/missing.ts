@@ -6,7 +6,7 @@ import { HOOK } from './hook-calls.ts';
 /** The default grace period of `ippool reconcile`. It begins again when the agent restarts. */
 const GRACE_MINUTES = 10;
 
-/** Decides about the domains that libvirt lacks although nobody saw their deletion, for example because a volume is not mounted. */
+/** Decides when to release domains that are missing from libvirt without an observed deletion, as when a volume is not mounted. */
 export class Missing {
   readonly #inGrace = new Expiring<true>(GRACE_MINUTES * 60_000);
   #seen: ReadonlySet<string> = new Set();
@@ -17,8 +17,10 @@ export class Missing {
   }
 
   /**
-   * @param missing all that are missing now
-   * @param total how many VMs this host has, including these
+   * Divides the missing VMs into those that are due for release and those that are kept.
+   *
+   * @param missing all VMs that are missing now
+   * @param total how many VMs this host has, including the missing ones
    */
   judge(missing: readonly KnownVm[], total: number): { readonly due: string[]; readonly kept: MissingVm[] } {
     for (const { id } of missing) if (!this.#seen.has(id)) this.#inGrace.set(id, true);
@@ -34,8 +36,8 @@ export class Missing {
   }
 
   /**
-   * Whether a missing domain needs no grace period. It was transient, so libvirt hides no definition or image of it, and either the
-   * host has rebooted or an operator has deleted the VM.
+   * Whether a missing domain can be released without a grace period. That requires that it was transient, so that libvirt cannot be hiding
+   * a definition or an image of it, and that the host has rebooted or an operator has deleted the VM.
    */
   hasEnded({ id, state, transientInBoot, images, vm, isReleased }: KnownVm): boolean {
     if (state !== 'stopped' || transientInBoot === undefined || images.length > 0 || vm.migrating_to !== null)
@@ -50,7 +52,7 @@ export class Missing {
 }
 
 function remedyFor({ id, images, isReleased }: KnownVm, isMost: boolean): string {
-  // `ippool vm delete` would also delete a VM that a user has entered, or that runs on another host by the time someone reads this.
+  // Do not recommend `ippool vm delete`: it would also delete a VM that a user has entered, or that has since moved to another host.
   const command = `on its host: ${HOOK} forget ${id}`;
   if (images.length > 0) return `It is kept because it has a saved guest or a snapshot. To release it, run ${command}`;
   if (isMost && !isReleased)

@@ -8,8 +8,8 @@ import type { Binding } from '../settings.ts';
 type Interface = DomainDefinition['interfaces'][number];
 
 /**
- * A domain with only its bound NICs. A NIC in a VLAN of a bound bridge is on another segment, and is left alone. If it has an address
- * already, it stays bound, because its guest may be using that address.
+ * Converts a domain to a VM with only its bound NICs. A NIC in a VLAN of a bound bridge is on another segment, and is left out, unless it
+ * already has an address, which its guest may be using.
  */
 export function localVmOf({ uuid, name, interfaces }: DomainDefinition, agent: Agent): LocalVm {
   const nics = interfaces.flatMap(({ mac, ...source }): LocalNic[] => {

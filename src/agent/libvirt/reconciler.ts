@@ -10,7 +10,7 @@ import { Missing } from './missing.ts';
 import { Names } from './names.ts';
 import { isStillDefined, localVmOf, portsOf } from './nics.ts';
 
-/** What libvirt has said about a domain that is defined or running. Undefined: that has not been read. */
+/** What libvirt has reported about a domain that is defined or running. A field is undefined if it was not read in this pass. */
 interface Observed {
   readonly listed: ListedDomain;
   readonly definitions: Definitions | undefined;
@@ -18,17 +18,17 @@ interface Observed {
   readonly snapshots: readonly Snapshot[] | undefined;
   /** Whether its guest has started or arrived. */
   readonly isUp: boolean;
-  /** It is read with the definitions. */
+  /** Whether the domain runs without a persistent definition. This is read only together with the definitions. */
   readonly isTransient: boolean;
 }
 
 interface Outcome {
-  /** Some domains were skipped because their hooks ran meanwhile, and need another pass. Their names; undefined for a deleted one. */
+  /** The names of the domains that need another pass because their hooks ran during this one. A deleted domain's name is undefined. */
   readonly skipped: readonly (string | undefined)[];
   readonly problems: readonly string[];
 }
 
-/** Each step is decided after the previous one has finished. */
+/** A lazy sequence of steps: each is chosen only after the previous step has finished. */
 type Steps = Generator<() => Promise<unknown>>;
 
 /**
@@ -56,7 +56,7 @@ export class Reconciler {
     this.#missing = new Missing(bootId);
   }
 
-  /** Whether the agent waits for a pass: to confirm a hold, or to end a migration for which libvirt sends no event. */
+  /** Whether the agent needs a pass, to confirm a hold or to end a migration for which libvirt sends no event. */
   get isAwaited(): boolean {
     return this.#agent.vms.list().some((known) => {
       const { id, state, needsCheck } = known;
@@ -66,10 +66,10 @@ export class Reconciler {
   }
 
   /**
-   * Passes must not overlap.
+   * Compares the domains with the agent's records once. Passes must not overlap.
    *
-   * @param hasChanged by name, the domains whose NICs, images, and name are compared too
-   * @throws Error if libvirt cannot be asked; nothing has been changed then
+   * @param hasChanged selects, by name, the domains whose NICs, images, and name are compared too
+   * @throws Error if libvirt cannot be queried; nothing has been changed then
    */
   pass(hasChanged: (name: string) => boolean): Promise<Outcome> {
     return this.#hooks.activity.watch((touched) => this.#pass(hasChanged, touched));
@@ -117,7 +117,7 @@ export class Reconciler {
     return { skipped: [...skipped].map((uuid) => observed.get(uuid)?.listed.name), problems };
   }
 
-  /** @param touched the domains whose hooks have run meanwhile, and know better */
+  /** Tells the port filter the ports of active domains. @param touched domains to skip, because a hook has since reported newer ports */
   async #reportPorts(observed: ReadonlyMap<string, Observed>, touched: ReadonlySet<string>): Promise<void> {
     const { filter, settings } = this.#agent;
     const ports = [...observed].flatMap(([uuid, { listed, definitions }]) =>
@@ -165,7 +165,7 @@ export class Reconciler {
     return state === 'stopped' && isMoving && images.length === 0;
   }
 
-  /** For a VM that is neither defined nor running. Unless its deletion was seen, it keeps its addresses and its images. */
+  /** The steps for a VM that is neither defined nor running. Unless its deletion was seen, it keeps its addresses and its images. */
   *#absenceSteps(id: string, inspection: Inspection): Steps {
     const agent = this.#agent;
     const known = agent.vms.get(id);
@@ -191,7 +191,7 @@ export class Reconciler {
 
     if (state !== undefined) {
       if (listed.isActive && state !== 'running') yield () => agent.vms.running(id);
-      // Without a hook call and without a reason, the host has crashed. Its VMs may start from the cache.
+      // If a guest has stopped without a hook call, and libvirt knows no reason, the host has crashed. Its VMs may start from the cache.
       if (!listed.isActive && state !== 'stopped')
         yield () => agent.vms.stopped(id, { mayHaveLeft: ending === undefined });
       if (!listed.isActive && ending !== undefined && ending !== 'unknown')
@@ -213,8 +213,8 @@ export class Reconciler {
   }
 
   /**
-   * A NIC keeps its addresses while either definition or an image has it: one that is unplugged with `--live` alone returns at the next
-   * start, and a guest resumes with the NICs that it had.
+   * The steps that release removed NICs. A NIC keeps its addresses while either definition or an image has it, because a NIC that is
+   * unplugged with `--live` alone returns at the next start, and a guest resumes with the NICs that it had.
    */
   *#removalSteps(id: string, { live, persistent }: Definitions): Steps {
     const agent = this.#agent;
@@ -239,7 +239,8 @@ function imagesOf(
 ): ImageName[] {
   const images = snapshots.map((snapshot): ImageName => ({ kind: 'snapshot', ...snapshot }));
   if (ending === 'managed') return [{ kind: 'saved' }, ...images];
-  // libvirt forgets a user's file, so it counts until the domain runs again. The reason `saved` also outlives `managedsave-remove`.
+  // libvirt does not track a user's save file, so the file is assumed to exist until the domain runs again. The reason `saved` alone does
+  // not prove a new file, because it also remains after `managedsave-remove`.
   const isNewFile = ending === 'saved' && known.needsCheck;
   const mayNotHaveRun = isStarting || ending === 'saved' || ending === 'unknown';
   const hasFile = isNewFile || (mayNotHaveRun && known.images.some(({ kind }) => kind === 'file'));

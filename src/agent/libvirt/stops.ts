@@ -4,7 +4,7 @@ import type { Deletions } from './deletions.ts';
 import type { DomainEvent } from './events.ts';
 import type { MissedStops } from './missed-stops.ts';
 
-/** How long a start waits for the event that explains the previous stop, and how often it looks; milliseconds. */
+/** How long a start waits for the event that explains the previous stop, and the polling interval, in milliseconds. */
 const [MAX_WAIT_MS, POLL_MS] = [1000, 20] as const;
 
 /**
@@ -25,7 +25,7 @@ export class Stops {
     this.#missed = missed;
   }
 
-  /** Call it when the events begin and end. */
+  /** Call it when the stream of libvirt's events begins or ends. */
   setWatching(isWatching: boolean): void {
     this.#isWatching = isWatching;
     this.#starting.clear();
@@ -55,7 +55,7 @@ export class Stops {
     return true;
   }
 
-  /** A failure is left to the pass that the same event triggers. */
+  /** Handles an event of a domain. Errors are ignored, because the same event also triggers a pass of the reconciler. */
   follow(uuid: string, { kind, detail }: DomainEvent): void {
     if (kind === 'Undefined') this.#deletions.undefined(uuid);
     if (kind === 'Started' || kind === 'Resumed' || kind === 'Suspended') this.#starting.delete(uuid);

@@ -5,16 +5,16 @@ import type { Stops } from './stops.ts';
 
 /** Events can be lost, so all domains are compared at this interval. */
 const FULL_PASS_MS = 60_000;
-/** How often the watcher looks whether the agent waits for a pass. */
+/** How often the watcher checks whether the agent needs a pass. */
 const AWAITED_MS = 1000;
-/** Between two passes, so that many events share one. */
+/** The pause between two passes, which lets many events share one pass. */
 const PAUSE_MS = 250;
 const MAX_RETRY_MS = 5000;
 
 interface WatcherOptions {
   readonly reconciler: Reconciler;
   readonly stops: Stops;
-  /** Resolves with the reason when the connection ends. */
+  /** Follows libvirt's events. When the connection ends, it resolves with the reason. */
   readonly follow: (listener: EventListener) => Promise<string>;
   readonly onEvent: (event: DomainEvent) => void;
   readonly warn: (text: string) => void;

@@ -10,7 +10,7 @@ import type { Guest } from './guests.ts';
 import type { HookCalls } from './hook-calls.ts';
 import { leavesWantedAddress, unallocatedIps, withStaticAddresses } from './static-addresses.ts';
 
-/** `start`: all its addresses, on this node. `attach`: those of new NICs. `force`: a start that `ippool force` has allowed. */
+/** What a guest needs. `start`: all its addresses, on this node. `attach`: addresses for new NICs. `force`: a start by `ippool force`. */
 type Need = 'start' | 'attach' | 'force';
 
 /** Serves the guests of this node for which no hook has asked. */
@@ -28,7 +28,7 @@ export class Admissions {
     return this.#needsPreparation(guest) ? 'start' : undefined;
   }
 
-  /** It leaves the guest recorded as running. @throws Error with the reason why the guest is not served */
+  /** Serves a guest, and leaves it recorded as running. @throws Error with the reason why the guest is not served */
   async admit(guest: Guest, cluster: Cluster, need: Need): Promise<void> {
     try {
       await this.#serve(guest, cluster, need);
@@ -46,13 +46,14 @@ export class Admissions {
       return hooks.settle(guest);
     }
     hooks.refuseCopy(guest, cluster);
-    // Waiting for the service would delay the guests that need none.
+    // Fail at once while the service is unreachable, because waiting for it would delay the guests that can be served without it.
     if (
       !this.#agent.isConnected &&
       (need === 'attach' || !(await hooks.takeovers.loanFor(guest.id, guest.config, cluster)))
     )
       throw new Error('It gets its addresses when the agent reaches the service again');
-    // Clones get addresses before their creator configures static ones, so two of them could wait for each other's.
+    // Free an address that another guest is configured with first. Clones get addresses before their creator configures static ones, so two
+    // clones could otherwise wait for each other's address.
     for (const nic of guest.nics)
       if (this.#agent.isConnected && leavesWantedAddress(hooks.guests, guest, nic))
         await this.#agent.vms.removeNic(guest.id, nic.mac);
@@ -83,7 +84,7 @@ export class Admissions {
       : undefined;
   }
 
-  /** A stopped guest gets its addresses in advance, because nothing will make its start wait. */
+  /** Whether a stopped guest should get its addresses in advance, because no hook will make its start wait for them. */
   #needsPreparation(guest: Guest): boolean {
     const { records, settings, isConnected } = this.#agent;
     const { id, config, twins } = guest;
@@ -100,7 +101,7 @@ export class Admissions {
     return nics.filter((nic) => !hasNic(served, nic));
   }
 
-  /** Whether its configuration asks for another static address, or for DHCP in a further family. */
+  /** Whether a guest's configuration asks for a static address that it does not have, or for DHCP in a family in which it has none. */
   #lacksAddress(guest: Guest): boolean {
     const { guests } = this.#hooks;
     return guest.nics.some((nic) => {

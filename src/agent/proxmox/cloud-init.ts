@@ -11,7 +11,7 @@ import { type Guest, isInNetwork } from './guests.ts';
 /** The arguments of `qm set` that give a guest its addresses, one on each line. */
 export function ipconfigArguments(vm: Vm, guest: Guest, book: AddressBook, warn: Warn): string {
   const { name = null, nameserver } = guest.config.options;
-  // A NIC that has changed its bridge or VLAN may still have addresses in the former one.
+  // A NIC that has changed its bridge or VLAN may still have addresses in the former network, which are left out.
   const bound = guest.nics.flatMap(({ device, mac, binding }) =>
     vm.nics
       .filter((nic) => nic.mac === mac)
@@ -26,7 +26,7 @@ export function ipconfigArguments(vm: Vm, guest: Guest, book: AddressBook, warn:
   return text.replaceAll(/^(\w+): /gm, '--$1\n');
 }
 
-/** What DHCP announces in a network without DNS servers: this node, and then other hosts of the network. */
+/** Returns the resolvers that DHCP announces in a network without DNS servers: this node, and then other hosts of the network. */
 function defaultResolvers({ segments }: AddressBook, place: Place): string[] {
   const network = segments
     .find((each) => each.includes(place))

@@ -19,9 +19,9 @@ export interface VmConfig {
   readonly kind: 'VM' | 'container';
   /** See {@link ./identity.ts}. Undefined if it has neither a UUID nor a NIC. */
   readonly id: string | undefined;
-  /** Those of all sections, on any bridge. */
+  /** The MACs in all sections of the file, on any bridge. */
   readonly macs: readonly string[];
-  /** What the VM runs with. Proxmox applies pending changes before it calls `pre-start`. */
+  /** The options that the VM runs with. Proxmox applies pending changes before it calls `pre-start`. */
   readonly options: Options;
   /** Its pending changes and its snapshots. */
   readonly otherSections: readonly Options[];
@@ -66,7 +66,7 @@ export function nameOf({ kind, vmid, options }: VmConfig): string {
   return kind === 'VM' ? (options.name ?? `vm${vmid}`) : (options.hostname ?? `ct${vmid}`);
 }
 
-/** For the beginning of a sentence. */
+/** Returns a label such as `VM 100` or `Container 101`, capitalized for the beginning of a sentence. */
 export function labelOf({ kind, vmid }: VmConfig): string {
   return `${kind === 'VM' ? 'VM' : 'Container'} ${vmid}`;
 }
@@ -98,8 +98,8 @@ export function uuidOf({ smbios1 = '' }: Options): string | undefined {
 }
 
 /**
- * Whether a file may be about to get the ID of a guest that exists. A restore replaces the file with `memory: 128` and a lock until it has
- * finished, and only removes the lock if it fails. An editor empties a file before it writes it.
+ * Whether a file is a placeholder that may be about to get the ID of an existing guest. During a restore, the file holds only `memory: 128`
+ * and a lock, and a failed restore removes only the lock. An editor also empties a file before it writes it.
  */
 export function isBlank({ id, options }: VmConfig): boolean {
   if (id !== undefined) return false;

@@ -1,10 +1,10 @@
-// Files that share a UUID or a MAC, as after a restore beside the original.
+// Finds configuration files that share a UUID or a MAC, as when a backup is restored alongside the original guest.
 import { SetMap } from '../../collections/set-map.ts';
 import type { Cluster } from './cluster.ts';
 import { isTemplate, labelOf, uuidOf, type VmConfig } from './config.ts';
 import type { Guests } from './guests.ts';
 
-/** By VMID, the other files with the same ID, or with the same MAC on the same bridge. Guests without a copy are left out. */
+/** Maps each VMID to the other files with the same ID, or with the same MAC on the same bridge. Guests without a copy are left out. */
 export function findCopies({ vms }: Cluster, guests: Guests): Map<string, VmConfig[]> {
   const users = new SetMap<string, VmConfig>();
   const marked = vms.map((config) => {

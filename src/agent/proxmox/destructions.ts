@@ -3,10 +3,9 @@ import type { Records } from '../records.ts';
 import type { Cluster } from './cluster.ts';
 
 /**
- * Tells guests that Proxmox has destroyed from those whose files were lost.
- *
- * Proxmox replaces a file with `lock: destroyed` before it removes it (destroy_vm in API2/Qemu.pm and API2/LXC.pm), and pmxcfs counts both
- * changes. It counts only one for a file that is removed by hand, and one for a whole database that it copies from another node.
+ * Tells guests that Proxmox has destroyed from guests whose files were lost, by the change counter of pmxcfs. Proxmox replaces a file with
+ * `lock: destroyed` before it removes it (destroy_vm in API2/Qemu.pm and API2/LXC.pm), which counts as two changes. Removing a file by hand
+ * counts as only one, and so does copying a whole database from another node.
  */
 export class Destructions {
   readonly #records: Pick<Records, 'find'>;

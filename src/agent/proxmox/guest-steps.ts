@@ -9,16 +9,16 @@ import type { Guest } from './guests.ts';
 import type { HookCalls } from './hook-calls.ts';
 import { refuseForeignAddress } from './static-addresses.ts';
 
-/** What Proxmox has with one UUID. */
+/** The configuration files and processes that Proxmox has for one UUID. */
 export interface Observed {
   readonly cluster: Cluster;
-  /** Including the VMs that have this UUID only in a snapshot or a pending change. */
+  /** The files with this UUID, including those that have it only in a snapshot or a pending change. */
   readonly configs: readonly VmConfig[];
   readonly processes: readonly Process[];
   readonly inspection: Inspection;
 }
 
-/** Each step is decided after the previous one has finished. */
+/** A lazy sequence of steps: each is chosen only after the previous step has finished. */
 export type Steps = Generator<() => Promise<unknown>>;
 
 /** The steps that bring the record of one guest in line with what a pass of the reconciler has observed. */
@@ -31,7 +31,7 @@ export class GuestSteps {
     this.#hooks = hooks;
   }
 
-  /** For a VM that has started from an offer: tells the service while it runs, and returns the addresses when it has stopped. */
+  /** The steps for a VM that has started from a peer's offer: register it while it runs, and return the addresses after it stops. */
   *forLoan(id: string, { cluster, configs, processes }: Observed): Steps {
     const agent = this.#agent;
     const isBorrowed = () => agent.vms.get(id)?.isBorrowed === true;
@@ -43,9 +43,9 @@ export class GuestSteps {
       yield () => agent.vms.returnLoan(id);
     }
     const guest = user && this.#hooks.guests.of(user, { vms: configs });
-    // The service would take the request for the end of a migration.
+    // Do not register a guest that is migrating, because the service would treat the request as the end of the migration.
     if (guest?.id !== id || !agent.isConnected || guest.config.options.lock === 'migrate') return;
-    // If the service has lost the addresses, this registers them, whereas a start would get others.
+    // Reconcile first: if the service has lost the addresses, this registers them again, whereas a start would get different ones.
     yield () => agent.reconciler.reconcile(id);
     if (isBorrowed()) yield () => this.#hooks.register(guest, cluster);
   }
@@ -98,7 +98,7 @@ export class GuestSteps {
     if (!isAway()) yield () => inspection.images(id, images);
 
     const [only, twin] = relevant;
-    // While a VM is being restored, its copy on another bridge is the only VM with its UUID.
+    // While a VM is being restored, its copy on another bridge is the only VM with its UUID, and must not be mistaken for it.
     const mayBeCopy = only !== owner || (bound.length === 0 && cluster.vms.some(isBlank));
     if (only && !twin && !mayBeCopy && only.node === cluster.node && only.options.lock === undefined) {
       const name = only.options.name ?? only.options.hostname;
@@ -110,7 +110,7 @@ export class GuestSteps {
     }
   }
 
-  /** Whether a guest whose file has left may be using addresses of this node, although no other node would inherit their holds. */
+  /** Whether a guest whose file has moved to another node may still use addresses of this node, with no node to inherit their holds. */
   #mayRunUnreported(id: string, config: VmConfig): boolean {
     const record = this.#agent.records.find(id);
     if (!record || usesHookscript(config)) return false;
@@ -134,7 +134,10 @@ export class GuestSteps {
     yield () => agent.vms.stopped(id);
   }
 
-  /** The served MACs that a VM has no use for. A guest that is rolled back to a snapshot with its memory resumes with its old addresses. */
+  /**
+   * Returns the served MACs that are in no section of a VM's file. Snapshots count, because a guest that is rolled back to a snapshot with
+   * memory resumes with its old addresses.
+   */
   #lostMacs(id: string, { options, otherSections }: VmConfig): string[] {
     const needed = [options, ...otherSections].flatMap((each) => this.#hooks.guests.nicsOf(each));
     const served = this.#agent.vms.get(id)?.nics ?? [];
@@ -153,7 +156,7 @@ export class GuestSteps {
   }
 }
 
-/** Proxmox itself removes the address of a container's NIC, whereas a VM keeps what cloud-init has configured. */
+/** Whether cloud-init gives a VM a static address, which the guest keeps. For a container, Proxmox removes a NIC's address itself. */
 function hasStaticAddress({ options }: VmConfig): boolean {
   return Object.entries(options).some(
     ([key, value]) => key.startsWith('ipconfig') && /(?:^|,)ip6?=[^,]*[.:]/.test(value ?? ''),

@@ -5,7 +5,7 @@ import type { Agent } from '../agent.ts';
 import { type Cluster, hostOf } from './cluster.ts';
 import { type BoundNic, isBlank, isIgnored, isTemplate, nameOf, type Options, type VmConfig } from './config.ts';
 
-/** The part of guests.ts that decides what is served. */
+/** The methods of `Guests` (guests.ts) that decide which guests and NICs are served. */
 interface Served {
   nicsOf(options: Options): BoundNic[];
   of(config: VmConfig, cluster: Pick<Cluster, 'vms'>): object | undefined;
@@ -15,7 +15,7 @@ interface Served {
 export class Inventory {
   readonly #agent: Agent;
   readonly #served: Served;
-  /** Both by VMID. */
+  /** The guests, by VMID. `#problems` has the same keys. */
   #guests: ReadonlyMap<string, ConfiguredGuest> = new Map();
   #problems: ReadonlyMap<string, string> = new Map();
   #firstOmitted: ConfiguredGuest | undefined;
@@ -34,11 +34,11 @@ export class Inventory {
   }
 
   update(cluster: Cluster): void {
-    // A guest that is being restored will probably have its static addresses again.
+    // A guest that is being restored keeps its previous entry, because it will probably have the same static addresses again.
     const described = cluster.vms.flatMap(
       (config) => (isBlank(config) ? this.#guests.get(config.vmid) : this.#describe(config, cluster)) ?? [],
     );
-    // The VMID of a copy on another bridge must not lead to the addresses of its original.
+    // Leave out skipped copies, such as one on another bridge, so that a copy's VMID does not resolve to the original's addresses.
     const files = new SetMap<string | undefined, string>();
     for (const { id, vmid } of cluster.vms) files.add(id, vmid);
     const all = described.filter(({ vm_id, skipped, addresses }) => !skipped || addresses || files.count(vm_id) < 2);
@@ -48,13 +48,13 @@ export class Inventory {
     this.#publish();
   }
 
-  /** @param problems by VMID */
+  /** @param problems the problem of each guest, by VMID */
   setProblems(problems: ReadonlyMap<string, string>): void {
     this.#problems = problems;
     this.#publish();
   }
 
-  /** A guest with another ID that is configured with an address. */
+  /** Finds a guest with another ID that is configured with this address. */
   findRival(id: string, ip: string, vrf = DEFAULT_VRF): ConfiguredGuest | undefined {
     return [...this.#guests.values()].find(
       ({ vm_id, addresses }) =>
@@ -62,7 +62,9 @@ export class Inventory {
     );
   }
 
-  /** The service refuses a report that is too large, so static addresses come first, then the other guests, and then the problems. */
+  /**
+   * Hands the list to the reporter. The service limits its size, so guests with static addresses come first, then others, then problems.
+   */
   #publish(): void {
     let room: number = INVENTORY_LIMITS.bytes;
     const fits = (value: object) => {

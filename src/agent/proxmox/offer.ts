@@ -9,11 +9,11 @@ const File = Type.Object({ version: Type.Literal(VERSION), vmid: Type.String(), 
 
 export interface Offer {
   readonly vmid: string;
-  /** Only the permanent addresses, without a host. The epoch is the one that the VM had when they last changed. */
+  /** The VM with only its permanent addresses, and without a host. The epoch is the VM's epoch when those addresses last changed. */
   readonly view: HostVm;
 }
 
-/** Undefined unless the VM has a permanent address that the service would hold for this host. */
+/** Returns a VM's offer, or undefined unless the VM has a permanent address that the service would hold for this host. */
 export function offerOf({ state, view, dhcp: served }: VmRecord, vmid: string, host: string): Offer | undefined {
   const { vm, epoch = 0 } = view;
   const dhcp = view.dhcp.filter((entry) => isGuarded(entry) && !entry.temporary && includes(served, entry));
@@ -22,7 +22,7 @@ export function offerOf({ state, view, dhcp: served }: VmRecord, vmid: string, h
   return { vmid, view: { vm: { ...vm, host: null, migrating_to: null, nics }, dhcp, held: [], epoch } };
 }
 
-/** It ignores the epoch, so that an ordinary start writes nothing. */
+/** Compares two offers without their epochs, so that an ordinary start does not rewrite the file. */
 export function isSameOffer(a: Offer, b: Offer | undefined): boolean {
   const contentOf = ({ vmid, view }: Offer) => JSON.stringify([vmid, view.vm, view.dhcp]);
   return b !== undefined && contentOf(a) === contentOf(b);

@@ -2,7 +2,7 @@ import type { GuestPort } from '../filter/filter.ts';
 import { isIgnored, type VmConfig } from './config.ts';
 import type { Guests } from './guests.ts';
 
-/** The ports of a running guest. Their names are the same behind a bridge of Proxmox's firewall. */
+/** Returns the ports of a running guest. Their names are the same whether or not Proxmox's firewall adds a bridge. */
 export function portsOf(config: VmConfig, guests: Guests): GuestPort[] {
   const prefix = `${config.kind === 'VM' ? 'tap' : 'veth'}${config.vmid}i`;
   return guests.nicsOf(config.options).map(({ device, mac, binding, staticIps }) => ({

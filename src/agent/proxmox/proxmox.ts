@@ -1,3 +1,12 @@
+/*
+ * This folder connects the agent to Proxmox VE. `cluster.ts` reads each guest's file in /etc/pve as a `VmConfig`, and `guests.ts` turns
+ * those that need addresses into a `Guest`. The hookscript calls the routes in this file, and `hook-calls.ts` serves the guest. Proxmox has
+ * no events, so `reconciler.ts` polls for all other changes, applies them with `guest-steps.ts`, and serves guests that have no hookscript
+ * with `admissions.ts`.
+ *
+ * `takeovers.ts` lets a node start another node's guest while the service is unreachable.
+ */
+
 import { renderConfig } from '../../guest/render.ts';
 import { sleep } from '../../retry.ts';
 import type { Agent } from '../agent.ts';
@@ -8,7 +17,7 @@ import type { Guest } from './guests.ts';
 import { HookCalls } from './hook-calls.ts';
 import { Reconciler } from './reconciler.ts';
 
-/** Proxmox has no events, and inotify does not see what other nodes write. */
+/** The agent polls, because Proxmox has no events, and inotify does not see what other nodes write. */
 const POLL_MS = 1000;
 
 interface ProxmoxOptions {
@@ -42,7 +51,7 @@ export async function startProxmox({ agent, log }: ProxmoxOptions): Promise<{ cl
     if (guest) await hooks.settle(guest);
     return '';
   };
-  /** For what a user runs. */
+  /** Wraps the handler of a command that a user runs, and refuses guests that are not served or not on this node. */
   const command = (run: (guest: Guest, cluster: Cluster, hookVersion: number) => ReturnType<Handler>): Handler => {
     return async (vmid, hookVersion) => {
       const { cluster, config, guest } = await find(vmid);

@@ -19,7 +19,7 @@ export async function ifPresent<T>(read: Promise<T>): Promise<T | undefined> {
   }
 }
 
-/** As {@link ifPresent}, for /run and /sys. They never block, and a synchronous call costs a fraction of the CPU time. */
+/** Like {@link ifPresent}, but for /run and /sys. Reads there never block, and a synchronous call costs a fraction of the CPU time. */
 export function ifPresentSync<T>(read: () => T): T | undefined {
   try {
     return read();
@@ -29,7 +29,7 @@ export function ifPresentSync<T>(read: () => T): T | undefined {
   }
 }
 
-/** A cgroup that is being removed gives ENODEV. */
+/** Whether an error means that the file or process no longer exists. A cgroup that is being removed gives ENODEV. */
 function isGone(error: unknown): boolean {
   return ['ENOENT', 'ESRCH', 'ENODEV'].includes((error as NodeJS.ErrnoException).code ?? '');
 }

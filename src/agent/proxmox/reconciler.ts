@@ -17,7 +17,7 @@ import type { HookCalls } from './hook-calls.ts';
 import { portsOf } from './ports.ts';
 import { Schedule } from './schedule.ts';
 
-/** The unexplained loss of this many VMs is no reason for suspicion, even on a small node. */
+/** Up to this many VMs may vanish at once without suggesting a lost database, even if they are most of a small node's VMs. */
 const MAX_DESTROYED_TOGETHER = 2;
 /** How many guests are admitted at once. */
 const BATCH = 16;
@@ -30,7 +30,7 @@ interface Candidate {
   readonly isRunning: boolean;
 }
 
-/** Runs the steps for an ID, and notes their error as a problem of a guest. */
+/** Runs the steps for an ID, and records any error as a problem of that guest. */
 type Run = (id: string, config: VmConfig | undefined, steps: Steps) => Promise<void>;
 
 /** Tells the agent what no hook reports: new guests, deletions, renames, moves to other nodes, the end of a migration, and changed NICs. */
@@ -44,7 +44,7 @@ export class Reconciler {
   readonly #steps: GuestSteps;
   readonly #schedule = new Schedule();
   #problems: string[] = [];
-  /** The records that a pass has left as they were, each with what it has seen. */
+  /** The records that a pass has left unchanged, each with the options and number of processes that it saw. Later passes skip them. */
   readonly #settled = new WeakMap<VmRecord, { readonly options: object; readonly processes: number }>();
 
   constructor(agent: Agent, hooks: HookCalls, files: ProxmoxFiles) {
@@ -56,7 +56,12 @@ export class Reconciler {
     this.#destructions = new Destructions(agent.records);
   }
 
-  /** @returns the problems of single VMs @throws Error if the files cannot be trusted; nothing has been changed then */
+  /**
+   * Compares all guests with the agent's records once.
+   *
+   * @returns the problems of individual VMs
+   * @throws Error if the files cannot be trusted; nothing has been changed then
+   */
   pass(): Promise<string[]> {
     return this.#mutex.runExclusive(() => {
       this.#schedule.retryNow();
@@ -69,7 +74,7 @@ export class Reconciler {
     return this.#mutex.runExclusive(async () => {
       const { records, reporter, isConnected } = this.#agent;
       const { takeovers } = this.#hooks;
-      // A pass explains why the files cannot be read.
+      // An error is ignored here, because the pass that follows reports why the files cannot be read.
       const files = await this.#files.fingerprint().catch(() => '');
       if (this.#schedule.isPassDue([files, records.changes, isConnected, takeovers.fingerprint].join()))
         await this.#watchedPass();
@@ -144,7 +149,7 @@ export class Reconciler {
     return [...problems, ...inventory.problems];
   }
 
-  /** Only for the usual case, in which the steps of a guest depend on nothing but its own file, process, and record. */
+  /** Lets later passes skip a guest. This applies only in the usual case, where its steps depend only on its file, process, and record. */
   #noteSettled(before: VmRecord | undefined, { cluster, configs: [config, twin], processes }: Observed): void {
     const { records, settings, isConnected } = this.#agent;
     const record = before && records.find(before.id);
@@ -159,7 +164,7 @@ export class Reconciler {
       this.#settled.set(record, { options: config.options, processes: processes.length });
   }
 
-  /** A file that has changed or moved is parsed again, so its options are another object. */
+  /** Whether a guest is unchanged since `#noteSettled`. A changed or moved file is parsed again, so its options are a new object. */
   #isSettled(id: string, { configs: [config, twin], processes }: Observed): boolean {
     const record = this.#agent.records.find(id);
     const seen = record && this.#settled.get(record);
@@ -167,7 +172,10 @@ export class Reconciler {
     return seen.options === config.options && seen.processes === processes.length;
   }
 
-  /** A guest that calls no hook can lease an address until dnsmasq has forgotten it, so only a later look shows that it has not. */
+  /**
+   * Begins an inspection. A guest that calls no hook can lease an address until dnsmasq has forgotten it, so this waits for dnsmasq first;
+   * only a later look at the processes shows that the guest has not started in time to lease it.
+   */
   async #inspect(): Promise<Inspection> {
     const { vms, records, reconciler } = this.#agent;
     const inspection = vms.inspect();
@@ -190,7 +198,7 @@ export class Reconciler {
     const ports = new Map<string, GuestPort[]>();
     for (const [id, { cluster, configs, processes }] of all) {
       const running = configs.filter((config) => activeOf([config], processes) && this.#isOurs(id, config));
-      // A copy goes by its VMID, which has no addresses, so the filter blocks the MACs of its original there.
+      // A copy's ports are registered under its VMID, which has no addresses, so the filter blocks the original's MACs on them.
       for (const copy of this.#copiesAmong(running, id, cluster)) ports.set(copy.vmid, portsOf(copy, guests));
       if (!isSettled(id)) continue;
       const own = running.flatMap((config) => (ports.has(config.vmid) ? [] : portsOf(config, guests)));
@@ -202,21 +210,21 @@ export class Reconciler {
     await filter?.setPorts(ports, isSettled);
   }
 
-  /** The guests that run beside the one on record for their ID. */
+  /** Returns the running guests that share their ID with the running guest that is on record for it. */
   #copiesAmong(running: readonly VmConfig[], id: string, cluster: Cluster): VmConfig[] {
     const owner = running.length > 1 ? this.#hooks.guests.ownerOf(id, cluster) : undefined;
     if (!owner || !running.includes(owner)) return [];
-    // The backup of a stopped VM starts a process too, so a backup changes nothing.
+    // The backup of a stopped VM also starts a process, so while the owner is being backed up, no further guest counts as a copy.
     const wasCopy = (vmid: string) => this.#agent.filter?.ports.some(({ vmId }) => vmId === vmid);
     return running.filter((config) => config !== owner && (owner.options.lock !== 'backup' || wasCopy(config.vmid)));
   }
 
-  /** What Proxmox has with each ID that concerns this node. */
+  /** Collects the files and processes of each ID that concerns this node. */
   async #observe(
     inspection: Inspection,
     problems: string[],
   ): Promise<{ cluster: Cluster; all: Map<string, Observed> }> {
-    // In this order, the files show each image of a guest whose process has ended.
+    // Read the processes first, so that the files show every image of a guest whose process has ended.
     const processes = await this.#files.processes();
     const cluster = await this.#hooks.guests.read();
     if (!cluster.isQuorate) throw new Error(NO_QUORUM);
@@ -300,7 +308,7 @@ export class Reconciler {
     if (!isRunning) yield () => vms.stopped(guest.id);
   }
 
-  /** With the hookscript alone, a copy is no problem until it starts, and the hook refuses that if it must. */
+  /** Lists the problems of copies, but only with `all_guests`. Otherwise a copy is harmless until it starts, and the hook checks that. */
   #copyProblems(cluster: Cluster): [vmid: string, problem: string][] {
     if (!this.#agent.settings.all_guests) return [];
     const copies = findCopies(cluster, this.#hooks.guests);

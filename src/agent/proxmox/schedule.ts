@@ -1,4 +1,4 @@
-/** Without a change, a pass follows after one poll for this many guests, so that an idle agent costs the same in any cluster. */
+/** When nothing changes, passes are spaced one poll apart for every this many guests, so an idle agent costs the same in any cluster. */
 const GUESTS_PER_POLL = 2;
 /** The longest pause before a refused request is repeated, in polls. */
 const MAX_PAUSE = 32;
@@ -8,18 +8,18 @@ export class Schedule {
   #polls = 0;
   #due = 0;
   #state: string | undefined;
-  /** By VMID. */
+  /** The last failed request of each guest, by VMID. */
   readonly #failures = new Map<
     string,
     { readonly request: string; readonly error: Error; readonly pause: number; readonly due: number }
   >();
 
-  /** Call it at each poll. @param state changes with anything that a pass reads */
+  /** Call it at each poll. @param state a fingerprint that changes whenever anything that a pass reads changes */
   isPassDue(state: string): boolean {
     const isChanged = state !== this.#state;
     this.#state = state;
     if (++this.#polls < this.#due && !isChanged) return false;
-    // A second pass sees what was half done at the first, such as a pid file that was still empty.
+    // A change gets a second pass, which sees what was half done during the first, such as a pid file that was still empty.
     this.#due = isChanged ? 0 : Infinity;
     return true;
   }
@@ -29,7 +29,7 @@ export class Schedule {
     this.#due = Math.min(this.#due, this.#polls + polls);
   }
 
-  /** @param waiting the VMIDs that have needed a request in this pass */
+  /** Call it after each pass. @param waiting the VMIDs that have needed a request in this pass */
   passed(guests: number, waiting: ReadonlySet<string>): void {
     this.passWithin(Math.max(2, guests / GUESTS_PER_POLL));
     for (const [vmid, { due }] of this.#failures) {
@@ -42,7 +42,11 @@ export class Schedule {
     this.#failures.clear();
   }
 
-  /** Sends a request, unless the same one has failed recently: the service logs and stores each refusal. @throws its last error */
+  /**
+   * Sends a request, unless the same request has failed recently, because the service logs and stores each refusal.
+   *
+   * @throws the request's last error
+   */
   async attempt(vmid: string, request: string, send: () => Promise<void>): Promise<void> {
     const last = this.#failures.get(vmid);
     const isRepeated = last?.request === request;

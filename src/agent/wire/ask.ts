@@ -6,7 +6,7 @@ import { probe } from './probe.ts';
 const POLL_MS = 200;
 /** By default, the kernel gives up on an address after 3 s. */
 const MAX_POLLS = 40;
-/** The kernel never asks for an entry that somebody has configured. */
+/** The states of entries that were configured statically. The kernel never sends a request for such an entry. */
 const CONFIGURED: ReadonlySet<string> = new Set(['PERMANENT', 'NOARP']);
 
 /**

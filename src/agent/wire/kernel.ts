@@ -19,7 +19,7 @@ export interface Neighbor {
   readonly mac: string | undefined;
   /** As in ip-neighbour(8), such as `REACHABLE`. */
   readonly state: string;
-  /** Seconds since its last answer. The kernel backdates an entry that it has only overheard by about a minute. */
+  /** Seconds since the neighbor last answered. The kernel backdates an entry by about a minute if it has only overheard the neighbor. */
   readonly age: number;
 }
 
@@ -42,8 +42,8 @@ export async function forgetNeighbor(ip: string, device: string): Promise<void> 
 }
 
 /**
- * How many entries can be added to a neighbor table while it stays below half of `gc_thresh3`. A full table drops the host's own
- * packets. All network namespaces share it, but only the first one can read its size and its limit.
+ * Returns how many entries can be added to a neighbor table while it stays below half of `gc_thresh3`. When the table is full, the host's
+ * own packets are dropped. All network namespaces share the table, but only the initial namespace can read its size and limit.
  */
 export async function readRoom(family: 4 | 6, neighbors: readonly Neighbor[]): Promise<number> {
   const read = (path: string) => readFile(path, 'latin1').catch(() => '');
@@ -51,7 +51,7 @@ export async function readRoom(family: 4 | 6, neighbors: readonly Neighbor[]): P
   // After a heading, each line begins with the number of entries, in hexadecimal.
   const [, line = '0'] = (await read(`/proc/net/stat/${family === 4 ? 'arp' : 'ndisc'}_cache`)).split('\n');
   const visible = neighbors.filter(({ ip }) => ip.includes(':') === (family === 6)).length;
-  // The rest of the half is for the entries that other programs add meanwhile.
+  // Fill only 45 %, which leaves some room below the half for entries that other programs add meanwhile.
   return Math.max(0, Math.floor(limit * 0.45) - Math.max(visible, Number.parseInt(line, 16) || 0));
 }
 

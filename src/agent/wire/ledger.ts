@@ -12,7 +12,7 @@ import type { Survey } from './survey.ts';
 export const REPEAT_MS = 900_000;
 /** A device is gone when it has been silent for longer than a reboot takes; milliseconds. */
 const SILENCE_MS = 1_800_000;
-/** It must also have missed so many probes in a row. */
+/** A device also must have missed this many probes in a row to count as gone. */
 const MAX_MISSES = 4;
 /** For how long, and how often, a device that has gone is still probed; milliseconds. */
 const WATCH_MS = 86_400_000;
@@ -44,10 +44,10 @@ export class Ledger {
   readonly #reportedAt = new Map<string, number>();
   readonly #probedAt = new Map<string, number>();
   readonly #checks = new Map<string, Check>();
-  /** The oldest first. */
+  /** The devices that were reported as gone, the oldest first. */
   readonly #departed = new Map<string, Departure>();
 
-  /** What does not fit into one report is still news for the next. */
+  /** Returns the next report. Anything that does not fit into it is returned by a later call. */
   news({ evidence, guests }: Surveyed, now: number): Report {
     for (const times of [this.#reportedAt, this.#probedAt])
       for (const [key, at] of times) if (now - at >= REPEAT_MS) times.delete(key);
@@ -85,11 +85,13 @@ export class Ledger {
         this.#checks.set(keyOf(device), { device, askedAt: now, silentSince: now, misses: 0 });
   }
 
-  /** The devices that the service has asked about, those that have gone, and then those whose last sign of life is too old to report. */
+  /**
+   * Returns the devices to probe, in order: those that the service has asked about, those that have gone, and those too quiet to report.
+   */
   toProbe({ evidence }: Surveyed, now: number): Device[] {
     const isDue = (key: string) => !this.#reportedAt.has(key) && !this.#probedAt.has(key) && !this.#checks.has(key);
     const quiet = evidence.filter((each) => each.age > MAX_AGE && isDue(keyOf(each)));
-    // Devices that stay silent must not crowd out new questions.
+    // Sort by misses, so that devices that stay silent do not crowd out those that the service has just asked about.
     const checks = [...this.#checks.values()].sort((a, b) => a.misses - b.misses);
     const departed = [...this.#departed.values()].filter(({ probedAt }) => now - probedAt >= WATCH_INTERVAL_MS);
     return [...[...checks, ...departed].map(({ device }) => device), ...quiet].slice(0, MAX_PROBES);

@@ -1,3 +1,9 @@
+/*
+ * This folder finds the devices that use addresses on this host's segments. In each round of the `Observer`, `survey.ts` collects evidence
+ * from the kernel's neighbor table (`kernel.ts`) and from leases, `ledger.ts` decides what is news to the service and which devices to
+ * probe, and `probe.ts` sends the probes. Separately and on request, `sweep.ts` scans a whole subnet, and `ask.ts` checks given addresses.
+ */
+
 import { type Device, MAX_SIGHTINGS } from '../../api/schemas/sightings.ts';
 import { ApiError } from '../../client/client.ts';
 import type { HostsClient } from '../../client/hosts.ts';
@@ -9,7 +15,7 @@ import { Ledger, REPEAT_MS } from './ledger.ts';
 import { probe } from './probe.ts';
 import { type ObservedSegment, type Survey, Surveyor } from './survey.ts';
 
-/** Half of the time for which the kernel keeps an unused neighbor; milliseconds. */
+/** The interval between rounds, in milliseconds. It is half the time for which the kernel keeps an unused neighbor entry. */
 export const ROUND_MS = 30_000;
 const CONNECTION_POLL_MS = 1000;
 

@@ -7,7 +7,7 @@ import { type Neighbor, readRoom } from './kernel.ts';
 
 /** The discard service; RFC 863. */
 const PORT = 9;
-/** A datagram occupies the buffer of its socket until its address is resolved, so each burst gets a socket of its own. */
+/** The datagrams per burst. Each occupies its socket's buffer until its address is resolved, so each burst gets its own socket. */
 const BURST = 20;
 const PAUSE_MS = 200;
 
@@ -46,7 +46,7 @@ async function send(from: OwnAddress, ips: readonly string[]): Promise<void> {
   const socket = createSocket(from.family === 4 ? 'udp4' : 'udp6');
   try {
     await once(socket.bind(0, from.ip), 'listening');
-    // If a part of the subnet is routed, the datagram ends at the router.
+    // A TTL of 1 stops the datagram at the router if a part of the subnet is routed.
     socket.setTTL(1);
     const sendTo = (ip: string) =>
       new Promise<NodeJS.ErrnoException | null>((resolve) => socket.send('', PORT, ip, resolve));

@@ -8,9 +8,9 @@ import { attachmentTo } from './probe.ts';
 
 export type ObservedSegment = Pick<Segment, 'binding' | 'vrf' | 'networks' | 'leases'>;
 
-/** A sighting of any age. That of a lease is infinite until the lease is seen being renewed. */
+/** A sighting of any age. The age of a lease is infinite until the lease is seen being renewed. */
 export interface Evidence extends Seen {
-  /** Whether the kernel still trusts its entry, so that a probe would not make it ask. */
+  /** Whether the kernel considers the entry reachable, in which case a probe would not make it send a request. */
   readonly isTrusted?: boolean;
 }
 
@@ -69,7 +69,7 @@ export class Surveyor {
     return { evidence, guests, attachments };
   }
 
-  /** A lease outlives its guest, so only a renewal shows that the guest is there. */
+  /** Returns the seconds since a lease was last renewed. A lease outlives its guest, so only a renewal shows that the guest is there. */
   #ageOfLease(key: string, expiry: string, now: number): number {
     const known = this.#renewals.get(key);
     const after = known?.expiry === expiry ? known.after : this.#surveyedAt;

@@ -20,7 +20,7 @@ const UNDECIDED: ReadonlySet<string> = new Set(['INCOMPLETE', 'DELAY', 'PROBE'])
 export type Answer = Neighbor & { readonly mac: string };
 
 interface SweepOptions {
-  /** The interface on which the subnet is. Default: any on which this host has an address in it. */
+  /** The interface to sweep. By default, it is any interface on which this host has an address in the subnet. */
   readonly device?: string | undefined;
   /** Receives the answers of each batch, because a large subnet takes minutes. */
   readonly onAnswers?: (answers: readonly Answer[]) => Promise<void>;
@@ -45,7 +45,7 @@ export async function sweep(cidr: Cidr, { device, onAnswers }: SweepOptions = {}
       throw refusal(cidr, 'the neighbor table stays half full. Raise the sysctl net.ipv4.neigh.default.gc_thresh3');
     const entries = await settled(from, probed);
     for (const ip of probed) waiting.delete(ip);
-    // The kernel asks only the MAC that it remembers. Once that has failed, another probe asks everybody.
+    // The kernel asks only the MAC that it has cached. If that has failed, probe the address again, which sends a broadcast.
     const remembered = new Set(
       before.filter((each) => each.mac && from.devices.includes(each.device)).map(({ ip }) => ip),
     );
@@ -67,7 +67,7 @@ export function requireSweepable(cidr: Cidr, device: string | undefined): OwnAdd
   return from;
 }
 
-/** The entries of some addresses, once each has answered or failed. */
+/** Waits a limited time until each of the addresses has answered or failed, and returns their neighbor entries. */
 async function settled({ devices }: OwnAddress, ips: ReadonlySet<string>): Promise<Neighbor[]> {
   for (let polls = 1; ; polls++) {
     await sleep(POLL_MS);
