@@ -5,7 +5,10 @@ import { DEFAULT_SCHEDULES } from '../service/reports/jobs.ts';
 import { RuleSwitches, type UseCasesOptions } from '../service/use-cases.ts';
 import type { ReplicatedStore } from '../store/replicated-store.ts';
 
-/** The maximum number of leases that one commit ends in a cluster. Even with long texts, their events fit into one etcd request. */
+/**
+ * The maximum number of allocations in one commit of a cluster, for work that can be split, such as ending leases or importing. Even with
+ * long texts, the events that end this many leases fit into one etcd request.
+ */
 const CLUSTER_COMMIT = 250;
 /** A cluster responds to a change within 3 s. */
 const CLUSTER_TIMEOUT_MS = 2800;

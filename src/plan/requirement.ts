@@ -17,7 +17,7 @@ export interface Requirement {
   readonly minHosts?: number | undefined;
   /** The settings that make addresses unavailable to hosts, such as the gateway. */
   readonly overhead?: Overhead | undefined;
-  /** An upper limit on the number of hosts after `growth` is applied. */
+  /** An upper limit on the number of hosts after `growth` is applied. It never reduces that number below `minHosts`. */
   readonly maxHosts?: number | undefined;
   /** The growth factor to leave room for: 1.5 means 50 % more hosts, or for a container, 50 % more space for its children. */
   readonly growth?: number | undefined;

@@ -82,7 +82,12 @@ export function tlsConfigOf(unit: Unit): Config | undefined {
   }
 }
 
-/** Installs, starts, and enables the stopped service. @param env the variables that it will start with @throws PoolError */
+/**
+ * Returns the plan that installs, starts, and enables the stopped service.
+ *
+ * @param env the service's variables after the caller's earlier steps; if they give another port than `port`, the plan changes the port
+ * @throws PoolError
+ */
 export async function planServiceLaunch(port: number, programs: Programs, env: NodeJS.ProcessEnv): Promise<Plan> {
   const unit = serviceUnit(programs);
   const listener = await listenerOn(port, programs);

@@ -26,7 +26,7 @@ export class BlockDiff {
   readonly #input: DiffInput;
   /** The IDs of blocks that have the same CIDR as an observed resource, but are not linked to it. */
   readonly #matched = new Set<string>();
-  /** The IDs of blocks whose linked resource is stale or no longer has the block's CIDR. */
+  /** The IDs of blocks whose linked resource is stale, or has no CIDR left that {@link pairCidrs} can pair with the block. */
   readonly #suspects = new Set<string>();
   /** The number of links whose observation was found. */
   #reached = 0;

@@ -6,7 +6,10 @@ import { mayHaveChanged } from './attempts.ts';
 import type { Situation } from './step.ts';
 import { LAG_MS, UNKNOWN_MS } from './timing.ts';
 
-/** Returns a proposal that must end before this one begins: it changes the same subnet, and is running, or is approved and older. */
+/**
+ * Returns an open proposal for the same subnet that must end before this one begins. Either it may already have changed the provider, or
+ * it is older and is approved or running.
+ */
 export function findPredecessor({ open }: ProposalTable, { made }: Proposal): Proposal | undefined {
   let isOlder = true;
   for (const other of open.values()) {

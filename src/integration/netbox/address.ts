@@ -11,7 +11,7 @@ export const GATEWAY = 'gateway';
 export interface IpAddress {
   readonly network: Network;
   readonly offset: bigint;
-  /** When the address came into use, in milliseconds since 1970. */
+  /** When the address was allocated, in milliseconds since 1970. For a gateway, it is 1 ms before the network was created. */
   readonly since: number;
   readonly description: string;
   /** In lower case, as NetBox stores it. */

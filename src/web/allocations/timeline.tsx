@@ -88,7 +88,7 @@ export function Timeline({ client, live, of, title }: TimelineProps) {
   );
 }
 
-/** Buttons for the past seven days, labelled by weekday, because people remember "last Tuesday" rather than its date. */
+/** Buttons for the seven days before today, labelled by weekday, because people remember "last Tuesday" rather than its date. */
 function Weekdays({ day, onChoose }: { readonly day: string; readonly onChoose: (day: string) => void }) {
   const dates = [7, 6, 5, 4, 3, 2, 1].map((ago) => {
     const date = new Date();
