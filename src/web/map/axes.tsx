@@ -1,19 +1,22 @@
 import type { ComponentChildren } from 'preact';
 import type { Part } from './part.ts';
 
-/** Pixels to the left of a map in rows, for the first address of each row. */
+/** The width of the row labels, which show the first address of each row, in pixels. */
 export const ROW_LABEL_WIDTH = 56;
-/** Pixels that a label needs. */
+/** The height of a row label, and the widths of a normal and a wide column label, in pixels. */
 const [LINE, COLUMN, WIDE_COLUMN] = [14, 28, 48] as const;
 
 interface AxesProps {
   readonly part: Part;
-  /** Of a cell, in pixels. */
+  /** The side length of a cell, in pixels. */
   readonly side: number;
   readonly children: ComponentChildren;
 }
 
-/** Labels around a map. Rows have their first address, and columns what to add to it; a curve has the CIDR of each quarter. */
+/**
+ * Draws the labels around a map. In the row layout, each row shows its first address and each column its offset. In the curve layout, each
+ * quarter shows its CIDR.
+ */
 export function Axes({ part, side, children }: AxesProps) {
   const { columns, rows } = part.grid;
   // The map keeps its place among the children, and so its focus, when zooming changes the layout.
@@ -29,7 +32,7 @@ export function Axes({ part, side, children }: AxesProps) {
   );
 }
 
-/** The two quarters at the ends of a row. */
+/** Labels the two quarters at the ends of a row with their CIDRs. */
 function Quarters({ part, row }: { readonly part: Part; readonly row: number }) {
   const { columns, indexAt } = part.grid;
   return (
@@ -64,6 +67,6 @@ function RowsAndColumns({ part, side }: Omit<AxesProps, 'children'>) {
   );
 }
 
-/** The smallest power of 2 that is at least this. */
+/** Rounds a number of cells up to a power of 2. */
 const stepFor = (cells: number) => 2 ** Math.max(0, Math.ceil(Math.log2(cells)));
 const every = (step: number, count: number) => Array.from({ length: Math.ceil(count / step) }, (_, at) => at * step);

@@ -5,10 +5,10 @@ import { type Grid, gridOf, turnIn } from './grid.ts';
 
 /** Up to this many addresses, rows are easier to read than a curve: a /22. */
 const MAX_IN_ROWS = 1024n;
-/** Bits by which one looks closer: a hexadecimal digit. */
+/** The number of prefix bits that one zoom step adds or removes: one hexadecimal digit. */
 const STEP = 4;
 
-/** The part of a network that a map shows. Its cells have an index, by address. */
+/** The part of a network that a map shows. Its cells are indexed in address order. */
 export class Part {
   readonly map: NetworkMap;
   readonly grid: Grid;
@@ -16,7 +16,7 @@ export class Part {
   readonly isCurve: boolean;
   readonly #whole: Range;
   readonly #range: Range;
-  /** Addresses of a cell. */
+  /** The number of addresses in a cell. */
   readonly #size: bigint;
 
   constructor(map: NetworkMap) {
@@ -46,13 +46,13 @@ export class Part {
     return this.#range.first + BigInt(index) * this.#size;
   }
 
-  /** The cell that has an address, or the nearest one. */
+  /** Returns the index of the cell that contains an address, or of the nearest cell. */
   indexOf(address: bigint): number {
     const index = (address - this.#range.first) / this.#size;
     return address < this.#range.first ? 0 : Math.min(Number(index), this.count - 1);
   }
 
-  /** All addresses of some cells, as an address, a CIDR, or a range. */
+  /** Formats the addresses of the cells from `first` to `last` as an address, a CIDR, or a range. */
   textOf(first: number, last = first): string {
     const [start, end] = [this.addressOf(first), this.addressOf(last + 1) - 1n];
     const { family } = this.#range;
@@ -76,23 +76,23 @@ export class Part {
     return `+${formatAddress(4, offset).replace(/^(?:0\.)+/, '')}`;
   }
 
-  /** How many addresses some cells have. */
+  /** Returns the number of addresses in the cells from `first` to `last`. */
   sizeOf(first: number, last: number): bigint {
     return BigInt(last - first + 1) * this.#size;
   }
 
-  /** The smaller part around a cell, as a CIDR; undefined: each address can be seen already. */
+  /** Returns the CIDR to show after zooming in on a cell, or undefined if every address is already visible. */
   closer(index: number): string | undefined {
     const size = this.#range.last - this.#range.first + 1n;
     return size <= MAX_IN_ROWS ? undefined : this.#around(this.addressOf(index), this.#length + STEP);
   }
 
-  /** The quarter of the part that has a cell, as a CIDR. */
+  /** Returns the CIDR of the quarter that contains a cell. */
   quarterOf(index: number): string {
     return this.#around(this.addressOf(index), this.#length + 2);
   }
 
-  /** The larger part around this one; undefined: this is the whole network. */
+  /** Returns the CIDR to show after zooming out, or undefined if the whole network is already shown. */
   farther(): string | undefined {
     const [, length = ''] = this.map.cidr.split('/');
     const next = Math.max(Number(length), this.#length - STEP);
