@@ -46,6 +46,7 @@ const ABOUT_OWNERS: ReadonlySet<ErrorCode> = new Set([
   'host_mismatch',
   'mac_taken',
   'network_in_use',
+  'reservation_overlap',
 ]);
 
 /** Finds networks or containers; see {@link ../../pool/address-space.ts}. */

@@ -87,7 +87,9 @@ describe('a join secret in a network that another host serves', () => {
       ['POST', '/allocations', { network, vm_id: UUID, nic: 'eth0' }],
       ['POST', '/allocations', { networks: [network, network], vm_id: UUID, nic: 'eth0' }],
       ['POST', '/allocations', { select: { family: 4 }, vm_id: UUID, nic: 'eth0' }],
-      ['POST', '/networks/wide/reservations', { range: ip(100), reason: 'mine' }],
+      ['POST', '/allocations', { network, ip: ip(100), vm_id: 'mine', claim: true }],
+      ['POST', '/allocations', { network, ip: ip(101), vm_id: UUID, nic: 'extra', claim: true }],
+      ...[100, 102, 103].map((number) => ['POST', '/networks/wide/reservations', { range: ip(number), reason: 'x' }]),
       ['PATCH', '/networks/wide', { gateway: ip(100) }],
       ['PATCH', '/networks/wide', { cidr: '10.8.0.0/28', ranges: [] }],
     ]) {
