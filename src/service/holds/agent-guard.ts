@@ -66,8 +66,8 @@ export class AgentGuard {
     return supports(this.#store, 'kinds');
   }
 
-  /** Whether all nodes can store the settings of hosts, and the reasons why a host skips a guest. */
-  get storesSettings(): boolean {
+  /** Whether all nodes can store a host's settings, why it skips a guest, the leases of other DHCP servers, and which findings are past. */
+  get storesReportDetails(): boolean {
     return supports(this.#store, 'subnets');
   }
 

@@ -76,7 +76,7 @@ export class GuestReports {
     const known = hosts.guests.get(name);
     const isServed = (address: GuestAddress) => this.#isServed(scope, name, address);
     const addresses = (report.addresses ?? [])
-      .map((each) => (agents.storesSettings ? each : forOlderNodes(each)))
+      .map((each) => (agents.storesReportDetails ? each : forOlderNodes(each)))
       .filter((each) => !isSame(each, known?.at(each)) && isServed(each));
     const gone = windowOf(known?.addresses ?? [], origin.at)
       .filter((each) => !isServed(each))

@@ -120,13 +120,13 @@ export function decideReport(
     return { network, filter, keep_dhcp, ...(all_guests !== undefined && { all_guests }) };
   });
   const peers = report.peers?.length === 0 ? known?.report.peers : report.peers;
-  const guests = options.agents.storesSettings
+  const guests = options.agents.storesReportDetails
     ? report.inventory
     : report.inventory?.map(({ skipped: _newer, ...guest }) => guest);
   const inventory = JSON.stringify(guests) === JSON.stringify(before?.inventory) ? undefined : guests;
   const filter = report.filter
     ?.filter((finding) => isCredible(finding, pool, name, networks))
-    .map(({ past, ...finding }) => ({ ...finding, ...(past && options.agents.storesSettings && { past }) }));
+    .map(({ past, ...finding }) => ({ ...finding, ...(past && options.agents.storesReportDetails && { past }) }));
   const event: HostReported = {
     type: 'host_reported',
     name,
@@ -146,7 +146,7 @@ export function decideReport(
     ...(peers && { peers }),
     ...(inventory && { inventory }),
     ...(filter && options.agents.guardsUnserved && { filter }),
-    ...(settings.length > 0 && options.agents.storesSettings && { settings }),
+    ...(settings.length > 0 && options.agents.storesReportDetails && { settings }),
     ...(reportsGuests && { reports_guests: true }),
     ...origin,
   };
