@@ -21,6 +21,20 @@ export interface SightedAddress extends ObservedAddress {
   };
 }
 
+/**
+ * How soon the sighting of a conflict is stored again, so that `ippool why` can tell whether the conflict is past. The interval grows from
+ * 25 seconds to 5 minutes, because a conflict that nobody repairs must not fill the journal.
+ */
+export function conflictRenewalMs({
+  first_seen,
+  seen_at,
+}: {
+  readonly first_seen: number;
+  readonly seen_at: number;
+}): number {
+  return Math.min(Math.max((seen_at - first_seen) / 10, 25_000), 300_000);
+}
+
 export function agentListing(vrf: string, kind: ResourceKind): ListingId {
   return { account: 'onprem:agents', region: vrf, kind };
 }

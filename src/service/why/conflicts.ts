@@ -1,4 +1,5 @@
 // The findings about two guests at one address.
+import { conflictRenewalMs } from '../../drift/observed/agents.ts';
 import type { AgentSighting } from '../../drift/observed/observed.ts';
 import { guestIdOf } from '../../pool/link.ts';
 import type { Network } from '../../pool/network.ts';
@@ -15,8 +16,8 @@ import type { Sources, Subject } from './subject.ts';
 
 /** A sighting is renewed about once an hour; milliseconds. */
 const RECENT_MS = 2 * 3_600_000;
-/** While a conflict lasts, its sighting is renewed at least every 90 s; milliseconds. */
-const CURRENT_MS = 120_000;
+/** While a conflict lasts, an agent reports it at least every 90 s; milliseconds. */
+const REPORT_MS = 95_000;
 
 /** What agents have seen on their segments. */
 export interface SeenDevices {
@@ -103,7 +104,7 @@ function conflictLink(
   const isCaught = hosts.all
     .get(resource.tags.host)
     ?.report.filter?.some(({ ip, mac, past }) => ip === resource.ip && mac === resource.mac && !past);
-  if (!isStopped && (isCaught || now - seen_at < CURRENT_MS)) return broken(text, remedy);
+  if (!isStopped && (isCaught || now - seen_at < conflictRenewalMs(sighting) + REPORT_MS)) return broken(text, remedy);
   const since = isStopped ? 'That guest has stopped since' : 'It has not been seen there since';
   return unknown(`Past (${ago(seen_at, now)}): ${text}. ${since}`, ifUnrepaired(remedy));
 }

@@ -209,6 +209,23 @@ describe('a conflict that an agent has seen', () => {
     assert.doesNotMatch(await run('why web1'), /Past/);
   });
 
+  it('is stored less often the longer it lasts, and still counts as current', async (t) => {
+    const { app, run, see, report } = await start(t);
+    const storedAt = new Set<number>();
+    for (let round = 0; round < 240; round++) {
+      await see(GUEST.ip, macOf(9));
+      for (const { seen_at } of app.observed.sightedAt('default', GUEST.ip)) if (round >= 120) storedAt.add(seen_at);
+    }
+    assert.ok(storedAt.size <= 13, `${storedAt.size} records in the second hour`);
+    const whyAfter = async (ms: number) => {
+      app.pass(Math.max(...storedAt) + ms - app.clock.now);
+      await report();
+      return run('why web1');
+    };
+    assert.match(await whyAfter(390_000), /broken +Last seen +Another device/);
+    assert.match(await whyAfter(420_000), /Past \(7 min ago\)/);
+  });
+
   it('is past for both VMs as soon as the wrong guest stops', async (t) => {
     const { hv1, run, see, tell } = await start(t);
     await hv1.declare(2, { nics: [nicOf(2, 'office')] });

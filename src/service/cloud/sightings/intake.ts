@@ -1,4 +1,4 @@
-import { findGuest, guestId, type SightedAddress } from '../../../drift/observed/agents.ts';
+import { conflictRenewalMs, findGuest, guestId, type SightedAddress } from '../../../drift/observed/agents.ts';
 import type { AgentSighting } from '../../../drift/observed/observed.ts';
 import { isSame, SEEN_MS } from '../../../drift/observed/reading.ts';
 import type { Network } from '../../../pool/network.ts';
@@ -11,8 +11,6 @@ import { awaitsReturn, findSpot, isExpected, type Spot } from './spot.ts';
 
 /** The maximum number of MACs stored for one address. Expected and unexpected MACs are counted separately. */
 const MAX_MACS = 4;
-/** How often the sighting of a conflict is renewed, so that `ippool why` can tell whether the conflict is over; milliseconds. */
-const CONFLICT_MS = 25_000;
 /** Allows for the rounding of a sighting's age and for the time that a report takes to reach the service; milliseconds. */
 const TRANSIT_MS = 5000;
 
@@ -71,11 +69,9 @@ export class Intake {
     const peers = stored.filter(({ resource: { tags } }) => tags.tenure === tenure && tags.expected === expected);
     const known = peers.find(({ resource }) => resource.mac === mac);
     const isBack = spot.allocation?.attributes.floating && known !== peers.at(-1);
-    const repeatMs =
-      spot.allocation && expected === 'no' && !isLeftToRouter(this.#options.hosts, spot.network, spot.allocation)
-        ? CONFLICT_MS
-        : SEEN_MS;
-    if (known && at - known.seen_at < repeatMs && !isBack) return;
+    const isConflict =
+      spot.allocation && expected === 'no' && !isLeftToRouter(this.#options.hosts, spot.network, spot.allocation);
+    if (known && at - known.seen_at < (isConflict ? conflictRenewalMs(known) : SEEN_MS) && !isBack) return;
     if (!known && this.#mayBeOutdated(seen, spot)) {
       this.unsure.push({ vrf, ip, mac });
       return;
