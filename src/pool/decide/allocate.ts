@@ -298,7 +298,7 @@ export function macFor(
 }
 
 /** In a request for an address, null means the same as undefined. */
-function withoutNulls(spec: AttributesSpec): AttributesSpec & Attributes {
+export function withoutNulls(spec: AttributesSpec): AttributesSpec & Attributes {
   const set: Record<string, unknown> = {};
   for (const name in spec) {
     const value = spec[name as keyof Attributes];

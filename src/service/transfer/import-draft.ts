@@ -2,7 +2,8 @@ import { type Cidr, formatCidr } from '../../net/cidr.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { type Allocation, ownerKey } from '../../pool/allocation.ts';
 import { decideAdopt } from '../../pool/decide/adopt.ts';
-import { type AllocationSpec, decideAllocate, withoutOwnLength } from '../../pool/decide/allocate.ts';
+import { type AllocationSpec, decideAllocate, withoutNulls, withoutOwnLength } from '../../pool/decide/allocate.ts';
+import { standsForHost } from '../../pool/decide/host.ts';
 import { decideAddNetwork, type NetworkSpec } from '../../pool/decide/network.ts';
 import { decideUpdate } from '../../pool/decide/update.ts';
 import { PoolError } from '../../errors.ts';
@@ -112,6 +113,8 @@ export class ImportDraft {
     const owner = row.keepsSpelling ? row.owner : (claimantOf(network, row) ?? storedOwner(network, row.owner));
     const current = network.byOwner(owner);
     const isNew = current === undefined;
+    const host = isNew ? hypervisorListedBy(row, pool, network) : undefined;
+    if (host !== undefined) return { leftOut: `${row.ip ?? ''} is the address of the hypervisor ${host}` };
     const isInUse = row.ip !== undefined;
     // A lease that exists stays as it is.
     const lease = isNew || row.expires_at === undefined ? {} : { expires_at: undefined, ttl: undefined };
@@ -239,4 +242,17 @@ function duplicateError(network: Network, { owner }: AllocationRow, existing: Al
   }
   const text = `vm_id ${owner.vm_id} occurs in an earlier row with the same nic in network ${network.id}`;
   return new PoolError('invalid_request', text, { field: 'vm_id' });
+}
+
+/**
+ * An inventory of a LAN also lists the hypervisors, often under other names. Returns the name of the hypervisor at the address of a row
+ * that has no VM and lies outside the ranges. Such a row would protect nothing, and the hypervisor would report it as a conflict.
+ */
+function hypervisorListedBy(row: AllocationRow, pool: AddressSpace, network: Network): string | undefined {
+  const { ip, owner, count = 1, prefixLength, attributes } = row;
+  const offset = ip === undefined ? undefined : network.offsetOf(ip);
+  if (offset === undefined || owner.vm_id !== '' || count !== 1 || prefixLength !== undefined) return undefined;
+  const span = { first: offset, last: offset };
+  if (network.assignable.isInRanges(span) || network.within(span)) return undefined;
+  return pool.strangers?.hostsIn?.(network, span).find((host) => !standsForHost(host, '', withoutNulls(attributes)));
 }
