@@ -26,7 +26,10 @@ groups:
       - alert: IppoolNetworkNearlyExhausted
         expr: |
           ippool_addresses{state="free"}
-            / ignoring (state) sum without (state) (ippool_addresses{state=~"free|allocated|cooling"})
+            / ignoring (state) (
+              sum without (state) (ippool_addresses{state=~"free|allocated|cooling"}) - ippool_allocated_outside_ranges
+              or sum without (state) (ippool_addresses{state=~"free|allocated|cooling"})
+            )
             < 0.1 > 0
           or ignoring (pool, default)
           ippool_pool_addresses{state="free", default="true"}

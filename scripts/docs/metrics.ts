@@ -18,6 +18,7 @@ const DETAILS: Readonly<Record<string, { readonly labels?: readonly string[]; re
     labels: ['network', 'vrf', 'cidr', 'family', 'state'],
     note: '`state` is `allocated`, `free`, `cooling`, or `reserved` (the gateway, exclusions, and reservations). With more than 1,000 networks, the label `tenant` replaces those of the network; with more than 1,000 tenants, there is one total.',
   },
+  ippool_allocated_outside_ranges: { labels: ['network', 'vrf', 'cidr', 'family'] },
   ippool_pool_addresses: {
     labels: ['network', 'vrf', 'cidr', 'family', 'pool', 'default', 'state'],
     note: '`state` is `allocated`, `free`, or `cooling`. The addresses outside all pools are the pool `(outside)`. `default` is `true` where a request without a pool gets its address. Absent with more than 1,000 networks.',

@@ -18,7 +18,7 @@ import { ReservationIndex } from './table/reservation-index.ts';
 import type { VmIndex } from './table/vm-index.ts';
 import type { Reservation } from './reservation.ts';
 import { SearchCursor } from './space/search-cursor.ts';
-import type { Span } from '../collections/span.ts';
+import { type Span, subtractSpans } from '../collections/span.ts';
 import type { Steps } from '../collections/steps.ts';
 import type { Subnets } from '../net/subnets.ts';
 import { FreeSpace } from './space/free-space.ts';
@@ -71,6 +71,8 @@ export class Network {
   #retired: RetiredAddresses | undefined;
   /** The cache of {@link requestable}, which is valid while `base` is the current {@link assignable}. */
   #requestable: { readonly base: Assignable; readonly value: Assignable } | undefined;
+  /** See {@link allocatedOutsideRanges}; undefined until it is read. */
+  #outsideRanges: bigint | undefined;
 
   /**
    * @param records the allocation records of all networks
@@ -149,6 +151,16 @@ export class Network {
   /** How many addresses are allocated. */
   get allocated(): bigint {
     return this.#allocations.addresses;
+  }
+
+  /** The number of allocated addresses that lie outside the ranges. They do not make the network any fuller. */
+  get allocatedOutsideRanges(): bigint {
+    const { settings, assignable } = this;
+    if ((settings.ranges ?? settings.pools) === undefined) return 0n;
+    return (this.#outsideRanges ??= subtractSpans([assignable.space], assignable.rangeSpans).reduce(
+      (sum, gap) => sum + this.contentsOf(gap).addresses,
+      0n,
+    ));
   }
 
   /** The allocated addresses and prefixes, as quotas count them. */
@@ -300,10 +312,17 @@ export class Network {
   /** Adds an allocation, or replaces the one of the same owner and address. */
   put(allocation: Allocation): void {
     const isNew = this.#allocations.put(allocation);
+    if (isNew) this.#countOutsideRanges(allocation, 1n);
     this.freeSpace.take(allocation);
     if (isNew) this.released?.allocated(allocation);
     if (isNew && this.released?.sticky.size) this.#supersedeOutsideRanges(this.released, allocation);
     if (this.#retired?.noteAdded(allocation)) this.freeSpace.setAssignable(this.#makeAssignable());
+  }
+
+  #countOutsideRanges(allocation: Allocation, sign: bigint): void {
+    if (this.#outsideRanges === undefined) return;
+    const { offset, size } = allocation;
+    if (!this.assignable.isInRanges({ first: offset, last: offset })) this.#outsideRanges += sign * size;
   }
 
   /** Makes earlier owners lose their sticky claim on a newly allocated address outside the ranges: only its last owner may get it back. */
@@ -315,6 +334,7 @@ export class Network {
   /** Removes an allocation. @param cooling the released addresses, if they cool down or stay sticky */
   remove(allocation: Allocation, cooling?: CoolingSpan): void {
     this.#allocations.delete(allocation);
+    this.#countOutsideRanges(allocation, -1n);
     if (cooling) this.cooldown.add(cooling);
     this.freeSpace.release(allocation);
     if (this.#retired?.noteRemoved(allocation)) this.freeSpace.setAssignable(this.#makeAssignable());
@@ -365,6 +385,7 @@ export class Network {
     const { assignable } = this;
     this.#shape = shape;
     this.updated_at = updated_at;
+    this.#outsideRanges = undefined;
     this.gatewayText = formatGateway(shape);
     // With another subnet length, a released address no longer stands for the same subnet, so it cannot return to its owner.
     if (shape.settings.subnet_length !== before.settings.subnet_length) this.released = undefined;

@@ -10,6 +10,9 @@ tests:
       - { series: 'ippool_addresses{network="n", cidr="10.0.0.0/24", state="free"}', values: '100x600' }
       - { series: 'ippool_addresses{network="n", cidr="10.0.0.0/24", state="allocated"}', values: '100x600' }
       - { series: 'ippool_addresses{network="n", cidr="10.0.0.0/24", state="reserved"}', values: '9999x600' }
+      - { series: 'ippool_addresses{network="lan", cidr="10.9.0.0/24", state="free"}', values: '10x600' }
+      - { series: 'ippool_addresses{network="lan", cidr="10.9.0.0/24", state="allocated"}', values: '200x600' }
+      - { series: 'ippool_allocated_outside_ranges{network="lan", cidr="10.9.0.0/24"}', values: '199x600' }
       - { series: 'ippool_network_full_timestamp_seconds{network="n", cidr="10.0.0.0/24"}', values: '5000000x600' }
       - { series: 'ippool_store_writable{store="journal"}', values: '1x600' }
       - { series: 'ippool_store_writable{store="etcd"}', values: '1x600' }

@@ -49,7 +49,12 @@ export const UseOfNetwork = Type.Object({
   available_exact: ExactCount,
   cooling_exact: ExactCount,
   reserved_exact: ExactCount,
-  utilization_percent: Type.Number({ description: 'allocated addresses as a percentage of the capacity' }),
+  allocated_outside_ranges: Type.Optional(
+    Type.Number({ description: 'the part of `allocated` outside the ranges; absent if 0' }),
+  ),
+  utilization_percent: Type.Number({
+    description: 'the allocated addresses inside the ranges, as a percentage of the capacity',
+  }),
   recent_allocations: Type.Integer({ description: 'allocations in the last 24 hours' }),
   expiring_soon: Type.Integer({ description: 'leases that expire within 7 days' }),
 });

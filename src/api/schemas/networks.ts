@@ -251,8 +251,10 @@ export const NetworkStats = Type.Object({
   available_ips_float: Type.Optional(Type.Number()),
   reserved_ips_float: Type.Optional(Type.Number()),
   cooling_ips_float: Type.Optional(Type.Number()),
+  allocated_outside_ranges: Type.Optional(Count),
   utilization_percent: Type.Number({
-    description: 'allocated addresses as a percentage of allocated, available, and cooling addresses',
+    description:
+      'allocated addresses as a percentage of allocated, available, and cooling addresses, without `allocated_outside_ranges`',
   }),
   first_available: Type.Union([Type.String(), Type.Null()]),
   last_allocated: Type.Union([Type.String(), Type.Null()]),

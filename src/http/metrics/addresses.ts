@@ -2,16 +2,18 @@ import { type AddressCount, STATES } from '../../service/reports/address-counts.
 import { nextSlice } from '../../time-slicer.ts';
 
 const NAME = 'ippool_addresses';
+const OUTSIDE_NAME = 'ippool_allocated_outside_ranges';
 const POOL_NAME = 'ippool_pool_addresses';
 /** Networks whose lines are written between two turns of the event loop. */
 const SLICE = 250;
 
 /**
- * The metrics with four lines per network and three per pool, in the text format of Prometheus. prom-client takes 40 ms for 1,000 networks, in which
+ * The metrics with five lines per network and three per pool, in the text format of Prometheus. prom-client takes 40 ms for 1,000 networks, in which
  * no hypervisor would get an address; this takes a tenth of it, in slices.
  */
 export async function addressLines(counts: readonly AddressCount[]): Promise<string> {
   let text = `# HELP ${NAME} Addresses by state, per network, or per tenant if there are more than 1,000 networks\n# TYPE ${NAME} gauge\n`;
+  let outside = `# HELP ${OUTSIDE_NAME} Allocated addresses outside the ranges, which do not make a network any fuller\n# TYPE ${OUTSIDE_NAME} gauge\n`;
   let pools = `# HELP ${POOL_NAME} Addresses by state, per pool\n# TYPE ${POOL_NAME} gauge\n`;
   for (const [index, count] of counts.entries()) {
     if (index % SLICE === SLICE - 1) await nextSlice();
@@ -20,13 +22,14 @@ export async function addressLines(counts: readonly AddressCount[]): Promise<str
       ? `network="${escape(network.id)}",vrf="${escape(network.vrf)}",cidr="${network.cidrText}"`
       : `tenant="${escape(tenant)}"`;
     for (const state of STATES) text += `${NAME}{${labels},family="${family}",state="${state}"} ${count[state]}\n`;
+    outside += `${OUTSIDE_NAME}{${labels},family="${family}"} ${count.outsideRanges}\n`;
     for (const { name, isDefault, allocated, available: free, cooling } of count.pools ?? []) {
       const own = `${labels},family="${family}",pool="${escape(name)}",default="${isDefault}"`;
       for (const [state, value] of Object.entries({ allocated, free, cooling }))
         pools += `${POOL_NAME}{${own},state="${state}"} ${Number(value)}\n`;
     }
   }
-  return text + pools;
+  return text + outside + pools;
 }
 
 function escape(text: string): string {

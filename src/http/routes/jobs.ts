@@ -41,9 +41,9 @@ function viewResult({ job, at, actor, dry_run, counts, reason }: NonNullable<Job
 }
 
 function viewReport(report: NetworkReport): UseOfNetwork {
-  const { network, tenant = '', recent, expiring, total, allocated, available, cooling, reserved } = report;
+  const { network, tenant = '', recent, expiring, total, allocated, available, cooling, reserved, used } = report;
   const { id, vrf, cidrText, settings } = network;
-  const capacity = Number(allocated + available + cooling);
+  const capacity = Number(report.capacity);
   return {
     network_id: id,
     vrf,
@@ -51,7 +51,8 @@ function viewReport(report: NetworkReport): UseOfNetwork {
     name: settings.name ?? '',
     tenant,
     ...roundedCounts({ total, allocated, available, cooling, reserved }),
-    utilization_percent: capacity === 0 ? 0 : Math.round((10_000 * Number(allocated)) / capacity) / 100,
+    ...(used < allocated && { allocated_outside_ranges: Number(allocated - used) }),
+    utilization_percent: capacity === 0 ? 0 : Math.round((10_000 * Number(used)) / capacity) / 100,
     recent_allocations: recent,
     expiring_soon: expiring,
   };

@@ -82,7 +82,9 @@ export function networkHandlers(
       if (free_ranges && (!tree || query.deleted || sort !== undefined)) {
         throw invalid('free_ranges', 'it works only with tree=true, and without deleted and sort');
       }
-      const isWanted = matcherOf(query);
+      const matches = matcherOf(query);
+      const isFull = (block: Block) => block.kind === 'network' && networks.countsIn(block).available === 0n;
+      const isWanted = (block: Block) => matches(block) && !(has_room && isFull(block));
       if (query.deleted) {
         const found = deleted.list(scope, vrf).filter(({ block }) => isWanted(block));
         const start = parseCursor(cursor, parseIndex) ?? 0;
@@ -124,7 +126,7 @@ export function networkHandlers(
       }
       const start = parseCursor(cursor, parseIndex) ?? 0;
       const end = start + (limit ?? Infinity);
-      const sorted = await sortTree((isNeeded) => entries(undefined, isNeeded), sort, end + 1);
+      const sorted = await sortTree((isNeeded) => entries(undefined, isNeeded), sort, end + 1, networks.countsIn);
       await respondList(ctx, selection, slicesOf(sorted.slice(start)), toEntry, () => String(end));
     },
 

@@ -4,8 +4,7 @@ import type { NetworkStats } from '../../service/networks/network-stats.ts';
 
 /** Converts a network's address counts to the body of a response. */
 export function viewStats(stats: NetworkStats): StatsResponse {
-  const { network, total, allocated, available, reserved, cooling } = stats;
-  const assignable = allocated + available + cooling;
+  const { network, total, allocated, available, reserved, cooling, used, capacity } = stats;
   const floats =
     total > Number.MAX_SAFE_INTEGER
       ? {
@@ -25,7 +24,8 @@ export function viewStats(stats: NetworkStats): StatsResponse {
     reserved_ips: countOf(reserved),
     cooling_ips: countOf(cooling),
     ...floats,
-    utilization_percent: assignable === 0n ? 0 : (Number(allocated) / Number(assignable)) * 100,
+    ...(used < allocated && { allocated_outside_ranges: countOf(allocated - used) }),
+    utilization_percent: capacity === 0n ? 0 : (Number(used) / Number(capacity)) * 100,
     first_available: stats.first_available ?? null,
     last_allocated: stats.last_allocated ?? null,
     ...(stats.pools.length > 0 && { pools: stats.pools.map(viewPoolStats) }),

@@ -1,13 +1,15 @@
+import { subtractSpans } from '../../collections/span.ts';
 import { PoolError } from '../../errors.ts';
 import { type Cidr, formatCidr } from '../../net/cidr.ts';
 import { assertValidNetwork, refuseUnreachable } from '../../pool/decide/network-validation.ts';
 import type { Network } from '../../pool/network.ts';
 import { statusOf } from '../../pool/network-status.ts';
+import { countsOf } from '../../pool/space/counts.ts';
 import { statsOutsidePools } from '../../pool/space/pool-stats.ts';
 import { isScattered } from '../../pool/scattered.ts';
 import { blockAt } from '../../pool/tree/blocks.ts';
 import { findRoom, growsIntoOccupied, type Surroundings } from '../surroundings.ts';
-import { capacityOf, type Finding, findingOf, type Remedy, subjectOf } from './finding.ts';
+import { type Finding, findingOf, type Remedy, subjectOf } from './finding.ts';
 
 /** A network counts as nearly full from this percentage of its capacity. */
 const FULL = 90n;
@@ -23,15 +25,23 @@ export interface Shortage {
 }
 
 /** Returns the network's shortage, or undefined if it has enough room, both overall and for requests that name no pool. */
-export function shortageOf(network: Network): Shortage | undefined {
+export function shortageOf(network: Network, occupied: readonly bigint[]): Shortage | undefined {
   const isShort = (allocated: bigint, capacity: bigint) => allocated > 0n && allocated * 100n >= capacity * FULL;
-  const whole = { allocated: network.allocated, capacity: capacityOf(network), isOutsidePools: false };
+  const counts = countsOf(network, occupied);
+  const whole = { allocated: counts.used, capacity: counts.capacity, isOutsidePools: false };
   if (isShort(whole.allocated, whole.capacity)) return whole.capacity < MIN_CAPACITY ? undefined : whole;
-  const outside = statsOutsidePools(network);
+  const outside = statsOutsidePools(network, occupied);
   if (!outside) return undefined;
-  const { allocated, available, cooling } = outside;
+  const { available, cooling } = outside;
+  const allocated = outside.allocated - outsideRangesAndPools(network);
   const capacity = allocated + available + cooling;
   return isShort(allocated, capacity) ? { allocated, capacity, isOutsidePools: true } : undefined;
+}
+
+/** The number of allocated addresses that lie neither in the ranges nor in a pool. */
+function outsideRangesAndPools(network: Network): bigint {
+  const gaps = subtractSpans(network.pools?.remainder.spans ?? [], network.assignable.rangeSpans);
+  return gaps.reduce((sum, gap) => sum + network.contentsOf(gap).addresses, 0n);
 }
 
 /**

@@ -1,4 +1,4 @@
-import type { Span } from '../../collections/span.ts';
+import { type Span, spanAt } from '../../collections/span.ts';
 import type { Network } from '../network.ts';
 import type { NetworkPool } from './network-pools.ts';
 
@@ -22,32 +22,26 @@ export interface PoolStats {
  * @param occupied free offsets that count as allocated
  */
 export function poolStatsOf(network: Network, occupied: readonly bigint[] = []): PoolStats[] {
-  const countIn = ({ first, last }: Span) => occupied.filter((offset) => first <= offset && offset <= last).length;
-  const all = network.pools?.all ?? [];
-  const pools = all.map((pool) => withOccupied(statsOfPool(network, pool), countIn(pool)));
-  const outside = statsOutsidePools(network);
-  if (!outside) return pools;
-  return [
-    ...pools,
-    withOccupied(
-      outside,
-      all.reduce((rest, pool) => rest - countIn(pool), occupied.length),
-    ),
-  ];
+  const pools = (network.pools?.all ?? []).map((pool) =>
+    withOccupied(statsOfPool(network, pool), pool.spans, occupied),
+  );
+  const outside = statsOutsidePools(network, occupied);
+  return outside ? [...pools, outside] : pools;
 }
 
-function withOccupied(stats: PoolStats, count: number): PoolStats {
-  return { ...stats, allocated: stats.allocated + BigInt(count), available: stats.available - BigInt(count) };
+function withOccupied(stats: PoolStats, spans: readonly Span[], occupied: readonly bigint[]): PoolStats {
+  const count = BigInt(occupied.filter((offset) => spanAt(spans, offset) !== undefined).length);
+  return { ...stats, allocated: stats.allocated + count, available: stats.available - count };
 }
 
 /**
  * Returns the statistics of the addresses outside all pools, or undefined if the network has no pools or no usable address outside them.
  */
-export function statsOutsidePools(network: Network): PoolStats | undefined {
+export function statsOutsidePools(network: Network, occupied: readonly bigint[] = []): PoolStats | undefined {
   const { pools } = network;
   if (!pools || pools.usual !== pools.remainder) return undefined;
   const sum = (count: (span: Span) => bigint) => pools.remainder.spans.reduce((all, span) => all + count(span), 0n);
-  return {
+  const stats = {
     name: OUTSIDE,
     total: sum((span) => network.assignable.sizeOf(span)),
     allocated: pools.all.reduce((rest, { allocated }) => rest - allocated, network.allocated),
@@ -55,6 +49,7 @@ export function statsOutsidePools(network: Network): PoolStats | undefined {
     cooling: sum((span) => coolingIn(network, span)),
     isDefault: true,
   };
+  return withOccupied(stats, pools.remainder.spans, occupied);
 }
 
 /** How full one pool is. */

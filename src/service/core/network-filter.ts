@@ -21,19 +21,16 @@ export interface NetworkFilter extends Placement, MetadataFilter {
   readonly q?: string | undefined;
   readonly kind?: Block['kind'] | undefined;
   readonly status?: string | undefined;
-  /** Leaves out networks without a free address. */
-  readonly has_room?: boolean | undefined;
 }
 
 const EXACT = ['platform', 'tier', 'owner', 'vlan'] as const;
 
 /** Returns a predicate for a filter. It reads only the fields that the filter uses, because it may run on 100,000 networks. */
 export function matcherOf(filter: NetworkFilter): (block: Block) => boolean {
-  const { kind, status, has_room = false, within, containing } = filter;
+  const { kind, status, within, containing } = filter;
   const tests: ((block: Block) => boolean)[] = [];
   if (kind !== undefined) tests.push((block) => block.kind === kind);
   if (status !== undefined) tests.push(({ settings }) => statusOf(settings) === status);
-  if (has_room) tests.push((block) => block.kind !== 'network' || block.available !== 0n);
   for (const word of filter.q?.toLowerCase().split(/\s+/) ?? []) {
     const cidr = readCidr(word)?.cidr;
     const cidrText = cidr && formatCidr(cidr);

@@ -22,6 +22,8 @@ import { blocksOf, isScattered } from '../../pool/scattered.ts';
 import { guestPrefixLength, innerGateway } from '../../pool/network-shape.ts';
 import { changeMetadata, guestMetadataOf, type MetadataChange } from '../../pool/metadata.ts';
 import type { Network } from '../../pool/network.ts';
+import { type Counts, countsOf } from '../../pool/space/counts.ts';
+import { occupiedIn } from '../../pool/strangers.ts';
 import { lifecycleOf, statusOf } from '../../pool/network-status.ts';
 
 export { fixedMacAt } from '../../pool/decide/fixed-macs.ts';
@@ -204,6 +206,9 @@ export class Networks {
     await Promise.all(expired.map((network) => this.#transactions.settle(network)));
     return (network) => statsOf(network, this.#pool.strangers);
   }
+
+  /** The counts that lists filter and sort by. They are cheaper than the statistics. */
+  readonly countsIn = (network: Network): Counts => countsOf(network, occupiedIn(network, this.#pool.strangers));
 
   /** Returns the free ranges of a network in address order. @param limit the maximum number of ranges */
   async freeRanges(scope: Scope, text: string, limit: number, vrf?: string): Promise<Range[]> {

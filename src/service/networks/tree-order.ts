@@ -1,10 +1,13 @@
-import { capacityOf } from '../../plan/check/finding.ts';
+import type { Network } from '../../pool/network.ts';
 import { statusOf } from '../../pool/network-status.ts';
+import { type Counts, fullnessOf } from '../../pool/space/counts.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import type { TreeEntry } from './containers.ts';
 
 type Key = string | number | bigint;
+type CountsIn = (network: Network) => Counts;
+type KeyOf = (block: Block, countsIn: CountsIn) => Key;
 type MetadataField = 'account' | 'environment' | 'tier' | 'region' | 'site' | 'platform' | 'role' | 'owner';
 
 const metadata = (field: MetadataField) => (block: Block) => block.settings.meta?.[field] ?? '';
@@ -26,14 +29,10 @@ const KEYS = {
   owner: metadata('owner'),
   vlan: ({ settings }) => settings.meta?.vlan ?? 0,
   created_at: ({ created_at }) => created_at,
-  allocated_ips: (block) => (block.kind === 'network' ? block.allocated : -1),
-  available_ips: (block) => (block.kind === 'network' ? block.available : -1),
-  utilization_percent: (block) => {
-    if (block.kind === 'container') return -1;
-    const { allocated } = block;
-    return allocated === 0n ? 0 : Number(allocated) / Number(capacityOf(block));
-  },
-} as const satisfies Record<string, (block: Block) => Key>;
+  allocated_ips: (block, countsIn) => (block.kind === 'network' ? countsIn(block).allocated : -1),
+  available_ips: (block, countsIn) => (block.kind === 'network' ? countsIn(block).available : -1),
+  utilization_percent: (block, countsIn) => (block.kind === 'network' ? fullnessOf(countsIn(block)) : -1),
+} as const satisfies Record<string, KeyOf>;
 
 /** A field, with a `-` before it for descending order. */
 type Order = keyof typeof KEYS | `-${keyof typeof KEYS}`;
@@ -48,8 +47,10 @@ export async function sortTree(
   list: (isNeeded: (block: Block) => boolean) => AsyncIterable<TreeEntry[]>,
   order: Order,
   count: number,
+  countsIn: CountsIn,
 ): Promise<TreeEntry[]> {
-  const keyOf = KEYS[order.replace('-', '') as keyof typeof KEYS];
+  const field: KeyOf = KEYS[order.replace('-', '') as keyof typeof KEYS];
+  const keyOf = (block: Block) => field(block, countsIn);
   const sign = order.startsWith('-') ? -1 : 1;
   const collator = new Intl.Collator('en', { numeric: true });
   const compare = (a: Key, b: Key) => {

@@ -1,12 +1,12 @@
 import type { TenantTable } from '../../access/tenant-table.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Network } from '../../pool/network.ts';
+import { countsOf } from '../../pool/space/counts.ts';
 import { type PoolStats, poolStatsOf } from '../../pool/space/pool-stats.ts';
 import { occupiedIn } from '../../pool/strangers.ts';
 import type { Scope } from '../core/scope.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import type { Visibility } from '../core/visibility.ts';
-import { countsOf } from '../networks/network-stats.ts';
 
 /** The addresses of a network, or of several that are counted together, by their state. */
 export interface AddressCount {
@@ -22,9 +22,12 @@ export interface AddressCount {
   cooling: number;
   /** All other addresses: network and broadcast addresses, the gateway, exclusions, reservations, and addresses outside the ranges. */
   reserved: number;
+  /** The part of `allocated` that lies outside the ranges. */
+  outsideRanges: number;
 }
 
 export const STATES = ['allocated', 'free', 'cooling', 'reserved'] as const;
+const SUMMED = [...STATES, 'outsideRanges'] as const;
 /** Above this many networks or tenants, their counts are combined, because a monitoring system stores each time series for weeks. */
 export const MAX_GROUPS = 1000;
 /** The cost of counting one network, in steps of the time slicer. */
@@ -57,6 +60,7 @@ export class AddressCounts {
         family: network.cidr.family,
         ...(groupOf ? { tenant: groupOf(network) } : { network, pools: poolStatsOf(network, occupied) }),
         ...statesOf(network, occupied),
+        outsideRanges: Number(network.allocatedOutsideRanges),
       };
     };
     const counts = new Map<string, AddressCount>();
@@ -64,7 +68,7 @@ export class AddressCounts {
     const add = (count: AddressCount) => {
       const key = count.network?.id ?? `${count.family} ${count.tenant ?? ''}`;
       const sum = counts.get(key);
-      if (sum) for (const state of STATES) sum[state] += count[state];
+      if (sum) for (const name of SUMMED) sum[name] += count[name];
       else counts.set(key, count);
     };
     await slicer.each(await slicer.run(this.#visibility.view(scope, capture)), add, COUNT);
@@ -80,9 +84,8 @@ export class AddressCounts {
 }
 
 function statesOf(network: Network, occupied: readonly bigint[]): Record<(typeof STATES)[number], number> {
-  const { released, assignable } = network;
-  const { allocated, available } = countsOf(network, occupied);
-  const cooling = released?.cooling ?? 0n;
+  const { assignable } = network;
+  const { allocated, available, cooling } = countsOf(network, occupied);
   return {
     allocated: Number(allocated),
     free: Number(available),

@@ -13,6 +13,7 @@ import { type Part, Surveys } from '../../plan/check/survey.ts';
 import { RuleSwitches } from '../../plan/check/switches.ts';
 import type { Surroundings } from '../../plan/surroundings.ts';
 import type { Network } from '../../pool/network.ts';
+import { occupiedIn } from '../../pool/strangers.ts';
 import { byPosition } from '../../pool/tree/network-order.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import { GLANCE, TimeSlicer } from '../../time-slicer.ts';
@@ -106,7 +107,7 @@ export class Checks {
       const group = groups.get(tenant);
       if (group) group.push(block);
       else groups.set(tenant, [block]);
-      const shortage = shortageOf(block);
+      const shortage = shortageOf(block, occupiedIn(block, transactions.local().strangers));
       if (!shortage) continue;
       const around = await this.#surroundingsOf(scope, block);
       found.add([undersized(block, shortage, around, realized.has(block.id))], tenant);

@@ -56,7 +56,8 @@ export class FillLevels {
    * emptier.
    */
   #mayHaveChanged(network: Network): boolean {
-    const { id, allocated, released } = network;
+    const { id, released } = network;
+    const allocated = usedIn(network);
     const before = this.#passed.get(id) ?? 0;
     if (before === 0 && allocated === 0n) return false; // reading `free` would allocate the bitset of an unused network
     return (
@@ -66,7 +67,8 @@ export class FillLevels {
 
   #check(network: Network): void {
     if (!this.#mayHaveChanged(network)) return;
-    const { id, vrf, cidrText: cidr, allocated, released } = network;
+    const { id, vrf, cidrText: cidr, released } = network;
+    const allocated = usedIn(network);
     const before = this.#passed.get(id) ?? 0;
     const total = allocated + network.available + (released?.cooling ?? 0n);
     const percent = percentOf(allocated, total);
@@ -78,6 +80,10 @@ export class FillLevels {
     const facts = { network: id, vrf, cidr, level, percent, allocated: countOf(allocated) };
     this.#log.warn(facts, `network ${id} (${cidr}) ${change}: ${allocated} of ${total} addresses are allocated`);
   }
+}
+
+function usedIn({ allocated, allocatedOutsideRanges }: Network): bigint {
+  return allocated - allocatedOutsideRanges;
 }
 
 /** Returns a percentage, rounded down to one decimal place. */

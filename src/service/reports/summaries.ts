@@ -5,9 +5,10 @@ import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Container } from '../../pool/tree/container.ts';
 import { hasMetadata } from '../../pool/metadata.ts';
 import type { Network } from '../../pool/network.ts';
+import { countsOf, fullnessOf } from '../../pool/space/counts.ts';
 import { occupiedIn, type Strangers } from '../../pool/strangers.ts';
 import type { Containers } from '../networks/containers.ts';
-import { countsOf, type NetworkStats, statsOf } from '../networks/network-stats.ts';
+import { type NetworkStats, statsOf } from '../networks/network-stats.ts';
 import type { Scope } from '../core/scope.ts';
 
 /** Selects the networks that match all fields that are set. */
@@ -151,8 +152,8 @@ class Count {
   add(network: Network, parent: Container | undefined): void {
     const { family } = network.cidr;
     const total = network.assignable.sizeOf(network.assignable.space);
-    const { allocated, available } = countsOf(network, occupiedIn(network, this.#strangers));
-    const cooling = network.released?.cooling ?? 0n;
+    const counts = countsOf(network, occupiedIn(network, this.#strangers));
+    const { allocated, available, cooling } = counts;
     let all = this.#families.get(family);
     if (!all) this.#families.set(family, (all = { family, networks: 0, ...NOTHING }));
     all.networks++;
@@ -160,9 +161,9 @@ class Count {
     all.allocated += allocated;
     all.available += available;
     all.cooling += cooling;
-    const capacity = allocated + available + cooling;
-    all.reserved += total > capacity ? total - capacity : 0n;
-    const use = capacity === 0n ? 0 : Number(allocated) / Number(capacity);
+    const counted = allocated + available + cooling;
+    all.reserved += total > counted ? total - counted : 0n;
+    const use = fullnessOf(counts);
     this.#fullest.add(use, network);
     for (const level of this.#levels) if (use * 100 >= level.percent) level.networks++;
     if (parent) this.#addTo(parent, sizeOf(network.cidr), allocated * (network.subnets?.size ?? 1n));

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { json } from 'node:stream/consumers';
 import { describe, it, type TestContext } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { utilizationOf } from '../../../src/api/percent.ts';
 import { startLan } from '../../agent/service.ts';
 import { machineOf, macOf, nicOf, startSite } from './site.ts';
 
@@ -99,6 +100,20 @@ describe('an address outside the ranges', () => {
     await set('hv1', 22);
   });
 
+  it('does not stop an import that lists a hypervisor under another name', async (t) => {
+    const { admin, hv1 } = await start(t);
+    await hv1.report({ addresses: [ip(22)] });
+    const allocations = [22, 23].map((number) => ({ ip: ip(number), hostname: `server${number}` }));
+    const result = await admin.import({ allocations });
+    assert.match(JSON.stringify(result), /10\.1\.0\.22 is the address of the hypervisor hv1/);
+    const { rows } = await admin.allocations.page({ network: 'office' }, { limit: 10 });
+    assert.deepEqual(
+      rows.map((row) => row.ip),
+      [ip(23)],
+    );
+    await assert.rejects(admin.import({ allocations: [{ ip: ip(22), vm_id: 'web' }] }));
+  });
+
   it('is never recorded in a network of scattered addresses', async (t) => {
     const { admin, set } = await start(t, { ranges: [RANGE], point_to_point: true });
     await assert.rejects(set('web', 37), RESERVED);
@@ -137,6 +152,37 @@ for (const [name, shape] of Object.entries(SHAPES)) {
       await hv1.see(155, 9);
       await hv1.see(37, 7);
       assert.deepEqual((await drift()).sort(), [`in_use_but_free ${ip(155)}`, `mac_mismatch ${ip(37)}`]);
+    });
+
+    it('allocations make the network no fuller', async (t) => {
+      const { admin, url, allocate, adopt } = await start(t, shape);
+      await admin.networks.update('office', { excluded: ['10.1.0.108-10.1.0.199'] });
+      const read = async (path: string) => {
+        const { secret } = await admin.tokens.create({ name: `reader${readers++}`, role: 'admin' });
+        return (await fetch(`${url}${path}`, { headers: { Authorization: `Bearer ${secret}` } })).text();
+      };
+      let readers = 0;
+      const fill = async () => {
+        const { allocated_ips, allocated_outside_ranges, utilization_percent } = await admin.networks.stats('office');
+        const row = JSON.parse(await read('/api/v1/report')).find(({ name }) => name === 'office');
+        assert.deepEqual([row.utilization_percent, utilizationOf(row)], [utilization_percent, utilization_percent]);
+        const warnings = [
+          (await admin.summary()).levels.some(({ networks }) => networks > 0),
+          (await read('/api/v1/check')).includes('undersized:'),
+        ];
+        return [allocated_ips, allocated_outside_ranges, utilization_percent, ...warnings];
+      };
+      await allocate('a', { count: 2 });
+      assert.deepEqual(await fill(), [2, undefined, 25, false, false]);
+      await adopt();
+      await allocate('old', { ip: ip(40), count: 59, outside_ranges: true });
+      assert.deepEqual(await fill(), [62, 60, 25, false, false]);
+      assert.match(await read('/metrics'), /^ippool_allocated_outside_ranges\{.*"10\.1\.0\.0\/24",family="4"\} 60$/m);
+      await admin.vms.delete('vm1');
+      await allocate('b', { count: 6 });
+      assert.deepEqual(await fill(), [67, 59, 100, true, true]);
+      await admin.networks.update('office', { ranges: ['10.1.0.40-10.1.0.199'], pools: [] });
+      assert.equal((await admin.networks.stats('office')).allocated_outside_ranges, undefined);
     });
 
     it('the filter guards only recorded addresses, and learns which of them are idle', async (t) => {

@@ -49,6 +49,14 @@ describe('the static address of a guest', () => {
     assert.deepEqual((await admin.hosts.get('pve1')).problems, []);
   });
 
+  it('counts in the health checks', async (t) => {
+    const { admin, report } = await start(t);
+    await admin.networks.add({ name: 'small', unique_mac: true, cidr: '10.7.0.0/24', ranges: ['10.7.0.1-10.7.0.9'] });
+    const guests = [1, 2, 3, 4, 5, 6, 7, 8, 9].map((number) => container(number, `10.7.0.${number}`));
+    await report(guests, 'pve1', { bindings: [{ networks: ['small'] }] });
+    assert.match(JSON.stringify(await admin.check({})), /10\.7\.0\.0\/24 has 9 of 9 addresses allocated/);
+  });
+
   it('is allocated outside the ranges, unless it is excluded, reserved, or the address of a host', async (t) => {
     const { admin, report, boot } = await start(t);
     await admin.networks.reserve('lan', { range: '10.9.0.5', reason: 'printer' });

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import type { Network } from '../../../src/pool/network.ts';
+import { countsOf } from '../../../src/pool/space/counts.ts';
 import type { TreeEntry } from '../../../src/service/networks/containers.ts';
 import { sortTree } from '../../../src/service/networks/tree-order.ts';
 import { createTestApp, NOW } from '../../support/app.ts';
@@ -7,6 +9,7 @@ import { SCOPE } from '../../support/service.ts';
 
 const ORIGIN = { at: NOW, actor: 'anna', request_id: 'r' };
 const NETWORKS = 2000;
+const countsIn = (network: Network) => countsOf(network, []);
 const textOf = ({ block, parent, depth }: TreeEntry) => `${block.id} in ${parent?.id} at ${depth}`;
 
 describe('sortTree', () => {
@@ -27,7 +30,7 @@ describe('sortTree', () => {
       });
     }
     for (const order of ['name', '-name', '-utilization_percent'] as const) {
-      const all = await sortTree(() => containers.tree(SCOPE, {}), order, Infinity);
+      const all = await sortTree(() => containers.tree(SCOPE, {}), order, Infinity, countsIn);
       let entries = 0;
       const first = await sortTree(
         async function* (isNeeded) {
@@ -38,6 +41,7 @@ describe('sortTree', () => {
         },
         order,
         20,
+        countsIn,
       );
       assert.deepEqual(first.map(textOf), all.slice(0, 20).map(textOf));
       assert.ok(entries < NETWORKS / 2, `${entries} entries by ${order}`);

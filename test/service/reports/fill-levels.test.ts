@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { parseRange } from '../../../src/net/range.ts';
 import { decideRelease } from '../../../src/pool/decide/release.ts';
 import type { PoolEvent } from '../../../src/pool/events.ts';
 import { FillLevels } from '../../../src/service/reports/fill-levels.ts';
@@ -38,5 +39,17 @@ describe('FillLevels', () => {
       [80, 94],
       [80, 101],
     ]);
+  });
+
+  it('does not count allocations outside the ranges', () => {
+    const setting = new Setting();
+    const network = setting.add('n', '10.0.0.0/24', { ranges: [parseRange('10.0.0.200-10.0.0.203')!] });
+    setting.apply(setting.decide(network, 'old', { ip: '10.0.0.10', count: 100, outsideRanges: true }));
+    const warnings: string[] = [];
+    const start = () => new FillLevels(setting.pool, { warn: (_, text) => warnings.push(text) }).start();
+    start();
+    setting.apply(setting.decide(network, 'new', { count: 4 }));
+    start();
+    assert.deepEqual(warnings, ['network n (10.0.0.0/24) has reached 100 %: 4 of 4 addresses are allocated']);
   });
 });

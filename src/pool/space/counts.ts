@@ -1,0 +1,27 @@
+import type { Network } from '../network.ts';
+
+/** How full a network is. Statistics, health checks, and filters share these counts, so that they agree. */
+export interface Counts {
+  /** The allocated addresses, including the static addresses of guests. */
+  readonly allocated: bigint;
+  readonly available: bigint;
+  readonly cooling: bigint;
+  /** The part of `allocated` that lies inside the ranges. */
+  readonly used: bigint;
+  /** The sum of `used`, `available`, and `cooling`. */
+  readonly capacity: bigint;
+}
+
+/** @param occupied free offsets that count as allocated; see {@link ../strangers.ts occupiedIn} */
+export function countsOf(network: Network, occupied: readonly bigint[]): Counts {
+  const allocated = network.allocated + BigInt(occupied.length);
+  const available = network.available - BigInt(occupied.length);
+  const cooling = network.released?.cooling ?? 0n;
+  const used = allocated - network.allocatedOutsideRanges;
+  return { allocated, available, cooling, used, capacity: used + available + cooling };
+}
+
+/** The share of the capacity that is used, from 0 to 1. */
+export function fullnessOf({ used, capacity }: Counts): number {
+  return capacity === 0n ? 0 : Number(used) / Number(capacity);
+}
