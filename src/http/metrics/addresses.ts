@@ -4,12 +4,12 @@ import { nextSlice } from '../../time-slicer.ts';
 const NAME = 'ippool_addresses';
 const OUTSIDE_NAME = 'ippool_allocated_outside_ranges';
 const POOL_NAME = 'ippool_pool_addresses';
-/** Networks whose lines are written between two turns of the event loop. */
+/** How many networks are formatted in one turn of the event loop. */
 const SLICE = 250;
 
 /**
- * The metrics with five lines per network and three per pool, in the text format of Prometheus. prom-client takes 40 ms for 1,000 networks, in which
- * no hypervisor would get an address; this takes a tenth of it, in slices.
+ * Formats the address metrics in Prometheus's text format, with five lines per network and three per pool. prom-client would block all
+ * allocations for 40 ms with 1,000 networks. This function takes a tenth of that time, and works in slices.
  */
 export async function addressLines(counts: readonly AddressCount[]): Promise<string> {
   let text = `# HELP ${NAME} Addresses by state, per network, or per tenant if there are more than 1,000 networks\n# TYPE ${NAME} gauge\n`;
