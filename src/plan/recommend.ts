@@ -1,7 +1,15 @@
 import { BITS } from '../net/address.ts';
 import { formatCidr, sizeOf } from '../net/cidr.ts';
 import type { Network } from '../pool/network.ts';
-import { capacityOf, DAY_MS, type Finding, type RuleName, type FindingSubject, subjectOf } from './check/finding.ts';
+import {
+  capacityOf,
+  DAY_MS,
+  type Finding,
+  type RuleName,
+  type FindingSubject,
+  subjectOf,
+  subnetFlagOf,
+} from './check/finding.ts';
 
 export const KINDS = ['resize', 'allocate', 'reclaim', 'consolidate', 'defragment'] as const;
 export type Kind = (typeof KINDS)[number];
@@ -79,7 +87,7 @@ export function furtherNetwork(network: Network, container: FindingSubject, bloc
     score: ALLOCATE,
     reasons: [`${cidrText} is nearly full`, `${block} is free in ${container.at}`],
     objects: [subjectOf(network), container],
-    command: `ippool network carve ${container.id} --length ${cidr.prefixLength}`,
+    command: `ippool network carve ${container.id} --length ${cidr.prefixLength}${subnetFlagOf(network)}`,
     facts: container.id,
     block,
   };

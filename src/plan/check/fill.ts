@@ -9,7 +9,7 @@ import { statsOutsidePools } from '../../pool/space/pool-stats.ts';
 import { isScattered } from '../../pool/scattered.ts';
 import { blockAt } from '../../pool/tree/blocks.ts';
 import { findRoom, growsIntoOccupied, type Surroundings } from '../surroundings.ts';
-import { type Finding, findingOf, type Remedy, subjectOf } from './finding.ts';
+import { type Finding, findingOf, type Remedy, subjectOf, subnetFlagOf } from './finding.ts';
 
 /** A network counts as nearly full from this percentage of its capacity. */
 const FULL = 90n;
@@ -81,8 +81,8 @@ function remedyFor(network: Network, larger: string | undefined, around: Surroun
   const container = around.pool.tree.parent(network);
   const isOpen = container !== undefined && statusOf(container.settings) === 'active';
   return isOpen && findRoom(around, container, cidr.prefixLength)
-    ? [remedy, `ippool network carve ${container.id} --length ${cidr.prefixLength}`]
-    : [remedy, `ippool network add CIDR --vrf ${vrf}`];
+    ? [remedy, `ippool network carve ${container.id} --length ${cidr.prefixLength}${subnetFlagOf(network)}`]
+    : [remedy, `ippool network add CIDR --vrf ${vrf}${subnetFlagOf(network)}`];
 }
 
 function canGrow(around: Surroundings, network: Network, larger: Cidr): boolean {

@@ -91,6 +91,11 @@ export function subjectOf({ kind, id, vrf, cidrText: at }: Block): FindingSubjec
   return { kind, id, vrf, at };
 }
 
+/** The end of a command that adds a network of the same kind: one that gives each VM a subnet, or an ordinary one. */
+export function subnetFlagOf({ subnets }: Network): string {
+  return subnets ? ` --subnet-length ${subnets.length}` : '';
+}
+
 /** How many addresses a network can have allocated at once. */
 export function capacityOf({ allocated, available, released }: Network): bigint {
   return allocated + available + (released?.cooling ?? 0n);

@@ -330,6 +330,19 @@ describe('the features of a network with a subnet for each VM', () => {
     assert.equal((await carve({ reserve_first: 1 }))?.cidr, '10.9.2.0/23');
   });
 
+  it('advise another such network when it is full', async () => {
+    const { add, fill, get } = await start({}, '10.200.0.0/26');
+    await fill();
+    await add('10.200.0.64/26');
+    const command = async () => {
+      const { body } = await get<{ findings: { rule: string; command: string }[] }>('/check?network=micro');
+      return body.findings.find(({ rule }) => rule === 'undersized')?.command;
+    };
+    assert.equal(await command(), 'ippool network add CIDR --vrf default --subnet-length 30');
+    const { id } = await add('10.200.0.0/16', { kind: 'container' });
+    assert.equal(await command(), `ippool network carve ${id} --length 26 --subnet-length 30`);
+  });
+
   it("keep another network's on-link gateway out of every subnet", async () => {
     const { post, patch } = await start();
     const routed = { cidr: '10.9.0.0/24', gateway: '10.200.0.5', gateway_on_link: true };
