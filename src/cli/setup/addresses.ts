@@ -1,9 +1,10 @@
 import type { Client, Network, NetworkAllocation } from '../../client/client.ts';
+import { isInRanges } from '../../net/range.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { newNicName } from '../../pool/nic-name.ts';
 import { isUuid } from '../../pool/uuid.ts';
 import { shellWord } from '../../shell-quote.ts';
-import { findNetwork, isInRanges } from './networks.ts';
+import { findNetwork } from './networks.ts';
 import { recordAddress } from './outside-ranges.ts';
 import type { Segment } from './record.ts';
 import { refusal, type Step } from './steps.ts';

@@ -2,12 +2,12 @@ import type { Network, NetworkRequest } from '../../client/client.ts';
 import { parseAddress } from '../../net/address.ts';
 import { type Cidr, contains, formatCidr, parseCidr } from '../../net/cidr.ts';
 import { isHostName } from '../../net/host-name.ts';
-import { formatRange, normalizeRanges, parseRange, type Range } from '../../net/range.ts';
+import { formatRange, isInRanges, normalizeRanges, parseRange, type Range } from '../../net/range.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { rangesOf } from '../../pool/ranges.ts';
 import { defined, flagError, type Input } from '../parse/input.ts';
 import type { Link, Route } from './links.ts';
-import { findNetwork, isInRanges, type NewSegment } from './networks.ts';
+import { findNetwork, type NewSegment } from './networks.ts';
 import { labelOf, readRecord, type Segment } from './record.ts';
 import { refusal } from './steps.ts';
 

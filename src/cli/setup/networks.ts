@@ -4,7 +4,7 @@ import type { Client, Network } from '../../client/client.ts';
 import { PoolError } from '../../errors.ts';
 import { changeLabels, markOf } from '../../marks.ts';
 import { overlaps, parseCidr } from '../../net/cidr.ts';
-import { parseRange } from '../../net/range.ts';
+import { isInRanges } from '../../net/range.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { Segment } from './record.ts';
 import { refusal, type Step } from './steps.ts';
@@ -115,13 +115,6 @@ export function mayAllocate(
   ip: string,
 ): boolean {
   return (ranges.length === 0 || isInRanges(ranges, ip)) && !isInRanges(excluded, ip);
-}
-
-export function isInRanges(ranges: readonly string[], ip: string): boolean {
-  const address = parseRange(ip);
-  return ranges.map(parseRange).some((range) => {
-    return range && address?.family === range.family && range.first <= address.first && address.first <= range.last;
-  });
 }
 
 function obstacle({ cidr }: NetworkRequest, vrf: string, { networks, host }: Site): string | undefined {

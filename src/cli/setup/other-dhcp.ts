@@ -3,9 +3,10 @@ import type { Binding, HypervisorName } from '../../agent/settings.ts';
 import { ApiError, type Client, Unreachable } from '../../client/client.ts';
 import { discoverServers, type Offer } from '../../dnsmasq/discover.ts';
 import { readOwnAddresses } from '../../dnsmasq/interfaces.ts';
+import { isInRanges } from '../../net/range.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { rangesOf } from '../../pool/ranges.ts';
-import { currentCidrOf, findNetwork, isInRanges, mayAllocate } from './networks.ts';
+import { currentCidrOf, findNetwork, mayAllocate } from './networks.ts';
 import { bindingOf, type Segment } from './record.ts';
 
 export interface Advice {

@@ -6,6 +6,7 @@
  */
 
 import type { Binding } from '../../../agent/settings.ts';
+import { isInRanges } from '../../../net/range.ts';
 import type { Context } from '../../command.ts';
 import { confirm } from '../../confirm.ts';
 import { printable } from '../../output/printable.ts';
@@ -13,7 +14,6 @@ import type { Lease } from '../../observe/lease.ts';
 import { flagError } from '../../parse/input.ts';
 import type { Hypervisor } from '../hypervisor.ts';
 import { readNeighbors } from '../links.ts';
-import { isInRanges } from '../networks.ts';
 import type { Programs } from '../programs.ts';
 import { labelOf, type Segment } from '../record.ts';
 import { type Plan, refusal } from '../steps.ts';

@@ -1,6 +1,6 @@
 import { parseAddress } from '../../../net/address.ts';
 import { firstHost, lastHost, parseCidr } from '../../../net/cidr.ts';
-import { isInRanges } from '../networks.ts';
+import { isInRanges } from '../../../net/range.ts';
 import type { Clue } from './evidence.ts';
 import { type Finding, isNamedAfter } from './findings.ts';
 import { kindOf } from '../../../pool/reservation-kind.ts';

@@ -1,5 +1,5 @@
 import type { NetworkAllocation } from '../../../client/client.ts';
-import { isInRanges } from '../networks.ts';
+import { isInRanges } from '../../../net/range.ts';
 import type { Clue, ExistingVm, Source } from './evidence.ts';
 import type { Subnet } from './subnet.ts';
 

@@ -2,8 +2,9 @@ import { HIDDEN_VM } from '../../../api/hidden-vm.ts';
 import type { Reservation } from '../../../api/schemas/reservations.ts';
 import { VM_ID } from '../../../api/vm-id.ts';
 import type { Client, Network, NetworkAllocation, NetworkRequest } from '../../../client/client.ts';
+import { isInRanges } from '../../../net/range.ts';
 import { rangesOf } from '../../../pool/ranges.ts';
-import { findNetwork, isInRanges } from '../networks.ts';
+import { findNetwork } from '../networks.ts';
 import { ifPermitted } from '../service.ts';
 import type { ExistingVm } from './evidence.ts';
 

@@ -1,7 +1,8 @@
+import { isInRanges } from '../../../net/range.ts';
 import { canonicalAddress } from '../../../provider/canonical.ts';
 import { parseNetwork } from '../../../provider/libvirt/definition.ts';
 import type { UsedAddress } from '../addresses.ts';
-import { isInRanges, type NewSegment } from '../networks.ts';
+import type { NewSegment } from '../networks.ts';
 import type { Segment } from '../record.ts';
 import { refusal } from '../steps.ts';
 import type { LibvirtDomain, LibvirtNetwork } from './libvirtd.ts';
@@ -34,7 +35,7 @@ export function adoptedSegment(network: LibvirtNetwork, guests: object): NewSegm
     // An isolated network has no router.
     ...(forward === 'none' ? { gateway: 'none', excluded: [gateway] } : { gateway }),
     // Guests with a static configuration may use the addresses outside the range of DHCP.
-    ranges: ranges.filter((range) => isInRanges([cidr], range)),
+    ranges: ranges.filter((range) => isInRanges([cidr], range.split('-')[0] ?? '')),
     ...(domain !== undefined && { domain }),
     ...guests,
   }));
