@@ -3,6 +3,7 @@
  * the whole API. They belong to the integration tier, and CI always runs them. An entry is the beginning of a path.
  */
 export const EXTENDED: readonly string[] = [
+  'test/agent/shared-dhcp/outside.',
   'test/api/openapi.',
   'test/api/responses.',
   'test/cli/account.',
