@@ -24,4 +24,14 @@ it('keeps the checksum rule out of a saved ruleset of nftables', { skip: missing
   await host.run('ippool setup upgrade');
   await assertLoads();
   assert.deepEqual(await brokenLinks(host), []);
+
+  // A user has turned the unit off, and added the rule by hand.
+  const rule = 'POSTROUTING -t mangle -o br0 -p udp --dport 68 -j CHECKSUM --checksum-fill';
+  await host.run(`systemctl stop ${unit}; iptables-nft -A ${rule}; ippool setup upgrade; iptables-nft -C ${rule}`);
+
+  // The unit runs, but its rule never appears, as on a kernel without the legacy tables.
+  await host.run(`systemctl start ${unit}; iptables-legacy -D ${rule}
+    printf '#!/bin/sh\\n[ "$4" != --check ]\\n' > failing; chmod +x failing
+    rm /usr/sbin/iptables-legacy; cp failing /usr/sbin/iptables-legacy
+    ippool setup upgrade; iptables-nft -C ${rule}`);
 });

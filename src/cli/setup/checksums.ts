@@ -33,12 +33,16 @@ export async function checksumMoveSteps(segments: readonly Segment[], programs: 
   const steps: Step[] = [];
   for (const { bridge } of segments.filter(needsChecksums)) {
     const unit = checksumUnit(bridge, programs);
-    if (!unit.text('planned').includes(`=-${LEGACY} `)) continue;
+    // If the unit is off, such a rule is the user's own.
+    if (!unit.text('planned').includes(`=-${LEGACY} `) || !(await unit.isActive())) continue;
     const rule = ['POSTROUTING', '-o', bridge, '-p', 'udp', '--dport', '68', '-j', 'CHECKSUM', '--checksum-fill'];
-    if (!(await programs.attempt('iptables-nft', ...MANGLE, '--check', ...rule)).isSuccess) continue;
+    const isIn = async (program: 'iptables-nft' | typeof LEGACY) =>
+      (await programs.attempt(program, ...MANGLE, '--check', ...rule)).isSuccess;
+    if (!(await isIn('iptables-nft'))) continue;
     const run = async () => {
-      if (await unit.isActive()) await unit.launchStep('Restart').run();
-      await programs.run('iptables-nft', ...MANGLE, '--delete', ...rule);
+      await unit.launchStep('Restart').run();
+      // A kernel may lack the legacy tables.
+      if (await isIn(LEGACY)) await programs.run('iptables-nft', ...MANGLE, '--delete', ...rule);
     };
     steps.push({ text: `Move the checksum rule of ${bridge} out of nftables, so that a saved ruleset loads`, run });
   }
