@@ -23,14 +23,12 @@ describe('setup.json', () => {
     assert.deepEqual(JSON.parse(recordText(readRecord(path))), JSON.parse(readFileSync(path, 'utf8')));
   });
 
-  it('keeps all of fixture-v3/setup.json, which has keep_dhcp, and needs that version only for it', () => {
+  it('keeps all of fixture-v3/setup.json, and needs that version only for keep_dhcp and vlan', () => {
     const path = fileURLToPath(new URL('fixture-v3/setup.json', import.meta.url));
     const record = readRecord(path);
     assert.deepEqual(JSON.parse(recordText(record)), JSON.parse(readFileSync(path, 'utf8')));
-    const segments = record.segments.map(({ keep_dhcp: _, ...segment }) => segment);
-    assert.equal(JSON.parse(recordText({ ...record, segments })).version, 1);
-    const tagged = segments.map((segment) => ({ ...segment, vlan: { bridge: 'vmbr0', tag: 20 } }));
-    assert.equal(JSON.parse(recordText({ ...record, segments: tagged })).version, 3);
+    const versions = record.segments.map((each) => JSON.parse(recordText({ ...record, segments: [each] })).version);
+    assert.deepEqual(versions, [1, 3, 3]);
   });
 
   it('is refused if it is damaged or newer', (t) => {
