@@ -52,6 +52,10 @@ describe('a Proxmox node', { skip: missingHypervisor() }, () => {
     await other('--bind-dynamic --except-interface=vmbr0 --dhcp-range=10.20.0.20,10.20.0.30');
     assert.doesNotMatch(await node.run(`${SETUP} --dry-run`), /has port/);
     await stop();
+    // The sockets of a libvirt network's dnsmasq, and of systemd-resolved.
+    await other('--bind-dynamic --interface=vmbr0v20 --listen-address=127.0.0.53 --dhcp-range=10.20.0.20,10.20.0.30');
+    assert.doesNotMatch(await node.run(`${SETUP} --dry-run`), /has port/);
+    await stop();
     assert.equal(await node.run(FILES), files);
   });
 
