@@ -5,7 +5,7 @@ import type { LocalNic } from '../agent.ts';
 import type { ImageName } from '../record.ts';
 import type { Binding } from '../settings.ts';
 import { idFromMac } from './identity.ts';
-import type { Vlans } from './vlans.ts';
+import { isNamedBy, type Vlans } from './vlans.ts';
 
 /** The volume that `ippool setup proxmox` installs. Every node has the storage `local`. */
 export const HOOKSCRIPT = 'local:snippets/ippool';
@@ -112,12 +112,15 @@ export function isBlank({ id, options }: VmConfig): boolean {
 export function boundNics(options: Options, bindings: readonly Binding[], vlans: Vlans): BoundNic[] {
   return devicesOf(options).flatMap((device) => {
     const value = options[device] ?? '';
-    const { bridge = '', tag } = parseProperties(value);
-    const binding = vlans.bindingOf(bindings, bridge, tag === undefined ? undefined : Number(tag));
+    const { bridge = '', tag: tagText } = parseProperties(value);
+    const tag = tagText === undefined ? undefined : Number(tagText);
+    const binding = vlans.bindingOf(bindings, bridge, tag);
     const mac = macIn(value);
     if (!binding || mac === undefined) return [];
     const { ip = '', ip6 = '' } = parseProperties(options[device.replace('net', 'ipconfig')] ?? value);
     const staticIps = [ip, ip6].flatMap((text) => canonicalAddress(text.split('/')[0]) ?? []);
+    const hasStaticIpv4 = staticIps.some((each) => !each.includes(':'));
+    if (binding.exact_name && !hasStaticIpv4 && !isNamedBy(binding, bridge, tag)) return [];
     const dhcpFamilies = ([4, 6] as const).filter((family) => (family === 4 ? ip : ip6) === 'dhcp');
     return { device, mac, binding, staticIps, dhcpFamilies };
   });

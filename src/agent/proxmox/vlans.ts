@@ -12,6 +12,12 @@ export function vlanInName(name: string): Vlan | undefined {
   return bridge === undefined ? undefined : { bridge, tag: Number(tag) };
 }
 
+/** Whether the name of a binding's link follows from the bridge and the tag of a NIC. */
+export function isNamedBy({ bridge: name, vlan }: Binding, bridge: string, tag: number | undefined): boolean {
+  if (tag === undefined) return name === bridge;
+  return !vlan && (name === `${bridge}.${tag}` || name === `${bridge}v${tag}`);
+}
+
 /** Finds the binding that reaches a NIC. */
 export class Vlans {
   readonly #vnets: ReadonlyMap<string, Vlan>;
@@ -25,8 +31,7 @@ export class Vlans {
 
   /** If a VLAN has several bindings, the one whose name fits the NIC wins. */
   bindingOf(bindings: readonly Binding[], bridge: string, tag: number | undefined): Binding | undefined {
-    const names = tag === undefined ? [bridge] : [`${bridge}.${tag}`, `${bridge}v${tag}`];
-    const named = bindings.find(({ bridge: name, vlan }) => name && names.includes(name) && !(tag && vlan));
+    const named = bindings.find((binding) => isNamedBy(binding, bridge, tag));
     if (named) return named;
     const key = tag === undefined ? this.#keyOfLink(bridge) : this.#keyOf({ bridge, tag });
     return bindings.find(({ bridge: name, vlan }) => name && this.#keyOfLink(name, vlan) === key);

@@ -133,10 +133,7 @@ export async function planSegments(
   const [adoptions, connections, notes]: [Step[], Step[], string[]] = [[], [], []];
   const own: Binding[] = [];
   for (const segment of record.segments) {
-    own.push({
-      ...withObserve(bindingOf(segment), former.bindings, setup),
-      ...(await filterOf(segment, former, setup)),
-    });
+    const filter = await filterOf(segment, former, setup);
     const plan = await hypervisor.planSegment(segment);
     const current = withCurrentCidrs(segment, site.networks);
     adoptions.push(...(await adoptionSteps(current, plan.used, site)));
@@ -146,6 +143,14 @@ export async function planSegments(
     const isAdopted = service.join?.isFinished && served.some((each) => labelOf(each) === labelOf(segment));
     const adopted = isAdopted ? planOf([]) : await adoption.plan(current, site, served);
     adoptions.push(...adopted.steps);
+    // The guests that an upgrade has left alone are served once setup has looked for their addresses.
+    const isSurveyed = !isAdopted && setup.input.text('bridge') === segment.bridge;
+    const { exact_name } = served.find((each) => labelOf(each) === labelOf(segment)) ?? {};
+    own.push({
+      ...withObserve(bindingOf(segment), former.bindings, setup),
+      ...filter,
+      ...(exact_name && !isSurveyed && { exact_name }),
+    });
     connections.push(...plan.steps);
     if (segment.libvirt_network === undefined) connections.push(...(await dnsmasqSteps(segment, programs)));
     notes.push(...plan.notes, ...adopted.notes, ...(await keepDhcpNotes(segment, programs)));

@@ -7,6 +7,7 @@ import { repointingSteps, shadowingProgram } from './installation.ts';
 import { allHooks, planHooks } from './libvirt/hooks.ts';
 import { isOurService, planServiceUpgrade } from './local-service.ts';
 import type { Programs } from './programs.ts';
+import { planExactNames } from './proxmox/exact-names.ts';
 import { Proxmox } from './proxmox/proxmox.ts';
 import { readRecord, recordSteps } from './record.ts';
 import { backupUnits } from './server/backups.ts';
@@ -35,6 +36,7 @@ export async function planUpgrade(programs: Programs): Promise<Plan> {
     ),
     planOf(migration),
     await planServiceUpgrade(programs),
+    isBound && existsSync(DEFAULT_SETTINGS_FILE) ? await planExactNames() : planOf([]),
     planOf(await agentUpgradeSteps(programs)),
     planOf(others.flatMap((unit) => unit.updateSteps())),
     planOf(allHooks().flatMap(repointingSteps)),
