@@ -12,7 +12,7 @@ import { reducersOf } from '../../support/reducers.ts';
 // A journal of an earlier format version is read and never appended to: a program that knows only that version refuses the
 // folder from the first moment on at which there may be events in it that it would read wrongly.
 
-/** Files as an earlier release wrote them: the same bytes but for the head, and the checksums that follow from it. */
+/** Files as an earlier release wrote them: the same bytes but for the head, and the offsets and checksums that follow from it. */
 function asVersion(v: 1 | 2, files: Files): Files {
   let last = 0;
   const ends = new Map<number, number>();
@@ -32,7 +32,8 @@ function asVersion(v: 1 | 2, files: Files): Files {
       last = first.crc;
       let text = first.line;
       for (const line of lines) {
-        const sealed = seal(open(line), last);
+        const shifted = open(line).replace(/"g":(\d+)/, (_, at) => `"g":${at - headOf().length + headOf(v).length}`);
+        const sealed = seal(shifted, last);
         text += sealed.line;
         last = sealed.crc;
       }
