@@ -12,10 +12,7 @@ await session.post('Profiler.startPreciseCoverage', { callCount: true, detailed:
 const { startSite, V1 } = await import('../support/site.ts');
 const { listEndpoints, NODE_ENDPOINTS } = await import('../../src/api/endpoints.ts');
 
-/**
- * How often all requests of an operation may together run one block of code. The smallest range here has 65,536 addresses. A map comes
- * close, because it reads every attribute of an allocation for each of its cells.
- */
+/** How often all requests of an operation may together run one block of code. The smallest range here has 65,536 addresses. */
 const MAX_STEPS = 64_000;
 /** These take a step for each character of a text, or for each word of a bitset, which is never larger than that of a /8. */
 const FIXED = /\/src\/(?:api\/|net\/(?:ipv[46]|hex)|collections\/(?:bitset|byte|gram-filter|keyed-hash))/;

@@ -63,11 +63,13 @@ export function mapOf(network: Network, view: MapView, now: number): NetworkMap 
   const valueOf = by === 'use' ? undefined : reader(by, now);
   const found = new Array<Found>(2 ** (cellLength - prefix.prefixLength)).fill('.');
   const end = start + sizeOf(prefix);
+  let lowest: Allocation | undefined;
   // Jump from one taken address to the next, because most cells of a large network are free and need not be examined.
   for (let at = nextTaken(network, start); at < end;) {
     const index = (at - start) / size;
     const cell = network.assignable.around({ first: start + index * size, last: start + (index + 1n) * size - 1n });
-    const lowest = network.within(cell);
+    // A prefix or a range may cover many cells, and is looked up only once.
+    if (!lowest || lowest.last < cell.first) lowest = network.within(cell);
     found[Number(index)] =
       valueOf && lowest ? { value: commonest(network, cell, lowest, valueOf) } : markOf(network, cell, !!lowest);
     at = nextTaken(network, cell.last + 1n);
