@@ -103,6 +103,7 @@ export class Segment {
       () => SLOW,
     );
     if (problem === SLOW || !this.#dnsmasq.isServing) return problem ?? this.keeper.problem;
+    if (entries.some(({ ip }) => this.#dnsmasq.unwritten.includes(ip))) return problem ?? this.keeper.problem;
     const conflict = this.#dnsmasq.conflicts.find(({ displaced }) => entries.some(({ ip }) => displaced.includes(ip)));
     if (conflict) return conflict.text;
     const cidrs = entries.map(({ network }) => network);

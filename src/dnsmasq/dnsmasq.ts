@@ -175,6 +175,11 @@ export class Dnsmasq {
     return [...this.#files.conflicts, ...this.#staticConflicts];
   }
 
+  /** The addresses that DHCP does not serve as it should, because the disk is full. */
+  get unwritten(): readonly string[] {
+    return this.#files.unwritten;
+  }
+
   /** Whether the last {@link sync} has failed in a way that may leave dnsmasq serving a removed entry. */
   get isBehind(): boolean {
     return this.#isBehind;
@@ -232,7 +237,7 @@ export class Dnsmasq {
     const changes = this.#changes;
     const running = findDnsmasq(this.#pidFile);
     if (running !== undefined) this.#files.omitDefaultResolvers(resolverFamiliesOf(this.#configurationOf(running)));
-    await this.#files.write(this.#note, () => this.#readLeases().leases.length);
+    const noSpace = await this.#files.write(this.#note, () => this.#readLeases().leases.length);
     const pid = findDnsmasq(this.#pidFile);
     if (pid === undefined) {
       this.#unreached = [];
@@ -254,7 +259,7 @@ export class Dnsmasq {
       source === 'foreign' ? ranges.some((range) => isStaticFor(cidr, range)) : source === 'current';
     this.#loaded = new Set(written.filter(isLoaded).map(({ cidr }) => formatCidr(cidr)));
     const fault = this.#misconfiguration(configuration, source);
-    return fault && `${fault}${this.#howToRestart()}`;
+    return noSpace ?? (fault && `${fault}${this.#howToRestart()}`);
   }
 
   #howToStart(): string {

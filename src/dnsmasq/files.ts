@@ -7,7 +7,15 @@ import { type Cidr, contains, formatCidr, overlaps, parseCidr } from '../net/cid
 import { Domains } from '../net/host-name.ts';
 import { isReloadCheaper } from './cost.ts';
 import type { Entry, OwnFiles, Subnet } from './entry.ts';
-import { createFolder, FILES_PER_TURN, Folder, readIfExists, writeNoticed, writeUnnoticed } from './folder.ts';
+import {
+  createFolder,
+  FILES_PER_TURN,
+  Folder,
+  isDiskFull,
+  readIfExists,
+  writeNoticed,
+  writeUnnoticed,
+} from './folder.ts';
 import { configText, dhcpLine, hostsLine, includeLine, macIn, namesIn, serversFileLine } from './format.ts';
 import { MacClaims, type MacConflict, type Surroundings } from './mac-claims.ts';
 import { NameClaims, type NameFault } from './name-claims.ts';
@@ -70,6 +78,7 @@ export class Files {
   readonly #dirty = new Set<string>();
   #isAllDirty = true;
   #needsScan = true;
+  #unwritten: readonly string[] = [];
   /** As of the last scan. */
   #hasOtherServersFile = false;
   #resolverFamilies: readonly Cidr['family'][] = [];
@@ -108,6 +117,11 @@ export class Files {
   /** As of the last {@link write}. */
   get conflicts(): MacConflict[] {
     return this.#macs.conflicts;
+  }
+
+  /** The addresses whose files for DHCP the last {@link write} had no space for. */
+  get unwritten(): readonly string[] {
+    return this.#unwritten;
   }
 
   /** @param hosts the static hosts that dnsmasq has from elsewhere */
@@ -155,12 +169,15 @@ export class Files {
    * Writes the files that are out of date. After an error, the next call continues. Only one call may run at a time.
    *
    * @param countLeases how many leases dnsmasq has
+   * @returns the problem if the disk is too full for some files. No file has a removed DHCP entry even then
    */
-  async write(onChange: (change: Change) => void, countLeases: () => number): Promise<void> {
+  async write(onChange: (change: Change) => void, countLeases: () => number): Promise<string | undefined> {
+    const unwritten: string[] = [];
+    let problem: string | undefined;
     try {
       if (this.#needsScan) await this.#scan();
       const edits = await this.#findEdits(onChange);
-      if (edits.length === 0) return;
+      if (edits.length === 0) return undefined;
       const files = edits.length;
       const needsReload =
         edits.some(({ folder, key }) => folder !== this.#hosts && folder.get(key) !== undefined) ||
@@ -172,14 +189,26 @@ export class Files {
         });
       onChange({ needsReload });
       for (const [index, { folder, key, text }] of edits.entries()) {
-        folder.set(key, text, needsReload ? writeUnnoticed : writeNoticed);
+        const write = needsReload ? writeUnnoticed : writeNoticed;
+        try {
+          folder.set(key, text, write);
+        } catch (cause) {
+          if (!isDiskFull(cause)) throw cause;
+          if (folder === this.#dhcp && macIn(folder.get(key)) !== macIn(text)) folder.set(key, undefined, write);
+          if (folder !== this.#hosts) unwritten.push(key);
+          problem ??= unwritable(this.#dir, cause);
+          this.#isAllDirty = true;
+        }
         if (index % FILES_PER_TURN === FILES_PER_TURN - 1) await nextTurn();
       }
       if (edits.some(({ folder }) => folder === this.#options)) this.#updateConfig();
+      return problem;
     } catch (cause) {
       this.#needsScan = true; // a folder may have been removed
       this.#isAllDirty = true;
       throw new Error(unwritable(this.#dir, cause), { cause });
+    } finally {
+      this.#unwritten = unwritten;
     }
   }
 

@@ -128,6 +128,11 @@ function hidden(path: string, extension: string): string {
   return join(dirname(path), `.${basename(path)}.${extension}`);
 }
 
+export function isDiskFull(error: unknown): boolean {
+  const { code } = error as NodeJS.ErrnoException;
+  return code === 'ENOSPC' || code === 'EDQUOT';
+}
+
 export function readIfExists(path: string): string | undefined {
   try {
     return readFileSync(path, 'utf8');

@@ -1,7 +1,7 @@
 import { isInDomain } from '../net/host-name.ts';
 import type { Configuration } from './configuration.ts';
 import type { Files } from './files.ts';
-import { readIfExists, writeNoticed } from './folder.ts';
+import { isDiskFull, readIfExists, writeNoticed } from './folder.ts';
 
 /** Some earlier versions would also stop forwarding the names below a listed one. */
 const MIN_VERSION = 90;
@@ -40,7 +40,13 @@ export class LocalNames {
     if (++this.#waited * NAMES_PER_PASS < this.#files.names.size) return false;
     const text = version >= MIN_VERSION ? this.#text(servers) : '';
     const isChanged = text !== readIfExists(this.#path);
-    if (isChanged) writeNoticed(this.#path, text);
+    try {
+      if (isChanged) writeNoticed(this.#path, text);
+    } catch (error) {
+      // DHCP works without this file, and the next pass tries again.
+      if (isDiskFull(error)) return false;
+      throw error;
+    }
     this.#waited = undefined;
     return isChanged;
   }

@@ -9,7 +9,7 @@ const ENTRY = { ip: '10.1.0.2', network: '10.1.0.0/24' } as DhcpEntry;
 function booting(t: TestContext, problem?: string) {
   t.mock.timers.enable({ apis: ['setTimeout'] });
   const sync = () => Promise.resolve(problem);
-  const dnsmasq = { conflicts: [], unreached: [ENTRY.network], isServing: true, sync, close: sync };
+  const dnsmasq = { conflicts: [], unwritten: [], unreached: [ENTRY.network], isServing: true, sync, close: sync };
   const warnings: string[] = [];
   const log = { info: () => undefined, warn: (text: string) => warnings.push(text) };
   const segment = new Segment({ dnsmasq: '/dnsmasq' }, dnsmasq as unknown as DhcpServer, log);

@@ -20,7 +20,14 @@ describe('a MAC in two networks', () => {
   it('fails the start of the VM that would get the address of another one', async (t) => {
     const conflicts = [{ cidrs: [A.network, B.network], displaced: [B.ip], text: 'shared' }];
     const done = () => Promise.resolve(undefined);
-    const dnsmasq = { conflicts, unreached: [], isServing: true, sync: done, close: done } as unknown as DhcpServer;
+    const dnsmasq = {
+      conflicts,
+      unreached: [],
+      unwritten: [],
+      isServing: true,
+      sync: done,
+      close: done,
+    } as unknown as DhcpServer;
     const segment = new Segment({ dnsmasq: '/dnsmasq' }, dnsmasq, { info: () => undefined, warn: () => undefined });
     t.after(() => segment.keeper.close());
     assert.deepEqual([await segment.confirm([A]), await segment.confirm([B])], [undefined, 'shared']);

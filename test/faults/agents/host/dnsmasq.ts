@@ -66,6 +66,7 @@ export class Dnsmasq {
       },
       sync,
       unreached: [],
+      unwritten: [],
       conflicts: [],
       get coverage() {
         return coverage();
