@@ -99,7 +99,7 @@ export class Agent {
     const { nft } = options;
     const keepsDhcp = nft && settings.bindings.some(({ keep_dhcp }) => keep_dhcp);
     const replies = keepsDhcp ? new ReplyFilter({ ...options, nft, book, records: () => this.records }) : undefined;
-    const records = new Records({ ...options, ...parts, filter, replies });
+    const records = new Records({ ...options, ...parts, host: settings.host, filter, replies });
     const hosts = options.client.hosts.as({ version: packageVersion(), machine: options.machine ?? [] });
     const shared = {
       ...options,

@@ -4,6 +4,7 @@ import type { Fetch, FetchInit, FetchResponse } from '../client/fetch.ts';
 import { apiErrorOf } from '../client/response.ts';
 import type { Log } from '../dnsmasq/keeper.ts';
 import { sleep } from '../retry.ts';
+import { CONFLICT } from './refusals.ts';
 
 /** How long one node may take to respond: twice as long as a node waits for its store. Milliseconds. */
 const ATTEMPT_MS = 5000;
@@ -12,9 +13,14 @@ const [ELECTION_ROUNDS, ELECTION_PAUSE_MS] = [6, 1000] as const;
 /** An agent looks for a better node after one to two times this interval, depending on its name; milliseconds. */
 const RETURN_MS = 120_000;
 
-const UNAVAILABLE: ReadonlySet<number> = new Set([502, 503, 504]);
 /** Error codes that concern only one node, so another node may succeed. An error from a proxy has the code `unknown`. */
-const ABOUT_THE_NODE: ReadonlySet<string> = new Set(['store_unavailable', 'loading', 'overloaded', 'unknown']);
+const ABOUT_THE_NODE: ReadonlySet<string> = new Set([
+  'store_unavailable',
+  'loading',
+  'overloaded',
+  'foreign_origin',
+  'unknown',
+]);
 
 export interface FailoverOptions {
   /** The URLs of the nodes, without a final slash. */
@@ -106,7 +112,7 @@ export class Failover {
       }
       const text = await head.text(); // a node may also fail in the middle of its response
       const response = { ...head, text: () => Promise.resolve(text) };
-      const error = UNAVAILABLE.has(head.status) ? apiErrorOf(head, text) : undefined;
+      const error = head.ok || head.status === CONFLICT ? undefined : apiErrorOf(head, text);
       if (error && ABOUT_THE_NODE.has(error.code))
         return { reason: `${server}: ${error.message}`, refusal: { code: error.code, response } };
       // A late response of the former node is no reason to go back.

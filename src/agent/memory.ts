@@ -92,6 +92,12 @@ export function withPossibleLease(record: VmRecord, { vrf, ip, mac }: Remembered
   return { ...record, [list]: [...record[list], { vrf, ip, mac }] };
 }
 
+/** Remembers the addresses that a stopped VM loses, for the case that it has started without the agent's knowledge. */
+export function withPossibleRun(before: VmRecord, after: VmRecord): VmRecord {
+  if (before.state !== 'stopped' || after.state !== 'stopped') return after;
+  return { ...after, unchecked: [...after.unchecked, ...without(servedOf(before), after.dhcp)] };
+}
+
 /** Forgets the retired addresses that the running guest has given up. */
 export function withoutRetired(record: VmRecord, givenUp: readonly Remembered[]): VmRecord {
   return { ...record, retired: record.retired.filter((address) => !givenUp.includes(address)) };

@@ -33,7 +33,7 @@ export class Ownership {
       const isComparable = saved.machine.length > 0 && machine.length > 0;
       ownership.#set(saved.isRefused || (isComparable && !isSameMachine(saved.machine, machine)));
       ownership.#isVouched = saved.isVouched === true && !ownership.#isForeign;
-    } else await ownership.decide({ isRefused: false });
+    } else await ownership.#save({ isRefused: false });
     return ownership;
   }
 
@@ -47,20 +47,26 @@ export class Ownership {
   }
 
   /** Takes an operator's word that this machine is the host, and that no other one is. @throws PoolError `data_io` */
-  vouch(): Promise<void> {
+  async vouch(): Promise<void> {
     this.#isVouched = true;
-    return this.#save({ isRefused: false, isVouched: true });
+    try {
+      await this.#save({ isRefused: false, isVouched: true });
+    } catch (error) {
+      this.#isVouched = false;
+      throw error;
+    }
+    this.#set(false);
   }
 
-  /** Notes whether the service takes this machine for its host. @throws PoolError `data_io` */
+  /** Notes whether the service takes this machine for its host. If that cannot be written, the next report tries again. */
   async decide({ isRefused }: Pick<Owner, 'isRefused'>): Promise<void> {
     if (isRefused && this.#isVouched) return;
     this.#isVouched = false;
-    await this.#save({ isRefused });
+    this.#set(isRefused);
+    await this.#save({ isRefused }).catch(() => undefined);
   }
 
   #save(verdict: Omit<Owner, 'machine'>): Promise<void> {
-    this.#set(verdict.isRefused);
     return this.#writing.runExclusive(async () => {
       const machine = this.#machine.length > 0 ? this.#machine : (this.#saved?.machine ?? []);
       const owner = { machine, ...verdict };

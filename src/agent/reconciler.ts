@@ -1,6 +1,6 @@
 import { Semaphore } from 'async-mutex';
 import type { DhcpEntry, DisputedAddress, HostVm, HostVmChange } from '../api/schemas/hosts.ts';
-import { ApiError } from '../client/client.ts';
+import type { ApiError } from '../client/client.ts';
 import type { HostsClient } from '../client/hosts.ts';
 import type { Log } from '../dnsmasq/keeper.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
@@ -20,6 +20,7 @@ import {
   type VmRecord,
 } from './record.ts';
 import type { Records } from './records.ts';
+import { refusesAddress } from './refusals.ts';
 import type { Reporter } from './reporter.ts';
 import {
   asDeparted,
@@ -33,15 +34,6 @@ import {
 
 /** How many VMs are reconciled at a time. */
 const CONCURRENCY = 16;
-/** Errors that say nothing about the addresses of a request. */
-const INCONCLUSIVE: ReadonlySet<string> = new Set([
-  'unauthorized',
-  'forbidden',
-  'rate_limited',
-  'conflict',
-  'host_conflict',
-  'host_not_found',
-]);
 
 /** Why the service and the record of a VM do not agree. */
 interface Disagreement {
@@ -146,7 +138,9 @@ export class Reconciler {
     const hasNews = 'hasArrived' in news || 'isRenamed' in news || this.outcomeOf(record) !== undefined;
     const hasLoss = lostOf(record).length > 0 || lostHoldsOf(record).some((place) => book.includes(place));
     if (hasNews || hasLoss || isRenewalDue(record, now())) return true;
-    return records.areChecked && (state === 'deleted' || 'removedMacs' in news || needlessHolds(record).length > 0);
+    return (
+      records.mayGiveUp(record.id) && (state === 'deleted' || 'removedMacs' in news || needlessHolds(record).length > 0)
+    );
   }
 
   /** How a migration to this host has ended, if the service still takes it for pending. */
@@ -173,7 +167,7 @@ export class Reconciler {
       refused.push(place);
       problem ??= `VM ${record.id}: ${place.ip} cannot be held for it: ${causeOf(refusal, place)}`;
     }
-    const holds = records.areChecked ? needlessHolds(record) : [];
+    const holds = records.mayGiveUp(record.id) ? needlessHolds(record) : [];
     if (holds.length > 0) {
       await this.withdraw();
       const lost = record.view.held.filter((held) => holds.includes(held.id) && !includes(record.view.dhcp, held));
@@ -196,7 +190,7 @@ export class Reconciler {
       try {
         await hosts.declareVm(host, record.id, recoveryOf(entry, record), { epoch: record.epoch });
       } catch (error) {
-        if (isRefusal(error)) return undefined;
+        if (refusesAddress(error)) return undefined;
         throw error;
       }
     }
@@ -224,6 +218,7 @@ export class Reconciler {
         await records.put(asDeparted(before));
         record = asDeparted(record);
       }
+      if (!records.mayGiveUp(id)) return withNewsTold(record, removedMacs);
       await this.withdraw();
       record = withView(record, await hosts.releaseVm(host, id, mac, { epoch: record.view.epoch }));
     }
@@ -235,7 +230,7 @@ export class Reconciler {
     try {
       return { view: await this.#update(record, { hold: [requestedOf(address)] }) };
     } catch (error) {
-      if (!isRefusal(error) || error.code === 'stale_request') throw error;
+      if (!refusesAddress(error) || error.code === 'stale_request') throw error;
       return { view: record.view, refusal: error };
     }
   }
@@ -259,7 +254,7 @@ export class Reconciler {
         record = withView(record, view);
         this.#options.log.info(`Registered ${entry.ip} of VM ${record.id} again`);
       } catch (error) {
-        if (!isRefusal(error)) throw error;
+        if (!refusesAddress(error)) throw error;
         refusals.set(entry.ip, error);
       }
     }
@@ -313,10 +308,6 @@ export class Reconciler {
 /** The addresses whose holds a restore has lost. */
 function lostHoldsOf(record: VmRecord): Remembered[] {
   return record.view.awaited === 'this_host' ? unprotectedOf(record) : [];
-}
-
-function isRefusal(error: unknown): error is ApiError {
-  return error instanceof ApiError && error.status < 500 && !INCONCLUSIVE.has(error.code);
 }
 
 function requestedOf({ vrf, ip, mac }: Remembered): Place & { mac?: string } {

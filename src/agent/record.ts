@@ -136,6 +136,13 @@ export function isHome({ vm, awaited }: HostVm, host: string): boolean {
   return vm.host === host && vm.migrating_to === null && awaited === undefined;
 }
 
+/** Whether the record shows that no other host has had the VM since, so that it may start without the service. */
+export function ranHereLast({ state, view, news, hasDeparted, isStopUnexplained }: VmRecord, host: string): boolean {
+  // A guest that was migrating away and has stopped here is probably running on the target.
+  const isHere = view.vm.host === host && view.vm.migrating_to === null;
+  return (isHere || state === 'incoming' || news.hasArrived === true) && !hasDeparted && !isStopUnexplained;
+}
+
 /** Whether the service says that an agent has started the VM with its addresses. The first services send no epoch, and so say neither. */
 export function hasStarted({ epoch }: HostVm): boolean {
   return epoch !== undefined && epoch !== NO_START;

@@ -1,46 +1,44 @@
 import { Mutex } from 'async-mutex';
+import type { Log } from '../dnsmasq/keeper.ts';
 import { foldVm } from '../pool/uuid.ts';
 import type { AddressBook } from './address-book.ts';
-import { onlyGuarded, withEntries } from './entries.ts';
+import { addedOf, hasLostSince, onlyGuarded, withEntries, withoutEntries } from './entries.ts';
 import type { PortFilter } from './filter/filter.ts';
-import { withMemory } from './memory.ts';
-import { isEmpty, isLive, newRecord, type VmRecord } from './record.ts';
+import { withMemory, withPossibleRun } from './memory.ts';
+import { isEmpty, isLive, newRecord, ranHereLast, type VmRecord } from './record.ts';
 import type { ReplyFilter } from './shared-dhcp/reply-filter.ts';
 import type { Folder } from './state-folder.ts';
 import { withEpochOfView, withoutRemovedNics } from './transitions.ts';
 
 interface RecordsOptions {
+  readonly host: string;
   readonly folder: Folder;
   readonly book: AddressBook;
   readonly filter?: PortFilter | undefined;
   readonly replies?: ReplyFilter | undefined;
   /** Whether a hypervisor reports the VMs of this host. */
   readonly hasHypervisor: boolean;
+  readonly log: Log;
   /** Milliseconds since 1970. */
   readonly now: () => number;
 }
+
+const EFFECT_OF_UNSAVED = 'Until then, VMs start only with unchanged addresses, and released addresses stay held';
 
 /** The VMs of this host: in memory, in the state folder, and in the entries of dnsmasq. */
 export class Records {
   readonly #records = new Map<string, VmRecord>();
   readonly #mutexes = new Map<string, Mutex>();
-  /** The IDs of the records that are newer than their files. */
-  readonly #unsaved = new Set<string>();
-  readonly #folder: Folder;
-  readonly #book: AddressBook;
-  readonly #filter: PortFilter | undefined;
-  readonly #replies: ReplyFilter | undefined;
-  readonly #hasHypervisor: boolean;
+  /** For each record that is newer than its file, what the file has, and why it was not replaced. */
+  readonly #unsaved = new Map<string, { readonly saved: VmRecord; readonly cause: string }>();
+  readonly #options: RecordsOptions;
   /** Whether they were compared with the hypervisor since the agent started. Until then, nothing is confirmed or released. */
   areChecked: boolean;
   #changes = 0;
 
-  constructor({ folder, book, filter, replies, hasHypervisor, now }: RecordsOptions) {
-    this.#folder = folder;
-    this.#book = book;
-    this.#filter = filter;
-    this.#replies = replies;
-    this.#hasHypervisor = hasHypervisor;
+  constructor(options: RecordsOptions) {
+    const { folder, book, hasHypervisor, now } = options;
+    this.#options = options;
     this.areChecked = !hasHypervisor;
     for (const saved of folder.readVms()) {
       const resumed = hasHypervisor ? withoutRemovedNics(saved) : saved;
@@ -59,6 +57,21 @@ export class Records {
     return this.#changes;
   }
 
+  /** Why some records are not in the state folder, with the remedy. */
+  get problems(): string[] {
+    const [first] = this.#unsaved.values();
+    return first ? [`${first.cause}. ${EFFECT_OF_UNSAVED}`] : [];
+  }
+
+  isSaved(id: string): boolean {
+    return !this.#unsaved.has(id);
+  }
+
+  /** Whether the agent may confirm the holds of a VM and release its addresses. After a crash, an older file would serve them again. */
+  mayGiveUp(id: string): boolean {
+    return this.areChecked && this.isSaved(id);
+  }
+
   find(id: string): VmRecord | undefined {
     return this.#records.get(foldVm(id));
   }
@@ -69,7 +82,7 @@ export class Records {
     const mutex = this.#mutexes.get(id) ?? new Mutex();
     this.#mutexes.set(id, mutex);
     try {
-      return await mutex.runExclusive(() => change(this.#records.get(id) ?? newRecord(id)));
+      return await mutex.runExclusive(() => change(this.#current(id)));
     } finally {
       if (!mutex.isLocked()) this.#mutexes.delete(id);
     }
@@ -84,7 +97,9 @@ export class Records {
 
   /** Completes a change of a record with what follows from it, without storing it. */
   follow(before: VmRecord, changed: VmRecord): VmRecord {
-    return withMemory(before, withEpochOfView(changed), this.#hasHypervisor);
+    // The previous run of the agent may have allowed a start that it could not write.
+    const after = this.areChecked ? changed : withPossibleRun(before, changed);
+    return withMemory(before, withEpochOfView(after), this.#options.hasHypervisor);
   }
 
   /**
@@ -92,30 +107,45 @@ export class Records {
    *
    * @param from the record that was changed, if that is not the stored one
    * @returns the record as it was stored; see {@link follow}
-   * @throws PoolError `data_io`
+   * @throws PoolError `data_io`; nothing has changed then
    */
-  async put(changed: VmRecord, from?: VmRecord): Promise<VmRecord> {
-    const before = this.#records.get(changed.id);
-    const record = this.follow(from ?? before ?? newRecord(changed.id), changed);
-    const after = isEmpty(record) ? undefined : record;
-    const isChanged = JSON.stringify(before) !== JSON.stringify(after);
-    if (isChanged || this.#unsaved.has(record.id)) await this.#folder.writeVm(record.id, after);
-    this.#unsaved.delete(record.id);
-    if (isChanged && this.#filter) await this.#filter.setRecord(record);
-    if (after) this.#records.set(record.id, after);
-    else this.#records.delete(record.id);
-    if (isChanged) this.#publish(before, record);
-    if (isChanged && this.#replies) await this.#replies.admit(record);
-    return record;
+  async putDurably(changed: VmRecord, from = this.#current(changed.id)): Promise<VmRecord> {
+    const record = this.follow(from, changed);
+    await this.#write(record);
+    return this.#apply(record);
   }
 
-  /** Hands a record to dnsmasq although it cannot be written; the next {@link put} writes it. It must not add an address. */
-  putUnsaved(record: VmRecord): VmRecord {
-    void this.#filter?.setRecord(record);
-    this.#publish(this.#records.get(record.id), record);
-    this.#records.set(record.id, record);
-    this.#unsaved.add(record.id);
-    return record;
+  /**
+   * As {@link putDurably}, but a record that cannot be written takes effect all the same, except for its new addresses. They follow
+   * with {@link saveAgain}.
+   *
+   * @throws PoolError `data_io`, only while the agent is replacing a lost cache
+   */
+  async put(changed: VmRecord, from = this.#current(changed.id)): Promise<VmRecord> {
+    const { host, folder, book, log } = this.#options;
+    const { id } = changed;
+    const record = this.follow(from, changed);
+    try {
+      await this.#write(record);
+    } catch (error) {
+      const added = addedOf(changed, this.#current(id));
+      // Running guests would lose the entries that dnsmasq still has from the lost cache.
+      if (added.length > 0 && !book.isComplete) throw error;
+      const { message: cause } = error as Error;
+      if (this.#unsaved.size === 0) log.warn(`${cause}. ${EFFECT_OF_UNSAVED}`);
+      const saved = this.#unsaved.get(id)?.saved ?? this.#current(id);
+      const unsaved = this.follow(from, withoutEntries(changed, added));
+      this.#unsaved.set(id, { saved, cause });
+      await folder.setOutdated(id, !ranHereLast(unsaved, host) || hasLostSince(unsaved, saved));
+      return this.#apply(unsaved);
+    }
+    return this.#apply(record);
+  }
+
+  /** Tries again to write the records that are newer than their files. @throws as {@link put} */
+  async saveAgain(): Promise<void> {
+    for (const id of [...this.#unsaved.keys()])
+      await this.lock(id, (record) => this.put(withEntries(record, this.#options.now())));
   }
 
   /** Resolves when the changes that are under way have ended. */
@@ -123,8 +153,31 @@ export class Records {
     await Promise.all([...this.#mutexes.values()].map((mutex) => mutex.waitForUnlock()));
   }
 
-  #publish(before: VmRecord | undefined, after: VmRecord): void {
+  #current(id: string): VmRecord {
+    return this.#records.get(id) ?? newRecord(id);
+  }
+
+  #isChanged(record: VmRecord): boolean {
+    return JSON.stringify(this.#records.get(record.id)) !== JSON.stringify(isEmpty(record) ? undefined : record);
+  }
+
+  async #write(record: VmRecord): Promise<void> {
+    if (this.isSaved(record.id) && !this.#isChanged(record)) return;
+    await this.#options.folder.writeVm(record.id, isEmpty(record) ? undefined : record);
+    if (this.#unsaved.delete(record.id)) this.#changes++;
+  }
+
+  async #apply(record: VmRecord): Promise<VmRecord> {
+    const { book, filter, replies } = this.#options;
+    const before = this.#records.get(record.id);
+    const isChanged = this.#isChanged(record);
+    if (isChanged && filter) await filter.setRecord(record);
+    if (isEmpty(record)) this.#records.delete(record.id);
+    else this.#records.set(record.id, record);
+    if (!isChanged) return record;
     this.#changes++;
-    this.#book.changeVm(before, after);
+    book.changeVm(before, record);
+    if (replies) await replies.admit(record);
+    return record;
   }
 }

@@ -8,15 +8,16 @@ import { nearestHostName } from '../net/host-name.ts';
 import { newNicName } from '../pool/nic-name.ts';
 import { backoffMs, retry, type RetryPolicy, within } from '../retry.ts';
 import type { AddressBook } from './address-book.ts';
-import { onlyGuarded, withEntries } from './entries.ts';
+import { addedOf, onlyGuarded, withEntries } from './entries.ts';
 import type { Follower } from './follower.ts';
 import { runningOnRecord } from './forced/records.ts';
 import { withResumedImage } from './memory.ts';
 import type { Ownership } from './ownership.ts';
 import type { Loan } from './peers.ts';
 import type { Reconciler } from './reconciler.ts';
-import { includes, isAllocated, isGuarded, isLive, type VmRecord } from './record.ts';
+import { includes, isAllocated, isGuarded, isLive, ranHereLast, type VmRecord } from './record.ts';
 import type { Records } from './records.ts';
+import { refusesStart } from './refusals.ts';
 import type { Reporter } from './reporter.ts';
 import { refuseLostAddress, refuseUnknownMemory } from './resumes.ts';
 import type { Segment } from './segment.ts';
@@ -45,8 +46,6 @@ const PASSING: ReadonlySet<string> = new Set(['loading', 'overloaded', 'rate_lim
 const ATTEMPTS = 6;
 /** How long a hook waits for a service that cannot reach its database, as during an election in etcd; milliseconds. */
 const STORE_WAIT_MS = 6000;
-/** With an expired token, or a network that was renamed or resized, the cache is as safe as it is in an outage. */
-const NOT_ABOUT_THE_VM: ReadonlySet<string> = new Set(['rate_limited', 'unauthorized', 'network_not_found']);
 
 export interface LocalNic {
   /** In lower case, with colons. */
@@ -184,12 +183,12 @@ export class Starts {
         hasKeptAllAddresses: () => this.#hasKeptAllAddresses(vm),
       });
     // After a crash in the middle of the request, this lets us abort the migration that the service may have begun.
-    if (reason === 'migrate') await records.put(asIncoming(before));
+    if (reason === 'migrate') await records.putDurably(asIncoming(before));
     try {
       const { record, isCached } = await this.#obtain(before, vm, intent);
       if (reason === 'start') refuseLostAddress(record, resumes, book);
       this.#refuseUsed(record);
-      return { record: await records.put(record, before), isCached };
+      return { record: await this.#store(record, before), isCached };
     } catch (error) {
       await records.put(stored, stored);
       throw error;
@@ -226,16 +225,19 @@ export class Starts {
     try {
       const { record, isCached } = await this.#obtain(before, vm, intent);
       this.#refuseUsed(record);
-      return { record: await records.put(byForce(record), before), isCached };
+      return { record: await this.#store(byForce(record), before), isCached };
     } catch (error) {
       log.warn(`VM ${vm.id} starts by force, with only its addresses on record: ${(error as Error).message}`);
     }
     const fallback = byForce(runningOnRecord(before, book, now()));
-    const record = await records.put(fallback, before).catch((error: unknown) => {
-      log.warn(`The forced start of VM ${vm.id} is not saved yet: ${(error as Error).message}`);
-      return records.putUnsaved(fallback);
-    });
-    return { record, isCached: true };
+    return { record: await records.put(fallback, before), isCached: true };
+  }
+
+  /** A guest gets an address only when the state folder has it, so a start with unchanged addresses needs no write. */
+  #store(record: VmRecord, before: VmRecord): Promise<VmRecord> {
+    const { records } = this.#options;
+    const isChanged = record.isBorrowed ?? addedOf(record, before).length > 0;
+    return isChanged ? records.putDurably(record, before) : records.put(record, before);
   }
 
   /** Waits for dnsmasq. @returns why it will not answer a NIC */
@@ -330,13 +332,10 @@ export class Starts {
 
   /** The VM with the addresses that cannot have gone to another one; undefined unless each of its NICs has such an address. */
   #fromCache(before: VmRecord, started: VmRecord, vm: LocalVm): VmRecord | undefined {
-    const { state, view, news, dhcp } = onlyGuarded(before);
-    // A guest that was migrating away and has stopped here is probably running on the target.
-    const isHere = view.vm.host === this.#options.host && view.vm.migrating_to === null;
-    const isOurs = isHere || state === 'incoming' || news.hasArrived === true;
+    const { host, ownership } = this.#options;
+    const { view, dhcp } = onlyGuarded(before);
     const allocated = dhcp.filter((entry) => isAllocated(view, entry));
-    const mayBeElsewhere = before.hasDeparted ?? before.isStopUnexplained ?? this.#options.ownership.isForeign;
-    if (!isOurs || mayBeElsewhere || !this.#covers(allocated, vm)) return undefined;
+    if (!ranHereLast(before, host) || ownership.isForeign || !this.#covers(allocated, vm)) return undefined;
     return asStartedFromCache(started, before);
   }
 
@@ -345,13 +344,15 @@ export class Starts {
     return cached && cached.epoch >= (loan.view.epoch ?? 0) ? undefined : loan;
   }
 
-  /** Undefined if the service does not respond in time, or cannot decide now. */
+  /** Undefined unless the service allows or refuses the start in time. */
   async #unlessAway(ask: (isLate: () => boolean) => Promise<HostVm | undefined>): Promise<HostVm | undefined> {
     try {
       return await within(this.#options.follower.isConnected ? PATIENCE_MS : SHORT_PATIENCE_MS, ask, () => undefined);
     } catch (error) {
-      const isOtherMachine = error instanceof ApiError && error.code === 'host_conflict';
-      if (isAway(error) || (isOtherMachine && this.#options.ownership.isVouched)) return undefined;
+      if (error instanceof Unreachable) return undefined;
+      if (!(error instanceof ApiError)) throw error;
+      if (!refusesStart(error) || (error.code === 'host_conflict' && this.#options.ownership.isVouched))
+        return undefined;
       throw error;
     }
   }
@@ -400,12 +401,6 @@ function withNamesForOlderService(nics: HostVmRequest['nics'], { dhcp }: VmRecor
   });
 }
 
-function isAway(error: unknown): boolean {
-  if (!(error instanceof ApiError)) return error instanceof Unreachable;
-  const { code, status } = error;
-  return NOT_ABOUT_THE_VM.has(code) || (status >= 500 && code !== 'pool_exhausted');
-}
-
 function refuseIncomplete(): never {
   const text =
     'The agent has lost its cache, and has not read all VMs of this host from the service yet. Try again in a moment';
@@ -413,7 +408,11 @@ function refuseIncomplete(): never {
 }
 
 function refuseUnknown(error: unknown): never {
-  if (!(error instanceof Unreachable)) throw error;
-  const text = `${error.message}. Without the service, a VM can start only with addresses that it already has on this machine, and only if it is known to have run here last`;
+  const isForeign = error instanceof ApiError && error.code === 'unknown' && !refusesStart(error);
+  if (!isForeign && !(error instanceof Unreachable)) throw error;
+  const cause = isForeign
+    ? `A proxy or another server has answered with status ${error.status} in place of the service`
+    : error.message;
+  const text = `${cause}. Without the service, a VM can start only with addresses that it already has on this machine, and only if it is known to have run here last`;
   throw new PoolError('store_unavailable', text, {}, error);
 }

@@ -10,12 +10,13 @@ import { lockFolder, syncFolder, unwritableText } from '../host/folder.ts';
 import { isUuid } from '../pool/uuid.ts';
 import type { VmRecord } from './record.ts';
 import { formatFile, parseFile, READERS } from './state-files.ts';
+import { asOutdated } from './transitions.ts';
 
 /** Everything that the agent and its hooks keep in the state folder. */
 export const STATE_FILES = {
   machine: 'machine.json',
   networks: 'networks.json',
-  /** A folder with ID.json for each VM. */
+  /** A folder with ID.json for each VM, or ID.old; see {@link StateFolder.setOutdated}. */
   vms: 'vms',
   /** A folder in which the hook leaves an empty file, named by UUID, for each forced start that the agent has not served. */
   forced: 'forced',
@@ -57,6 +58,8 @@ export class StateFolder {
   readonly #dir: string;
   readonly #lock: number;
   readonly #log: Log;
+  /** The VMs whose files have the extension .old. */
+  readonly #outdated = new Set<string>();
 
   private constructor(dir: string, lock: number, log: Log) {
     this.#dir = dir;
@@ -75,8 +78,15 @@ export class StateFolder {
   }
 
   readVms(): VmRecord[] {
-    const names = readdirSync(join(this.#dir, STATE_FILES.vms)).filter((name) => name.endsWith('.json'));
-    return names.flatMap((name) => (this.#read(join(STATE_FILES.vms, name), 'vm') as VmRecord | undefined) ?? []);
+    const names = new Set(readdirSync(join(this.#dir, STATE_FILES.vms)));
+    return [...names].flatMap((name) => {
+      const isOutdated = name.endsWith('.old') && !names.has(name.replace(/old$/, 'json'));
+      if (!isOutdated && !name.endsWith('.json')) return [];
+      const record = this.#read(join(STATE_FILES.vms, name), 'vm') as VmRecord | undefined;
+      if (!record || !isOutdated) return record ?? [];
+      this.#outdated.add(record.id);
+      return asOutdated(record);
+    });
   }
 
   readNetworks(): SavedNetworks | undefined {
@@ -93,8 +103,26 @@ export class StateFolder {
   }
 
   /** Only one call for a VM may run at a time. @param record undefined: forget the VM @throws Error with the remedy */
-  writeVm(id: string, record: VmRecord | undefined): Promise<void> {
-    return this.#write(join(STATE_FILES.vms, `${stemOf(id)}.json`), record);
+  async writeVm(id: string, record: VmRecord | undefined): Promise<void> {
+    await this.#write(fileOf(id, 'json'), record);
+    if (this.#outdated.delete(id) || !record) await this.#write(fileOf(id, 'old'), undefined);
+  }
+
+  /**
+   * Marks a file that could not be replaced, so that the next run of the agent does not start its VM without the service. It only
+   * renames the file, which needs no free space. If even that fails, nothing more can be done.
+   */
+  async setOutdated(id: string, isOutdated: boolean): Promise<void> {
+    if (isOutdated === this.#outdated.has(id)) return;
+    const [current, old] = [join(this.#dir, fileOf(id, 'json')), join(this.#dir, fileOf(id, 'old'))];
+    try {
+      await (isOutdated ? rename(current, old) : rename(old, current));
+      if (isOutdated) this.#outdated.add(id);
+      else this.#outdated.delete(id);
+      await syncFolder(dirname(current));
+    } catch {
+      // The failed write is reported already.
+    }
   }
 
   /** Only one call may run at a time. @throws Error with the remedy */
@@ -144,6 +172,10 @@ export class StateFolder {
       throw new PoolError('data_io', unwritable(this.#dir, cause), {}, cause);
     }
   }
+}
+
+function fileOf(id: string, extension: 'json' | 'old'): string {
+  return join(STATE_FILES.vms, `${stemOf(id)}.${extension}`);
 }
 
 /** The name of a VM's file, without the extension. No encoded ID contains a plus sign. */

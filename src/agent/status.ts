@@ -9,7 +9,7 @@ import type { ForcedReporter } from './forced/reporter.ts';
 import type { GuestReporter } from './guests/guest-reporter.ts';
 import type { PortReport } from './guests/ports.ts';
 import type { KnownVms } from './known-vms.ts';
-import { keptHolds } from './memory.ts';
+import { keptHolds, needlessHolds } from './memory.ts';
 import type { Peers } from './peers.ts';
 import type { Reconciler } from './reconciler.ts';
 import type { VmRecord } from './record.ts';
@@ -80,7 +80,10 @@ export class Status {
       version: packageVersion(),
       server: typeof server === 'string' ? server : client.server,
       is_connected: isConnected,
-      problems: problem === undefined ? [...reconciler.problems, ...forced.problems] : [problem],
+      problems: [
+        ...records.problems,
+        ...(problem === undefined ? [...reconciler.problems, ...forced.problems] : [problem]),
+      ],
       vms: records.all.length,
       ports: this.#options.guests.checkPorts(),
       bindings: book.segments.map((segment) => {
@@ -103,19 +106,17 @@ export class Status {
   forService(): HostState {
     const { settings, records, book, reconciler, forced, guests, unservedNics, vms } = this.#options;
     const peers = this.#options.peers();
-    const { all, areChecked } = records;
-    const unchecked = ({ view }: VmRecord): HostState['kept'] =>
-      view.held.map(({ id }) => ({ id, by: 'unchecked' as const }));
     return {
       problems: [
         ...book.segments.flatMap(({ dnsmasqProblems }) => dnsmasqProblems),
+        ...records.problems,
         ...reconciler.problems,
         ...forced.problems,
         ...guests.portProblems,
       ],
       addresses: this.ownAddresses(),
       subnets: book.segments.flatMap(({ vrf, coverage }) => coverage.map((each) => ({ vrf, ...each }))),
-      kept: all.flatMap(areChecked ? keptHolds : unchecked),
+      kept: records.all.flatMap((record) => this.#keptOf(record)),
       unserved: unservedNics.all,
       peers: settings.hypervisor === 'proxmox' || peers ? [...(peers?.names ?? [])] : undefined,
       reports_guests: guests.isWorking,
@@ -130,5 +131,13 @@ export class Status {
     const all = ownAddresses?.() ?? readOwnAddresses().map(({ ip }) => ip);
     const served = all.filter((ip) => book.segments.some((segment) => segment.includes({ vrf: segment.vrf, ip })));
     return [...new Set([...served, ...all])].slice(0, MAX_ADDRESSES);
+  }
+
+  /** It names every hold that is not about to be confirmed, because a fenced group takes a host that does not answer for dead. */
+  #keptOf(record: VmRecord): HostState['kept'] {
+    const { records } = this.#options;
+    const unchecked = (id: string) => ({ id, by: 'unchecked' as const });
+    if (!records.areChecked) return record.view.held.map(({ id }) => unchecked(id));
+    return [...keptHolds(record), ...(records.isSaved(record.id) ? [] : needlessHolds(record).map(unchecked))];
   }
 }

@@ -200,6 +200,12 @@ export function withView(record: VmRecord, view: HostVm): VmRecord {
   return { ...record, view };
 }
 
+/** The VM may have left this host or lost an address since the record was written, so only the service can let it start. */
+export function asOutdated(record: VmRecord): VmRecord {
+  const { view } = record;
+  return withView(record, { ...view, vm: { ...view.vm, host: null } });
+}
+
 /** Raises the epoch to that of the view. */
 export function withEpochOfView(record: VmRecord): VmRecord {
   const { epoch, view } = record;

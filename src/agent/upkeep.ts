@@ -52,6 +52,7 @@ export class Upkeep {
     const idle = new IdleRounds(records);
     for (let rounds = 1, reported = ''; await pause(); rounds++) {
       await takeForcedNotes(this.#options).catch(() => undefined);
+      await records.saveAgain().catch(() => undefined);
       if (idle.skip() && rounds < ROUNDS_PER_REPORT && reporter.restoredAt === undefined) continue;
       await this.#dropEnded().catch(() => undefined);
       if (!follower.isConnected) continue;

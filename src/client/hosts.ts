@@ -11,7 +11,7 @@ import type {
 } from '../api/schemas/hosts.ts';
 import type { JoinRequest, JoinSecretRequest, NewJoinSecret, OtherHosts } from '../api/schemas/joining.ts';
 import type { SightingChecks, SightingReport } from '../api/schemas/sightings.ts';
-import { ApiError } from './errors.ts';
+import { ApiError, Unreachable } from './errors.ts';
 import type { Transport } from './transport.ts';
 
 /** The service sends a line at least every 15 s. Milliseconds. */
@@ -104,11 +104,14 @@ export class HostsClient {
   /** A host that was declared dead returns only with a second request, which shows that the first one was not merely delayed. */
   async report(host: string, report: HostReport, { listHolds = true }: ReportOptions = {}): Promise<RegisteredHost> {
     const send = (order?: Ordered): Promise<RegisteredHost> =>
-      this.#transport.json('PUT /api/v1/hosts/{host}', {
-        params: { host },
-        body: report,
-        headers: { ...this.#headersOf(order), ...(!listHolds && { 'X-List-Holds': 'false' }) },
-      });
+      this.#checked(
+        'bindings',
+        this.#transport.json('PUT /api/v1/hosts/{host}', {
+          params: { host },
+          body: report,
+          headers: { ...this.#headersOf(order), ...(!listHolds && { 'X-List-Holds': 'false' }) },
+        }),
+      );
     try {
       return await send();
     } catch (error) {
@@ -172,36 +175,47 @@ export class HostsClient {
   }
 
   getVm(host: string, vmId: string, { history }: { readonly history?: boolean } = {}): Promise<HostVm> {
-    return this.#transport.json('GET /api/v1/hosts/{host}/vms/{vm_id}', {
+    const response = this.#transport.json('GET /api/v1/hosts/{host}/vms/{vm_id}', {
       params: { host, vm_id: vmId },
       query: { history },
       headers: this.#headers,
     });
+    return this.#checked('vm', response);
   }
 
   declareVm(host: string, vmId: string, request: HostVmRequest, order?: Ordered): Promise<HostVm> {
-    return this.#transport.json('PUT /api/v1/hosts/{host}/vms/{vm_id}', {
+    const response = this.#transport.json('PUT /api/v1/hosts/{host}/vms/{vm_id}', {
       params: { host, vm_id: vmId },
       body: request,
       headers: this.#headersOf(order),
     });
+    return this.#checked('vm', response);
   }
 
   updateVm(host: string, vmId: string, change: HostVmChange, order?: Ordered): Promise<HostVm> {
-    return this.#transport.json('PATCH /api/v1/hosts/{host}/vms/{vm_id}', {
+    const response = this.#transport.json('PATCH /api/v1/hosts/{host}/vms/{vm_id}', {
       params: { host, vm_id: vmId },
       body: change,
       headers: this.#headersOf(order),
     });
+    return this.#checked('vm', response);
   }
 
   /** Call it only when the host has stopped serving the addresses. @param mac only those of this NIC */
   releaseVm(host: string, vmId: string, mac?: string, order?: Ordered): Promise<HostVm> {
-    return this.#transport.json('DELETE /api/v1/hosts/{host}/vms/{vm_id}', {
+    const response = this.#transport.json('DELETE /api/v1/hosts/{host}/vms/{vm_id}', {
       params: { host, vm_id: vmId },
       query: { mac },
       headers: this.#headersOf(order),
     });
+    return this.#checked('vm', response);
+  }
+
+  /** Another server may answer with success too. An agent must not take that for an empty VM, or for the service's consent. */
+  async #checked<T extends object>(field: keyof T, response: Promise<T | undefined>): Promise<T> {
+    const value = await response;
+    if (typeof value?.[field] === 'object') return value;
+    throw new Unreachable(this.#transport.server, 'the response is not from ippool');
   }
 
   #headersOf({ epoch }: Ordered = {}): Record<string, string> {

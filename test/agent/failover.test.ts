@@ -86,6 +86,8 @@ describe('an agent with several nodes', () => {
     'is loading': answers(503, 'loading'),
     'is overloaded': answers(503, 'overloaded'),
     'is down behind a proxy': answers(502),
+    'is unknown to its proxy': answers(404),
+    'does not know its own name': answers(403, 'foreign_origin'),
   };
   for (const [name, behavior] of Object.entries(FAILURES))
     it(`leaves a node that ${name}, and stays on the next`, async (t) => {

@@ -2,19 +2,10 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import type { TestApp } from '../support/app.ts';
-import { startLan } from './service.ts';
+import { awaitHosts, startLan } from './service.ts';
 import { eventually, Hypervisor, macOf } from './site.ts';
 
 const SERVED = [`${macOf(1)},id:*,10.9.0.2`] as const;
-
-/** Makes the service wait for hosts, as the restore of a backup does. */
-function awaitHosts(app: TestApp, ...names: string[]): void {
-  app.pass(1000);
-  const restored = { networks: ['default'], problems: [], restored_at: app.clock.now };
-  const origin = { at: app.clock.now, actor: 'test', request_id: 'restore' };
-  for (const name of names) app.reducers.apply({ type: 'host_reported', name, ...restored, ...origin });
-}
 
 /** Both agents are off and remember `vm1`, which has moved from `stale` to `current`. The pool is as after a restore, and lacks it. */
 async function start(t: TestContext) {

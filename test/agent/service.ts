@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import type { TestContext } from 'node:test';
 import { Client } from '../../src/client/client.ts';
 import { nodeFetch } from '../../src/client/node-fetch.ts';
-import { type AppOptions, createTestApp } from '../support/app.ts';
+import { type AppOptions, createTestApp, type TestApp } from '../support/app.ts';
 import { seededRandom } from '../support/site.ts';
 
 /** The service in this process, on a port, with tokens and the network `lan`: 10.9.0.2 to 10.9.0.6. */
@@ -24,4 +24,12 @@ export async function startLan(t: TestContext, options: Pick<AppOptions, 'store'
   const admin = clientWith((await clientWith().tokens.create({ name: 'root', role: 'admin' })).secret);
   const tokenOf = async (name: string) => (await admin.tokens.create({ name, role: 'allocator', own: true })).secret;
   return { app, url, admin, clientWith, tokenOf };
+}
+
+/** Makes the service wait for hosts, as the restore of a backup does. */
+export function awaitHosts(app: TestApp, ...names: string[]): void {
+  app.pass(1000);
+  const restored = { networks: ['default'], problems: [], restored_at: app.clock.now };
+  const origin = { at: app.clock.now, actor: 'test', request_id: 'restore' };
+  for (const name of names) app.reducers.apply({ type: 'host_reported', name, ...restored, ...origin });
 }

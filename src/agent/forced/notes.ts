@@ -25,7 +25,7 @@ export async function takeForcedNotes({ folder, book, records, log, now }: Notes
     await records.lock(id, (record) => {
       const running = records.follow(record, runningOnRecord(record, book, now()));
       const macs = record.dhcp.map(({ mac }) => mac);
-      return records.put(withForcedStart(running, at, macs));
+      return records.putDurably(withForcedStart(running, at, macs));
     });
     await folder.removeForced(id);
     log.warn(`VM ${id} was started by force at ${new Date(at).toISOString()}, without the agent`);

@@ -66,8 +66,8 @@ export class ForcedReporter {
 
   async #record(record: VmRecord, start: ForcedStart): Promise<void> {
     const { records, reconciler, now } = this.#options;
-    // A start that the state folder lacks is saved first. Otherwise it would be reported again at each attempt.
-    await records.change(record.id, (current) => current);
+    // Otherwise, the start could be reported again after a crash.
+    if (!records.isSaved(record.id)) return;
     await this.#send(record, start, Math.max(0, now() - start.at) / 1000);
     await records.change(record.id, (current) => withForcedStartReported(current, start));
     // The start may have dropped floating addresses that the VM still has.
@@ -87,8 +87,7 @@ export class ForcedReporter {
       });
     } catch (error) {
       // An older service lacks the route. Only the agent's log has the start then.
-      if (error instanceof ApiError && error.status === 404 && error.code !== 'host_not_found')
-        return { disputed: [], other_host: null };
+      if (error instanceof ApiError && error.code === 'route_not_found') return { disputed: [], other_host: null };
       throw error;
     }
   }

@@ -103,7 +103,7 @@ export class Takeovers implements Peers {
       if (record.isBorrowed || (isRunning && record.state === 'unknown')) return;
       const canPublish = this.#agent.isConnected && this.#areNamesReported;
       if (canPublish) await this.#publish(record, vmid, cluster);
-      if (!this.#claims.has(id) || (isRunning && !canPublish)) return;
+      if (!this.#claims.has(id) || (isRunning && !canPublish) || !this.#agent.records.isSaved(id)) return;
       await this.#agent.reconciler.withdraw();
       await this.#files.shared.remove(cluster.node, 'claim', id);
     });

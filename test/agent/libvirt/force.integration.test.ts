@@ -90,7 +90,7 @@ describe('a forced start without the service', () => {
 });
 
 describe('a forced start', () => {
-  it('gets no floating address if the state folder cannot be written, and is reported later', async (t) => {
+  it('keeps its addresses if the state folder cannot be written, and is reported later', async (t) => {
     const { admin, hv1, audited } = await start(t);
     const floating = { floating: true, ip: '10.9.0.3', nic: 'vip', mac: macOf(2) };
     await admin.allocations.create({ network: 'lan', vm_id: uuidOf(1), host: 'hv1', ...floating });
@@ -99,7 +99,7 @@ describe('a forced start', () => {
     renameSync(folder, `${folder}.away`);
     writeFileSync(folder, '');
     await forceStart(hv1, 1);
-    assert.deepEqual(servedBy(hv1), [IP]);
+    assert.deepEqual(servedBy(hv1), [IP, floating.ip]);
     rmSync(folder);
     renameSync(`${folder}.away`, folder);
     await hv1.hv.agent.reconciler.reconcile(uuidOf(1));

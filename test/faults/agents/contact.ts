@@ -14,6 +14,8 @@ export class Contact {
   /** When each machine was last unable to report. */
   readonly #silentAt = new Map<Machine, number>();
   readonly #caughtUpAt = new Map<Machine, number>();
+  /** When the disk of each machine was last full. */
+  readonly #fullAt = new Map<Machine, number>();
   /** The hardware that an operator has accepted on each machine, until the service accepts it too. */
   readonly #vouched = new Map<Machine, readonly string[]>();
 
@@ -49,10 +51,16 @@ export class Contact {
     return (this.#caughtUpAt.get(machine) ?? -Infinity) >= moment + CATCH_UP_MS;
   }
 
+  /** Whether the agent has also had the time and the space to write all that, which it needs to confirm a hold. */
+  hasWritten(machine: Machine, moment: number): boolean {
+    return this.hasCaughtUp(machine, Math.max(moment, this.#fullAt.get(machine) ?? moment));
+  }
+
   update(): void {
     const { now } = this.#site.stage.time;
     for (const machine of this.#site.machines) {
       const { link, libvirt, run } = machine;
+      if (machine.cache.isFull) this.#fullAt.set(machine, now);
       if (!this.isStranger(machine)) this.#vouched.delete(machine);
       if (!link.isWorking) this.#cutOffAt.set(machine, now);
       else if (!link.isBusy || now > (this.#cutOffAt.get(machine) ?? 0) + 2 * TIMEOUT_MS)

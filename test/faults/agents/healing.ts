@@ -38,6 +38,7 @@ async function repair(site: Site): Promise<void> {
   for (const machine of machines) {
     const { link, libvirt, run } = machine;
     link.weather = 'fine';
+    machine.cache.isFull = false;
     link.deliverStuck();
     if (run) run.writesLeft = Infinity;
     if (machine.isClone) {

@@ -1,5 +1,7 @@
 import type { VmRecord } from '../../../../src/agent/record.ts';
 import type { Folder, Owner, SavedNetworks } from '../../../../src/agent/state-folder.ts';
+import { asOutdated } from '../../../../src/agent/transitions.ts';
+import { PoolError } from '../../../../src/errors.ts';
 
 /** The state folder of an agent. */
 export class Cache {
@@ -9,6 +11,9 @@ export class Cache {
   readonly forced = new Map<string, number>();
   /** The hook leaves no marker unless the folder exists. */
   exists = false;
+  /** Files can still be renamed and removed, and empty ones created. */
+  isFull = false;
+  readonly #outdated = new Set<string>();
   readonly #files = new Map<string, string>();
   /** By their text. The checks read the same records after every commit. */
   readonly #parsed = new Map<string, VmRecord>();
@@ -17,6 +22,7 @@ export class Cache {
     const copy = new Cache();
     copy.exists = this.exists;
     for (const [name, text] of this.#files) copy.#files.set(name, text);
+    for (const name of this.#outdated) copy.#outdated.add(name);
     for (const uuid of this.stopped) copy.stopped.add(uuid);
     for (const [uuid, at] of this.forced) copy.forced.set(uuid, at);
     return copy;
@@ -32,12 +38,26 @@ export class Cache {
   /** @param durably takes the time of a write, during which the agent may crash */
   open(durably: (write: () => void) => Promise<void>): Folder {
     this.exists = true;
-    const write = (name: string, content: object | undefined) => {
+    const write = async (name: string, content: object | undefined) => {
       const text = content && JSON.stringify(content);
-      return durably(() => (text === undefined ? this.#files.delete(name) : this.#files.set(name, text)));
+      if (text !== undefined && this.isFull) throw new PoolError('data_io', 'The disk is full');
+      await durably(() => {
+        this.#outdated.delete(name);
+        if (text === undefined) this.#files.delete(name);
+        else this.#files.set(name, text);
+      });
+    };
+    const readVm = (name: string) => {
+      const record = this.#read<VmRecord>(name)!;
+      return this.#outdated.has(name) ? asOutdated(record) : record;
     };
     return {
-      readVms: () => [...this.#files.keys()].flatMap((name) => (name.startsWith('vms/') ? this.#read(name)! : [])),
+      readVms: () => [...this.#files.keys()].filter((name) => name.startsWith('vms/')).map(readVm),
+      setOutdated: async (id, isOutdated) => {
+        const name = `vms/${id}`;
+        if (isOutdated !== this.#outdated.has(name))
+          await durably(() => (isOutdated ? this.#outdated.add(name) : this.#outdated.delete(name)));
+      },
       readNetworks: () => this.#read<SavedNetworks>('networks'),
       readOwner: () => this.#read<Owner>('machine'),
       writeVm: (id, record) => write(`vms/${id}`, record),

@@ -50,7 +50,7 @@ const failOver: Step = async (cluster, vm, target) => {
 };
 
 const partition: Step = (cluster, _vm, { link, name }) => {
-  link.weather = cluster.stage.random.pick(['refusing', 'refusing', 'silent', 'flaky'] as const);
+  link.weather = cluster.stage.random.pick(['refusing', 'foreign', 'silent', 'flaky'] as const);
   later(cluster, `${name} reaches the service again`, () => (link.weather = 'fine'));
 };
 

@@ -24,6 +24,8 @@ export const CAUSES: Readonly<Record<string, Cause>> = {
   'the VM belongs to another host': (start, site, past) => belongsElsewhere(start.domain.vm.uuid, start, site, past),
   'the service is needed and unavailable': (start, { contact }, past) =>
     contact.isOnItsOwn(start.machine) && !past.isKnown(start, start.nics),
+  'the disk is full and its addresses are new': (start, _, past) =>
+    start.machine.cache.isFull && !past.isUnchanged(start, start.nics),
   'a host has not reported since a restore': (start, site, past) =>
     awaitsReport(site, past) && !past.isKnown(start, start.nics),
   'a backup and a host disagree about its address': isDisputed,
@@ -54,7 +56,7 @@ function belongsElsewhere(id: string, { machine, domain: { vm } }: Start, site: 
       return true;
     const leftAt = past.lastOn(vm, other.host);
     const isHeld = holds.some((hold) => isOwn(hold) && hold.hosts.includes(other.host));
-    return isHeld && leftAt !== undefined && !contact.hasCaughtUp(other, leftAt);
+    return isHeld && leftAt !== undefined && !contact.hasWritten(other, leftAt);
   });
 }
 

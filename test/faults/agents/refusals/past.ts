@@ -36,6 +36,12 @@ export class Past {
     return nics.every((nic) => this.#admissions.get(domain)?.addresses.has(nic));
   }
 
+  /** Whether a VM is known, and has got no further address since. */
+  isUnchanged(spot: Spot, nics: readonly Nic[]): boolean {
+    const known = [...(this.#admissions.get(spot.domain)?.addresses.values() ?? [])];
+    return this.isKnown(spot, nics) && this.#ledger.grantsOf(spot.domain.vm.uuid).every(({ ip }) => known.includes(ip));
+  }
+
   /** Whether the last guest of a domain had a NIC that its host did not serve, and so may have taken any address. */
   ranUnserved({ domain }: Spot): boolean {
     return this.#unserved.has(domain);

@@ -3,8 +3,18 @@ import type { Fetch, FetchInit, FetchResponse } from '../../../../src/client/cli
 import type { Process, Stage } from '../stage.ts';
 import type { Service, ServiceRun } from './service.ts';
 
-/** `refusing` and `silent` are partitions; `flaky` drops, delays, and repeats. */
-export type Weather = 'fine' | 'flaky' | 'refusing' | 'silent';
+/** `refusing` and `silent` are partitions; `flaky` drops, delays, and repeats; with `foreign`, something else answers. */
+export type Weather = 'fine' | 'flaky' | 'refusing' | 'silent' | 'foreign';
+
+/** What a proxy, another server, or the service under an unknown name may answer. */
+const FOREIGN_ANSWERS = [
+  [404, '<html>Not Found</html>'],
+  [403, '<html>Forbidden</html>'],
+  [400, 'The plain HTTP request was sent to HTTPS port'],
+  [403, '{"error":"Host ippool.test is refused","code":"foreign_origin"}'],
+  [404, '{"error":"Route not found","code":"route_not_found"}'],
+  [200, '{}'],
+] as const;
 
 /** As in src/agent/connect.ts; milliseconds. */
 const TIMEOUT_MS = 15_000;
@@ -90,6 +100,12 @@ export class Link {
     const stage = this.#stage;
     if (this.weather === 'refusing') return caller.fail('no route to host');
     if (this.weather === 'silent') return;
+    if (this.weather === 'foreign') {
+      const [status, text] = stage.random.pick(FOREIGN_ANSWERS);
+      stage.note('detail', `${this.#describe(url, sent)} -> ${status} ${text} (foreign)`);
+      const head = { ok: status === 200, status, statusText: '', headers: new Map<string, string>() };
+      return caller.respond({ ...head, body: undefined, text: async () => text });
+    }
     // The service answers an unknown method with 405, as an older one answers the POST.
     const init = this.refusesDigests && isFeed(url) && sent.method === 'POST' ? { ...sent, method: 'PATCH' } : sent;
     const fates = ['dropped', 'unanswered', 'delayed', 'delayed', 'repeated', 'answered late'] as const;
@@ -180,7 +196,8 @@ export class Link {
         await stage.wait(weather() === 'flaky' && stage.chance(0.3) ? stage.between(1, 4000) : 1, process);
         while (weather() === 'silent' && !signal?.aborted) await stage.wait(1000, process);
         waiting.delete(waiter);
-        if (signal?.aborted || weather() === 'refusing') throw new Error('the connection was closed');
+        if (signal?.aborted || ['refusing', 'foreign'].includes(weather()))
+          throw new Error('the connection was closed');
         if (pieces.length > 0) yield Buffer.concat(pieces.splice(0));
         else if (state === 'broken') throw new Error('the connection was reset');
         else if (state !== 'open') return;

@@ -89,6 +89,16 @@ function loseCache(machine: Machine, site: Site): Action {
   });
 }
 
+function fillDisk({ cache, name }: Machine, site: Site): Action {
+  return outage(
+    site,
+    name,
+    () => (cache.isFull = true),
+    `${name}: the disk has space again`,
+    () => (cache.isFull = false),
+  );
+}
+
 function unmount(machine: Machine, site: Site): Action {
   const { libvirt, name } = machine;
   const restartWith = (change: () => void) => () => {
@@ -156,6 +166,14 @@ export const FAULTS: readonly Step[] = [
   weather('flaky network', 5, 'flaky'),
   weather('partition that refuses', 3, 'refusing'),
   weather('partition that is silent', 1.5, 'silent'),
+  weather('foreign answers', 2, 'foreign'),
+  // An agent that cannot write its first file does not start.
+  step(
+    'fill the disk',
+    2.5,
+    machines(({ isOn, cache, run }) => isOn && !cache.isFull && run?.agent?.book.isComplete),
+    fillDisk,
+  ),
   step(
     'deliver late requests',
     2,

@@ -25,6 +25,17 @@ const THEMES: readonly Readonly<Record<string, number>>[] = [
   },
   // After a restore, the backup and a host give one address to different VMs.
   { start: 25, stop: 15, undefine: 15, define: 8, 'back up': 5, 'restore a backup': 6 },
+  // A host cannot write what happens to its VMs, and then loses its memory or the service.
+  {
+    start: 25,
+    stop: 20,
+    migrate: 8,
+    'vm delete': 6,
+    'fill the disk': 20,
+    'crash the agent': 6,
+    'power cut': 4,
+    'foreign answers': 8,
+  },
   // Transient domains vanish, and some of them have been saved.
   {
     'create a transient domain': 25,

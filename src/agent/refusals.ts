@@ -1,0 +1,41 @@
+// The errors by which the service refuses something. Any other error counts as no answer: it may come from a proxy, or concern only the
+// token, the URL, or the health of the service.
+import { ApiError } from '../client/client.ts';
+import type { ErrorCode } from '../errors.ts';
+
+/**
+ * Every release refuses a second guest, another VM's address or MAC, and a clone with this status. It counts whatever the body says,
+ * because some proxies replace the bodies of errors.
+ */
+export const CONFLICT = 409;
+
+/** The other refusals of a VM or of its host. */
+const OF_A_START: ReadonlySet<string> = new Set<ErrorCode>([
+  'allocation_not_found',
+  'invalid_address',
+  'pool_exhausted',
+  'forbidden',
+  'host_not_found',
+]);
+
+/** The other refusals of an address. An older service also refuses a hold as an invalid request. */
+const OF_AN_ADDRESS: ReadonlySet<string> = new Set<ErrorCode>([
+  'allocation_not_found',
+  'invalid_address',
+  'invalid_request',
+  'network_not_found',
+]);
+
+/** Whether a VM must not start from the cache. */
+export function refusesStart(error: ApiError): boolean {
+  const { status, code, details } = error;
+  const isAboutNic = code === 'invalid_request' && /^(nics|networks)\b/.test(String(details.field));
+  return status === CONFLICT || OF_A_START.has(code) || isAboutNic;
+}
+
+/** Whether the service has decided against an address that the agent registers again, or asks it to hold. */
+export function refusesAddress(error: unknown): error is ApiError {
+  if (!(error instanceof ApiError)) return false;
+  const { status, code } = error;
+  return status === CONFLICT ? code !== 'conflict' && code !== 'host_conflict' : OF_AN_ADDRESS.has(code);
+}
