@@ -40,6 +40,7 @@ export class Nftables {
       routerIps: new Set<string>(),
       routerMacs: new Set<string>(),
       macs: new Set<string>(),
+      liveMacs: new Set<string>(),
       runningIps: new Set<string>(),
     };
     await this.#run(replacementOf({ zones: new Map([[zone.id, zone]]), ports: new Map() }), '--check');

@@ -32,6 +32,8 @@ export interface Zone {
   /** The MACs of the NICs that get their IPv4 addresses from that server. */
   readonly routerMacs: ReadonlySet<string>;
   readonly macs: ReadonlySet<string>;
+  /** Those of them whose owners have a guest on this host. */
+  readonly liveMacs: ReadonlySet<string>;
   /** The addresses whose owners are known to run on this host. */
   readonly runningIps: ReadonlySet<string>;
 }
@@ -68,6 +70,12 @@ export function zoneOf(id: string, segment: Segment, records: readonly VmRecord[
     isEnforced: binding.filter === 'enforce',
     ...guardedIn(segment, owners),
     macs: new Set(owners.flatMap(entriesOf).map(({ mac }) => mac)),
+    liveMacs: new Set(
+      owners
+        .filter(isLive)
+        .flatMap(entriesOf)
+        .map(({ mac }) => mac),
+    ),
     runningIps: new Set(running.flatMap(entriesOf).map(({ ip }) => ip)),
   };
 }
@@ -116,7 +124,10 @@ export function rulesOf(port: Port, zone: Zone, record: VmRecord): PortRules | u
   const needless = needlessHolds(record);
   const held = view.held.filter(({ id }) => !needless.includes(id));
   const macs = [...view.vm.nics, ...dhcp, ...retired].flatMap(({ mac }) => mac ?? []);
-  if (zone.macs.has(port.mac) && !macs.includes(port.mac)) return { ...port, ips: [], macs: [] };
+  if (zone.macs.has(port.mac) && !macs.includes(port.mac)) {
+    // A user who forces the start accepts the shared MAC, which harms nobody while its owner is stopped.
+    return record.isForced && !zone.liveMacs.has(port.mac) ? undefined : { ...port, ips: [], macs: [] };
+  }
   // A clone that is configured with the address of its original gets no allocation, so the service says nothing about it.
   const isClone = !view.filter && macs.length === 0 && port.staticIps?.some((ip) => zone.runningIps.has(ip));
   if (isClone) return { ...port, ips: [], macs: [] };
