@@ -109,6 +109,12 @@ export class Guests {
     return view?.vm.nics.flatMap((nic) => (nic.mac === mac ? nic.addresses.map(({ ip }) => ip) : [])) ?? [];
   }
 
+  /** Whether an address may be allocated to a NIC although this node does not know it, as after its former node was declared dead. */
+  mayOwn(id: string, { mac, binding }: BoundNic, ip: string): boolean {
+    const place = { vrf: binding.vrf ?? DEFAULT_VRF, ip };
+    return this.addressesOf(id, mac).length === 0 && this.#agent.book.isAllocated(place);
+  }
+
   /** During an outage of the service: the static addresses of a port that are not known to be taken or refused. */
   undecidedIps(id: string, { staticIps = [], binding }: GuestPort): string[] {
     const { isConnected, book } = this.#agent;

@@ -183,7 +183,7 @@ export class HookCalls {
       // If the service refused a static address, a guest with other addresses would not be taken from their host.
       const isNew = !loan && !this.#agent.vms.get(guest.id);
       const served = await (isNew
-        ? withStaticAddresses(this.guests, guest, start).catch(() => start(guest))
+        ? withStaticAddresses(this.guests, guest, start, { isForced: true }).catch(() => start(guest))
         : start(guest));
       // A forced start must succeed even if the record cannot be written.
       await this.guests.remember(guest.id, guest.config).catch(() => undefined);

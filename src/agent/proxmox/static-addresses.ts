@@ -29,12 +29,17 @@ export async function withStaticAddresses<T>(
   guests: Guests,
   guest: Guest,
   serve: (guest: Guest) => Promise<T>,
+  { isForced = false } = {},
 ): Promise<T> {
   const nics = guest.nics.map((nic) => ({ ...nic, ips: unallocatedIps(guests, guest, nic) }));
+  const refuseRival = (nic: BoundNic, ip: string) => {
+    const rival = guests.inventory.findRival(guest.id, ip, nic.binding.vrf);
+    if (rival) throw staticError(guest, nic, ip, `${rival.kind} ${rival.vmid} on ${rival.host} has too`);
+  };
   for (const nic of nics) {
     for (const ip of nic.ips) {
-      const rival = guests.inventory.findRival(guest.id, ip, nic.binding.vrf);
-      if (rival) throw staticError(guest, nic, ip, `${rival.kind} ${rival.vmid} on ${rival.host} has too`);
+      // The service gives an allocated address only to its owner, but a forced start would hide its refusal.
+      if (isForced || !guests.mayOwn(guest.id, nic, ip)) refuseRival(nic, ip);
       if (!isOnBridge(guests, nic, ip))
         throw staticError(guest, nic, ip, `is not in ${guests.networksOf(nic.binding).join(' or ')}`);
     }
@@ -48,6 +53,7 @@ export async function withStaticAddresses<T>(
     const requested = nics.flatMap((nic) => nic.ips.map((ip) => ({ nic, ip })));
     const refused = requested.find(({ ip }) => ip === error.details.ip) ?? requested[0];
     if (!refused) throw error;
+    refuseRival(refused.nic, refused.ip);
     guests.refusedIps.set(guest.id, refused.ip);
     const link =
       error.code === 'address_taken'

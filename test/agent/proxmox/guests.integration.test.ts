@@ -187,6 +187,21 @@ describe('with the hookscript alone', () => {
     assert.deepEqual([await ips(100), await count()], ['10.9.0.5', 1]);
   });
 
+  it('a VM starts after the death of its node, although a stopped clone has its static address', async (t) => {
+    const { admin, pve1, pve2, roots, get, ips, count } = await start(t, { all_guests: false });
+    const configOf = (number: number) => vm(number, `${HOOK}name: web${number}\nipconfig0: ip=10.9.0.5/29\n`);
+    pve1.root.define(100, configOf(1));
+    await pve1.preStart(100);
+    await pve1.host.stop();
+    await admin.hosts.declareDead('pve1', { force: true });
+    for (const root of roots) for (const number of [1, 2]) root.define(99 + number, configOf(number), 'pve2');
+    await pve2.restart('reconnect');
+    await pve2.pass();
+    await assert.rejects(pve2.preStart(101), /VM 100 on pve2 has too/);
+    await pve2.preStart(100);
+    assert.deepEqual([await ips(100), (await get(100)).host, await count()], ['10.9.0.5', 'pve2', 1]);
+  });
+
   it('a VM that loses its UUID and its hookscript keeps its address, also on another node', async (t) => {
     const { pve1, pve2, roots, get, ips } = await start(t, { all_guests: false });
     pve1.root.define(100, vm(1, HOOK));
