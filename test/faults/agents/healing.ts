@@ -5,6 +5,7 @@ import type { Machine } from './host/machine.ts';
 import * as lifecycle from './libvirt/lifecycle.ts';
 import type { Vm } from './profile.ts';
 import { attendToHosts, follow, isStranded } from './remedies.ts';
+import type { Weather } from './service/link.ts';
 import type { Site, Spot } from './site.ts';
 import { type Action, perform } from './steps/step.ts';
 import { launch, virsh } from './steps/users.ts';
@@ -26,7 +27,7 @@ export async function heal(site: Site): Promise<void> {
   await shutDown(site);
   await settle(site);
   await startAll(site);
-  await startFromCache(site);
+  await startFromCache(site, 'foreign');
   await reconnect(site);
 }
 
@@ -163,8 +164,8 @@ function hasLearned({ guests }: Site, { host, run }: Machine, vmId: string, ip: 
   );
 }
 
-/** Restarts the VMs that run where the pool has them, while the service is down. */
-async function startFromCache(site: Site): Promise<void> {
+/** Restarts the VMs that run where the pool has them, while the service is down. A proxy may answer in its place. */
+async function startFromCache(site: Site, weather: Weather = 'fine'): Promise<void> {
   const { stage, service } = site;
   const isKnown = ({ machine, domain: { vm, persistent, snapshots } }: Spot) => {
     const grants = service.ledger.grantsOf(vm.uuid).filter(({ host }) => host === machine.host);
@@ -176,12 +177,14 @@ async function startFromCache(site: Site): Promise<void> {
   const known = site.guests.filter(isKnown);
   if (known.length === 0 || stage.failure) return;
   await act(site, 'crash the service', { text: '', run: () => service.crash() });
+  for (const { link } of site.machines) link.weather = weather;
   const restart = async (spot: Spot) => {
     await act(site, 'stop', virsh(spot, lifecycle.stop));
     const outcome = await act(site, 'start from the cache', virsh(spot, lifecycle.start));
     if (outcome !== 'done') stage.fail('no start from the cache', `${describe(spot)}: ${outcome}`, spot.domain.vm.name);
   };
   await Promise.all(known.map(restart));
+  for (const { link } of site.machines) link.weather = 'fine';
   await service.start();
 }
 
