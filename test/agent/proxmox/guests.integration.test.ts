@@ -147,8 +147,14 @@ describe('with the hookscript alone', () => {
     assert.deepEqual([all.available_ips, all.utilization_percent, all.first_available], [0, 100, null]);
     assert.equal((await admin.summary()).levels.at(-1).networks, 1);
     const { secret } = await admin.tokens.create({ name: 'monitor', role: 'viewer' });
-    const metrics = await fetch(`${url}/metrics`, { headers: { Authorization: `Bearer ${secret}` } });
-    assert.match(await metrics.text(), /cidr="10\.9\.0\.0\/29",family="4",state="free"} 0$/m);
+    const read = async (path: string) =>
+      (await fetch(`${url}${path}`, { headers: { Authorization: `Bearer ${secret}` } })).text();
+    assert.match(await read('/metrics'), /cidr="10\.9\.0\.0\/29",family="4",state="free"} 0$/m);
+    assert.doesNotMatch(await read('/api/v1/networks?stats=true&has_room=true'), /10\.9\.0\.0\/29/);
+    const { id } = await admin.networks.add({ cidr: '10.7.0.0/29' });
+    await admin.allocations.create({ network: id, vm_id: 'half', count: 3 });
+    const [fullest] = JSON.parse(await read('/api/v1/networks?stats=true&tree=true&sort=-utilization_percent'));
+    assert.equal(fullest.name, 'lan');
   });
 
   it('an older service is told which static address it does not protect', async (t) => {
