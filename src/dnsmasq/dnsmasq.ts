@@ -1,3 +1,11 @@
+/*
+ * This folder makes a dnsmasq serve DHCP and DNS for a list of addresses, each an `Entry` (`entry.ts`). It never starts dnsmasq.
+ *
+ * `Files` (`files.ts`) turns the entries into files, after `mac-claims.ts` and `name-claims.ts` have resolved competing MACs and names.
+ * `Dnsmasq.sync` writes the changed files, reloads dnsmasq if necessary, confirms with a DNS query that it has read them (`datagrams.ts`),
+ * and releases stale leases. `Keeper` (`keeper.ts`) schedules and retries the syncs.
+ */
+
 import { accessSync, closeSync, constants, existsSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { PoolError } from '../errors.ts';
@@ -40,7 +48,7 @@ interface Server {
   readonly answer: Buffer;
 }
 
-/** Where a running dnsmasq has its ranges from: our configuration file as it is or as it was, or the files of another program. */
+/** Where a running dnsmasq got its ranges: from our current configuration file, an earlier version of it, or another program's files. */
 type Source = 'current' | 'outdated' | 'foreign';
 
 /** What this host needs before it serves all of a subnet: another netmask on the bridge, or a restart of dnsmasq. */
@@ -53,11 +61,11 @@ interface Coverage {
 interface LeaseFile {
   readonly text: string;
   readonly leases: readonly Lease[];
-  /** By address. */
+  /** The expiry of each lease, by address. */
   readonly expiries: ReadonlyMap<string, string>;
 }
 
-/** Keeps a dnsmasq that somebody else runs in step with a list of entries: change {@link files}, and then call {@link sync}. */
+/** Keeps an externally managed dnsmasq in step with a list of entries. Change {@link files}, and then call {@link sync}. */
 export class Dnsmasq {
   readonly files: Pick<Files, 'get' | 'nameFaultAt' | 'set' | 'replace' | 'configPath'>;
   readonly #files: Files;
@@ -67,7 +75,7 @@ export class Dnsmasq {
   readonly #leasesFile: string;
   readonly #lock: number;
   readonly #restartCommand: string | undefined;
-  /** The addresses whose leases are out of date, each with its former MAC, until dnsmasq has followed. */
+  /** The addresses whose leases are out of date, each with its former MAC. An address stays here until dnsmasq has applied the change. */
   readonly #changed = new Map<string, string | undefined>();
   #needsReload = false;
   /** Whether a name has been removed or replaced since the last reload. */
@@ -75,10 +83,10 @@ export class Dnsmasq {
   #staticConflicts: readonly MacConflict[] = [];
   /** Whether dnsmasq has confirmed everything, and its leases have been checked since. */
   #isSettled = false;
-  /** The subnets when dnsmasq last confirmed. One that has been removed since may have leases to release. */
+  /** The subnets at dnsmasq's last confirmation. A subnet that has been removed since then may still have leases to release. */
   #formerSubnets: readonly Subnet[] = [];
   #unreached: readonly Cidr[] = [];
-  /** Those of the unreached subnets that dnsmasq will reach by itself, when a guest starts. */
+  /** The unreached subnets in which this host's address is still tentative. dnsmasq will reach them by itself when a guest starts. */
   #idle: readonly Cidr[] = [];
   /** The CIDRs of the subnets whose ranges the running dnsmasq has read. */
   #loaded: ReadonlySet<string> = new Set();
@@ -129,10 +137,10 @@ export class Dnsmasq {
   }
 
   /**
-   * Resolves when dnsmasq serves everything that was set before this call. Calls that arrive during one pass share the next one,
-   * and with it one reload.
+   * Resolves when dnsmasq serves everything that was set before this call. Calls that arrive during a pass share the next pass, and so a
+   * single reload.
    *
-   * @returns what has prevented that, with the remedy; undefined: nothing. The next call does the remaining work
+   * @returns undefined on success, or else the problem and its remedy. The next call does the remaining work
    */
   sync(): Promise<string | undefined> {
     this.#next ??= this.#last.then(async () => {
@@ -158,7 +166,7 @@ export class Dnsmasq {
     return this.#unreached.filter((cidr) => !this.#idle.includes(cidr)).map(formatCidr);
   }
 
-  /** For each subnet. */
+  /** Returns, for each subnet, what this host still needs in order to serve all of it. */
   get coverage(): Coverage[] {
     const addresses = readOwnAddresses();
     return this.#files.subnets.map((subnet) => {
@@ -190,7 +198,7 @@ export class Dnsmasq {
     return this.#isServing;
   }
 
-  /** Whether its process exists now. */
+  /** Whether the dnsmasq process exists now. */
   get isRunning(): boolean {
     return findDnsmasq(this.#pidFile) !== undefined;
   }
@@ -200,7 +208,7 @@ export class Dnsmasq {
     return this.#isSilent;
   }
 
-  /** Whether no files were ever written. */
+  /** Whether our configuration file has not been written yet. */
   get isNew(): boolean {
     return !existsSync(this.#files.configPath);
   }
@@ -210,7 +218,7 @@ export class Dnsmasq {
     return this.#readLeases().expiries;
   }
 
-  /** The IPv4 leases. Those of IPv6 have no MAC. */
+  /** Returns the IPv4 leases. IPv6 leases are left out, because they have no MAC. */
   leases(): { ip: string; mac: string; expiry: string }[] {
     const { leases, expiries } = this.#readLeases();
     return leases.flatMap((lease) =>
@@ -230,7 +238,7 @@ export class Dnsmasq {
     closeSync(this.#lock);
   }
 
-  /** @returns why dnsmasq does not serve all entries, although it has forgotten the removed ones */
+  /** Writes the files, and waits for dnsmasq. @returns a problem that affects current entries, but leaves no removed entry served */
   async #pass(): Promise<string | undefined> {
     // Subnets that are set during this pass may not be in the files yet.
     const written = this.#files.subnets;
@@ -275,13 +283,13 @@ export class Dnsmasq {
       : ` with: ${this.#restartCommand}`;
   }
 
-  /** A process reads its configuration only when it starts. */
+  /** Caches the configuration by process ID, because dnsmasq reads it only when it starts. */
   #configurationOf(pid: number): Configuration {
     if (this.#lastRead?.pid !== pid) this.#lastRead = { pid, configuration: configurationOf(pid) };
     return this.#lastRead.configuration;
   }
 
-  /** Reads the files again, because what matters is the next start of dnsmasq. */
+  /** Whether dnsmasq has a `servers-file` besides ours. It bypasses the cached configuration, because the answer is for the next start. */
   #hasOtherServersFile(): boolean {
     const pid = findDnsmasq(this.#pidFile);
     if (pid === undefined) return this.isNew && systemConfiguration().serverFiles.length > 0;
@@ -306,7 +314,7 @@ export class Dnsmasq {
     this.#hasDroppedName = false;
   }
 
-  /** Each text ends with the advice to restart dnsmasq. */
+  /** Describes a fault in dnsmasq's configuration, if there is one. Each text ends with the advice to restart dnsmasq. */
   #misconfiguration({ files, ranges }: Configuration, source: Source): string | undefined {
     const { configPath, tagsPath, subnets } = this.#files;
     for (const { cidr } of subnets) {
@@ -331,7 +339,7 @@ export class Dnsmasq {
     if (ip !== undefined) this.#changed.set(ip, this.#changed.get(ip) ?? formerMac);
   };
 
-  /** Waits until dnsmasq has read the files, and only then releases stale leases: before, their clients could take them again. */
+  /** Waits until dnsmasq has read the files, and then releases stale leases. If released earlier, their clients could get them again. */
   async #settle(pid: number): Promise<void> {
     const { subnets } = this.#files;
     const cidrs = subnets.map(({ cidr }) => cidr);
@@ -360,7 +368,7 @@ export class Dnsmasq {
     this.#isSettled = this.#unreached.length === 0;
   }
 
-  /** The leases of addresses that have changed, and those that another client holds on one of our addresses. */
+  /** Returns the leases of changed addresses, and the leases that a client with the wrong MAC holds on one of our addresses. */
   async #staleLeases(server: string): Promise<Lease[]> {
     // dnsmasq rewrites the file in place, so one read may miss leases.
     const first = this.#readLeases();
@@ -376,7 +384,10 @@ export class Dnsmasq {
     return [...stale.values()];
   }
 
-  /** dnsmasq rewrites its file in place, so this reads the file both before and after an answer of dnsmasq. */
+  /**
+   * Returns a lookup for the expiry of an entry's lease. dnsmasq rewrites the lease file in place, so one read may miss leases; this reads
+   * it both before and after a round trip to dnsmasq.
+   */
   async #leaseEnds(): Promise<(entry: Entry) => number> {
     const first = this.#readLeases();
     // A later step of the pass reports a dnsmasq that does not answer.
@@ -406,7 +417,7 @@ async function ownGatewayOf(subnet: Subnet): Promise<string | undefined> {
   return single && localAddressIn(single);
 }
 
-/** Asks dnsmasq in each subnet. Of two equal subnets, only the last one is returned. */
+/** Queries dnsmasq in each subnet, and returns the addresses that answer. Of two subnets with the same CIDR, only the last is used. */
 async function findServers(subnets: readonly Subnet[]): Promise<Server[]> {
   const servers: Server[] = [];
   for (const subnet of new Map(subnets.map((each) => [formatCidr(each.cidr), each])).values()) {

@@ -27,7 +27,7 @@ import { tagsText } from './tags.ts';
 export interface Change {
   /** The address whose lease is out of date, if there is one. */
   readonly ip?: string;
-  /** The MAC that was served the address until now. */
+  /** The MAC to which DHCP has offered the address until now. */
   readonly formerMac?: string | undefined;
   /** dnsmasq reads a new file by itself, but forgets DHCP lines and options only when it reloads. */
   readonly needsReload?: boolean;
@@ -40,7 +40,7 @@ interface FileSurroundings extends Surroundings {
   readonly hasOtherServersFile: () => boolean;
 }
 
-/** The new text of a file; undefined: it is removed. */
+/** The new text of a file, or undefined if the file is to be removed. */
 interface Edit {
   readonly folder: Folder;
   readonly key: string;
@@ -67,7 +67,7 @@ export class Files {
   readonly #hosts: Folder;
   readonly #options: Folder;
   #subnets: readonly Subnet[] = [];
-  /** The CIDRs that have a file of options, but are no longer those of a subnet. */
+  /** The CIDRs that still have a file of options, but no longer belong to a subnet. */
   #formerCidrs: readonly Cidr[] = [];
   #domains = new Domains();
   readonly #claims = new NameClaims();
@@ -79,11 +79,11 @@ export class Files {
   #isAllDirty = true;
   #needsScan = true;
   #unwritten: readonly string[] = [];
-  /** As of the last scan. */
+  /** Whether the last scan found that dnsmasq has a `servers-file` besides ours. */
   #hasOtherServersFile = false;
   #resolverFamilies: readonly Cidr['family'][] = [];
 
-  /** @param dir absolute */
+  /** @param dir an absolute path */
   constructor(dir: string, own: OwnFiles, surroundings: FileSurroundings) {
     this.#surroundings = surroundings;
     this.#dir = dir;
@@ -109,12 +109,12 @@ export class Files {
     );
   }
 
-  /** As of the last {@link write}. */
+  /** The DNS names, as of the last {@link write}. */
   get names(): Pick<NameClaims, 'size' | 'ofOneFamily'> {
     return this.#claims;
   }
 
-  /** As of the last {@link write}. */
+  /** The MAC conflicts, as of the last {@link write}. */
   get conflicts(): MacConflict[] {
     return this.#macs.conflicts;
   }
@@ -124,12 +124,12 @@ export class Files {
     return this.#unwritten;
   }
 
-  /** @param hosts the static hosts that dnsmasq has from elsewhere */
+  /** Finds the entries that conflict with `hosts`, the static hosts that dnsmasq has from other sources. */
   conflictsWith(hosts: readonly string[]): MacConflict[] {
     return staticHostConflicts(hosts, this.#macs);
   }
 
-  /** See {@link NameClaims.faultOf}. An address that waits for a {@link write} has none. */
+  /** See {@link NameClaims.faultOf}. Returns undefined for an address whose changes are still waiting for a {@link write}. */
   nameFaultAt(ip: string, own: readonly string[]): NameFault | undefined {
     const entry = this.#isAllDirty || this.#dirty.has(ip) ? undefined : this.#entries.get(ip);
     return entry && this.#claims.faultOf(entry, own);
@@ -139,7 +139,7 @@ export class Files {
     return this.#entries.get(ip);
   }
 
-  /** @param entry undefined: the address is not served */
+  /** Sets the entry of an address. An undefined entry stops serving the address. */
   set(ip: string, entry: Entry | undefined): void {
     if (entry) this.#entries.set(ip, entry);
     else this.#entries.delete(ip);
@@ -154,7 +154,7 @@ export class Files {
     this.#isAllDirty = true;
   }
 
-  /** Leaves out the default resolvers of the families for which dnsmasq has its own, because our tagged option would override those. */
+  /** Omits our default resolvers for the families in which dnsmasq is configured with its own, which our tagged option would override. */
   omitDefaultResolvers(families: readonly Cidr['family'][]): void {
     this.#isAllDirty ||= families.join() !== this.#resolverFamilies.join();
     this.#resolverFamilies = families;
@@ -254,7 +254,7 @@ export class Files {
     if (readIfExists(this.tagsPath) !== tags) writeNoticed(this.tagsPath, tags);
     if (!existsSync(this.localNamesPath)) writeNoticed(this.localNamesPath, '');
     for (const folder of [this.#dhcp, this.#hosts, this.#options]) {
-      // A running dnsmasq does not watch a new folder. A new configuration file shows that it needs a restart.
+      // A running dnsmasq does not watch a new folder. Rewriting the configuration file makes us report that it needs a restart.
       if (folder.create()) writeNoticed(this.configPath, this.#configAfter(readIfExists(this.configPath)));
       if (await folder.scan()) this.#isAllDirty = true;
     }
@@ -263,8 +263,8 @@ export class Files {
   }
 
   /**
-   * dnsmasq does not start with two `servers-file` settings, and we may not see all of its configuration. So only a new file gets that
-   * line, and an existing one at most keeps it.
+   * Returns the new text of the configuration file. dnsmasq does not start with two `servers-file` settings, and we may not see all of its
+   * configuration. So that line is written to a new file, but never added to an existing file.
    */
   #configAfter(current: string | undefined): string {
     const line = serversFileLine(this.localNamesPath);
@@ -272,7 +272,10 @@ export class Files {
     return configText(this.#dir, this.#subnets, this.#own) + (hasLine ? line : '') + includeLine(this.tagsPath);
   }
 
-  /** The file of an earlier release lacks the tags. It stays until they are needed, so that an upgrade needs no restart of dnsmasq. */
+  /**
+   * Updates the configuration file. A file from an earlier release does not include the tags, and is left unchanged until they are needed,
+   * so that an upgrade needs no restart of dnsmasq.
+   */
   #updateConfig(): void {
     const current = readIfExists(this.configPath);
     if (current === configText(this.#dir, this.#subnets, this.#own) && !this.needsTags) return;
@@ -309,7 +312,10 @@ export class Files {
     return text === this.#options.get(ip) ? [] : [{ folder: this.#options, key: ip, text }];
   }
 
-  /** Until its restart, dnsmasq selects the options by the former CIDR. Without them, it would announce itself as the router. */
+  /**
+   * Returns the options for a subnet's former CIDR. Until it restarts, dnsmasq selects options by that CIDR, and without any it would
+   * announce itself as the router.
+   */
   #formerOptions(cidr: Cidr): string | undefined {
     const [subnet, another] = this.#subnets.filter((each) => overlaps(each.cidr, cidr));
     if (!subnet) return undefined;
@@ -358,9 +364,9 @@ export class Files {
 }
 
 /**
- * The key of the file that has the name of an address. A changed file costs dnsmasq its size times the number of all names, and a
- * reload the square of the number of files. So 16 neighbors share a file, and a /64 has at most 1024 files, however its addresses are
- * scattered.
+ * Returns the key of the file that holds the names of an address. For dnsmasq, the cost of a changed file is its size times the number of
+ * all names, and the cost of a reload is the square of the number of files. So 16 neighboring addresses share a file, and a /64 has at most
+ * 1024 files, however its addresses are scattered.
  */
 function blockOf(ip: string): string {
   const address = parseAddress(ip);

@@ -15,7 +15,7 @@ import { parseAddress } from '../net/address.ts';
 import { parseCidr } from '../net/cidr.ts';
 
 const PREFIX = 'ippool-';
-/** The files are tiny, so synchronous calls are cheapest. Other work gets a turn after this many. */
+/** Yield to the event loop after this many files. The files are tiny, so synchronous calls are cheapest. */
 export const FILES_PER_TURN = 32;
 
 /**
@@ -43,7 +43,7 @@ export class Folder {
     return this.#texts.get(key);
   }
 
-  /** Creates the folder if it is missing. @returns whether it was */
+  /** Creates the folder if it is missing. @returns whether it was created */
   create(): boolean {
     return createFolder(this.#path);
   }
@@ -67,7 +67,11 @@ export class Folder {
     return isChanged;
   }
 
-  /** @param text undefined: remove the file @returns whether the file has changed */
+  /**
+   * Writes a file if its text has changed, or removes it if `text` is undefined.
+   *
+   * @returns whether the file has changed
+   */
   set(key: string, text: string | undefined, write = writeNoticed): boolean {
     if (text === this.#texts.get(key)) return false;
     write(join(this.#path, PREFIX + key.replace('/', '_')), text);
@@ -84,15 +88,15 @@ export function createFolder(path: string): boolean {
   return isNew;
 }
 
-/** Replaces a file atomically, and dnsmasq reads it at once. @param text undefined: remove the file */
+/** Replaces a file atomically, so that dnsmasq notices and reads it at once. An undefined `text` removes the file. */
 export function writeNoticed(path: string, text: string | undefined): void {
   if (text === undefined) rmSync(path, { force: true });
   else withTemporary(path, text, (temporary) => renameSync(temporary, path));
 }
 
 /**
- * The same, but dnsmasq reads the file only at its next reload, which must follow: the file is missing for a moment. dnsmasq watches
- * for writes, removals, and new names from a rename, but not for links.
+ * Like {@link writeNoticed}, but dnsmasq reads the file only at its next reload. A reload must follow, because the file is missing for a
+ * moment. This works because dnsmasq watches for writes, removals, and new names from a rename, but not for new hard links.
  */
 export function writeUnnoticed(path: string, text: string | undefined): void {
   const former = hidden(path, 'old');
@@ -123,7 +127,7 @@ function withTemporary(path: string, text: string, place: (temporary: string) =>
   }
 }
 
-/** dnsmasq ignores names that begin with a dot. */
+/** Returns the path of a temporary file that dnsmasq ignores, because its name begins with a dot. */
 function hidden(path: string, extension: string): string {
   return join(dirname(path), `.${basename(path)}.${extension}`);
 }

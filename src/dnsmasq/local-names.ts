@@ -3,20 +3,20 @@ import type { Configuration } from './configuration.ts';
 import type { Files } from './files.ts';
 import { isDiskFull, readIfExists, writeNoticed } from './folder.ts';
 
-/** Some earlier versions would also stop forwarding the names below a listed one. */
+/** The minimum minor version of dnsmasq. Some earlier versions would also stop forwarding the subdomains of a listed name. */
 const MIN_VERSION = 90;
-/** A reload waits for one more idle pass for this many names, because its cost grows with them. */
+/** The list's update is delayed by one idle pass for every this many names, because the cost of the reload grows with the names. */
 const NAMES_PER_PASS = 50;
 
 /**
- * Keeps dnsmasq from forwarding the AAAA query for a name that has only IPv4 addresses, and the reverse. It lists these names one by one,
- * because the upstream server may have others in the same domain. dnsmasq reads the list only when it reloads, so the list follows the
- * names after a while.
+ * Keeps dnsmasq from forwarding the AAAA query for a name that has only IPv4 addresses, and the reverse. The names are listed one by one,
+ * because the upstream server may have other names in the same domain. dnsmasq reads the list only when it reloads, so the list is updated
+ * with a delay.
  */
 export class LocalNames {
   readonly #path: string;
   readonly #files: Pick<Files, 'names' | 'subnets'>;
-  /** How many idle passes there have been since the list may have become outdated; undefined: it is current. */
+  /** The number of idle passes since the list may have become outdated, or undefined if the list is current. */
   #waited: number | undefined;
 
   constructor(files: Pick<Files, 'names' | 'subnets' | 'localNamesPath'>) {
@@ -61,7 +61,7 @@ export class LocalNames {
     const isListed = (name: string) =>
       name.includes('.') && !apexes.has(name) && !ruledDomains.some((domain) => isInDomain(name, domain));
     const listed = names.ofOneFamily().filter(isListed).sort();
-    // The second line sends the names below it to the usual servers again.
+    // The second line restores forwarding to the usual servers for the name's subdomains.
     return listed.map((name) => `server=/${name}/\nserver=/*.${name}/#\n`).join('');
   }
 }
