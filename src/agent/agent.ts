@@ -1,3 +1,13 @@
+/*
+ * The agent runs on each hypervisor. It gets each VM's addresses from the service, serves them through dnsmasq, and caches them so that
+ * known VMs can start while the service is unreachable.
+ *
+ * The central type is `VmRecord` (`record.ts`), which is stored by `records.ts` and changed by the functions in `transitions.ts`. A
+ * record's *view* is the service's description of the VM, and its *entries* are the addresses that dnsmasq serves. A *binding* in the
+ * settings connects a bridge or libvirt network to ippool's networks. To follow a start, read `starts.ts`; for later changes, read
+ * `known-vms.ts` (from the hypervisor) and `reconciler.ts` (with the service). The diagram at `Agent` shows how the parts are connected.
+ */
+
 import type { Client } from '../client/client.ts';
 import { Dnsmasq } from '../dnsmasq/dnsmasq.ts';
 import type { Log } from '../dnsmasq/keeper.ts';
@@ -44,20 +54,20 @@ interface AgentOptions {
   readonly now: () => number;
   /** Whether a hypervisor reports its VMs and calls {@link KnownVms.inspect}. Otherwise, the agent knows nothing about guests. */
   readonly hasHypervisor: boolean;
-  /** See {@link ./machine.ts}. */
+  /** The marks that identify this machine; see {@link ./machine.ts}. */
   readonly machine?: readonly string[];
   /** Where the port filter keeps its rules. Undefined if no binding has a filter. */
   readonly table?: Table | undefined;
-  /** For the agent's other tables. */
+  /** Runs nft for the agent's other tables. */
   readonly nft?: Nft | undefined;
-  /** For a simulation: instead of the real folder, dnsmasq, and network interfaces. */
+  /** A simulation sets these four options to replace the real folder, dnsmasq, and network interfaces. */
   readonly folder?: Folder;
   readonly dnsmasqOf?: (binding: Binding) => DhcpServer;
   readonly ports?: () => readonly Port[];
   readonly ownAddresses?: () => readonly string[];
 }
 
-/** What is opened before the agent is made. */
+/** The parts that are opened before the agent is constructed. */
 interface Parts {
   readonly folder: Folder;
   readonly book: AddressBook;
@@ -184,7 +194,7 @@ export class Agent {
     return this.#status.local();
   }
 
-  /** The files of dnsmasq stay, so guests keep renewing their leases. */
+  /** Stops the agent. The files of dnsmasq stay, so guests keep renewing their leases. */
   async close(): Promise<void> {
     this.#stopped.abort();
     this.reconciler.close();
@@ -205,7 +215,7 @@ export class Agent {
     const contacted = new AbortController();
     void this.#follower.start().then(() => contacted.abort());
     await sleep(FIRST_CONTACT_MS, contacted.signal);
-    // Without the pool and the cache, existing files are the best that running guests have.
+    // Without data from the pool or the cache, leave dnsmasq's existing files alone, because running guests depend on them.
     const known = this.book.segments.filter((segment) => this.book.isRemembered || segment.isNew);
     await Promise.all(known.map(({ keeper }) => keeper.start()));
     const { signal } = this.#stopped;

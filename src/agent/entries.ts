@@ -2,9 +2,9 @@
 import type { DhcpEntry } from '../api/schemas/hosts.ts';
 import { includes, isAllocated, isGuarded, isLive, type ServedEntry, type VmRecord } from './record.ts';
 
-/** The entries that the pool lacks without having taken them away, for example after the restore of a backup. */
+/** Returns the served entries that the pool has lost rather than taken away, for example after a backup was restored. */
 export function lostOf({ view, dhcp, epoch, state, hasDeparted }: VmRecord): ServedEntry[] {
-  // A host that the guest has left does not register it again, so it could never correct the backup.
+  // Once the guest has left, this host does not register it again, and so could never correct the backup.
   const hasLeft = hasDeparted === true && state !== 'incoming';
   // Whatever a backup says about the VM is outdated if the VM has started here since.
   const isOutdated = !hasLeft && view.awaited === 'this_host' && view.epoch !== undefined && view.epoch < epoch;
@@ -13,13 +13,13 @@ export function lostOf({ view, dhcp, epoch, state, hasDeparted }: VmRecord): Ser
   return dhcp.filter((entry) => isGuarded(entry) && isLost(entry));
 }
 
-/** Whether an address has ended by time. No hold protects it, so it must go even while the service is unreachable. */
+/** Whether an unguarded address has expired. No hold protects it, so it must be dropped even while the service is unreachable. */
 export function isOver(entry: DhcpEntry, now: number): boolean {
   return !isGuarded(entry) && entry.expires_at !== null && Date.parse(entry.expires_at) <= now;
 }
 
 /**
- * Updates what is served of a VM.
+ * Recomputes the entries that dnsmasq serves for a VM.
  *
  * @param now milliseconds since 1970
  * @param isGivenUp whether a lost entry counts as taken away; otherwise it stays, so that it can be registered again
@@ -35,7 +35,7 @@ export function withEntries(
   const isTaken = (entry: DhcpEntry) =>
     (isGuarded(entry) || includes(view.held, entry)) && !isAllocated(view, entry) && !lost.includes(entry);
   const taken = isLive(record) ? record.dhcp.filter(isTaken) : [];
-  // An address in another network of the same NIC may be the one that the guest has.
+  // A lost entry does not displace an address that the same NIC is already served in another network, which the guest may be using.
   const givesWay = (entry: DhcpEntry, other: DhcpEntry) =>
     competes(entry, other) && (entry.network === other.network || !includes(record.dhcp, entry));
   const dhcp = [
@@ -66,7 +66,7 @@ export function hasLostSince(record: VmRecord, earlier: VmRecord): boolean {
   return earlier.dhcp.some((entry) => isGuarded(entry) && isUsable(earlier, entry) && !isUsable(record, entry));
 }
 
-/** Removes the addresses that may have gone to another VM without our knowledge. */
+/** Keeps only the addresses that a hold would protect. The others may have gone to another VM without the agent's knowledge. */
 export function onlyGuarded(record: VmRecord): VmRecord {
   const { view } = record;
   const isSafe = (address: (typeof view.vm.nics)[number]['addresses'][number]) => {
@@ -91,7 +91,7 @@ function offeredBy(record: VmRecord): readonly DhcpEntry[] {
   return view.dhcp.filter((entry) => dhcp.some((served) => served.ip === entry.ip && competes(served, entry)));
 }
 
-/** DHCP gives a NIC one address of each family. */
+/** Whether two entries are for the same NIC and address family. DHCP gives a NIC only one address of each family. */
 export function competes(a: DhcpEntry, b: DhcpEntry): boolean {
   return a.mac === b.mac && a.vrf === b.vrf && a.ip.includes(':') === b.ip.includes(':');
 }

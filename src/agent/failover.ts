@@ -8,7 +8,7 @@ import { CONFLICT } from './refusals.ts';
 
 /** How long one node may take to respond: twice as long as a node waits for its store. Milliseconds. */
 const ATTEMPT_MS = 5000;
-/** A failed node may take the leader of etcd with it, and the others then refuse until they have elected another. */
+/** How often, and after what pause, a request is repeated while etcd may be electing a new leader because a node has failed. */
 const [ELECTION_ROUNDS, ELECTION_PAUSE_MS] = [6, 1000] as const;
 /** An agent looks for a better node after one to two times this interval, depending on its name; milliseconds. */
 const RETURN_MS = 120_000;
@@ -33,9 +33,9 @@ export interface FailoverOptions {
 }
 
 interface Failure {
-  /** It names the node. */
+  /** The description of the failure, which includes the node's URL. */
   readonly reason: string;
-  /** Absent: the node has not responded. */
+  /** The node's error response. It is absent if the node has not responded. */
   readonly refusal?: { readonly code: string; readonly response: FetchResponse };
 }
 
@@ -67,14 +67,14 @@ export class Failover {
     return this.#server;
   }
 
-  /** If all nodes fail, it resolves with one of their refusals. @throws Error if none has responded */
+  /** Sends a request to the nodes in turn. If all fail, it resolves with one of their refusals. @throws Error if none has responded */
   async fetch(path: string, init: FetchInit): Promise<FetchResponse> {
     void this.#review();
     const failures = new Map<string, Failure>();
     for (let round = 1; ; round++) {
       for (const server of this.#candidates()) {
         if (init.signal?.aborted) break;
-        // A silent node would use up the time in which the others finish their election.
+        // Retry only the nodes that have answered, because a silent node would use up the time that the others need for their election.
         if (round > 1 && !failures.get(server)?.refusal) continue;
         const outcome = await this.#attempt(server, path, init);
         if (!('reason' in outcome)) return outcome;
@@ -94,7 +94,7 @@ export class Failover {
     throw new Error(all.map(({ reason }) => reason).join('; '));
   }
 
-  /** Failed nodes come last, so that several that hang cannot use up the time of every request. */
+  /** Returns the nodes in the order to try them. Failed nodes come last, so that hanging nodes cannot use up every request's time. */
   #candidates(): string[] {
     const preferred = [...new Set([this.#server, ...this.#ranked])];
     return [...preferred.filter((server) => !this.#failed.has(server)), ...this.#failed.keys()];
@@ -115,7 +115,7 @@ export class Failover {
       const error = head.ok || head.status === CONFLICT ? undefined : apiErrorOf(head, text);
       if (error && ABOUT_THE_NODE.has(error.code))
         return { reason: `${server}: ${error.message}`, refusal: { code: error.code, response } };
-      // A late response of the former node is no reason to go back.
+      // Switch only if the current node has failed. A late response from a former node is no reason to switch back.
       if (this.#failed.has(this.#server)) this.#use(server);
       return response;
     } catch (error) {
@@ -157,7 +157,7 @@ export function rankNodes(servers: readonly string[], host: string): string[] {
   return servers.toSorted((a, b) => fractionOf(`${host} ${a}`) - fractionOf(`${host} ${b}`));
 }
 
-/** Those of the nodes that can store changes, in the same order. */
+/** Returns the nodes that are ready to store changes, in their original order. */
 export async function readyNodes(servers: readonly string[], fetch: Fetch): Promise<string[]> {
   const isReady = async (server: string) => {
     const signal = AbortSignal.timeout(ATTEMPT_MS);
@@ -174,7 +174,7 @@ function fractionOf(text: string): number {
   return createHash('sha256').update(text).digest().readUIntBE(0, 6) / 2 ** 48;
 }
 
-/** Passes a stream on. At the signal, it closes the connection and ends without an error. */
+/** Forwards a stream until the signal is aborted, and then closes the connection and ends without an error. */
 async function* until(
   signal: AbortSignal,
   body: AsyncIterable<Uint8Array>,

@@ -24,9 +24,9 @@ import {
 } from './record.ts';
 
 /**
- * Completes a change of a record with its effect on the memory of guests. Every change passes through here.
+ * Updates the addresses that guests may have in memory after a change of a record. Every change passes through here.
  *
- * @param hasHypervisor false if nobody will report images, or guests that run without a hook
+ * @param hasHypervisor false if no hypervisor will report images, or guests that run without a hook
  */
 export function withMemory(before: VmRecord, after: VmRecord, hasHypervisor: boolean): VmRecord {
   const { view, state, news } = after;
@@ -44,7 +44,7 @@ export function withMemory(before: VmRecord, after: VmRecord, hasHypervisor: boo
     : [...had, ...after.unchecked, ...addressesOf(images)];
   const isPlugged = ({ mac }: Remembered) => mac === undefined || !news.removedMacs?.includes(mac);
   const served = servedOf(after);
-  // A NIC keeps an address that has gone to another NIC of the same VM.
+  // Compare MACs too, because a NIC may still use an address that has moved to another NIC of the same VM.
   const isRetired = (address: Remembered) => isPlugged(address) && !served.some((each) => isSameUse(address, each));
   const retired = isLive(after) ? merged(after.retired, inherited, foreign).filter(isRetired) : [];
   const inUse = mayBeLive(after) ? [...served, ...retired] : [];
@@ -59,9 +59,10 @@ export function withRun(record: VmRecord): VmRecord {
 }
 
 /**
- * Takes the hypervisor's list of images. A new image may have any address that the VM has had since the last list.
+ * Applies the hypervisor's list of images. A new image may contain any address that the VM has had since the last list.
  *
- * @param checked the unchecked addresses that the guest had already given up when the list was made, so that no later image has them
+ * @param checked the unchecked addresses that the guest had already given up when the list was made, so that no later image can contain
+ * them
  */
 export function withImages(record: VmRecord, names: readonly ImageName[], checked: readonly Remembered[]): VmRecord {
   const images = names.map((name): Image => {
@@ -126,7 +127,7 @@ export function unprotectedOf(record: VmRecord): Remembered[] {
 /** The holds that this host still needs, each with the reason. */
 export function keptHolds(record: VmRecord): KeptHold[] {
   const { state, view, dhcp, retired, unchecked, images } = record;
-  // If the VM has the address again, the service makes a new hold when it takes it away.
+  // Skip a hold if the VM has the address again. The service creates a new hold when it next takes the address away.
   const taken = view.held.filter((held) => !includes(view.dhcp, held));
   return taken.flatMap(({ id, ...place }): KeptHold[] => {
     if (isLive(record) && includes([...dhcp, ...retired], place))
@@ -138,14 +139,14 @@ export function keptHolds(record: VmRecord): KeptHold[] {
   });
 }
 
-/** The IDs of the other holds. */
+/** Returns the IDs of the holds that this host no longer needs. */
 export function needlessHolds(record: VmRecord): string[] {
   const kept = keptHolds(record);
   return record.view.held.map(({ id }) => id).filter((id) => !kept.some((each) => each.id === id));
 }
 
 /**
- * The new holds on addresses that this host was not serving. The cache has been lost, or the service has passed the hold on from
+ * Returns the addresses of new holds that this host was not serving. Either the cache was lost, or the service has passed the hold on from
  * another host, so any guest of the VM may have the address.
  */
 function foreignHolds(before: VmRecord, { view }: VmRecord): Remembered[] {
@@ -158,7 +159,10 @@ function foreignHolds(before: VmRecord, { view }: VmRecord): Remembered[] {
   return without(foreign, [...own, ...view.dhcp]);
 }
 
-/** A NIC that is plugged into a bridge again calls no hook, so it may have leased its former address before dnsmasq has forgotten it. */
+/**
+ * Returns the former addresses of NICs that have been plugged in again. Plugging a NIC into a bridge calls no hook, so it may have leased
+ * its former address before dnsmasq forgot it.
+ */
 function returnedOf(before: VmRecord, after: VmRecord): Remembered[] {
   const hasNic = ({ dhcp }: VmRecord, { mac }: Remembered) => dhcp.some((entry) => entry.mac === mac);
   return after.unchecked.filter((address) => hasNic(after, address) && !hasNic(before, address));
@@ -194,8 +198,8 @@ function without<T extends Place>(all: readonly T[], others: readonly Place[]): 
 }
 
 /**
- * Lists an address once for each NIC that may have it. Of two equal ones the later one stays, so that an address which is added again is
- * a new object. Its MAC stays known.
+ * Removes duplicates, so that an address is listed once for each NIC that may have it. The later duplicate wins, so an address that is
+ * added again becomes a new object. A known MAC is kept.
  */
 function unique(all: readonly Remembered[]): Remembered[] {
   const byKey = new Map<string, Remembered>();

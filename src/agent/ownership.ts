@@ -21,7 +21,7 @@ export class Ownership {
     this.#onChange = onChange;
   }
 
-  /** A folder that names no machine becomes this one's. @throws PoolError `data_io` */
+  /** Reads the owner of the state folder. A folder without an owner is assigned to this machine. @throws PoolError `data_io` */
   static async open(
     folder: Folder,
     machine: readonly string[],
@@ -41,7 +41,7 @@ export class Ownership {
     return this.#isForeign;
   }
 
-  /** Whether the cache may be used although the service takes another machine for this host. */
+  /** Whether an operator has allowed the cache to be used, although the service considers another machine to be this host. */
   get isVouched(): boolean {
     return this.#isVouched;
   }

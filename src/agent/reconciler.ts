@@ -38,7 +38,7 @@ const CONCURRENCY = 16;
 /** Why the service and the record of a VM do not agree. */
 interface Disagreement {
   readonly problem: string;
-  /** The addresses that the service has not accepted. Undefined: it has not answered. */
+  /** The addresses that the service has not accepted. It is undefined if the service has not answered. */
   readonly disputed?: readonly Remembered[];
 }
 
@@ -75,7 +75,7 @@ export class Reconciler {
     return [...this.#unsettled.values()].map(({ problem }) => problem);
   }
 
-  /** Reconciles these VMs and those that need another attempt, unless that is under way. */
+  /** Reconciles these VMs and those that need another attempt, except any whose reconciliation is already queued or running. */
   async catchUp(ids: readonly string[]): Promise<void> {
     const due = [...new Set([...this.#unsettled.keys(), ...ids])].filter((id) => !this.#queued.has(id));
     await Promise.all(due.map((id) => this.reconcile(id)));
@@ -104,9 +104,9 @@ export class Reconciler {
   }
 
   /**
-   * Never fails: see {@link catchUp}.
+   * Reconciles one VM. It never throws: a failure is recorded, and {@link catchUp} retries it.
    *
-   * @param hint the VM according to the feed. It may be older than the record, so it only tells whether to ask the service
+   * @param hint the VM according to the feed. It may be older than the record, so it only decides whether to ask the service
    */
   async reconcile(vmId: string, hint?: HostVm): Promise<void> {
     const id = foldVm(vmId);
@@ -143,13 +143,15 @@ export class Reconciler {
     );
   }
 
-  /** How a migration to this host has ended, if the service still takes it for pending. */
+  /** Returns how a migration to this host has ended, if the service still considers it pending. */
   outcomeOf({ state, view, news }: VmRecord): 'completed' | 'aborted' | undefined {
     if (view.vm.migrating_to !== this.#options.host || state === 'incoming' || state === 'unknown') return undefined;
     return news.hasArrived || state === 'running' ? 'completed' : 'aborted';
   }
 
-  /** @returns why the service lacks an address that a guest of this host may have */
+  /**
+   * Exchanges changes with the service, and confirms needless holds. @returns why the service lacks an address that a guest here may have
+   */
   async #settle(before: VmRecord): Promise<Disagreement | undefined> {
     const { hosts, host, book, records, reporter } = this.#options;
     const view = await reporter.registered(() => hosts.getVm(host, before.id));
@@ -179,8 +181,8 @@ export class Reconciler {
   }
 
   /**
-   * A VM that has started with the addresses of a peer keeps them until the service places it here. This takes it from no living host,
-   * because only the hypervisor knows whether that is right. After a restore, the epochs decide as for any other VM.
+   * Reconciles a VM that has started with a peer's addresses, which it keeps until the service places it here. This never takes the VM from
+   * a live host, because only the hypervisor knows whether that is right. After a restore, the epochs decide as for any other VM.
    */
   async #settleBorrowed(record: VmRecord, view: HostVm): Promise<Disagreement | undefined> {
     const { hosts, host, records } = this.#options;
@@ -210,10 +212,11 @@ export class Reconciler {
     const { removedMacs } = news;
     if (!records.areChecked || (state !== 'deleted' && record.view.vm.migrating_to !== null))
       return withNewsTold(record, removedMacs);
-    // The first release of a migrating VM hands it over, and the second one frees what has not migrated.
+    // A deleted VM is released twice: the first release hands a migrating VM over, and the second frees any addresses that remain.
     for (const mac of state === 'deleted' ? [undefined, undefined] : (removedMacs ?? [])) {
       if (record.view.vm.nics.length === 0) break;
-      // The request may arrive at any later time. If the VM is defined again, only a start with a new epoch is safe from it.
+      // The release may be delayed for any time. So if the VM is defined again, it must get a new epoch from the service to be safe from
+      // it.
       if (state === 'deleted') {
         await records.put(asDeparted(before));
         record = asDeparted(record);
@@ -240,14 +243,14 @@ export class Reconciler {
   }
 
   /**
-   * Registers the addresses that the pool has lost. After a restore, the host gives up only those that are held for it, and those
-   * of a VM that does not run here and that another host has registered, or that a domain here has taken over.
+   * Registers the addresses that the pool has lost. After a restore, the host gives up a refused address only if the address is held for
+   * this host, or if its VM does not run here and either another host has registered that VM or a domain here has taken it over.
    */
   async #recover(told: VmRecord): Promise<{ record: VmRecord; problem: string | undefined }> {
     const { hosts, host, records, reporter } = this.#options;
     let record = told;
     const refusals = new Map<string, ApiError>();
-    // The source of a migration has the VM until it has arrived, and the target has it afterwards.
+    // Only one host registers a migrating VM: the source until the guest has arrived, and the target afterwards.
     for (const entry of record.state === 'incoming' || record.hasDeparted ? [] : lostOf(record)) {
       try {
         const view = await hosts.declareVm(host, record.id, recoveryOf(entry, record), { epoch: record.epoch });
@@ -280,7 +283,7 @@ export class Reconciler {
     return { record, problem: problemOfLoss(record, lost, refusals.get(lost.ip), host) };
   }
 
-  /** For the entry of a VM without a domain: the domain on this host that has its MAC in the same network. */
+  /** For an entry of a VM that the hypervisor has not reported, finds the domain on this host with the same MAC in the same network. */
   #domainOf({ state }: VmRecord, { mac, vrf, ip, network }: DhcpEntry): VmRecord | undefined {
     if (state !== 'unknown') return undefined;
     // An entry that was cached before a resize has the former CIDR.
@@ -289,7 +292,7 @@ export class Reconciler {
     return this.#options.records.all.find((other) => other.state !== 'unknown' && hasNic(other));
   }
 
-  /** That domain may have leased the address, so it needs a hold on it before the restore ends. */
+  /** Notes that the domain with the entry's MAC may have leased the address, so that it gets a hold on it before the restore ends. */
   async #leaveToDomain(record: VmRecord, entry: DhcpEntry): Promise<void> {
     const domain = this.#domainOf(record, entry);
     if (!domain) return;
@@ -297,7 +300,7 @@ export class Reconciler {
     void this.reconcile(domain.id);
   }
 
-  /** Waits until no dnsmasq serves an entry that was removed. @throws Error if one may */
+  /** Waits until no dnsmasq serves an entry that was removed. @throws Error if a dnsmasq may still serve such an entry */
   async withdraw(): Promise<void> {
     const { isComplete, segments } = this.#options.book;
     if (!isComplete) throw new Error('The agent has not read all VMs of this host from the service yet');
@@ -314,7 +317,7 @@ function requestedOf({ vrf, ip, mac }: Remembered): Place & { mac?: string } {
   return { vrf, ip, ...(mac !== undefined && { mac }) };
 }
 
-/** `ippool why` recognizes the beginning of the text about two hosts. */
+/** Describes why the pool refuses a lost address. `ippool why` matches the beginning of the message about two hosts. */
 function problemOfLoss({ id, state }: VmRecord, lost: Remembered, refusal: ApiError | undefined, host: string): string {
   if (refusal?.code !== 'stale_request' || state !== 'running')
     return `VM ${id} has ${lost.ip} on this host, but the pool does not accept that: ${causeOf(refusal, lost)}`;
@@ -330,13 +333,13 @@ function causeOf(refusal: ApiError | undefined, { vrf, ip, mac }: Remembered): s
     const flag = vrf === DEFAULT_VRF ? '' : ` --vrf ${shellWord(vrf)}`;
     return `it is allocated to another owner. If that allocation is outdated, run ippool release ${ip}${flag}`;
   }
-  // The service advises another MAC, which a recovery cannot choose.
+  // Replace the service's message, which advises using another MAC; a recovery cannot choose one.
   if (refusal.code !== 'mac_taken' || refusal.details.link_refused || mac === undefined) return refusal.message;
   return `another VM has its MAC. Find that VM with ippool search ${mac}, and release that address if it is outdated, or else change its MAC`;
 }
 
 function recoveryOf({ mac, network, vrf, ip, nic, name, isTaken }: ServedEntry, record: VmRecord) {
-  // An entry loses its name when a recovery is refused, for example by a new service that lacks the network so far.
+  // Fall back to the record's name: an entry loses its name when a recovery is refused, as by a new service that still lacks the network.
   const hostname = name ?? (isTaken && record.hostname);
   const isNameValid = nic !== '' && !nic.includes('#');
   return {

@@ -46,7 +46,7 @@ export interface ForcedStart {
 export interface VmRecord {
   readonly id: string;
   readonly state: VmState;
-  /** What the service said last. */
+  /** The service's latest description of the VM. */
   readonly view: HostVm;
   /** The highest epoch that the VM has had on this host. After a restore, it may be ahead of the view. */
   readonly epoch: number;
@@ -62,7 +62,7 @@ export interface VmRecord {
    * agent does not know may have them.
    */
   readonly lastRun?: readonly Remembered[] | undefined;
-  /** What the hypervisor reported last. */
+  /** The host name that the hypervisor reported last. */
   readonly hostname?: string | undefined;
   /** Whether only the service can let the VM start here again, because its guest has migrated away or its release was requested. */
   readonly hasDeparted?: true | undefined;
@@ -93,7 +93,7 @@ export interface VmRecord {
     /** Whether it is known by its MACs, as every container is. */
     readonly lacksUuid?: boolean;
   };
-  /** What the service has yet to learn. */
+  /** The changes that have not been sent to the service yet. */
   readonly news: {
     readonly hasArrived?: boolean;
     readonly isRenamed?: boolean;
@@ -124,7 +124,7 @@ export function mayBeLive(record: VmRecord): boolean {
   return isLive(record) || record.state === 'unknown' || record.definition?.startsUnseen === true;
 }
 
-/** Whether there is no reason to remember a VM. */
+/** Whether a record holds nothing that the agent needs to remember. */
 export function isEmpty(record: VmRecord): boolean {
   const { view, dhcp, unchecked, images } = record;
   const lists = [view.vm.nics, view.held, dhcp, unchecked, ...images.map(({ addresses }) => addresses)];
@@ -143,7 +143,10 @@ export function ranHereLast({ state, view, news, hasDeparted, isStopUnexplained 
   return (isHere || state === 'incoming' || news.hasArrived === true) && !hasDeparted && !isStopUnexplained;
 }
 
-/** Whether the service says that an agent has started the VM with its addresses. The first services send no epoch, and so say neither. */
+/**
+ * Whether the service says that an agent has started the VM with its addresses. Early services send no epoch; then this and {@link
+ * hasNeverStarted} are both false.
+ */
 export function hasStarted({ epoch }: HostVm): boolean {
   return epoch !== undefined && epoch !== NO_START;
 }

@@ -29,10 +29,10 @@ const EFFECT_OF_UNSAVED = 'Until then, VMs start only with unchanged addresses, 
 export class Records {
   readonly #records = new Map<string, VmRecord>();
   readonly #mutexes = new Map<string, Mutex>();
-  /** For each record that is newer than its file, what the file has, and why it was not replaced. */
+  /** For each record that is newer than its file: the record in the file, and the reason why the write has failed. */
   readonly #unsaved = new Map<string, { readonly saved: VmRecord; readonly cause: string }>();
   readonly #options: RecordsOptions;
-  /** Whether they were compared with the hypervisor since the agent started. Until then, nothing is confirmed or released. */
+  /** Whether the records have been compared with the hypervisor since the agent started. Until then, nothing is confirmed or released. */
   areChecked: boolean;
   #changes = 0;
 
@@ -52,7 +52,7 @@ export class Records {
     return [...this.#records.values()];
   }
 
-  /** Rises whenever a record changes. */
+  /** A counter that increases whenever a record changes. */
   get changes(): number {
     return this.#changes;
   }
@@ -95,7 +95,7 @@ export class Records {
     });
   }
 
-  /** Completes a change of a record with what follows from it, without storing it. */
+  /** Returns a changed record with its derived fields updated (the epoch and the memory of guests), without storing it. */
   follow(before: VmRecord, changed: VmRecord): VmRecord {
     // The previous run of the agent may have allowed a start that it could not write.
     const after = this.areChecked ? changed : withPossibleRun(before, changed);

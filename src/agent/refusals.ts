@@ -9,7 +9,7 @@ import type { ErrorCode } from '../errors.ts';
  */
 export const CONFLICT = 409;
 
-/** The other refusals of a VM or of its host. */
+/** The error codes, besides status 409, that refuse a VM or its host. */
 const OF_A_START: ReadonlySet<string> = new Set<ErrorCode>([
   'allocation_not_found',
   'invalid_address',
@@ -18,7 +18,7 @@ const OF_A_START: ReadonlySet<string> = new Set<ErrorCode>([
   'host_not_found',
 ]);
 
-/** The other refusals of an address. An older service also refuses a hold as an invalid request. */
+/** The error codes, besides status 409, that refuse an address. An older service also refuses a hold as an invalid request. */
 const OF_AN_ADDRESS: ReadonlySet<string> = new Set<ErrorCode>([
   'allocation_not_found',
   'invalid_address',

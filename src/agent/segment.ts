@@ -20,7 +20,7 @@ const START_WAIT_MS = 45_000;
 /** How long a VM's start waits for its bridge to get an address, as from DHCP after a boot; milliseconds. */
 const ADDRESS_WAIT_MS = 10_000;
 const POLL_MS = 250;
-/** At boot, dnsmasq starts after the agent. */
+/** How long after startup a problem with dnsmasq causes no warning, because at boot dnsmasq starts after the agent. */
 const GRACE_MS = 120_000;
 const SLOW =
   'dnsmasq has not confirmed a change in time. Check that it is neither stopped nor overloaded, and that no firewall drops UDP port 53';
@@ -35,7 +35,7 @@ export type DhcpServer = Omit<Pick<Dnsmasq, keyof Dnsmasq>, 'files'> & {
   readonly files: Pick<Dnsmasq['files'], 'set' | 'replace' | 'nameFaultAt'>;
 };
 
-/** A binding at work: its networks, and the dnsmasq that serves them. */
+/** The runtime state of a binding: its networks, and the dnsmasq that serves them. */
 export class Segment {
   readonly binding: Binding;
   readonly vrf: string;
@@ -75,7 +75,7 @@ export class Segment {
     return isRunning ? this.#networks.flatMap(({ cidr }) => (unreached.includes(cidr) ? [] : cidr)) : [];
   }
 
-  /** Whether no files were ever written. */
+  /** Whether the configuration file for dnsmasq has not been written yet. */
   get isNew(): boolean {
     return this.#dnsmasq.isNew;
   }
@@ -94,7 +94,7 @@ export class Segment {
     return [...this.#unresolved, ...this.dnsmasqProblems];
   }
 
-  /** Waits until dnsmasq serves the entries. @param entries those of a NIC @returns why DHCP will not give it its address */
+  /** Waits until dnsmasq serves a NIC's entries. @returns why DHCP will not give the NIC its address, or undefined on success */
   async confirm(entries: readonly DhcpEntry[]): Promise<string | undefined> {
     if (entries.length > 0 && entries.every((entry) => this.isLeftToRouter(entries, entry))) return undefined;
     const problem = await within(
@@ -120,7 +120,7 @@ export class Segment {
       throw new Error(`Cannot stop serving an address. ${problem ?? SLOW}`);
   }
 
-  /** See {@link ./renewals.ts}. */
+  /** Returns the expiry of each lease; see {@link ./renewals.ts}. */
   expiries(): [key: string, expiry: string][] {
     return [...this.#dnsmasq.expiries()].map(([ip, expiry]) => [keyOf({ vrf: this.vrf, ip }), expiry]);
   }
@@ -129,7 +129,7 @@ export class Segment {
     return this.#dnsmasq.leases().filter(({ ip }) => this.includes({ vrf: this.vrf, ip }));
   }
 
-  /** Undefined for an address of another segment. @param own all addresses of its VM */
+  /** Returns the fault of an address's DNS names, if it has one and is in this segment. @param own all addresses of its VM */
   nameFaultAt({ vrf, ip }: Place, own: readonly string[]): NameFault | undefined {
     return this.includes({ vrf, ip }) ? this.#dnsmasq.files.nameFaultAt(ip, own) : undefined;
   }
@@ -138,17 +138,17 @@ export class Segment {
     return this.#subnetOf(place) !== undefined;
   }
 
-  /** Whether ippool chooses addresses there. Undefined for an address of another segment, and if the service is too old to say. */
+  /** Whether an address is in the ranges from which ippool allocates. Undefined if it is in another segment, or the service is too old. */
   isInRanges(place: Place): boolean | undefined {
     const ranges = this.#subnetOf(place)?.ranges;
     return ranges && isInRanges(ranges, place.ip);
   }
 
   /**
-   * Whether dnsmasq must leave an entry to the other DHCP server. That server owns the addresses outside the ranges. If a NIC has such an
-   * address first, its other ones are not offered either, because its guest would change its address.
+   * Whether dnsmasq must leave an entry to the other DHCP server, which owns the addresses outside the ranges. If a NIC's first address is
+   * outside the ranges, its other addresses are not offered either, because the guest would then change its address.
    *
-   * @param entries those of its VM, in their order
+   * @param entries all entries of the VM, in their order
    */
   isLeftToRouter(entries: readonly DhcpEntry[], entry: DhcpEntry): boolean {
     if (!this.binding.keep_dhcp || !this.includes(entry)) return false;
@@ -157,9 +157,10 @@ export class Segment {
   }
 
   /**
-   * Takes the networks from the service. While it cannot find some, the former ones stay, so that guests keep their leases.
+   * Applies the networks that the service has sent. While the service cannot find some of the binding's networks, the former ones are kept,
+   * so that guests keep their leases.
    *
-   * @returns whether they have changed, which needs a {@link replace}
+   * @returns whether they have changed, which requires a {@link replace}
    */
   setNetworks({ networks, problems }: RegisteredHost['bindings'][number]): boolean {
     const current = networks.flatMap(subnetOf);
@@ -178,12 +179,12 @@ export class Segment {
     const others = segments.flatMap((segment) => (segment === this ? [] : segment.networks));
     this.#siblings = others.flatMap((other) => {
       const own = this.#networks.find(({ dns_group }) => dns_group !== undefined && dns_group === other.dns_group);
-      // A realm has a meaning only within its segment.
+      // Use this segment's realm, because realms can be compared only within one segment.
       return own ? subnetOf(other).map((subnet) => ({ ...subnet, realm: own.realm })) : [];
     });
   }
 
-  /** Does nothing for an address that this segment does not answer for. @param content undefined: nothing is served */
+  /** Sets what is served at an address, unless this segment does not answer for it. An undefined `content` stops serving it. */
   set(place: Place, content: Content | undefined): void {
     const entry = this.#entryOf(place, content ?? {});
     if (!entry) return;

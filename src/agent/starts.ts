@@ -33,15 +33,15 @@ import {
   withoutPreviousGuest,
 } from './transitions.ts';
 
-/** How long a VM that could start from the cache waits for the service, and how long if that is known to be away; milliseconds. */
+/** How long a VM that could start from the cache waits for the service, normally and while disconnected, in milliseconds. */
 const [PATIENCE_MS, SHORT_PATIENCE_MS] = [3000, 500] as const;
 
 /** How long a start waits for an agent that has lost its cache to learn the other VMs; milliseconds. */
 const CATCH_UP_MS = 10_000;
 
-/** Further starts wait here, so that in a storm no request uses up its time limit in the queue of the service. */
+/** The limit of concurrent requests. Further starts queue here, so that in a boot storm no request times out in the service's queue. */
 const CONCURRENCY = 32;
-/** Refusals that pass within moments, for example while the service starts. Without a cache, a VM waits about 6 s for that. */
+/** Transient errors, such as those while the service starts. A VM that cannot start from the cache retries them for about 6 s. */
 const PASSING: ReadonlySet<string> = new Set(['loading', 'overloaded', 'rate_limited', 'conflict']);
 const ATTEMPTS = 6;
 /** How long a hook waits for a service that cannot reach its database, as during an election in etcd; milliseconds. */
@@ -50,7 +50,7 @@ const STORE_WAIT_MS = 6000;
 export interface LocalNic {
   /** In lower case, with colons. */
   readonly mac: string;
-  /** One of the agent's settings. */
+  /** The NIC's binding, which must be one of the objects in the agent's settings. */
   readonly binding: Binding;
   /** The CIDRs in which it needs addresses. Undefined: all networks of its binding. */
   readonly networks?: readonly string[];
@@ -61,7 +61,7 @@ export interface LocalNic {
 /** A VM as its hypervisor knows it, with the NICs that belong to a binding. */
 export interface LocalVm {
   readonly id: string;
-  /** Any text; the nearest valid host name is used. */
+  /** The VM's name, which may be any text. It is converted to the nearest valid host name. */
   readonly hostname?: string | undefined;
   readonly nics: readonly LocalNic[];
 }
@@ -77,15 +77,15 @@ export interface Served {
 }
 
 interface StartOptions {
-  /** Takes the VM from another host, and lets it resume with any address. If the service does not agree, the VM starts all the same. */
+  /** Takes the VM from another host, and lets it resume with any address. The VM starts even if the service refuses. */
   readonly force?: boolean | undefined;
   /** Only takes the VM from another host, which is known not to run it. */
   readonly takesOver?: boolean | undefined;
-  /** Used if the service is unreachable, unless the cache is newer. */
+  /** A peer's addresses, which are used if the service is unreachable and the cache is not newer. */
   readonly loan?: Loan | undefined;
   /** Whether the guest resumes from a saved state. Undefined: the hook cannot tell. */
   readonly resumes?: boolean | undefined;
-  /** Whether that state may be in a user's file, of which the hypervisor keeps no track. */
+  /** Whether the saved state may be in a user's file, which the hypervisor does not track. */
   readonly isFromFile?: boolean;
   /** Whether the guest is not about to boot, because it is stopped or was found running. */
   readonly isUnseen?: boolean | undefined;
@@ -207,7 +207,9 @@ export class Starts {
     }
   }
 
-  /** Asks the service, and otherwise starts the VM with what this host has on record. @param before without its previous guest */
+  /**
+   * Serves a forced start: from the service if possible, or else from this host's record. @param before the record without its last guest
+   */
   async #force(
     stored: VmRecord,
     before: VmRecord,
@@ -215,7 +217,7 @@ export class Starts {
     intent: Intent,
   ): Promise<{ record: VmRecord; isCached: boolean }> {
     const { book, records, log, now } = this.#options;
-    // libvirt announces a guest that resumes twice.
+    // For a guest that resumes, libvirt calls the hook twice, but the forced start is recorded only once.
     const isRepeated = stored.isForced && stored.state === 'running';
     const macs = vm.nics.map(({ mac }) => mac);
     const byForce = (record: VmRecord) => {
@@ -266,7 +268,7 @@ export class Starts {
     };
     const ask = (isLate?: () => boolean) =>
       this.#slots.runExclusive(() => (isLate?.() ? undefined : this.#ask(before, request, isLate)));
-    // Without a waiting hook, the caller tries again by itself.
+    // Do not retry if no hook is waiting, because the caller then tries again by itself.
     const pause = intent.isUnseen ? () => undefined : this.#retryPolicy(vm.id);
     const view = (cached ?? loan) ? await this.#unlessAway(ask) : await retry(ask, pause).catch(refuseUnknown);
     if (!view && loan) {
@@ -282,14 +284,14 @@ export class Starts {
     return { record: withEntries(asAdmitted(started, view, kept), this.#options.now()), isCached: false };
   }
 
-  /** Repeats a request whose refusal may pass within moments. A start that arrives twice gets the same addresses. */
+  /** Returns the policy for retrying transient errors. Retries are safe, because a start that arrives twice gets the same addresses. */
   #retryPolicy(id: string): RetryPolicy {
     return (error, attempt) => {
       if (!(error instanceof ApiError) || attempt === ATTEMPTS) return undefined;
       const pauseMs = backoffMs(attempt, 200, 3200);
       if (PASSING.has(error.code) || error.details.awaited !== undefined) return pauseMs;
       if (error.code !== 'store_unavailable') return undefined;
-      // Each of these attempts can take many seconds, so it is not enough to count them.
+      // Limit these retries by time as well as by number, because each attempt can take many seconds.
       const leftMs = STORE_WAIT_MS - (this.#options.gate.waitedMs(id) ?? Infinity);
       return leftMs > 0 ? Math.min(pauseMs, leftMs) : undefined;
     };
@@ -300,7 +302,7 @@ export class Starts {
     const { hosts, host, book, reporter, reconciler } = this.#options;
     let [epoch, seen] = [Math.max(before.epoch, before.view.epoch ?? 0), before.view.epoch];
     const declare = async () => {
-      // While a migration to this host is pending, the service would take any start here for that migration.
+      // End a pending migration to this host first, because the service would treat any start here as that migration.
       const migration = reconciler.outcomeOf(before);
       if (migration) epoch = (await hosts.updateVm(host, before.id, { migration }, { epoch: seen })).epoch ?? epoch;
       return hosts.declareVm(host, before.id, request, { epoch });
@@ -313,7 +315,8 @@ export class Starts {
       return 0;
     };
     await reporter.reportNewAddresses();
-    // The service may link a clone unless it knows that the original is here, which may have started from the cache.
+    // Report the guests first. Unless the service knows that the original is here (it may have started from the cache), it may link a
+    // clone.
     if (this.#isClone(before, request)) await this.#options.guests.reportNow();
     const view = await retry(() => reporter.registered(declare), catchUp);
     const isServed = ({ mac }: { readonly mac: string }) =>
@@ -330,7 +333,7 @@ export class Starts {
     return dhcp.length === 0 && this.#options.records.all.some(isOriginal);
   }
 
-  /** The VM with the addresses that cannot have gone to another one; undefined unless each of its NICs has such an address. */
+  /** Returns the record for a start from the cache, or undefined unless each NIC has an address that cannot have gone to another VM. */
   #fromCache(before: VmRecord, started: VmRecord, vm: LocalVm): VmRecord | undefined {
     const { host, ownership } = this.#options;
     const { view, dhcp } = onlyGuarded(before);
@@ -357,7 +360,7 @@ export class Starts {
     }
   }
 
-  /** Only after a host was wrongly declared dead, or the pool has lost data, can it give away the address of a running guest. */
+  /** Refuses an address that a running guest of another VM has. The pool gives one away only after data loss or a wrong `declare-dead`. */
   #refuseUsed({ id, dhcp }: VmRecord): void {
     for (const entry of dhcp) {
       const user = this.#options.book.userOf(entry);

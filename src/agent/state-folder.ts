@@ -20,11 +20,11 @@ export const STATE_FILES = {
   vms: 'vms',
   /** A folder in which the hook leaves an empty file, named by UUID, for each forced start that the agent has not served. */
   forced: 'forced',
-  /** A folder; see libvirt/missed-stops.ts. */
+  /** A folder in which the hook notes the stops that it could not report; see libvirt/missed-stops.ts. */
   stopped: 'stopped',
-  /** See hooks/dhcp-servers.ts. */
+  /** The list of dnsmasq folders and pid files for the hooks; see hooks/dhcp-servers.ts. */
   dhcpServers: 'dhcp-servers',
-  /** See filter/open-table.ts. */
+  /** A marker that the agent has used nftables; see filter/open-table.ts. */
   filter: 'filter',
 } as const;
 
@@ -33,11 +33,11 @@ const MAX_STEM = 255 - '.json.tmp'.length;
 
 /** What dnsmasq serves besides the VMs of this host. */
 export interface SavedNetworks {
-  /** By the dnsmasq folder of their binding. */
+  /** The networks of each binding, keyed by its dnsmasq folder. */
   readonly networks: Readonly<Record<string, readonly ServedNetwork[]>>;
   /** DNS names by VRF and address. */
   readonly names: readonly (readonly [key: string, name: string])[];
-  /** The addresses that have aliases. They are apart from `names`, so that earlier agents can read the file. */
+  /** The addresses that have aliases. They are stored separately from `names`, so that earlier agents can read the file. */
   readonly aliased?: readonly NamedAddress[];
 }
 
@@ -46,7 +46,7 @@ export interface Owner {
   readonly machine: readonly string[];
   /** Whether the service has said that another machine is this host. */
   readonly isRefused: boolean;
-  /** Whether an operator has accepted this machine on the host, and the service has not yet. */
+  /** Whether an operator has accepted this machine with `ippool force --new-hardware`, and the service has not accepted it yet. */
   readonly isVouched?: true;
 }
 
@@ -130,7 +130,7 @@ export class StateFolder {
     return this.#write(STATE_FILES.networks, networks);
   }
 
-  /** `at` is in milliseconds since 1970. */
+  /** Lists the forced starts that the hook has noted. `at` is in milliseconds since 1970. */
   readForced(): { readonly id: string; readonly at: number }[] {
     const dir = join(this.#dir, STATE_FILES.forced);
     const ids = existsSync(dir) ? readdirSync(dir).filter(isUuid) : [];
@@ -178,7 +178,7 @@ function fileOf(id: string, extension: 'json' | 'old'): string {
   return join(STATE_FILES.vms, `${stemOf(id)}.${extension}`);
 }
 
-/** The name of a VM's file, without the extension. No encoded ID contains a plus sign. */
+/** Returns the name of a VM's file, without the extension. A shortened name cannot collide, because no encoded ID contains a plus sign. */
 function stemOf(id: string): string {
   const encoded = encodeURIComponent(id);
   if (encoded.length <= MAX_STEM) return encoded;

@@ -23,24 +23,24 @@ export interface AgentStatus {
   readonly host: string;
   /** The version of ippool. Agents of the first releases report none. */
   readonly version?: string;
-  /** With several nodes, the one in use. */
+  /** The URL of the service, or of the node in use if there are several. */
   readonly server: string;
   readonly is_connected: boolean;
-  /** Those of the connection and of VMs, each with its remedy. */
+  /** The problems of the state folder, the connection, and the VMs, each with its remedy. */
   readonly problems: readonly string[];
   readonly vms: number;
-  /** Older agents do not check them. */
+  /** The check of the guests' ports. Older agents do not report it. */
   readonly ports?: PortReport;
   readonly bindings: readonly {
     readonly dnsmasq: string;
     readonly libvirt_network?: string | undefined;
     readonly bridge?: string | undefined;
-    /** CIDRs. */
+    /** The CIDRs of the binding's networks. */
     readonly networks: readonly string[];
     readonly problem: string | null;
     /** Absent if the port filter is off. */
     readonly filter?: FilterStatus;
-    /** Absent without that setting. */
+    /** Absent unless the binding has `keep_dhcp`. */
     readonly keep_dhcp?: ReplyFilterStatus;
   }[];
 }
@@ -125,7 +125,9 @@ export class Status {
     };
   }
 
-  /** It includes those outside the known networks, so that the report which finds a new network also protects them there. */
+  /**
+   * Returns this host's addresses, even those outside the known networks, so that the report that finds a new network also protects them.
+   */
   ownAddresses(): string[] {
     const { book, ownAddresses } = this.#options;
     const all = ownAddresses?.() ?? readOwnAddresses().map(({ ip }) => ip);
@@ -133,7 +135,7 @@ export class Status {
     return [...new Set([...served, ...all])].slice(0, MAX_ADDRESSES);
   }
 
-  /** It names every hold that is not about to be confirmed, because a fenced group takes a host that does not answer for dead. */
+  /** Lists every hold that is not about to be confirmed, because a fenced group treats a host that does not answer as dead. */
   #keptOf(record: VmRecord): HostState['kept'] {
     const { records } = this.#options;
     const unchecked = (id: string) => ({ id, by: 'unchecked' as const });

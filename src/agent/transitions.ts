@@ -49,7 +49,7 @@ interface Guest {
 
 // Starts
 
-/** After a crash of the host, no hook has reported the end of the previous guest. */
+/** Marks a VM as stopped before a new start. After a crash of the host, no hook has reported the end of the previous guest. */
 export function withoutPreviousGuest(record: VmRecord): VmRecord {
   return { ...record, state: 'stopped' };
 }
@@ -58,7 +58,7 @@ export function asIncoming(record: VmRecord): VmRecord {
   return { ...record, state: 'incoming' };
 }
 
-/** The VM as a hook describes it. The request to the service carries its news, except for the NICs that it has lost. */
+/** Applies a hook's description of a starting VM. The request to the service carries the VM's news, so only removed NICs remain as news. */
 export function asStarted(record: VmRecord, { hostname, macs }: Guest, isMigrating: boolean): VmRecord {
   const removedMacs = record.news.removedMacs?.filter((mac) => !macs.includes(mac)) ?? [];
   return {
@@ -82,7 +82,7 @@ export function asAdmitted(started: VmRecord, view: HostVm, kept: readonly Serve
   };
 }
 
-/** The VM starts without the service, which therefore has yet to learn all its news. */
+/** The VM starts without the service, so its news is kept for later. */
 export function asStartedFromCache(started: VmRecord, { hostname, news }: VmRecord): VmRecord {
   const isRenamed = started.hostname !== hostname;
   return { ...onlyGuarded(started), news: { ...news, ...(isRenamed && { isRenamed }) } };
@@ -114,7 +114,7 @@ export function asForced(record: VmRecord): VmRecord {
   return { ...record, isForced: true };
 }
 
-/** The VM runs with only some of its entries. The view loses the others too, or the next change would serve them again. */
+/** The VM runs with only some of its entries. The others are removed from the view too, or the next change would serve them again. */
 export function asRunningWithOnly(record: VmRecord, dhcp: readonly ServedEntry[]): VmRecord {
   const { view } = onlyGuarded(record);
   const isKept = (place: Place) => includes(dhcp, place) || !includes(view.dhcp, place);
@@ -135,14 +135,14 @@ export function withForcedStart(record: VmRecord, at: number, macs: readonly str
 
 // What the hypervisor reports
 
-/** This completes a migration to this host. */
+/** Marks a VM as running. This completes a migration to this host. */
 export function asRunning(record: VmRecord): VmRecord {
   if (record.state !== 'incoming') return { ...record, state: 'running' };
   // The higher epoch lets this host win against the source if a restore loses the migration.
   return { ...record, state: 'running', news: { ...record.news, hasArrived: true }, epoch: record.epoch + 1 };
 }
 
-/** This aborts a migration to this host. @param mayHaveLeft whether the guest may have migrated away */
+/** Marks a VM as stopped. This aborts a migration to this host. @param mayHaveLeft whether the guest may have migrated away */
 export function asStopped(record: VmRecord, mayHaveLeft: boolean): VmRecord {
   return {
     ...record,
@@ -188,7 +188,7 @@ export function withRemovedNic(record: VmRecord, mac: string): VmRecord {
   return { ...record, news: { ...news, removedMacs: [...new Set([...(news.removedMacs ?? []), mac])] } };
 }
 
-/** A NIC may have returned while the agent was down. If it has not, the hypervisor reports its removal again. */
+/** Forgets the removed NICs, because one may have returned while the agent was down. If not, the hypervisor reports its removal again. */
 export function withoutRemovedNics(record: VmRecord): VmRecord {
   const { removedMacs: _, ...news } = record.news;
   return { ...record, news };
@@ -213,8 +213,8 @@ export function withEpochOfView(record: VmRecord): VmRecord {
 }
 
 /**
- * Notes why the pool knows of a run on this host that the agent has not seen. The cause is decided once, and kept. Without one, the VM
- * was entered for this host or moved to it.
+ * Records why the pool knows of a run on this host that the agent has not seen: a lost cache or a restored backup. The cause is decided
+ * once, and kept. If neither applies, a user has entered the VM for this host or moved it here.
  */
 export function withCauseOfUnseenRun(
   record: VmRecord,
@@ -237,7 +237,7 @@ export function withLoanSettled(record: VmRecord): VmRecord {
   return { ...record, isBorrowed: undefined };
 }
 
-/** @param removedMacs the NICs whose addresses are not released yet */
+/** Clears the news after it has been sent. @param removedMacs the NICs whose addresses are not released yet, which stay as news */
 export function withNewsTold(record: VmRecord, removedMacs?: readonly string[]): VmRecord {
   return { ...record, news: removedMacs ? { removedMacs } : {} };
 }

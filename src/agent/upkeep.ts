@@ -36,7 +36,7 @@ interface UpkeepOptions {
   readonly now: () => number;
 }
 
-/** Does the work that no hook and no message of the service prompts. */
+/** Does the agent's periodic work, which is not triggered by a hook or by a message from the service. */
 export class Upkeep {
   readonly #options: UpkeepOptions;
   readonly #renewals = new Renewals();

@@ -119,7 +119,7 @@ export class Files {
     return this.#macs.conflicts;
   }
 
-  /** The addresses whose files for DHCP the last {@link write} had no space for. */
+  /** The addresses whose DHCP files the last {@link write} could not write, because the disk was full. */
   get unwritten(): readonly string[] {
     return this.#unwritten;
   }
@@ -168,8 +168,8 @@ export class Files {
   /**
    * Writes the files that are out of date. After an error, the next call continues. Only one call may run at a time.
    *
-   * @param countLeases how many leases dnsmasq has
-   * @returns the problem if the disk is too full for some files. No file has a removed DHCP entry even then
+   * @param countLeases returns the number of leases that dnsmasq has
+   * @returns the problem if the disk is too full for some files. Even then, no file keeps a DHCP entry that was removed
    */
   async write(onChange: (change: Change) => void, countLeases: () => number): Promise<string | undefined> {
     const unwritten: string[] = [];

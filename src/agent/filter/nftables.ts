@@ -6,17 +6,18 @@ import { changeOf, parsePorts, parseUses, replacementOf, SEEN, TABLE } from './r
 /** `nft flush table` keeps the sets, so the rules themselves are checked now and then. */
 const POLLS_PER_CHECK = 5;
 
-/** What the filter needs of the kernel. */
+/** The operations on the kernel's table that the filter needs. */
 export type Table = Pick<Nftables, 'readPorts' | 'write' | 'takeUses' | 'remove'>;
 
 /** The agent's own table in nftables. Calls must not overlap. They throw an Error with the message of nft. */
 export class Nftables {
   readonly #run: Nft;
-  /** Undefined while the content of the table is unknown. */
+  /** The rules that were last written, or undefined while the content of the table is unknown. */
   #written: Rules | undefined;
   /**
-   * The set `news` has the ports that have sent something wrong, and a stamp for each change, which is not a valid name of a port. So one
-   * short listing shows whether there is anything to read, and whether somebody has flushed the ruleset or loaded a saved one.
+   * The stamp of the last change. The set `news` holds this stamp, which is not a valid port name, and the ports that have violated a rule.
+   * One short listing therefore shows whether there is anything to read, and whether somebody has flushed the ruleset or loaded a saved
+   * one.
    */
   #stamp = '';
   #polls = 0;
@@ -46,7 +47,7 @@ export class Nftables {
     await this.#run(replacementOf({ zones: new Map([[zone.id, zone]]), ports: new Map() }), '--check');
   }
 
-  /** It is atomic, and runs nft only if something has changed. */
+  /** Writes the rules atomically. It runs nft only if something has changed. */
   async write(rules: Rules): Promise<void> {
     const change = this.#written && changeOf(this.#written, rules);
     this.#written = undefined;
@@ -56,7 +57,7 @@ export class Nftables {
     this.#written = rules;
   }
 
-  /** The wrong uses since the last call. If the table was flushed or replaced, the next {@link write} repairs it. */
+  /** Returns the violations since the last call. If the table was flushed or replaced, the next {@link write} repairs it. */
   async takeUses(): Promise<Use[]> {
     const list = (what: string) => this.#run(`list ${what}`).catch(() => '');
     const news: string[] = (await list(`set ${TABLE} news`)).match(/"\S+"/g) ?? [];

@@ -7,7 +7,7 @@ import type { Segment } from '../segment.ts';
 
 /** The host's end of a guest's NIC. */
 export interface Port {
-  /** Such as `vnet2`. */
+  /** The name of the interface, such as `vnet2`. */
   readonly name: string;
   readonly vmId: string;
   /** The number by which users know a Proxmox guest. */
@@ -17,7 +17,7 @@ export interface Port {
   readonly zone: string;
   /** The addresses that the hypervisor configures on the NIC. */
   readonly staticIps?: readonly string[];
-  /** Those of them that pass because the service cannot be asked for them. */
+  /** The static addresses that are allowed for now, because the service cannot be asked about them. */
   readonly undecidedIps?: readonly string[];
 }
 
@@ -32,7 +32,7 @@ export interface Zone {
   /** The MACs of the NICs that get their IPv4 addresses from that server. */
   readonly routerMacs: ReadonlySet<string>;
   readonly macs: ReadonlySet<string>;
-  /** Those of them whose owners have a guest on this host. */
+  /** The subset of `macs` whose owners have a guest on this host. */
   readonly liveMacs: ReadonlySet<string>;
   /** The addresses whose owners are known to run on this host. */
   readonly runningIps: ReadonlySet<string>;
@@ -47,20 +47,20 @@ export interface PortRules extends Port {
 }
 
 export interface Rules {
-  /** By ID. */
+  /** The zones, by ID. */
   readonly zones: ReadonlyMap<string, Zone>;
-  /** By name. Any other port may send anything. */
+  /** The filtered ports, by name. Any other port may send anything. */
   readonly ports: ReadonlyMap<string, PortRules>;
 }
 
-/** Something that a port has sent. */
+/** A port's use of an address or a MAC, or its sending of a packet that only a server or router should send. */
 export interface Use extends Pick<FilterFinding, 'kind' | 'mac' | 'ip'> {
   readonly port: string;
 }
 
 export function zoneOf(id: string, segment: Segment, records: readonly VmRecord[]): Zone {
   const { vrf, binding } = segment;
-  // A VM that the hypervisor has never reported may be about to be linked to the domain that has its MAC.
+  // Leave out VMs that the hypervisor has never reported, because such a VM may be about to be linked to the domain that has its MAC.
   const owners = records.filter(({ state, view }) => state !== 'unknown' && view.filter && !view.awaited);
   const running = owners.filter((record) => doubtOf(record) === undefined);
   const entriesOf = (record: VmRecord) => fixedEntriesOf(record).filter((entry) => segment.includes(entry));
@@ -81,8 +81,9 @@ export function zoneOf(id: string, segment: Segment, records: readonly VmRecord[
 }
 
 /**
- * Another DHCP server may give the address of a stopped guest to any device, so that address is guarded only while the guest runs. The
- * service says which guests run, but this host knows its own sooner, and also while the service is away.
+ * Returns the addresses that the filter guards. Another DHCP server may give the address of a stopped guest to any device, so such an
+ * address is guarded only while the guest runs. The service says which guests run, but this host knows about its own guests sooner, and
+ * also while the service is unreachable.
  */
 function guardedIn(segment: Segment, owners: readonly VmRecord[]): Pick<Zone, 'ranges' | 'routerIps' | 'routerMacs'> {
   const { vrf, binding, networks } = segment;
@@ -103,7 +104,7 @@ function guardedIn(segment: Segment, owners: readonly VmRecord[]): Pick<Zone, 'r
   return { ranges: guarded.filter((text) => !routerIps.has(text)), routerIps, routerMacs };
 }
 
-/** Leaves out floating addresses, whose virtual MACs move with them. */
+/** Returns a VM's entries, except those taken away and floating addresses, whose virtual MACs move with them. */
 function fixedEntriesOf({ dhcp, view }: VmRecord): ServedEntry[] {
   const floating = view.vm.nics.flatMap(({ addresses }) => addresses.filter((address) => address.floating));
   return dhcp.filter((entry) => !entry.isTaken && !includes(floating, entry));
@@ -143,7 +144,7 @@ export function rulesOf(port: Port, zone: Zone, record: VmRecord): PortRules | u
   };
 }
 
-/** Whether the rules object to a use. ruleset.ts makes the same decision for each packet. */
+/** Whether a use violates the rules. The nft rules in ruleset.ts make the same decision for each packet. */
 export function isWrong({ zones, ports }: Rules, { port: name, kind, mac, ip = '' }: Use): boolean {
   const port = ports.get(name);
   const zone = port && zones.get(port.zone);

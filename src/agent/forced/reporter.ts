@@ -36,9 +36,9 @@ export class ForcedReporter {
   /** @throws ApiError, Unreachable, PoolError; the next call repeats what is left */
   async report(): Promise<void> {
     const { records } = this.#options;
-    // Until then, it is unknown which guests run, and with which NICs.
+    // Wait for the first comparison with the hypervisor. Before it, the running guests and their NICs are unknown.
     if (!records.areChecked) return;
-    // This comes first because it needs no write, which a full store or a cluster with an older node refuses.
+    // Check for conflicts first: that needs no write, which a full store or a cluster with an older node would refuse.
     const problems = await Promise.all(records.all.map((record) => this.#problemsOf(record)));
     this.#problems = problems.flat();
     for (const record of records.all) for (const start of record.forcedStarts ?? []) await this.#record(record, start);
@@ -66,7 +66,7 @@ export class ForcedReporter {
 
   async #record(record: VmRecord, start: ForcedStart): Promise<void> {
     const { records, reconciler, now } = this.#options;
-    // Otherwise, the start could be reported again after a crash.
+    // Wait until the record is saved, because the start could otherwise be reported again after a crash.
     if (!records.isSaved(record.id)) return;
     await this.#send(record, start, Math.max(0, now() - start.at) / 1000);
     await records.change(record.id, (current) => withForcedStartReported(current, start));

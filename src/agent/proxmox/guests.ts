@@ -29,7 +29,7 @@ import type { Takeovers } from './takeovers.ts';
 export interface Guest extends LocalVm {
   readonly nics: readonly BoundNic[];
   readonly config: VmConfig;
-  /** The others with its ID and a bound NIC, as after a restore without `--unique`. They share its addresses. */
+  /** The other files with the same ID and a bound NIC, as after a restore without `--unique`. They share this guest's addresses. */
   readonly twins: readonly VmConfig[];
 }
 
@@ -41,7 +41,7 @@ export class Guests {
   readonly #agent: Agent;
   readonly #files: ProxmoxFiles;
   readonly #takeovers: Takeovers;
-  /** What other nodes have on record, by ID. An offer is undefined unless its content is needed. */
+  /** The offers of other nodes, by guest ID. The value is undefined if the offer's content was not needed. */
   #offers: ReadonlyMap<string, Offer | undefined> = new Map();
 
   constructor(agent: Agent, files: ProxmoxFiles, takeovers: Takeovers) {
@@ -73,7 +73,7 @@ export class Guests {
     return cluster;
   }
 
-  /** Adds the IDs of guests that run without a UUID. A guest keeps running when its file is emptied or lost, so its record counts then. */
+  /** Fills in the IDs of processes without a UUID. A guest keeps running if its file is emptied or lost, so its record is used then. */
   identify(processes: readonly Process[], { vms }: Cluster): Process[] {
     const ids = new Map<string, string | undefined>();
     for (const { id, state, definition } of this.#agent.records.all)
@@ -115,7 +115,7 @@ export class Guests {
     return this.addressesOf(id, mac).length === 0 && this.#agent.book.isAllocated(place);
   }
 
-  /** During an outage of the service: the static addresses of a port that are not known to be taken or refused. */
+  /** While the service is unreachable, returns the static addresses of a port that are not known to be taken or refused. */
   undecidedIps(id: string, { staticIps = [], binding }: GuestPort): string[] {
     const { isConnected, book } = this.#agent;
     if (isConnected) return [];
@@ -131,7 +131,7 @@ export class Guests {
     return this.#agent.book.segments.find((each) => each.binding === binding)?.networks.map(({ cidr }) => cidr) ?? [];
   }
 
-  /** The file with the VMID on record for an ID. It may be blank, because that guest is being restored. */
+  /** Returns the file whose VMID is on record for an ID. The file may be blank if that guest is being restored. */
   ownerOf(id: string, { vms }: Pick<Cluster, 'vms'>): VmConfig | undefined {
     const own = this.#agent.records.find(id)?.definition?.vmid;
     const offered = this.#offers.get(id)?.vmid;
@@ -169,7 +169,10 @@ export class Guests {
     return known;
   }
 
-  /** An ignored guest keeps only the addresses that it has, and a container gets only those that Proxmox configures in it. */
+  /**
+   * Limits a NIC to the networks that it needs. An ignored guest keeps only the addresses that it has, and a container gets only those that
+   * Proxmox configures in it.
+   */
   #withNetworks(id: string, config: VmConfig, nic: BoundNic): BoundNic | undefined {
     if (config.kind === 'VM' && !isIgnored(config)) return nic;
     const [ips, families] = isIgnored(config) ? [this.addressesOf(id, nic.mac), []] : [nic.staticIps, nic.dhcpFamilies];

@@ -47,7 +47,7 @@ export class HookCalls {
   readonly guests: Guests;
   readonly #agent: Agent;
   readonly #files: ProxmoxFiles;
-  /** By UUID, the VMID that is between `pre-start` and `post-start`. */
+  /** The VMID that is between `pre-start` and `post-start`, by UUID. */
   readonly #starting = new Expiring<string>(START_MS);
 
   constructor(agent: Agent, files: ProxmoxFiles) {
@@ -111,7 +111,7 @@ export class HookCalls {
     return ipconfigArguments(vm, guest, this.#agent.book, warn);
   }
 
-  /** From here on, the VM's process tells whether it runs. */
+  /** Ends the start of a VM. From now on, its process shows whether it runs. */
   settle({ id, config }: Guest): Promise<void> {
     return this.activity.track(id, () => {
       if (this.#starting.get(id) === config.vmid) this.#starting.delete(id);
@@ -138,7 +138,7 @@ export class HookCalls {
     });
     if (twins.length > 0) refuseTwinAmong(guest, await takeovers.withdrawFromTwins(id, config.vmid, cluster));
     await this.guests.remember(id, config);
-    // This VM can run without an offer. The next pass tries again, and reports the error.
+    // An error is ignored, because the VM can run without an offer. The next pass tries again, and reports the error.
     await takeovers.update(id, config.vmid, cluster, true).catch(() => undefined);
     return served;
   }
@@ -180,7 +180,7 @@ export class HookCalls {
       if (this.#agent.vms.get(guest.id)?.state === 'incoming') await this.#agent.vms.stopped(guest.id);
       const loan = await this.takeovers.loanFor(guest.id, guest.config, cluster);
       const start = (wanted: Guest) => this.#agent.starts.start(wanted, { force: true, resumes, loan });
-      // If the service refused a static address, a guest with other addresses would not be taken from their host.
+      // Request static addresses only for a new guest. If the service refused one, a guest with other addresses would stay on its old host.
       const isNew = !loan && !this.#agent.vms.get(guest.id);
       const served = await (isNew
         ? withStaticAddresses(this.guests, guest, start, { isForced: true }).catch(() => start(guest))

@@ -16,7 +16,7 @@ export function unallocatedIps(guests: Guests, { id, config }: Guest, nic: Bound
   );
 }
 
-/** Whether a NIC is about to exchange an address that another guest is configured with. */
+/** Whether a NIC is about to switch to another static address, and give up one that another guest is configured with. */
 export function leavesWantedAddress(guests: Guests, guest: Guest, nic: BoundNic): boolean {
   const families = unallocatedIps(guests, guest, nic).map(familyOf);
   return guests

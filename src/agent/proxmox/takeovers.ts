@@ -25,7 +25,7 @@ interface Found {
 }
 
 export interface OfferedLoan extends Loan {
-  /** The host whose offer it is. */
+  /** The host that made the offer. */
   readonly lender: string;
 }
 
@@ -38,10 +38,10 @@ export class Takeovers implements Peers {
   #areNamesReported = false;
   /** Undefined if the service does not keep track of peers. */
   #states: PeerStates | undefined;
-  /** Whether the files of dead peers may have to be removed. That follows each report once, because a peer can return at any time. */
+  /** Whether the files of dead peers may have to be removed. It is done once after each report, because a peer can return at any time. */
   #isCleanupDue = false;
   #restoredAt: string | undefined;
-  /** This node's offers by UUID; undefined for one that has not been read yet. It only saves reads, and no safety check relies on it. */
+  /** A cache of this node's offers by UUID, with undefined for an offer that has not been read yet. No safety check relies on it. */
   #offers = new Map<string, Offer | undefined>();
   #claims = new Set<string>();
 
@@ -95,7 +95,7 @@ export class Takeovers implements Peers {
     return [...this.#offers.keys(), ...this.#claims];
   }
 
-  /** Makes this node's files for a VM match its record. @param vmid undefined: the one on record */
+  /** Makes this node's shared files for a VM match its record. @param vmid if undefined, the VMID of the existing offer is kept */
   async update(id: string, vmid: string | undefined, cluster: Membership, isRunning: boolean): Promise<void> {
     if (!isUuid(id)) return;
     await this.#agent.records.lock(id, async (record) => {
@@ -164,7 +164,7 @@ export class Takeovers implements Peers {
     const others = othersOf(cluster);
     const foreign = [...(await this.#find(others, 'offer', id)), ...(await this.#find(others, 'claim', id))];
     if (foreign.length === 0) return;
-    // This node may have inherited the hold from a dead peer.
+    // Report first to learn the current states of the peers, because this node may have inherited the hold from a dead peer.
     await this.#agent.reporter.report();
     for (const { node, kind } of this.#abandoned(cluster)) await shared.remove(node, kind, id);
     const claim = (await this.#find(others, 'claim', id)).find(hasLost);
@@ -203,7 +203,7 @@ export class Takeovers implements Peers {
     this.cleanedAfter = restoredAt;
   }
 
-  /** The files that no agent maintains. A claim stays until its node is declared dead, because the guest may be running. */
+  /** Lists the kinds of files that no agent maintains, by node. A claim stays until its node is declared dead, since the guest may run. */
   #abandoned(cluster: Membership): { node: string; kind: Kind }[] {
     const kinds = { active: [], inactive: ['offer'], dead: ['offer', 'claim'] } as const;
     // A service that does not keep track of peers protects no offer.
