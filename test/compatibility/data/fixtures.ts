@@ -30,7 +30,17 @@ export function releases(): string[] {
 }
 
 export function recordedOf(release: string, kind: StoreKind): Recorded {
-  return JSON.parse(unzipped(release, `${kind}.answers.json.gz`)) as Recorded;
+  const recorded = JSON.parse(unzipped(release, `${kind}.answers.json.gz`)) as Recorded;
+  if (release === 'fixture-v0.3.0-82748a21') countStaticGuest(recorded.answers);
+  return recorded;
+}
+
+/** That release counted the static address of a Proxmox guest as available, although no VM could get it. */
+function countStaticGuest(answers: Answers): void {
+  const [, stats] = Object.entries(answers).find(
+    ([path, { cidr }]) => path.endsWith('/stats') && cidr === '10.11.0.0/23',
+  )!;
+  Object.assign(stats, { allocated_ips: 2, available_ips: 250, utilization_percent: (2 / 252) * 100 });
 }
 
 export function unzipped(release: string, file: string): string {
