@@ -18,7 +18,7 @@ const ANSWER_MS = 1500;
 const POLL_MS = 20;
 /** A locally administered MAC that no VM has. It is always the same, so that a server sets aside at most one address for it. */
 const UNKNOWN_MAC = '02:69:70:70:6f:6c';
-/** How long further servers may take after the first offer. */
+/** How long to wait for offers from other servers after the first offer. */
 const STRAGGLERS_MS = 300;
 
 /**
@@ -39,7 +39,7 @@ export async function discover(socket: Socket, mac: string): Promise<string | un
  * @throws Error if port 68 cannot be opened
  */
 export async function discoverServers(ownIp: string): Promise<Offer[]> {
-  // The host's own DHCP client may have the port too.
+  // The host's own DHCP client may be bound to the same port.
   const open = () => createSocket({ type: 'udp4', reuseAddr: true });
   const [sender, listener] = [open(), open()];
   try {

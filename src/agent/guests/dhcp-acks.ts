@@ -5,7 +5,7 @@ import type { Nft } from '../filter/nft.ts';
 import { CHADDR, TYPES, YIADDR } from '../shared-dhcp/fields.ts';
 
 export const ACK_TABLE = 'bridge ippool_leases';
-/** Longer than the time after which guests usually renew a lease; milliseconds. */
+/** How long an acknowledgement is kept, in milliseconds. Guests usually renew their leases sooner. */
 const LIFETIME_MS = 7 * 86_400_000;
 /** How often the table is read while no guest is about to get a lease; milliseconds. */
 const IDLE_MS = 30_000;
@@ -13,7 +13,10 @@ const IDLE_MS = 30_000;
 const ACK = '0x350105';
 const KEY = `${CHADDR} . ${YIADDR} . ip saddr`;
 
-/** It drops nothing, and comes after the rules that do. Repeating it keeps the content of the set. An answer to DHCPINFORM has no address. */
+/**
+ * The table's declaration. It drops no packets, and runs after the rules that do. Running it again keeps the content of the set. Answers to
+ * DHCPINFORM are skipped, because they have no address.
+ */
 const DECLARATION = `add table ${ACK_TABLE}
 flush table ${ACK_TABLE}
 table ${ACK_TABLE} {
@@ -52,7 +55,7 @@ export class DhcpAcks {
     this.#ownAddresses = ownAddresses;
   }
 
-  /** The latest first. */
+  /** Returns the acknowledgements for a MAC, the latest first. */
   of(mac: string): readonly Ack[] {
     return this.#byMac.get(mac) ?? [];
   }
@@ -93,12 +96,12 @@ function parseAcks(listing: string, own: readonly string[], now: number): Map<st
 }
 
 /**
- * The lease of another server, if that is the last one that a NIC has got. A guest whose lease was refused asks again, so an earlier
- * acknowledgement proves nothing.
+ * Returns a NIC's latest lease if it came from another server. Earlier acknowledgements prove nothing, because a guest whose lease was
+ * refused asks again.
  *
- * @param acks those of the NIC, the latest first
+ * @param acks the NIC's acknowledgements, the latest first
  * @param ip the address that the NIC should have
- * @param since when its guest has started or arrived here; milliseconds since 1970
+ * @param since when its guest started or arrived here, in milliseconds since 1970
  */
 export function otherLeaseOf(acks: readonly Ack[], ip: string, since: number): OtherLease | undefined {
   // A guest on another bridge of this host may have the same MAC.

@@ -28,7 +28,7 @@ export interface Cluster extends Membership {
 /** A guest that runs on this node. It may be paused, or still receiving a migration. */
 export interface Process {
   readonly vmid: string;
-  /** The one with which QEMU was started. */
+  /** The SMBIOS UUID with which QEMU was started. */
   readonly uuid: string | undefined;
 }
 
@@ -48,14 +48,14 @@ const PARALLEL_READS = 32;
 const PID_FILES = 'run/qemu-server';
 /** The applied configuration of Proxmox's software-defined networks. */
 const SDN = 'etc/pve/sdn/.running-config';
-/** Each has a folder for every running container: with cgroup v2, and with the legacy hierarchy. */
+/** The cgroup folders that have a subfolder for every running container, in cgroup v2 and in the legacy hierarchy. */
 const CGROUPS = ['sys/fs/cgroup/lxc', 'sys/fs/cgroup/pids/lxc'] as const;
 
 /** Reads the files of Proxmox. It never runs `qm`, which takes a second and may wait for the lock that a hookscript holds. */
 export class ProxmoxFiles {
   readonly shared: SharedFiles;
   readonly #root: string;
-  /** By the start time of pmxcfs, the VMID, and the version of the file. */
+  /** The parsed files, keyed by the start time of pmxcfs, the VMID, and the version of the file. */
   #cache = new Map<string, VmConfig>();
   #sdn = '';
   #vlans = this.#vlansIn('');
@@ -159,11 +159,11 @@ export class ProxmoxFiles {
     return processes.filter((each) => each !== undefined);
   }
 
-  /** @param name that of a pid file */
+  /** Returns the running QEMU process of a pid file, if there is one. @param name the name of the pid file */
   async #qemuOf(name: string): Promise<Process | undefined> {
     const pid = Number(ifPresentSync(() => readFileSync(join(this.#root, PID_FILES, name), 'utf8')));
     const args = (await ifPresent(readFile(join(this.#root, `proc/${pid}/cmdline`), 'utf8'))) ?? '';
-    // After a crash the file stays, and another process may get its number.
+    // After a crash the file stays, and another process may get the same PID.
     if (!args.includes(`/qemu-server/${name}\0`)) return undefined;
     // Other fields hold users' text, in which commas are doubled.
     const fields = /\0-smbios\0type=1([^\0]*)/.exec(args)?.[1]?.replaceAll(',,', '') ?? '';
@@ -176,7 +176,7 @@ export class ProxmoxFiles {
     const list = await read('.vmlist');
     const { version: changes, ids = {} } = JSON.parse(list) as VmList;
     const sdn = await this.#readSdn();
-    // A changed vnet concerns the NICs of unchanged files.
+    // A change of the vnets affects NICs even if their guests' files have not changed, so the cache is cleared.
     if (sdn !== this.#sdn)
       [this.#sdn, this.#vlans, this.#cache] = [sdn, this.#vlansIn(sdn), new Map<string, VmConfig>()];
     const vms = new Map<string, VmConfig>();
@@ -190,7 +190,7 @@ export class ProxmoxFiles {
       vms.set(key, vm);
     }
     const membership = await this.membership();
-    // For a moment, the list lacks a VM that moves to another node. The first read can also be a second old.
+    // Read the list again: a VM that moves to another node is briefly missing from it, and the first read can be a second old.
     if ((await read('.vmlist')) !== list) throw new Error('they keep changing');
     this.#cache = vms;
     return { ...membership, vms: [...vms.values()], revision: { starttime, changes } };

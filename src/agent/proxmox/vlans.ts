@@ -61,7 +61,7 @@ function vnetsIn(text: string): Map<string, Vlan> {
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** Like Proxmox, it takes a file that is not valid JSON for an empty one. */
+/** Returns the entries of a section. Like Proxmox, it treats a file that is not valid JSON as empty. */
 function sectionOf(text: string, name: string): [id: string, fields: Fields][] {
   try {
     const { ids = {} } =

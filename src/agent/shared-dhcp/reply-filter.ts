@@ -10,14 +10,14 @@ import { DHCP_TABLE, renewalOf } from './ruleset.ts';
 
 /** How often the rules are compared with the guests and with dnsmasq; milliseconds. */
 const ROUND_MS = 2000;
-/** Several renewals fit into the lifetime in ruleset.ts. */
+/** The rules are renewed after this many rounds, so that several renewals fit into their lifetime; see ruleset.ts. */
 const ROUNDS_PER_RENEWAL = 4;
 /** How long a start waits for nft; milliseconds. */
 const PATIENCE_MS = 3000;
 
 /** What `ippool doctor` learns about a binding with `keep_dhcp`. */
 export interface ReplyFilterStatus {
-  /** Why the replies of other servers pass. */
+  /** Why the replies of other servers are not being blocked, or null if they are. */
   readonly problem: string | null;
   /** How many NICs get only the replies of this host. */
   readonly nics: number;
@@ -40,7 +40,7 @@ export class ReplyFilter {
   readonly #options: ReplyFilterOptions;
   readonly #segments: readonly Segment[];
   readonly #mutex = new Mutex();
-  /** The MACs in the kernel. */
+  /** The MACs that were last written to the kernel's rules. */
   #written: ReadonlySet<string> = new Set();
   #nextWrite: Promise<void> | undefined;
   #problem: string | undefined;
@@ -84,7 +84,10 @@ export class ReplyFilter {
     };
   }
 
-  /** A stopped VM is left out unless it can start without a hook, because a copy with its MAC may be running on another bridge. */
+  /**
+   * Returns the entries whose NICs must get only this host's replies. A stopped VM is left out unless it can start without a hook, because
+   * a copy with its MAC may be running on another bridge.
+   */
   #entriesOf(records: readonly VmRecord[], segment: Segment): ServedEntry[] {
     const { book } = this.#options;
     const entries = records
@@ -102,7 +105,7 @@ export class ReplyFilter {
     return entries.filter(({ network }) => answered.includes(network));
   }
 
-  /** Calls that arrive during one write share the next. */
+  /** Writes the rules to the kernel. Calls that arrive during a write share the next write. */
   #write(): Promise<void> {
     return (this.#nextWrite ??= this.#mutex.runExclusive(async () => {
       this.#nextWrite = undefined;
@@ -121,7 +124,7 @@ export class ReplyFilter {
     const { nft, records, ownAddresses } = this.#options;
     const nics = this.#segments.flatMap((segment) => this.#entriesOf(records().all, segment));
     const script = renewalOf(nics, ownAddresses?.() ?? readOwnAddresses().map(({ ip }) => ip));
-    // The table of another release, or one that somebody has edited, may have other types.
+    // On failure, recreate the table: one from another release, or one that somebody has edited, may have sets of other types.
     await nft(script).catch(() => nft(removalOf(DHCP_TABLE) + script));
     this.#written = new Set(nics.map(({ mac }) => mac));
   }

@@ -44,9 +44,9 @@ const DECLARATIONS = `table ${DHCP_TABLE} {
 }`;
 
 /**
- * Creates or repairs the table, and renews its NICs, in one transaction. The set `renewing` keeps its content.
+ * Returns a script that creates or repairs the table, and renews its NICs, in one transaction. The set `renewing` keeps its content.
  *
- * @param ownAddresses those of this host
+ * @param ownAddresses the addresses of this host
  */
 export function renewalOf(nics: readonly ServedNic[], ownAddresses: readonly string[]): string {
   const pairs = nics.flatMap(({ mac, ip }) => {
@@ -65,7 +65,7 @@ export function renewalOf(nics: readonly ServedNic[], ownAddresses: readonly str
   return [`add table ${DHCP_TABLE}`, `flush table ${DHCP_TABLE}`, DECLARATIONS, ...refills, ''].join('\n');
 }
 
-/** Without the test for fragments, Linux 6.1 takes their data for ports. */
+/** Returns a base chain. It skips later fragments, because Linux 6.1 would read their payload as port numbers. */
 function baseChainText(name: string, hook: string, ports: string, target: string): string {
   return `chain ${name} {
     type filter hook ${hook} priority -300
