@@ -13,7 +13,7 @@
  *
  *     flag                set by                        cleared by
  *     hasDeparted         asDeparted, withEnding        asAdmitted, withLoan
- *     isStopUnexplained   asStopped                     asAdmitted, withLoan, withEnding, asStayed
+ *     isStopUnexplained   asStopped, asOutdated         asAdmitted, withLoan, withEnding, asStayed
  *     isBorrowed          withLoan                      asAdmitted, withoutLoan, withLoanSettled
  *     isForced            asForced, withForcedStart     asStarted, for a new guest
  *     isMissing           withMissing                   withMissing
@@ -202,8 +202,11 @@ export function withView(record: VmRecord, view: HostVm): VmRecord {
 
 /** The VM may have left this host or lost an address since the record was written, so only the service can let it start. */
 export function asOutdated(record: VmRecord): VmRecord {
-  const { view } = record;
-  return withView(record, { ...view, vm: { ...view.vm, host: null } });
+  const { view, state, news } = record;
+  // A guest that was arriving counts as being here whatever the view says, although it may have left again.
+  const mayHaveLeft = state === 'incoming' || news.hasArrived === true;
+  const outdated = withView(record, { ...view, vm: { ...view.vm, host: null } });
+  return mayHaveLeft ? { ...outdated, isStopUnexplained: true } : outdated;
 }
 
 /** Raises the epoch to that of the view. */

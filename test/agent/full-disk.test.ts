@@ -3,6 +3,8 @@ import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { dirname } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
+import { newRecord, ranHereLast } from '../../src/agent/record.ts';
+import { asOutdated } from '../../src/agent/transitions.ts';
 import { awaitHosts, startLan } from './service.ts';
 import { eventually, Hypervisor, macOf, withoutProcess } from './site.ts';
 
@@ -140,6 +142,13 @@ describe('a host with a full disk', () => {
     await hv.reconnect();
     assert.equal(await hv.boot(1), IP);
     assert.deepEqual(fs.readdirSync(`${hv.settings.state_dir}/vms`), ['vm1.json']);
+  });
+
+  it('does not trust an outdated record from the arrival of a guest either', () => {
+    for (const arrival of [{ state: 'incoming' }, { state: 'running', news: { hasArrived: true } }] as const) {
+      const record = { ...newRecord('vm1'), ...arrival };
+      assert.deepEqual([ranHereLast(record, 'hv1'), ranHereLast(asOutdated(record), 'hv1')], [true, false]);
+    }
   });
 
   it('registers its VMs after a restore', async (t) => {
