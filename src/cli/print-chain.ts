@@ -43,19 +43,20 @@ export async function printChain(out: Output, client: Client, { chain, vm, probe
   const fit = (text: string, indent = 0) => wrap(printable(text), indent, out.columns);
   const names = new AdvisedNames(client);
   const named = (text: string) => (isForPeople ? names.apply(text) : Promise.resolve(text));
-  const printRow = async (title: string, { status, text, remedy }: Row) => {
-    await out.line(
-      `  ${paint[status](status.padEnd(STATUS_WIDTH))}  ${title.padEnd(TITLE_WIDTH)}  ${fit(text, INDENT)}`,
-    );
-    if (remedy !== null) await out.line(`${' '.repeat(INDENT)}→ ${fit(await named(remedy), INDENT + 2)}`);
+  const printLine = (text: string): unknown => out.line(text);
+  const printRow = async (title: string, { status, text, remedy }: Row, print = printLine) => {
+    await print(`  ${paint[status](status.padEnd(STATUS_WIDTH))}  ${title.padEnd(TITLE_WIDTH)}  ${fit(text, INDENT)}`);
+    if (remedy !== null) await print(`${' '.repeat(INDENT)}→ ${fit(await named(remedy), INDENT + 2)}`);
   };
   const name = isForPeople && isUuid(vm_id) ? vm?.hostname : undefined;
   await out.line(fit(name ? `VM ${name} (${vm_id}):` : `VM ${vm_id}:`));
   for (const row of links) await printRow(LINK_TITLES[row.link], row);
   const shown = probes?.filter(({ result }) => result !== 'taken') ?? [];
-  if (shown.length > 0) await out.line('\nAsked from this host:');
+  // Scripts may search the links for a status, so in a pipe the answers go to standard error.
+  const printAnswer = isForPeople ? printLine : (text: string) => out.note(text);
+  if (shown.length > 0) await printAnswer('\nAsked from this host:');
   for (const each of shown)
-    await printRow(TARGET_TITLES[each.target], { ...each, status: PROBE_STATUSES[each.result] });
+    await printRow(TARGET_TITLES[each.target], { ...each, status: PROBE_STATUSES[each.result] }, printAnswer);
   if (refused && !links.some(({ remedy }) => remedy === refused.text)) {
     const where = refused.host === null ? '' : ` on ${refused.host}`;
     await out.line(`\n${fit(`${refusalTitleOf(refused)}, at ${refused.at}${where}: ${refused.text}`)}`);

@@ -75,8 +75,9 @@ describe('why and doctor on a hypervisor', { skip: missingHypervisor() }, () => 
     const why = () => host.machine.run('ippool why web1');
     /** An unanswered probe changes no exit code. */
     async function assertAnswers(pattern: RegExp): Promise<void> {
-      const { code, stdout } = await why();
-      assert.match(stdout, pattern);
+      const { code, stdout, stderr } = await why();
+      assert.match(stdout + stderr, pattern);
+      assert.doesNotMatch(stdout, /Asked from|Gateway/, 'scripts read this output');
       assert.equal(code, 0, stdout);
     }
 
@@ -109,6 +110,17 @@ describe('why and doctor on a hypervisor', { skip: missingHypervisor() }, () => 
       await host.run('virsh suspend web1');
       await assertAnswers(/does not answer on br0. The guest is paused\n.*virsh resume web1/);
       await host.run('virsh resume web1');
+    });
+
+    it('ask for no address of another VRF', async () => {
+      await host.run(`ippool network add 10.1.0.0/24 --name twin --vrf other
+        ippool allocate --network twin --vrf other --vm $(virsh domuuid web1) --nic twin --ip ${lan.laptopIp}`);
+      const { probes } = JSON.parse((await host.machine.run('ippool why web1 --json')).stdout);
+      assert.deepEqual(
+        probes.map(({ ip }) => ip),
+        ['10.1.0.100', lan.routerIp],
+      );
+      await host.run(`ippool release ${lan.laptopIp} --vrf other; ippool network delete twin --vrf other --force`);
     });
 
     it('name another device that answers in the place of the guest', async () => {

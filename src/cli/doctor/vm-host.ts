@@ -5,6 +5,7 @@ import type { Chain } from '../../api/schemas/why.ts';
 import type { Vm } from '../../client/client.ts';
 import { isIn } from '../../dnsmasq/datagrams.ts';
 import { parseCidr } from '../../net/cidr.ts';
+import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { localAgent } from '../connect/agent-target.ts';
 import { readAgentStatus } from '../setup/agent-status.ts';
 import { Programs } from '../setup/programs.ts';
@@ -33,7 +34,11 @@ export async function checkHostOfVm(chain: Chain, vm: Vm | undefined, env: NodeJ
   if (!status) return { silentHost: host, firewall };
   if (!isRunning(chain)) return { firewall };
   const [{ bindings }, programs] = [status.agent, new Programs(env)];
-  const probes = await probeVm(vm, bindings, hypervisorOf(settings), programs);
+  const served = bindings.flatMap(({ dnsmasq, bridge, networks }) => {
+    const vrf = settings.bindings.find((each) => each.dnsmasq === dnsmasq)?.vrf ?? DEFAULT_VRF;
+    return networks.map((cidr) => ({ cidr, vrf, bridge }));
+  });
+  const probes = await probeVm(vm, served, hypervisorOf(settings), programs);
   const ips = nics.flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
   for (const binding of bindings) {
     const cidrs = binding.networks.flatMap((text) => parseCidr(text) ?? []);

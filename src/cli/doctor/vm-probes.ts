@@ -1,7 +1,6 @@
 // Probes the addresses of a guest and of its gateway. The results reveal faults that ippool has no specific check for.
 import { ProxmoxFiles } from '../../agent/proxmox/cluster.ts';
 import type { HypervisorName } from '../../agent/settings.ts';
-import type { AgentStatus } from '../../agent/status.ts';
 import { ask } from '../../agent/wire/ask.ts';
 import { attachmentTo } from '../../agent/wire/probe.ts';
 import type { Vm } from '../../client/client.ts';
@@ -24,17 +23,22 @@ export interface Probe {
   readonly remedy: string | null;
 }
 
+interface ServedNetwork {
+  readonly cidr: string;
+  readonly vrf: string;
+  readonly bridge: string | undefined;
+}
+
 type Target = Pick<Probe, 'target' | 'ip'> & { readonly hasMac?: boolean };
 
 /** Probes the VM's addresses in the networks that the agent serves, and their gateways. */
 export async function probeVm(
   vm: Vm,
-  bindings: AgentStatus['bindings'],
+  networks: readonly ServedNetwork[],
   hypervisor: HypervisorName,
   programs: Programs,
 ): Promise<Probe[]> {
-  const networks = bindings.flatMap(({ bridge, networks }) => networks.map((cidr) => ({ bridge, cidr })));
-  const probes = (await Promise.all(networks.map(({ cidr, bridge }) => probeNetwork(vm, cidr, bridge)))).flat();
+  const probes = (await Promise.all(networks.map((network) => probeNetwork(vm, network)))).flat();
   const guest = probes.filter(({ target }) => target === 'guest');
   if (guest.length === 0 || guest.some(({ result }) => result === 'answered')) return probes;
   const resume = await resumeCommandOf(vm, hypervisor, programs).catch(() => undefined);
@@ -47,12 +51,12 @@ export async function probeVm(
   );
 }
 
-async function probeNetwork(vm: Vm, network: string, bridge: string | undefined): Promise<Probe[]> {
+async function probeNetwork(vm: Vm, { cidr: network, vrf, bridge }: ServedNetwork): Promise<Probe[]> {
   const [cidr, own] = [parseCidr(network), readOwnAddresses()];
   // Skip floating addresses, which may have moved to another VM, and ranges, which need not be in use.
   const addresses = vm.nics
     .flatMap(({ mac, addresses }) => addresses.map((address) => ({ ...address, hasMac: mac !== null })))
-    .filter((each) => each.network === network && !each.floating && each.end_ip === undefined);
+    .filter((each) => each.network === network && each.vrf === vrf && !each.floating && each.end_ip === undefined);
   if (!cidr || addresses.length === 0) return [];
   const gateways = new Set(
     addresses.flatMap(({ gateway }) => (gateway !== null && isIn(cidr, gateway) ? gateway : [])),
