@@ -12,7 +12,7 @@ import { Table } from '../table/table.tsx';
 import { linkTo } from '../route.ts';
 import { NETWORK_FILTERS, splitFilters, TEXT_FILTER } from '../table/filter.ts';
 
-type Count = Exclude<keyof UseOfNetwork, `${string}_exact`>;
+type Count = Exclude<keyof UseOfNetwork, `${string}_exact` | 'allocated_outside_ranges'>;
 
 function count(name: Count, title: string): Column<UseOfNetwork> {
   return {
