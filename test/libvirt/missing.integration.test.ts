@@ -67,7 +67,7 @@ describe('a domain that is gone', { skip: missingHypervisor() }, () => {
   });
 
   it('gets its address back when it is defined again on another host, even outside the range', async () => {
-    const adopted = { network: '10.50.0.0/24', ip: '10.50.0.37', vm_id: uuidOf(11), nic: 'eth0', mac: macOf(11) };
+    const adopted = { network: '10.50.0.0/24', ip: '10.50.0.38', vm_id: uuidOf(11), nic: 'eth0', mac: macOf(11) };
     await site.api('POST', 'allocations', { ...adopted, host: 'hv1', outside_ranges: true });
     for (const number of [10, 11]) {
       const ips = await start(number);
