@@ -110,7 +110,7 @@ describe('a Proxmox cluster', { skip: missingHypervisor() }, () => {
     await pve1.run(`qm stop 100; cp ${fileOf(100)} backup.conf`);
     const restore = `cp backup.conf ${fileOf(100)}; qm list`;
     for (const [damage, complaint, repair] of [
-      ['umount /etc/pve', /Cannot read the VMs/, 'mount --bind pve /etc/pve'],
+      ['umount --lazy /etc/pve', /Cannot read the VMs/, 'mount --bind pve /etc/pve'],
       ['chmod 555 cluster/nodes; qm destroy 100', /no quorum/, `${restore}; chmod 755 cluster/nodes`],
       [`echo 'lock: restore' > ${fileOf(100)}; qm list`, /until VM 100, .* is restored/, restore],
     ] as const) {
