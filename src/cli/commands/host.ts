@@ -1,9 +1,11 @@
 import { describeHold } from '../../api/hold-words.ts';
 import { sortedNetworksOf } from '../../api/host-networks.ts';
 import { describeSettings } from '../../api/host-settings.ts';
+import { awaitedRemedy } from '../../api/reconnect-words.ts';
 import type { Host } from '../../client/client.ts';
 import { shellWord } from '../../shell-quote.ts';
 import type { Command, Context } from '../command.ts';
+import { printable } from '../output/printable.ts';
 import type { Listed } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 import { IGNORE_FLAG, removeEach } from '../remove.ts';
@@ -80,9 +82,14 @@ const get: Command = {
   run: async (context) => {
     const host = await (await context.client()).hosts.get(context.input.operand ?? '');
     await show(context, host, `Host ${host.name}`);
-    if (host.status === 'offline' && context.out.isTable)
+    if (!context.out.isTable) return 0;
+    const { name, status, last_seen, restored_at, networks } = host;
+    const settings = networks.map((network) => network.settings);
+    if (restored_at !== null && (status === 'offline' || last_seen <= restored_at))
+      context.out.note(printable(awaitedRemedy(name, settings)));
+    else if (status === 'offline')
       context.out.note(
-        `Start the agent on that host. If the host and its guests are off for good, run: ippool host declare-dead ${shellWord(host.name)}`,
+        `Start the agent on that host. If the host and its guests are off for good, run: ippool host declare-dead ${shellWord(name)}`,
       );
     return 0;
   },

@@ -333,6 +333,11 @@ export class Visibility {
         'The address, the MAC, or the VM is already in use, and a join secret may not learn by whom. An admin can find out with ippool search';
       return new PoolError(error.code, text, { field });
     }
+    if (error.code === 'agents_pending' && error.details.hosts && isLimited(scope) && scope.host === undefined) {
+      const text =
+        'A backup was restored, so this network allocates nothing until its hosts have registered their VMs again. Try again later, or ask an operator';
+      return new PoolError(error.code, text, { network });
+    }
     // The refusal of a link already omits what the token of a host must not learn.
     const held = scope.host === undefined || error.details.link_refused ? undefined : TAKEN[error.code];
     if (held !== undefined) return new PoolError(error.code, held, { field, ...(index !== undefined && { index }) });

@@ -9,6 +9,7 @@ import { hostOf, type Reservation } from '../../pool/reservation.ts';
 import { supports } from '../../store/formats.ts';
 import type { Store } from '../../store/store.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
+import { awaitedError } from './awaited-hosts.ts';
 import { CommitHolds } from './commit-holds.ts';
 import type { Assurances } from '../core/decision.ts';
 import { refuseDisputed } from './disputed-addresses.ts';
@@ -181,11 +182,7 @@ export class AgentGuard {
   }
 
   #refuseAwaited({ id, cidrText }: Network): void {
-    if (!this.#hosts.awaitsAnyIn([{ id }])) return;
-    const text =
-      `A backup was restored, so ${cidrText} allocates nothing until the agents of its hosts have registered their VMs again. ` +
-      'See ippool host list; start the agents that are offline, or declare their hosts dead';
-    throw new PoolError('agents_pending', text, { network: id });
+    if (this.#hosts.awaitsAnyIn([{ id }])) throw awaitedError(this.#hosts, id, `${cidrText} allocates nothing yet`);
   }
 
   /**

@@ -4,6 +4,7 @@ import { hasStarted } from '../../pool/epoch.ts';
 import { shellWord } from '../../shell-quote.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import type { Scope } from '../core/scope.ts';
+import { awaitedError } from '../holds/awaited-hosts.ts';
 import { disputedStartError, findDisputeOf } from '../holds/disputed-addresses.ts';
 import { placedOn } from '../holds/serving-hosts.ts';
 import { placementOf } from '../vms/placement.ts';
@@ -67,11 +68,7 @@ export function refuseAwaited(hosts: HostTable, { id, local: { name, served }, n
     throw new PoolError('agents_pending', text, { host: name });
   }
   const network = networksOfNics(nics).find((each) => hosts.awaitsAnyIn([each]));
-  if (!network) return;
-  const text =
-    `A backup was restored, and this VM may be running on a host of ${network.cidrText} whose agent has not registered its VMs again. ` +
-    'See ippool host list; start the agents that are offline, or declare their hosts dead';
-  throw new PoolError('agents_pending', text, { network: network.id });
+  if (network) throw awaitedError(hosts, network.id, 'this VM may be running there');
 }
 
 /**

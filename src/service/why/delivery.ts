@@ -1,4 +1,5 @@
 // The links from an address to its lease: MAC, host, agent, dnsmasq, start, and lease.
+import { awaitedRemedy } from '../../api/reconnect-words.ts';
 import { dhcpObstacleOf } from '../../guest/dhcp.ts';
 import { guestIdOf } from '../../pool/link.ts';
 import { foldVm } from '../../pool/uuid.ts';
@@ -92,16 +93,18 @@ function followAgent({ hosts, statuses }: Sources, subject: Subject, host: Host)
   return { agent, dnsmasq, start: startLink(address), lease };
 }
 
-function agentLink({ name, status, lastSeen, restoredAt }: HostStatus, now: number): Finding {
+function agentLink({ name, status, lastSeen, restoredAt, settings }: HostStatus, now: number): Finding {
+  if (restoredAt !== undefined)
+    return broken(
+      `A backup was restored, and the agent on ${name} has not registered its VMs again`,
+      lastSeen > restoredAt && status === 'online'
+        ? `See ${command('host show', name)}`
+        : awaitedRemedy(name, [...settings.values()]),
+    );
   if (status !== 'online')
     return broken(
       `The agent on ${name} is offline: it last reported ${ago(lastSeen, now)}`,
       `Run ippool doctor on ${name}. If the host is gone, run ${command('host declare-dead', name)}`,
-    );
-  if (restoredAt !== undefined)
-    return broken(
-      `A backup was restored, and the agent on ${name} has not registered its VMs again`,
-      `See ${command('host show', name)}`,
     );
   return ok(`Reported ${ago(lastSeen, now)}`);
 }

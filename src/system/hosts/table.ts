@@ -117,6 +117,11 @@ export class HostTable {
     return networks.some(({ id }) => this.#awaited.has(id));
   }
 
+  /** The hosts because of which {@link awaitsAnyIn} is true for a network. */
+  namesAwaitedIn(network: string): readonly string[] {
+    return this.#awaited.get(network);
+  }
+
   apply(event: HostEvent): void {
     const known = this.#hosts.get(event.name);
     this.#revision++;

@@ -1,0 +1,23 @@
+import { awaitedRemedy } from '../../api/reconnect-words.ts';
+import { PoolError } from '../../errors.ts';
+import type { HostTable } from '../../system/hosts/table.ts';
+
+const MAX_NAMED = 5;
+
+/**
+ * The error for a network whose hosts have not all registered their VMs again after a restore.
+ *
+ * @param consequence what follows from that, as a clause
+ */
+export function awaitedError(hosts: HostTable, network: string, consequence: string): PoolError {
+  const names = hosts.namesAwaitedIn(network).toSorted();
+  const [only] = names.length === 1 ? names : [];
+  const more = names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more (see ippool host list)` : '';
+  const fact =
+    only === undefined
+      ? `the agents on ${names.slice(0, MAX_NAMED).join(', ')}${more} have not registered their VMs again`
+      : `the agent on ${only} has not registered its VMs again`;
+  const settings = names.flatMap((name) => hosts.all.get(name)?.report.settings ?? []);
+  const text = `A backup was restored, and ${fact}, so ${consequence}. ${awaitedRemedy(only, settings)}`;
+  return new PoolError('agents_pending', text, { network, hosts: names });
+}
