@@ -4,6 +4,9 @@ import { basename } from 'node:path';
 import { shellWord } from '../shell-quote.ts';
 import type { Binding } from './settings.ts';
 
+export const RECOVERY_ADVICE =
+  'If the service has failed for good, recover it with ippool setup server --restore FOLDER; see docs/guides/host-failure.md';
+
 /** Returns the command that restarts libvirt; guests keep running. @param daemon the one to restart if libvirt runs as separate daemons */
 export function restartLibvirtCommand(daemon: 'virtqemud' | 'virtnetworkd'): string {
   return `systemctl restart ${existsSync(`/run/libvirt/${daemon}-sock`) ? daemon : 'libvirtd'}`;

@@ -34,9 +34,10 @@ export async function run(argv: readonly string[], io: Io = processIo()): Promis
     invocation = (await plainInvocationOf(argv)) ?? (await invocationOf(argv));
     return await runCommand(invocation.command, invocation.input, allCommands, io);
   } catch (error) {
+    const deadHost = invocation?.command.words === 'host declare-dead' ? invocation.input.operand : undefined;
     const remedy =
       error instanceof Unreachable
-        ? (await import('./connect/unreachable.ts')).unreachableRemedy(error.server, io.env)
+        ? await (await import('./connect/unreachable.ts')).unreachableRemedy(error.server, io.env, { deadHost })
         : undefined;
     const cause =
       invocation && invocation.command.words !== 'login' && (error instanceof Unreachable || error instanceof ApiError)

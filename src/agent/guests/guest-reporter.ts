@@ -79,6 +79,11 @@ export class GuestReporter {
     return this.#portFaults.lasting.map(({ text }) => text);
   }
 
+  /** The refused starts that the service has not been told about yet. */
+  get unsentRefusals(): readonly Omit<RefusedStart, 'age'>[] {
+    return this.#refusals;
+  }
+
   checkPorts(): PortReport {
     const { ports = readPorts, records, book } = this.#options;
     const running = records.all.filter(({ state }) => state === 'running');

@@ -1,6 +1,7 @@
-import { ApiError } from '../../client/client.ts';
+import { ApiError, Unreachable } from '../../client/client.ts';
 import { PoolError } from '../../errors.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
+import { RECOVERY_ADVICE } from '../commands.ts';
 
 const SECOND_GUEST = 'it may run twice, and both guests would use the same addresses';
 const NO_ADDRESS = 'it may get no address by DHCP';
@@ -33,12 +34,23 @@ export interface Terms {
 export function refusalOf(error: unknown, { vm, remove }: Terms, hint?: string): Error {
   const code = error instanceof ApiError || error instanceof PoolError ? error.code : '';
   const sentences = [causeOf(error, remove)].concat(hint ?? []);
+  if (isOutage(error)) sentences.push(RECOVERY_ADVICE);
   if (vm !== undefined)
     sentences.push(
       `If the VM starts anyway, ${RISKS[code] ?? GENERAL_RISK}`,
       `To accept that, run: ippool force ${vm}`,
     );
   return Object.assign(new Error(sentences.join('. '), { cause: error }), { code });
+}
+
+/** Whether the service is unreachable, or is a cluster without a quorum. */
+function isOutage(error: unknown): boolean {
+  if (error instanceof ApiError) return error.code === 'store_unavailable';
+  return error instanceof PoolError && error.code === 'store_unavailable' && isUnanswered(error.cause);
+}
+
+function isUnanswered(cause: unknown): boolean {
+  return cause instanceof Unreachable || (cause instanceof ApiError && cause.code === 'unknown');
 }
 
 /** Rewords API errors where needed, because the hypervisor's user sees only the message, and cannot set the fields of a request. */

@@ -13,6 +13,7 @@ import { storedTicket, storedVersion, ticketIn, withTicket } from '../../provide
 import { UUID } from '../../provider/libvirt/virsh.ts';
 import type { Agent, Served } from '../agent.ts';
 import { type Handler, type Routes, serveSocket } from '../hooks/socket.ts';
+import { findLocalVms } from '../local-vms.ts';
 import { wouldStartLibvirt } from './activation.ts';
 import { Deletions } from './deletions.ts';
 import { type Domains, virshDomains } from './domains.ts';
@@ -169,6 +170,7 @@ export function connectLibvirt(
       });
       return `The addresses of ${uuid} on this host are released.\n`;
     },
+    'POST /find': (text) => `${JSON.stringify(findLocalVms(agent, text))}\n`,
     'GET /status': () => `${JSON.stringify({ agent: agent.status(), libvirt: watcher.status })}\n`,
   };
   return { routes, watch: (signal) => watcher.run(signal).then(() => deletions.settled()) };

@@ -11,6 +11,7 @@ import { renderConfig } from '../../guest/render.ts';
 import { sleep } from '../../retry.ts';
 import type { Agent } from '../agent.ts';
 import { type Handler, serveSocket } from '../hooks/socket.ts';
+import { findLocalVms } from '../local-vms.ts';
 import { type Cluster, ProxmoxFiles } from './cluster.ts';
 import { IGNORE_TAG, isIgnored, labelOf } from './config.ts';
 import type { Guest } from './guests.ts';
@@ -98,6 +99,7 @@ export async function startProxmox({ agent, log }: ProxmoxOptions): Promise<{ cl
       return agent.gate.forceText(guest.id, `${guest.config.kind} ${guest.config.vmid}`);
     }),
     'POST /new-hardware': () => agent.gate.acceptHardware(),
+    'POST /find': (text) => `${JSON.stringify(findLocalVms(agent, text))}\n`,
     'GET /status': () => `${JSON.stringify({ agent: agent.status(), proxmox: status })}\n`,
   });
 

@@ -1,3 +1,4 @@
+import { ApiError, Unreachable } from '../../client/errors.ts';
 import type { Command } from '../command.ts';
 
 export const why: Command = {
@@ -14,7 +15,13 @@ export const why: Command = {
     const { printChain } = await import('../print-chain.ts');
     const service = await client();
     const vrf = input.text('vrf');
-    const found = await findChain(service, input.operand ?? '', vrf);
+    const found = await findChain(service, input.operand ?? '', vrf).catch(async (error: unknown) => {
+      const isOutage =
+        error instanceof Unreachable || (error instanceof ApiError && error.code === 'store_unavailable');
+      const agent = isOutage && !out.isJson && (await import('../connect/agent-target.ts')).localAgent();
+      if (agent) await (await import('../local-chain.ts')).printLocalFacts(out, agent.socket, input.operand ?? '');
+      throw error;
+    });
     const vm = await findVm(service, found.vm_id, vrf);
     const { silentHost, firewall, probes } = await checkHostOfVm(found, vm, env);
     // Piped output mentions the firewall only if it breaks the chain.

@@ -1,5 +1,9 @@
+import { once } from 'node:events';
+import { connect } from 'node:net';
 import type { HealthReport } from '../../api/schema.ts';
 import { ApiError, type Client } from '../../client/client.ts';
+
+const CONNECT_MS = 3000;
 
 /** Whether a health response comes from ippool. The client does not validate responses, so check this if another program may answer. */
 export function isOurHealth(answer: unknown): boolean {
@@ -12,5 +16,23 @@ export async function isOtherProgram(client: Client): Promise<boolean> {
     return !isOurHealth(await client.health());
   } catch (error) {
     return error instanceof ApiError && error.status === 404;
+  }
+}
+
+/** Whether anything listens at a URL or at `unix:PATH`. Nothing is sent. */
+export async function acceptsConnections(server: string): Promise<boolean> {
+  if (!URL.canParse(server)) return false;
+  const { protocol, hostname, port } = new URL(server);
+  const socket =
+    protocol === 'unix:'
+      ? connect(server.slice(protocol.length))
+      : connect(Number(port || (protocol === 'https:' ? 443 : 80)), hostname.replace(/^\[|\]$/g, ''));
+  try {
+    await once(socket, 'connect', { signal: AbortSignal.timeout(CONNECT_MS) });
+    return true;
+  } catch {
+    return false;
+  } finally {
+    socket.destroy();
   }
 }

@@ -1,29 +1,69 @@
+import { lookup } from 'node:dns/promises';
 import { existsSync } from 'node:fs';
-import { serversOf } from '../../agent/settings.ts';
+import { isIP } from 'node:net';
+import { RECOVERY_ADVICE } from '../../agent/commands.ts';
+import { type AgentSettings, serversOf } from '../../agent/settings.ts';
+import { within } from '../../retry.ts';
 import { shellWord } from '../../shell-quote.ts';
 import { RECORD_PATH } from '../setup/record.ts';
 import { localAgent } from './agent-target.ts';
+import { acceptsConnections } from './identify.ts';
 import { isSameServer, usableLogin } from './login.ts';
 import { isLocalServer } from './target.ts';
 
 const SET_ADDRESS = 'set its address with --server or IPPOOL_SERVER';
+const LOOKUP_MS = 2000;
+
+interface Circumstances {
+  /** The host that the command was to declare dead. */
+  readonly deadHost?: string | undefined;
+  readonly agent?: AgentSettings | undefined;
+}
 
 /**
  * What to do about a server that does not respond. It advises `ippool serve` only where no other service is known, because a second,
  * empty service would give out addresses that are in use.
  */
-export function unreachableRemedy(server: string, env: NodeJS.ProcessEnv): string {
-  const [login, agent] = [usableLogin(env), localAgent()];
+export async function unreachableRemedy(
+  server: string,
+  env: NodeJS.ProcessEnv,
+  { deadHost, agent = localAgent() }: Circumstances = {},
+): Promise<string> {
+  const login = usableLogin(env);
   const nodes = agent ? serversOf(agent) : [];
   const check = isLocalServer(server)
     ? 'check that the service is running'
     : 'check that the service is running, and that no firewall blocks its port';
-  if (nodes.some((node) => isSameServer(node, server))) return `${check}; ippool doctor shows more`;
-  if (login && isSameServer(login.server, server)) return `${check}, or choose another one with ippool login`;
+  const withRecovery = async (advice: string, urls = [server]) => {
+    if (deadHost !== undefined && (await areOn(deadHost, urls)))
+      return `the service at ${urls.join(' and ')} ran on ${deadHost}. Recover it first, with ippool setup server --restore FOLDER, and then repeat this command. See docs/guides/host-failure.md`;
+    return urls.every(isLocalServer) ? advice : `${advice}. ${RECOVERY_ADVICE}`;
+  };
+  if (nodes.some((node) => isSameServer(node, server))) return withRecovery(`${check}; ippool doctor shows more`);
+  if (login && isSameServer(login.server, server))
+    return withRecovery(`${check}, or choose another one with ippool login`);
   if (login) return `${check}, or use your login with --server ${shellWord(login.server)}`;
-  const [node] = nodes;
-  if (node !== undefined)
-    return `this host is set up for ${node}; to use that service, run ippool login ${shellWord(node)}`;
+  if (nodes.length > 0) {
+    const answers = await Promise.all(nodes.map(acceptsConnections));
+    const node = nodes.find((_, index) => answers[index]);
+    return node === undefined
+      ? withRecovery(`this host is set up for ${nodes.join(' and ')}, which does not answer either`, nodes)
+      : `this host is set up for ${node}; to use that service, run ippool login ${shellWord(node)}`;
+  }
   const isRemote = /^https?:/.test(server) && !isLocalServer(server);
-  return `${isRemote || existsSync(RECORD_PATH) ? check : 'start it with ippool serve'}, or ${SET_ADDRESS}`;
+  const advice = `${isRemote || existsSync(RECORD_PATH) ? check : 'start it with ippool serve'}, or ${SET_ADDRESS}`;
+  return deadHost === undefined ? advice : withRecovery(advice);
+}
+
+/** Whether all URLs lead to a host, judging by its name and by what that name resolves to. */
+async function areOn(host: string, urls: readonly string[]): Promise<boolean> {
+  const shortOf = (name: string) => (isIP(name) === 0 ? name.toLowerCase().replace(/\..*/, '') : name);
+  const names = urls.map((url) => (URL.canParse(url) ? new URL(url).hostname.replace(/^\[|\]$/g, '') : ''));
+  if (names.every((name) => shortOf(name) === shortOf(host))) return true;
+  const addressesOf = async (name: string) => {
+    const resolve = () => lookup(name, { all: true }).catch(() => []);
+    return name === '' ? [] : (await within(LOOKUP_MS, resolve, () => [])).map(({ address }) => address);
+  };
+  const [own = [], ...others] = await Promise.all([host, ...names].map(addressesOf));
+  return others.every((addresses) => addresses.some((address) => own.includes(address)));
 }
