@@ -13,7 +13,7 @@ import { type Token, TokenTable } from './token-table.ts';
  *     revoked   Setup has finished.
  */
 
-const LIFETIME_MS = 3_600_000;
+export const JOIN_LIFETIME_MS = 3_600_000;
 
 /** Returns the name of a host's join token. No other token can have a name of this form. */
 export function joinTokenName(host: string): string {
@@ -37,12 +37,17 @@ export function decideAddJoinToken(
     throw new PoolError('last_admin', `The service has no tokens yet, so it cannot give one to a host: ${remedy}`);
   }
   const { tenant } = hostTokenOf(tokens, host) ?? {};
-  const revoked = [...tokens]
-    .filter(({ join, expires_at = Infinity }) => join && (join.host === host || expires_at <= origin.at))
-    .map((token) => revocationOf(token, origin));
-  const limits = { name: joinTokenName(host), role: 'allocator', tenant, expires_at: origin.at + LIFETIME_MS };
+  const revoked = staleJoinTokens(tokens, joinTokenName(host), origin);
+  const limits = { name: joinTokenName(host), role: 'allocator', tenant, expires_at: origin.at + JOIN_LIFETIME_MS };
   const added = decideAddToken(after(tokens, revoked), id, { ...spec, ...limits }, origin);
   return [...revoked, ...added.map((event) => ({ ...event, join: { host } }))];
+}
+
+/** Revokes the join token with this name, and all expired join tokens. */
+export function staleJoinTokens(tokens: TokenTable, replaced: string, origin: Origin): TokenRevoked[] {
+  return [...tokens]
+    .filter(({ name, join, expires_at = Infinity }) => join && (name === replaced || expires_at <= origin.at))
+    .map((token) => revocationOf(token, origin));
 }
 
 /** The digests of the two secrets that the joining machine has chosen. */
@@ -105,13 +110,18 @@ const PROBLEMS = {
   unknown: 'is wrong, has been revoked, or was replaced by a newer one',
 } as const;
 
-export function joinSecretError(reason: keyof typeof PROBLEMS): PoolError {
-  const text = `The join secret ${PROBLEMS[reason]}. Ask an admin for a new one from ippool host add`;
+const REMEDIES = {
+  host: 'Ask an admin for a new one from ippool host add',
+  node: 'Get a new one from ippool cluster invite, as root on a node',
+} as const;
+
+export function joinSecretError(reason: keyof typeof PROBLEMS, joining: keyof typeof REMEDIES = 'host'): PoolError {
+  const text = `The join secret ${PROBLEMS[reason]}. ${REMEDIES[joining]}`;
   return new PoolError('unauthorized', text, { reason });
 }
 
 function requireJoinToken(tokens: TokenTable, host: string): Token {
-  const token = [...tokens].find(({ join }) => join?.host === host);
+  const token = [...tokens].find(({ join }) => join?.host === host && !join.node);
   if (token) return token;
   const text = `Host ${host} has no join secret: create one with ippool host add`;
   throw new PoolError('token_not_found', text, { token: joinTokenName(host) });
@@ -125,12 +135,12 @@ function hostTokenOf(tokens: TokenTable, host: string): Token | undefined {
   throw new PoolError('token_exists', text, { field: 'host' });
 }
 
-function revocationOf({ id, name }: Token, origin: Origin): TokenRevoked {
+export function revocationOf({ id, name }: Token, origin: Origin): TokenRevoked {
   return { type: 'token_revoked', token: id, name, ...origin };
 }
 
 /** Returns a copy of the token table with the earlier events of the same commit applied. */
-function after(tokens: TokenTable, events: readonly TokenEvent[]): TokenTable {
+export function after(tokens: TokenTable, events: readonly TokenEvent[]): TokenTable {
   const copy = new TokenTable();
   for (const event of [...tokens.snapshot(), ...events]) copy.apply(event);
   return copy;

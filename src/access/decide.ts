@@ -103,7 +103,8 @@ export function decideRotateToken(
   people?: readonly string[],
 ): TokenRotated[] {
   const { id: token, name, expires_at = Infinity, join } = resolveToken(tokens, text);
-  if (join) throw refused('token', `a join secret cannot be rotated; replace it with ippool host add`);
+  const creation = join?.node ? 'ippool cluster invite' : 'ippool host add';
+  if (join) throw refused('token', `a join secret cannot be rotated; replace it with ${creation}`);
   if (expires_at <= origin.at) {
     const problem = `The token ${name} expired at ${new Date(expires_at).toISOString()}, so a new secret would not work`;
     throw new PoolError('token_expired', `${problem}: revoke it, and create a new token`, { token });

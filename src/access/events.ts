@@ -40,7 +40,7 @@ export interface TokenAdded extends Origin, OfToken, CallerQuota {
   readonly people?: readonly string[];
   /** Present if this is a join token. */
   readonly join?: Join;
-  /** For the token of a host that has joined: the digest of the join secret, so that an error can explain that it has been used. */
+  /** For the token of a host or a node that has joined: the digest of the join secret, so that an error can explain that it has been used. */
   readonly joined_with?: string;
   /** Only in snapshots: see {@link TokenRotated}. */
   readonly previous?: PreviousDigest;
@@ -62,6 +62,8 @@ export interface TokenRotated extends Origin, OfToken {
 export interface Join {
   readonly host: string;
   readonly claimed?: true;
+  /** Set if the token invites `host` to become a node of the cluster; see {@link ./decide-invitation.ts}. */
+  readonly node?: true;
 }
 
 export interface PreviousDigest {

@@ -11,6 +11,7 @@ import { EXECUTION_OPERATIONS } from './operations/execution.ts';
 import { FENCED_GROUP_OPERATIONS } from './operations/fenced-groups.ts';
 import { FILTER_OPERATIONS } from './operations/filter.ts';
 import { HISTORY_OPERATIONS } from './operations/history.ts';
+import { INVITATION_OPERATIONS } from './operations/invitations.ts';
 import { IP_OPERATIONS } from './operations/ip.ts';
 import { CONTAINER_OPERATIONS } from './operations/containers.ts';
 import { JOB_OPERATIONS } from './operations/jobs.ts';
@@ -81,7 +82,7 @@ export const NODE_ENDPOINTS = {
 } as const satisfies Operations;
 
 /** Further endpoints of the nodes of a cluster. */
-export const CLUSTER_ENDPOINTS = CLUSTER_OPERATIONS;
+export const CLUSTER_ENDPOINTS = { ...CLUSTER_OPERATIONS, ...INVITATION_OPERATIONS } as const satisfies Operations;
 
 /** Method and path of each operation of a table, such as `GET /api/v1/networks/{network}`. */
 export type EndpointId<Table> = {

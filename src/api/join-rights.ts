@@ -22,7 +22,13 @@ const AFTER_CLAIM: readonly OperationId[] = [
   'DELETE /api/v1/hosts/{host}/join-secret',
 ];
 
+/** The operations that the secret of a new node may call. Its claim revokes it. */
+const INVITED: readonly OperationId[] = ['GET /api/v1/cluster/status', 'POST /api/v1/cluster/invitations/{name}/claim'];
+
 /** Whether a join token may call an operation. Its role does not matter. */
-export function isPartOfJoining({ claimed }: { readonly claimed?: true }, operation: OperationId): boolean {
-  return (claimed ? AFTER_CLAIM : BEFORE_CLAIM).includes(operation);
+export function isPartOfJoining(
+  { claimed, node }: { readonly claimed?: true; readonly node?: true },
+  operation: OperationId,
+): boolean {
+  return (node ? INVITED : claimed ? AFTER_CLAIM : BEFORE_CLAIM).includes(operation);
 }

@@ -11,22 +11,56 @@ export interface JoinSecret {
   readonly ca?: string;
 }
 
+/** The secret of a new node. `host` is the node's name, and `nodes` has only the node that has made the invitation. */
+export interface NodeSecret extends JoinSecret {
+  readonly fingerprint: string;
+  /** Decrypts the CA's key. It is never sent to the service. */
+  readonly password: string;
+}
+
 const PREFIX = 'ippjoin_';
+const NODE_PREFIX = 'ippnode_';
+export const NODE_NAME = /^[A-Za-z][\w.-]{0,62}$/;
+export const NODE_NAME_RULE = 'a letter and up to 62 letters, digits, and . _ -, such as hv2';
 export const MAX_JOIN_CA_LENGTH = 16_384;
 
 export function formatJoinSecret(secret: JoinSecret): string {
-  return PREFIX + btoa(JSON.stringify(secret)).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
+  return encode(PREFIX, secret);
+}
+
+export function formatNodeSecret(secret: NodeSecret): string {
+  return encode(NODE_PREFIX, secret);
 }
 
 /** @returns undefined if the text is incomplete, or not a join secret */
 export function parseJoinSecret(text: string): JoinSecret | undefined {
-  if (!text.startsWith(PREFIX)) return undefined;
+  const value = decode(PREFIX, text);
+  return isJoinSecret(value) ? value : undefined;
+}
+
+/** @returns undefined if the text is incomplete, or not the secret of a node */
+export function parseNodeSecret(text: string): NodeSecret | undefined {
+  const value = decode(NODE_PREFIX, text);
+  return isNodeSecret(value) ? value : undefined;
+}
+
+function encode(prefix: string, secret: JoinSecret): string {
+  return prefix + btoa(JSON.stringify(secret)).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
+}
+
+function decode(prefix: string, text: string): unknown {
+  if (!text.startsWith(prefix)) return undefined;
   try {
-    const value: unknown = JSON.parse(atob(text.slice(PREFIX.length).replaceAll('-', '+').replaceAll('_', '/')));
-    return isJoinSecret(value) ? value : undefined;
+    return JSON.parse(atob(text.slice(prefix.length).replaceAll('-', '+').replaceAll('_', '/')));
   } catch {
     return undefined;
   }
+}
+
+function isNodeSecret(value: unknown): value is NodeSecret {
+  if (!isJoinSecret(value)) return false;
+  const hasPassword = 'password' in value && typeof value.password === 'string';
+  return hasPassword && value.fingerprint !== undefined && NODE_NAME.test(value.host);
 }
 
 function isJoinSecret(value: unknown): value is JoinSecret {

@@ -22,6 +22,7 @@ import * as history from './schemas/history.ts';
 import * as hosts from './schemas/hosts.ts';
 import * as imports from './schemas/imports.ts';
 import * as inventory from './schemas/inventory.ts';
+import * as invitations from './schemas/invitations.ts';
 import * as jobs from './schemas/jobs.ts';
 import * as joining from './schemas/joining.ts';
 import * as map from './schemas/map.ts';
@@ -70,6 +71,7 @@ const MODULES: readonly Json[] = [
   hosts,
   imports,
   inventory,
+  invitations,
   jobs,
   joining,
   map,

@@ -1,4 +1,5 @@
 import type { ClusterStatus, NodeRequest } from '../api/schemas/cluster.ts';
+import type { ClaimedInvitation, InvitationRequest, NewInvitation } from '../api/schemas/invitations.ts';
 import type { Transport } from './transport.ts';
 
 /** The members of a cluster. A single node responds with `route_not_found`. */
@@ -16,6 +17,24 @@ export class ClusterClient {
   /** Adds a member, which votes once it has started and caught up. */
   async add(node: NodeRequest['node_id'], addr: string): Promise<void> {
     await this.#transport.json('POST /api/v1/cluster/nodes', { body: { node_id: node, addr } });
+  }
+
+  /** For `ippool cluster invite`, which alone can make the request's signature. */
+  invite(request: InvitationRequest): Promise<NewInvitation> {
+    return this.#transport.json('POST /api/v1/cluster/invitations', { body: request });
+  }
+
+  /** For setup: exchanges this client's invitation for an admin token with the given secret. A dry run returns undefined. */
+  claimInvitation(
+    name: string,
+    secret: string,
+    { dryRun }: { readonly dryRun?: boolean } = {},
+  ): Promise<ClaimedInvitation | undefined> {
+    return this.#transport.json('POST /api/v1/cluster/invitations/{name}/claim', {
+      params: { name },
+      query: { dry_run: dryRun },
+      body: { secret },
+    });
   }
 
   async remove(node: NodeRequest['node_id']): Promise<void> {

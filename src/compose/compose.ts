@@ -267,12 +267,21 @@ async function build(
       log,
     });
   const dns = siteDns && (() => siteDns.status);
+  const invitations =
+    node &&
+    (await import('./invitations.ts')).invitationsOf(config, {
+      cluster: node.cluster,
+      tokens,
+      changes: cases.changes,
+      now: time,
+    });
   const http: AppOptions = {
     useCases: cases,
     deliveries: tell.deliveries,
     health,
     clusterLog: tell.clusterLog,
     cluster: node?.cluster,
+    invitations,
     version: packageVersion(),
     advertiseUrl: config.advertiseUrl,
     tls: config.tls,
@@ -349,6 +358,7 @@ async function build(
   const run = async (url: string) => {
     sweeper = setInterval(() => {
       sweep().catch((error: unknown) => log.debug({ err: error }, 'could not release expired leases; will retry'));
+      invitations?.sweep().catch((error: unknown) => log.warn({ err: error }, 'could not delete an old invitation'));
     }, SWEEP_MS).unref();
     health.phase = 'ready';
     await node?.serve(url);

@@ -153,7 +153,7 @@ const HOSTS: Table<HostEvent | FencedGroupEvent | GuestsReported | StartForced |
 
 const TOKEN = fields('access', 'token name people', {
   previous: fields('access', 'digest until'),
-  join: fields('kinds', 'host claimed'),
+  join: fields('kinds', 'host claimed', { node: 'subnets' }),
 });
 
 const ACCESS: Table<AccessEvent> = {

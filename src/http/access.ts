@@ -98,6 +98,8 @@ export function byToken({ tokens, now, authenticator, store }: TokenOptions): Id
     const digest = digestOf(secret);
     const ofToken = (token: Token | undefined) => {
       if (!token && operation === 'POST /api/v1/hosts/{host}/join') throw joinSecretError(tokens.fateOf(digest));
+      if (!token && operation === 'POST /api/v1/cluster/invitations/{name}/claim')
+        throw joinSecretError(tokens.fateOf(digest), 'node');
       if (!token) throw unauthorized('invalid', 'The token is unknown, expired, or revoked');
       const { name: actor, role, networks, tenant, own, people: behind, join } = token;
       if (join) {
@@ -115,7 +117,8 @@ export function byToken({ tokens, now, authenticator, store }: TokenOptions): Id
 function requireJoining(join: Join, { url = '' }: IncomingMessage, operation: OperationId): void {
   const [, start = ''] = operation.split(/[ {]/);
   if (isPartOfJoining(join, operation) && url.startsWith(start)) return;
-  const text = `A join secret does not permit this request: use it with ippool setup --join on ${join.host}`;
+  const command = join.node ? 'ippool setup server' : 'ippool setup';
+  const text = `A join secret does not permit this request: use it with ${command} --join on ${join.host}`;
   throw new PoolError('forbidden', text, { host: join.host });
 }
 

@@ -2,6 +2,7 @@ import type { Middleware } from 'koa';
 import type { DnsStatus } from '../api/schemas/dns.ts';
 import type { Cluster } from '../service/cluster/cluster.ts';
 import type { ClusterLog } from '../service/cluster/cluster-log.ts';
+import type { Invitations } from '../service/cluster/invitations.ts';
 import type { Deliveries } from '../webhooks/deliveries.ts';
 import type { Health } from '../service/core/health.ts';
 import type { UseCases } from '../service/use-cases.ts';
@@ -40,6 +41,8 @@ export interface AppOptions {
   readonly cluster?: Cluster | undefined;
   /** Absent on a single node. */
   readonly clusterLog?: ClusterLog | undefined;
+  /** Absent unless this node has its own etcd member and CA. */
+  readonly invitations?: Invitations | undefined;
   /** The URL at which other machines reach this node, if the operator has set one. */
   readonly advertiseUrl?: string | undefined;
   /** The certificate chain that this node presents. Absent without TLS. */

@@ -33,6 +33,7 @@ import { executionHandlers } from './routes/execution.ts';
 import { healthHandlers } from './routes/health.ts';
 import { historyHandlers } from './routes/history.ts';
 import { importHandlers } from './routes/imports.ts';
+import { invitationHandlers } from './routes/invitations.ts';
 import { ipHandlers } from './sidecar/routes.ts';
 import { loginRouter } from './routes/login.ts';
 import { jobHandlers } from './routes/jobs.ts';
@@ -128,7 +129,9 @@ export function createApp(options: AppOptions): Koa {
   const router = { identify, limits, ignoredNames, revisions, published, addNames };
   app.use(routerOf(NODE_ENDPOINTS, nodeHandlers(options), router).routes());
   if (options.cluster) {
-    app.use(routerOf(CLUSTER_ENDPOINTS, clusterHandlers(options.cluster, options.clusterLog), router).routes());
+    const { cluster, clusterLog, invitations } = options;
+    const handlers = { ...clusterHandlers(cluster, clusterLog), ...invitationHandlers(invitations, options) };
+    app.use(routerOf(CLUSTER_ENDPOINTS, handlers, router).routes());
   }
   return app;
 }

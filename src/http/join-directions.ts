@@ -59,6 +59,13 @@ export function bestUrls(urls: readonly string[], networks: readonly { readonly 
   return [...new Set([...near, ...urls])].slice(0, MAX_URLS);
 }
 
+/** Returns the URLs that lead to this node and not to a proxy. Those on the host of its member's address come first. */
+export function directUrls({ socket }: Context, { tls }: Directions, memberAddress: string): string[] {
+  const urls = coveredUrls(tls, String(socket.localPort));
+  const near = urls.filter((url) => memberAddress.startsWith(`${new URL(url).hostname}:`));
+  return [...new Set([...near, ...urls.filter((url) => !isLoopbackUrl(url))])].slice(0, MAX_URLS);
+}
+
 /** Refuses a cluster whose nodes have different CAs. A host trusts only one CA, so it could not fail over between them. */
 function requireOneAuthority(members: readonly LiveNode[]): void {
   const [first, ...rest] = members.filter(({ authority }) => authority !== undefined);

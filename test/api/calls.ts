@@ -34,6 +34,7 @@ const id = allocationIdOf('10.0.0.2', NOW);
 
 /** The values of path parameters. */
 export const NAMES: Readonly<Record<string, string>> = {
+  name: 'hv2',
   vm_id: 'vm-1',
   ip: '10.0.0.2',
   network: 'default',
@@ -152,6 +153,8 @@ const OF_RENUMBERINGS: readonly (readonly [string, string, object?])[] = [
 /** Calls of a single node. */
 export const ALONE: readonly Call[] = [
   [`get ${CLUSTER}/status`, 404],
+  [`post ${CLUSTER}/invitations`, 404],
+  [`post ${CLUSTER}/invitations/{name}/claim`, 404],
   [`post ${CLUSTER}/nodes`, 404, '', { node_id: 4, addr: 'node4:5004' }],
 ];
 

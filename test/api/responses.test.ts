@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { describe, it } from 'node:test';
+import { describe, it, type TestContext } from 'node:test';
 import request from 'supertest';
 import { BODY_LIMIT, BULK_BODY_LIMIT } from '../../src/api/limits.ts';
 import { type ErrorCode, PoolError } from '../../src/errors.ts';
@@ -10,6 +10,7 @@ import { Sender } from '../../src/webhooks/sender.ts';
 import { assertError } from '../support/error-response.ts';
 import { createTestApp } from '../support/app.ts';
 import { FakeMembership, member, UNPROBED } from '../support/fake-membership.ts';
+import { nodeFolder } from '../support/invitations.ts';
 import { seededRandom } from '../support/site.ts';
 import { sampled } from '../support/size.ts';
 import { ALONE, type Call, FULL, NAMES, RUNNING, STATE } from './calls.ts';
@@ -67,6 +68,34 @@ async function made(document: Document, api: Api, calls: readonly Call[]): Promi
     given.push(what);
   }
   return given;
+}
+
+/** The calls of invitations, which need a CA and real tokens. Returns their operations with the status. */
+async function madeInvitations(document: Document, t: TestContext): Promise<string[]> {
+  const [invite, claim] = ['post /api/v1/cluster/invitations', 'post /api/v1/cluster/invitations/{name}/claim'];
+  const { keyFiles, seal } = await nodeFolder(t);
+  const store = new MemoryStore();
+  const membership = new FakeMembership([member('hv1')]);
+  const cluster = new Cluster({ membership, node: 'hv1', name: '100', ownsMembers: true, ...UNPROBED });
+  const api = request((await createTestApp({ store, cluster, keyFiles, random: seededRandom() })).handler);
+  const bearer = ({ body }: request.Response) => ({ Authorization: `Bearer ${body.secret}` });
+  const admin = bearer(await api.post('/api/v1/tokens').send({ name: 'root', role: 'admin' }));
+  const invited = async (name: string) => bearer(await ask(api, invite).set(admin).send(seal(name).request));
+  const [hv2, hv3] = [await invited('hv2'), await invited('hv3')];
+  const body = { secret: 's'.repeat(32) };
+  const given = await made(document, api, [
+    [invite, 201, '', seal('hv4').request, admin],
+    [invite, 409, '', seal('hv1').request, admin],
+    [claim, 204, '?dry_run=true', body, hv2],
+    [claim, 200, '', body, hv2],
+    [claim, 409, 'hv3', body, hv3],
+  ]);
+  store.commit = () => Promise.reject(new PoolError('storage_full', 'no room'));
+  const whenFull = await made(document, api, [
+    [invite, 507, '', seal('hv4').request, admin],
+    [claim, 507, 'hv3', { secret: 't'.repeat(32) }, hv3],
+  ]);
+  return [...given, ...whenFull];
 }
 
 /** Responses that are common to many operations, and how to provoke them. */
@@ -137,6 +166,7 @@ describe('every response', () => {
     for (const what of await made(document, full.api, FULL)) given.add(what);
     const alone = request((await createTestApp()).handler);
     for (const what of await made(document, alone, ALONE)) given.add(what);
+    for (const what of await madeInvitations(document, t)) given.add(what);
     const draining = await start();
     draining.health.phase = 'draining';
     for (const what of await made(document, draining.api, [['get /api/v1/health', 503]])) given.add(what);

@@ -22,7 +22,9 @@ import { PlanTable } from '../../src/plan/plan-table.ts';
 import { HostTable } from '../../src/system/hosts/table.ts';
 import { SystemState } from '../../src/system/state.ts';
 import { AddressSpace } from '../../src/pool/address-space.ts';
+import type { WaitingKeys } from '../../src/auto-tls/waiting-keys.ts';
 import type { Cluster } from '../../src/service/cluster/cluster.ts';
+import { Invitations } from '../../src/service/cluster/invitations.ts';
 import { Applier } from '../../src/service/core/applier.ts';
 import { Clock } from '../../src/service/core/clock.ts';
 import type { Feed } from '../../src/service/core/feed.ts';
@@ -62,6 +64,8 @@ export interface AppOptions extends Omit<NetworkSpec, 'cidr'> {
   readonly providerAccess?: UseCasesOptions['providerAccess'];
   /** The cluster that this node belongs to; absent: a single node. */
   readonly cluster?: Cluster;
+  /** Lets the cluster's node make invitations. */
+  readonly keyFiles?: WaitingKeys;
   /** `any`: as on a Unix socket. */
   readonly allowedHosts?: readonly string[] | 'any';
   readonly allowedOrigins?: readonly string[];
@@ -105,6 +109,7 @@ export interface TestApp
   readonly feed: Feed;
   /** Call its `start` for webhooks. */
   readonly deliveries: Deliveries;
+  readonly invitations: Invitations | undefined;
   /** The wall clock (`now`) and the monotonic clock (`elapsed`) in milliseconds. {@link TestApp.pass} advances both. */
   readonly clock: { now: number; elapsed: number };
   /** Advances both clocks by some milliseconds. */
@@ -124,6 +129,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     logRequests = false,
     random = counted(),
     cluster,
+    keyFiles,
     timeoutMs,
     heapShare,
     atOnce,
@@ -204,11 +210,14 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     now,
     random,
   });
+  const invitations =
+    cluster && keyFiles && new Invitations({ cluster, tokens, changes: cases.changes, files: keyFiles, now, random });
   const http: HttpOptions = {
     useCases: cases,
     deliveries,
     health,
     cluster,
+    invitations,
     version: '1.2.3',
     allowedHosts: allowedHosts === 'any' ? undefined : allowedHosts,
     allowedOrigins,
@@ -249,7 +258,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     clock.elapsed += ms;
   };
   const states = { pool, system, observed, proposalTable, reducers };
-  return { handler, koa, ...states, health, feed, deliveries, ...cases, clock, pass, log };
+  return { handler, koa, ...states, health, feed, deliveries, invitations, ...cases, clock, pass, log };
 }
 
 /** A predictable random source: 0, 0.1 … 0.9, 0 … */

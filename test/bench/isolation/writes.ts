@@ -42,6 +42,8 @@ export function writesOf(part: Part): Samples {
     ...driftSamples(part),
     ...settingSamples(part),
     ...tokenSamples(part),
+    'POST /api/v1/cluster/invitations': [CLUSTER_ONLY],
+    'POST /api/v1/cluster/invitations/{name}/claim': [CLUSTER_ONLY],
     'POST /api/v1/cluster/nodes': [CLUSTER_ONLY],
     'DELETE /api/v1/cluster/nodes/{node}': [CLUSTER_ONLY],
   };

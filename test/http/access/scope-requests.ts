@@ -480,6 +480,12 @@ export const SCOPED_REQUESTS: Table = {
   'GET /healthz': one('/healthz'),
 
   'GET /api/v1/cluster/status': one('/cluster/status'),
+  'POST /api/v1/cluster/invitations': () =>
+    ['node-1', 'node-9'].map((name) => ({
+      at: '/cluster/invitations',
+      body: { name, sealed_key: 'a', signature: 'b' },
+    })),
+  'POST /api/v1/cluster/invitations/{name}/claim': one('/cluster/invitations/node-1/claim', { secret: 's'.repeat(32) }),
   'POST /api/v1/cluster/nodes': () => [
     { at: '/cluster/nodes', body: { node_id: 'node-1', addr: 'http://10.0.0.1:2380' } },
     { at: '/cluster/nodes', body: { node_id: 'node-9', addr: 'http://10.0.0.9:2380' } },

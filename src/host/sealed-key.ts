@@ -1,0 +1,56 @@
+/*
+ * The CA's key on its way to a new node. Root on a node encrypts it with a random password, which becomes part of the invitation's secret
+ * and is never sent to the service. Root also signs the result with the CA's key, which proves to the service that the caller can read
+ * that key.
+ */
+import {
+  createCipheriv,
+  createDecipheriv,
+  createPrivateKey,
+  type KeyObject,
+  randomBytes,
+  sign,
+  verify,
+} from 'node:crypto';
+
+const CIPHER = 'aes-256-gcm';
+const [PASSWORD_BYTES, NONCE_BYTES, TAG_BYTES] = [32, 12, 16];
+
+/** Both values are in base64url. */
+export interface SealedKey {
+  readonly sealed_key: string;
+  readonly signature: string;
+}
+
+/** @param key the CA's key in PEM format @param node the name of the invited node */
+export function sealKey(key: string, node: string): SealedKey & { readonly password: string } {
+  const [password, nonce] = [randomBytes(PASSWORD_BYTES), randomBytes(NONCE_BYTES)];
+  const cipher = createCipheriv(CIPHER, password, nonce);
+  const sealed_key = Buffer.concat([nonce, cipher.update(key), cipher.final(), cipher.getAuthTag()]).toString(
+    'base64url',
+  );
+  const signature = sign('sha256', statementOf(node, sealed_key), createPrivateKey(key)).toString('base64url');
+  return { sealed_key, signature, password: password.toString('base64url') };
+}
+
+/** @param authority the CA's public key */
+export function isSealedBy(authority: KeyObject, node: string, { sealed_key, signature }: SealedKey): boolean {
+  return verify('sha256', statementOf(node, sealed_key), authority, Buffer.from(signature, 'base64url'));
+}
+
+/** @returns the key in PEM format, or undefined if the password is wrong or the text has been changed */
+export function unsealKey(sealedKey: string, password: string): string | undefined {
+  const bytes = Buffer.from(sealedKey, 'base64url');
+  try {
+    const decipher = createDecipheriv(CIPHER, Buffer.from(password, 'base64url'), bytes.subarray(0, NONCE_BYTES));
+    decipher.setAuthTag(bytes.subarray(-TAG_BYTES));
+    return Buffer.concat([decipher.update(bytes.subarray(NONCE_BYTES, -TAG_BYTES)), decipher.final()]).toString();
+  } catch {
+    return undefined;
+  }
+}
+
+/** The prefix keeps the signature from being valid for anything else that the CA signs. */
+function statementOf(node: string, sealedKey: string): Buffer {
+  return Buffer.from(`ippool invitation\n${node}\n${sealedKey}`);
+}
