@@ -9,6 +9,7 @@ import { dropEvidenceSince, keepEvidenceOf } from '../support/evidence.ts';
 import { hookSources } from '../support/replay/hooks.mjs';
 import { replayOnClose } from '../support/replay/in-process.ts';
 import { observeJournals } from '../support/replay/observe.mjs';
+import { keepOkFromReadingSources } from './plain-ok.ts';
 import type { Batch } from './plan.ts';
 import { cpuSeconds } from './processes.ts';
 import { keepRealTimersClearable } from './real-timers.ts';
@@ -36,6 +37,7 @@ fc.configureGlobal({ seed: SEED });
 if (bundled === undefined) hookSources();
 observeJournals(replayOnClose);
 keepRealTimersClearable();
+keepOkFromReadingSources();
 
 // When a test waits for something that can no longer happen, Node 20 cancels it and accepts no further tests.
 let acceptsTests = true;
