@@ -1,3 +1,5 @@
+import { CopyButton } from '../parts.tsx';
+
 /**
  * Generates a secret with 256 random bits. The browser generates it so that the user sees it before it takes effect, and the service never
  * has to send it back.
@@ -15,9 +17,7 @@ export function Secret({ value, hint }: { readonly value: string; readonly hint:
     <div class="secret">
       <strong>Copy this secret now</strong>
       <code>{value}</code>
-      <button type="button" onClick={() => void navigator.clipboard.writeText(value)}>
-        Copy
-      </button>
+      <CopyButton text={value} />
       <p class="hint">{hint}</p>
     </div>
   );
