@@ -281,7 +281,7 @@ function isOnHosts({ attributes: { host, migrating_to } }: Allocation, hosts: Re
 export function unlistedHostsWarning(hosts: readonly string[]): string {
   const more = hosts.length > MAX_NAMED_HOSTS ? ` and ${hosts.length - MAX_NAMED_HOSTS} more` : '';
   const names = `${hosts.length === 1 ? 'the host' : 'the hosts'} ${hosts.slice(0, MAX_NAMED_HOSTS).join(', ')}${more}`;
-  return `The list names no VM of ${names}, so all VMs there count as missing. If the list is that of one host, name that host (--host, or host in the request)`;
+  return `The list names no VM of ${names}, so all VMs there count as missing. If the list covers only one host, name it with --host, or with host in the request`;
 }
 
 /** Why a list of live VMs looks incomplete; undefined if it does not. */
