@@ -52,7 +52,7 @@ export class HookCalls {
   async allocate(scope: Scope, network: string, body: AllocateRequest, vrf?: string, wait?: Wait): Promise<Reply> {
     const { allocations, waitQueue } = this.#services;
     const { vm_id, hostname, networks } = body;
-    const lifetime = body.lifetime && allocations.canStoreLifetimes ? body.lifetime : undefined;
+    const lifetime = body.lifetime && allocations.canStoreLifetimes() ? body.lifetime : undefined;
     const name = hostname === '' ? undefined : (hostname ?? undefined);
     const request = {
       network: body.network ?? network,
@@ -97,7 +97,7 @@ export class HookCalls {
       warnings.add(
         `mac was ignored: ${JSON.stringify(mac)} is neither auto nor a unicast MAC such as 52:54:00:12:34:56`,
       );
-    if (lifetime && !this.#services.allocations.canStoreLifetimes)
+    if (lifetime && !this.#services.allocations.canStoreLifetimes())
       warnings.add('lifetime was ignored: the cluster has a node of an earlier release; upgrade all nodes');
     return warnings.size === 0 ? undefined : [...warnings];
   }

@@ -22,8 +22,6 @@ import type { Scope } from '../core/scope.ts';
 import type { AllocationRequest, AllocationResult, NetworkReference, RequestPart } from './request-types.ts';
 import { decideWishes } from './wishes.ts';
 
-export type { AllocationRequest, AllocationResult, NetworkReference, RequestPart };
-
 /** The outcome of one of many requests. */
 export type Outcome = AllocationResult | { readonly error: PoolError };
 

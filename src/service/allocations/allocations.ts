@@ -36,19 +36,13 @@ import { adopterOf, type AdoptionRequest } from './adoption-request.ts';
 import { otherAddressError, insideRangeError, notFoundError, notReleasableError } from './address-errors.ts';
 import type { Committing } from '../core/dry-run.ts';
 import { ALL, ownerLockKey } from '../core/inflight.ts';
-import {
-  allocationAfter,
-  type AllocationRequest,
-  decidePart,
-  type AllocationResult,
-  type RequestPart,
-  partOf,
-  type NetworkReference,
-} from './allocation-request.ts';
+import { allocationAfter, decidePart, partOf } from './allocation-request.ts';
+import type { AllocationRequest, AllocationResult, RequestPart, NetworkReference } from './request-types.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import { isDual, partsOf, lockKeysOf, lockKeysOfPart, withIndex } from './request-parts.ts';
 
-export type { AllocationRequest, AllocationResult, Outcome } from './allocation-request.ts';
+export type { Outcome } from './allocation-request.ts';
+export type { AllocationRequest, AllocationResult } from './request-types.ts';
 export { invalidAddressError, notFoundError } from './address-errors.ts';
 
 export interface AllocationsOptions {
@@ -98,7 +92,7 @@ export class Allocations {
   }
 
   /** False while a node of the cluster runs a release that does not support lifetimes. */
-  get canStoreLifetimes(): boolean {
+  canStoreLifetimes(): boolean {
     return supports(this.#store, 'subnets');
   }
 

@@ -8,14 +8,8 @@ import type { Transactions } from '../core/transactions.ts';
 import type { Forwarding } from './forwarding.ts';
 import type { Decide } from '../core/decision.ts';
 import type { LockKey } from '../core/inflight.ts';
-import {
-  type AllocationRequest,
-  decidePart,
-  type AllocationResult,
-  type Outcome,
-  type RequestPart,
-  partOf,
-} from './allocation-request.ts';
+import { decidePart, type Outcome, partOf } from './allocation-request.ts';
+import type { AllocationRequest, AllocationResult, RequestPart } from './request-types.ts';
 import { lockKeysOf } from './request-parts.ts';
 
 /** How often a slice waits for changes of its owners to end, before its requests are handled one by one. */

@@ -1,5 +1,5 @@
 import { PoolError } from '../../errors.ts';
-import type { AllocationResult } from './allocation-request.ts';
+import type { AllocationResult } from './request-types.ts';
 
 /** Counts the outcomes of the requests for addresses since the start, one for each address. */
 export class AllocationCounters {

@@ -8,7 +8,7 @@ import { isSameHost, isSameVm, spellingsOf } from '../../pool/normalize.ts';
 import { hasMetadata } from '../../pool/metadata.ts';
 import type { Network } from '../../pool/network.ts';
 import { PoolError } from '../../errors.ts';
-import type { NetworkReference } from './allocation-request.ts';
+import type { NetworkReference } from './request-types.ts';
 import { type AllocationsOptions, invalidAddressError, notFoundError } from './allocations.ts';
 import { mentions } from '../core/mentions.ts';
 import type { Forwarding } from './forwarding.ts';

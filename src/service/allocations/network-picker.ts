@@ -4,13 +4,8 @@ import type { PoolEvent } from '../../pool/events.ts';
 import type { MetadataFilter } from '../../pool/tree/metadata-index.ts';
 import type { Network } from '../../pool/network.ts';
 import { byPosition } from '../../pool/tree/network-order.ts';
-import {
-  type AllocationRequest,
-  type AllocationResult,
-  decidePart,
-  partOf,
-  type RequestPart,
-} from './allocation-request.ts';
+import { decidePart, partOf } from './allocation-request.ts';
+import type { AllocationRequest, AllocationResult, RequestPart } from './request-types.ts';
 import type { AllocationsOptions } from './allocations.ts';
 import type { AllocationCounters } from './counters.ts';
 import type { Decision } from '../core/decision.ts';

@@ -1,6 +1,6 @@
 import { type ErrorCode, PoolError } from '../../errors.ts';
 import { hasFixedMacs } from '../../pool/decide/fixed-macs.ts';
-import type { AllocationRequest } from './allocation-request.ts';
+import type { AllocationRequest } from './request-types.ts';
 import type { Feed, Subscription } from '../core/feed.ts';
 import type { Scope } from '../core/scope.ts';
 import type { NetworkSelector } from './network-picker.ts';

@@ -17,7 +17,7 @@ import type { Network } from '../../pool/network.ts';
 import { spellingsOf } from '../../pool/normalize.ts';
 import { foldVm } from '../../pool/uuid.ts';
 import { notFoundError } from '../allocations/address-errors.ts';
-import type { NetworkReference } from '../allocations/allocation-request.ts';
+import type { NetworkReference } from '../allocations/request-types.ts';
 import type { Decision } from '../core/decision.ts';
 import { ALL } from '../core/inflight.ts';
 import { refuseLimitedHosts, refuseUnreadyHost } from './renumbering-agents.ts';

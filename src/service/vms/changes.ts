@@ -8,7 +8,7 @@ import type { Network } from '../../pool/network.ts';
 import { storedOwner } from '../../pool/normalize.ts';
 import { foldVm } from '../../pool/uuid.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
-import type { AllocationResult } from '../allocations/allocation-request.ts';
+import type { AllocationResult } from '../allocations/request-types.ts';
 import type { AllocationCounters } from '../allocations/counters.ts';
 import type { Affected, Assurances, Decision, Earmark } from '../core/decision.ts';
 import { ownerLockKey } from '../core/inflight.ts';

@@ -14,7 +14,7 @@ import { guestIdOf } from '../../pool/link.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Network } from '../../pool/network.ts';
 import { REASONS } from '../../pool/reservation-kind.ts';
-import type { AllocationResult } from '../allocations/allocation-request.ts';
+import type { AllocationResult } from '../allocations/request-types.ts';
 import type { AgentGuard } from '../holds/agent-guard.ts';
 import { userReservationAt } from '../holds/held-addresses.ts';
 import { newId } from '../core/id.ts';

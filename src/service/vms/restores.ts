@@ -10,7 +10,7 @@ import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import { pausedLifetime } from '../../pool/lifetime.ts';
 import type { Network } from '../../pool/network.ts';
 import { isSameVm } from '../../pool/normalize.ts';
-import type { AllocationResult } from '../allocations/allocation-request.ts';
+import type { AllocationResult } from '../allocations/request-types.ts';
 import type { AllocationCounters } from '../allocations/counters.ts';
 import type { Affected, Decision } from '../core/decision.ts';
 import { heldOfVm } from '../holds/held-addresses.ts';
