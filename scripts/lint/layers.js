@@ -97,6 +97,7 @@ export const LAYERS = {
       ...['store/position.ts', 'store/membership.ts', 'store/backlog.ts', 'claim.ts', 'retry.ts', 'time-slicer.ts'],
       ...['api/fields.ts', 'api/limits.ts', 'api/machine.ts', 'api/name-blocks.ts', 'api/edit-distance.ts', 'guest/'],
       'api/hidden-vm.ts',
+      'api/vm-id.ts',
       'api/reconnect-words.ts',
       'store/formats.ts',
       'shell-quote.ts',

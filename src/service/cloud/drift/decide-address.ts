@@ -1,3 +1,4 @@
+import { VM_ID } from '../../../api/vm-id.ts';
 import { subtractSpans } from '../../../collections/span.ts';
 import type { Drift } from '../../../drift/diff/drift.ts';
 import { digestOf } from '../../../drift/digest.ts';
@@ -19,9 +20,7 @@ import { ownerLockKey } from '../../core/inflight.ts';
 import { type Change, exclusionsOf, toRange } from './decide-link.ts';
 import type { DriftOptions } from './options.ts';
 
-/** The pattern of api/vm-id.ts. IDs and host names that a provider reports may be invalid in our API, so they are checked. */
-const VM_ID =
-  /^(?!(?:allocate|allocations|release|release-by-ip|stats)$)[A-Za-z0-9_+~{}](?:[A-Za-z0-9._:@+~{}-]{0,126}[A-Za-z0-9_+~{}])?$/;
+/** IDs and host names that a provider reports may be invalid in our API, so they are checked. */
 const HOSTNAME = /^[^\p{C}\u2028\u2029\ufffd]{1,255}$/u;
 const NOBODY: Owner = { vm_id: '', nic: '' };
 
