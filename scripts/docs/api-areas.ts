@@ -110,7 +110,7 @@ export const AREAS: readonly Area[] = [
     title: 'Probes and cluster',
     intro:
       'See [Monitoring](../../operate/monitoring.md). The cluster calls exist only in a [cluster](../../operate/etcd.md).',
-    paths: /^(health|openapi|cluster|\/metrics|\/livez|\/readyz|\/healthz)/,
+    paths: /^(health|openapi|cluster|nodes|\/metrics|\/livez|\/readyz|\/healthz)/,
   },
 ];
 

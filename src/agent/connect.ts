@@ -2,11 +2,14 @@ import { Client } from '../client/client.ts';
 import { nodeFetch } from '../client/node-fetch.ts';
 import { readSettingsText } from '../config/input-file.ts';
 import { PoolError } from '../errors.ts';
-import { Failover, type FailoverOptions } from './failover.ts';
-import { type AgentSettings, serversOf } from './settings.ts';
+import type { FailoverOptions } from './failover.ts';
+import { AgentNodes } from './nodes.ts';
+import type { AgentSettings } from './settings.ts';
 
 /** A VM's start waits this long for a service that does not respond, unless the VM is in the cache; milliseconds. */
 const TIMEOUT_MS = 15_000;
+/** How long a node may take to list the nodes; milliseconds. */
+const LIST_MS = 5000;
 
 /** The server name that appears in the errors of a client with several nodes. */
 const CLUSTER = 'the cluster';
@@ -15,14 +18,45 @@ type Surroundings = Pick<FailoverOptions, 'log' | 'now'>;
 /** The default for a client that makes only a few requests: it logs nothing, and never fails back to a former node. */
 const SHORT_LIVED: Surroundings = { log: { info: () => undefined, warn: () => undefined }, now: () => 0 };
 
+interface AgentConnection {
+  /** Its `server` is the node in use. Failed requests are repeated on other nodes; see {@link ./failover.ts}. */
+  readonly client: Client;
+  readonly nodes: AgentNodes;
+}
+
 /**
- * Creates the client with which an agent reaches the service. With several nodes, the client's `server` is the node in use, and failed
- * requests are repeated on other nodes; see {@link Failover}.
+ * Connects to the nodes that the agent has learned, or else to the servers in its settings.
  *
  * @param token overrides the token in `token_file`
  * @throws PoolError `usage` if a file that the settings name cannot be read
  */
+export function connectAgent(settings: AgentSettings, token?: string, surroundings = SHORT_LIVED): AgentConnection {
+  const options = optionsOf(settings, token);
+  const ask = (server: string) => new Client({ ...options, server, timeout: LIST_MS }).cluster.nodes();
+  const nodes = new AgentNodes({ ...surroundings, settings, fetch: options.fetch, ask });
+  const { failover } = nodes;
+  if (failover.server.startsWith('unix:')) return { client: clientOfNode(settings, failover.server, token), nodes };
+  const client = new Client({
+    ...options,
+    server: CLUSTER,
+    serverInUse: () => (nodes.servers.length === 1 ? failover.server : CLUSTER),
+    fetch: (url, init) => failover.fetch(url.slice(CLUSTER.length), init),
+  });
+  return { client: Object.defineProperty(client, 'server', { get: () => failover.server }), nodes };
+}
+
+/** As {@link connectAgent}, for a caller that does not learn new nodes. */
 export function clientOf(settings: AgentSettings, token?: string, surroundings = SHORT_LIVED): Client {
+  return connectAgent(settings, token, surroundings).client;
+}
+
+/** Creates a client with the agent's token and CA that uses only one node. @throws as {@link connectAgent} */
+export function clientOfNode(settings: AgentSettings, server: string, token?: string): Client {
+  const { fetch, ...options } = optionsOf(settings, token);
+  return new Client({ ...options, server, fetch: server.startsWith('unix:') ? undefined : fetch });
+}
+
+function optionsOf(settings: AgentSettings, token: string | undefined) {
   const read = (name: 'token_file' | 'ca_file' | 'cert_file' | 'key_file') => {
     const path = settings[name];
     try {
@@ -32,8 +66,6 @@ export function clientOf(settings: AgentSettings, token?: string, surroundings =
       throw new PoolError('usage', text, { field: name }, cause);
     }
   };
-  const { host } = settings;
-  const servers = serversOf(settings);
   const fetch = nodeFetch(undefined, {
     ca: read('ca_file'),
     cert: read('cert_file'),
@@ -41,15 +73,5 @@ export function clientOf(settings: AgentSettings, token?: string, surroundings =
     files: { ca: settings.ca_file, cert: settings.cert_file, key: settings.key_file },
     trustRemedy: "join this host again, or put the service's CA certificate in the agent's ca_file",
   });
-  const options = { token: token ?? read('token_file')?.trim(), actor: host.slice(0, 128), timeout: TIMEOUT_MS };
-  const [server = ''] = servers;
-  if (servers.length === 1)
-    return new Client({ ...options, server, fetch: server.startsWith('unix:') ? undefined : fetch });
-  const failover = new Failover({ ...surroundings, servers, host, fetch });
-  const client = new Client({
-    ...options,
-    server: CLUSTER,
-    fetch: (url, init) => failover.fetch(url.slice(CLUSTER.length), init),
-  });
-  return Object.defineProperty(client, 'server', { get: () => failover.server });
+  return { token: token ?? read('token_file')?.trim(), actor: settings.host.slice(0, 128), timeout: TIMEOUT_MS, fetch };
 }

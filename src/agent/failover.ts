@@ -30,6 +30,8 @@ export interface FailoverOptions {
   readonly log: Log;
   /** Milliseconds since any fixed time. */
   readonly now: () => number;
+  /** Called when another node comes into use. */
+  readonly onMove?: () => void;
 }
 
 interface Failure {
@@ -49,7 +51,7 @@ interface Failure {
  */
 export class Failover {
   readonly #options: FailoverOptions;
-  readonly #ranked: readonly string[];
+  #ranked: readonly string[];
   /** The nodes whose last request has failed, each with the reason. The oldest failure is first. */
   readonly #failed = new Map<string, string>();
   #server: string;
@@ -67,13 +69,22 @@ export class Failover {
     return this.#server;
   }
 
+  /** Replaces the list of nodes. The node in use stays in use if it is still listed. */
+  setServers(servers: readonly string[]): void {
+    this.#ranked = rankNodes(servers, this.#options.host);
+    for (const server of this.#failed.keys()) if (!servers.includes(server)) this.#failed.delete(server);
+    if (!servers.includes(this.#server)) this.#use(this.#ranked[0] ?? '');
+  }
+
   /** Sends a request to the nodes in turn. If all fail, it resolves with one of their refusals. @throws Error if none has responded */
   async fetch(path: string, init: FetchInit): Promise<FetchResponse> {
+    if (this.#ranked.length === 1) return this.#sendToOnlyServer(path, init);
     void this.#review();
     const failures = new Map<string, Failure>();
     for (let round = 1; ; round++) {
       for (const server of this.#candidates()) {
         if (init.signal?.aborted) break;
+        if (!this.#ranked.includes(server)) continue; // it has been dropped during an earlier attempt
         // Retry only the nodes that have answered, because a silent node would use up the time that the others need for their election.
         if (round > 1 && !failures.get(server)?.refusal) continue;
         const outcome = await this.#attempt(server, path, init);
@@ -88,7 +99,7 @@ export class Failover {
       await sleep(ELECTION_PAUSE_MS, init.signal);
     }
     // In a fixed order, because the agent logs a problem whenever its text changes.
-    const all = this.#ranked.flatMap((server) => failures.get(server) ?? []);
+    const all = rankNodes([...failures.keys()], this.#options.host).flatMap((server) => failures.get(server) ?? []);
     const refusal = all.find((failure) => failure.refusal)?.refusal;
     if (refusal) return refusal.response;
     throw new Error(all.map(({ reason }) => reason).join('; '));
@@ -98,6 +109,16 @@ export class Failover {
   #candidates(): string[] {
     const preferred = [...new Set([this.#server, ...this.#ranked])];
     return [...preferred.filter((server) => !this.#failed.has(server)), ...this.#failed.keys()];
+  }
+
+  /** With nowhere else to go, a request may take all of its time, and its errors pass unchanged. */
+  async #sendToOnlyServer(path: string, init: FetchInit): Promise<FetchResponse> {
+    const url = `${this.#server}${path}`;
+    if (init.headers.Accept === 'application/json') return this.#options.fetch(url, init);
+    const [connection, moved] = [new AbortController(), this.#moved.signal];
+    const signal = AbortSignal.any([connection.signal, ...(init.signal ? [init.signal] : [])]);
+    const head = await this.#options.fetch(url, { ...init, signal });
+    return head.ok ? { ...head, body: until(moved, head.body as AsyncIterable<Uint8Array>, connection) } : head;
   }
 
   async #attempt(server: string, path: string, init: FetchInit): Promise<FetchResponse | Failure> {
@@ -126,9 +147,9 @@ export class Failover {
   }
 
   #use(server: string): void {
-    const { log, now } = this.#options;
+    const { log, now, onMove } = this.#options;
     this.#failed.delete(server);
-    if (server === this.#server) return;
+    if (server === this.#server || !this.#ranked.includes(server)) return;
     const reason = this.#failed.get(this.#server);
     if (reason === undefined) log.info(`Moved from ${this.#server} to ${server}`);
     else log.warn(`Moved to ${server} after a failure of ${reason}`);
@@ -136,6 +157,7 @@ export class Failover {
     this.#reviewedAt = now();
     this.#moved.abort();
     this.#moved = new AbortController();
+    onMove?.();
   }
 
   /** Returns to a better node that is ready again. Otherwise, a rolling restart would leave the last node without agents. */

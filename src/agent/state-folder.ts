@@ -16,6 +16,8 @@ import { asOutdated } from './transitions.ts';
 export const STATE_FILES = {
   machine: 'machine.json',
   networks: 'networks.json',
+  /** The nodes that the agent has learned from the service; see nodes.ts. */
+  nodes: 'nodes.json',
   /** A folder with ID.json for each VM, or ID.old; see {@link StateFolder.setOutdated}. */
   vms: 'vms',
   /** A folder in which the hook leaves an empty file, named by UUID, for each forced start that the agent has not served. */

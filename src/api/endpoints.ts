@@ -3,7 +3,7 @@ import { ACCOUNT_OPERATIONS } from './operations/accounts.ts';
 import { ALLOCATION_OPERATIONS } from './operations/allocations.ts';
 import { BACKUP_OPERATIONS } from './operations/backup.ts';
 import { CHECK_OPERATIONS } from './operations/checks.ts';
-import { CLUSTER_OPERATIONS } from './operations/cluster.ts';
+import { CLUSTER_OPERATIONS, NODE_LIST_OPERATIONS } from './operations/cluster.ts';
 import { DNS_OPERATIONS } from './operations/dns.ts';
 import { DRIFT_OPERATIONS } from './operations/drift.ts';
 import { EVENT_OPERATIONS } from './operations/events.ts';
@@ -77,6 +77,7 @@ export const NODE_ENDPOINTS = {
   ...EVENT_OPERATIONS,
   ...TOKEN_OPERATIONS,
   ...WEBHOOK_OPERATIONS,
+  ...NODE_LIST_OPERATIONS,
   ...SERVICE_OPERATIONS,
   ...BACKUP_OPERATIONS,
 } as const satisfies Operations;

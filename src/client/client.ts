@@ -122,7 +122,6 @@ const AUDIT_PAGE = 1000;
  * does not retry a failed change. It is safe to repeat an allocation that has a vm_id or an idempotency key.
  */
 export class Client {
-  readonly server: string;
   /** The sidecar API: one address per VM. */
   readonly ip: Addresses;
   readonly networks: NetworksClient;
@@ -142,14 +141,13 @@ export class Client {
   readonly webhooks: WebhooksClient;
   readonly jobs: JobsClient;
   readonly recommendations: RecommendationsClient;
-  /** Only for nodes of a cluster. */
+  /** The nodes of a cluster. */
   readonly cluster: ClusterClient;
   readonly #transport: Transport;
 
   constructor(options: ClientOptions) {
     const transport = new Transport(options);
     this.#transport = transport;
-    this.server = transport.server;
     this.ip = new Addresses(transport);
     this.networks = new NetworksClient(transport);
     this.allocations = new AllocationsClient(transport);
@@ -169,6 +167,10 @@ export class Client {
     this.recommendations = new RecommendationsClient(transport);
     this.webhooks = new WebhooksClient(transport);
     this.cluster = new ClusterClient(transport);
+  }
+
+  get server(): string {
+    return this.#transport.server;
   }
 
   health(): Promise<HealthReport> {

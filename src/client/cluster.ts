@@ -1,4 +1,4 @@
-import type { ClusterStatus, NodeRequest } from '../api/schemas/cluster.ts';
+import type { ClusterStatus, NodeRequest, ServiceNodes } from '../api/schemas/cluster.ts';
 import type { ClaimedInvitation, InvitationRequest, NewInvitation } from '../api/schemas/invitations.ts';
 import type { Transport } from './transport.ts';
 
@@ -12,6 +12,11 @@ export class ClusterClient {
 
   status(): Promise<ClusterStatus> {
     return this.#transport.json('GET /api/v1/cluster/status');
+  }
+
+  /** Lists the URLs of the nodes. A single server answers too. @param url the URL at which the caller reaches the service */
+  nodes(url: string = this.#transport.server): Promise<ServiceNodes> {
+    return this.#transport.json('GET /api/v1/nodes', { query: { url } });
   }
 
   /** Adds a member, which votes once it has started and caught up. */

@@ -16,6 +16,8 @@ interface Call {
 export interface ClientOptions {
   /** A URL such as `http://127.0.0.1:8080`, or a Unix socket such as `unix:/run/ippool.sock`. */
   readonly server: string;
+  /** Names the server, if `fetch` chooses between several. @internal */
+  readonly serverInUse?: () => string;
   /** The secret of a token, if the service requires one. */
   readonly token?: string | undefined;
   /** The actor in the audit log while the service requires no token: 1 to 128 printable ASCII characters. */
@@ -87,7 +89,7 @@ export const LINES_TYPE = 'application/x-ndjson';
  * The published declarations omit these methods, so that the compilers of other projects need not read the table.
  */
 export class Transport {
-  readonly server: string;
+  readonly #serverInUse: () => string;
   /** The base URL that paths are appended to. */
   readonly #base: string;
   readonly #headers: Readonly<Record<string, string>>;
@@ -97,6 +99,7 @@ export class Transport {
 
   constructor({
     server,
+    serverInUse,
     token,
     actor,
     traceparent,
@@ -107,8 +110,9 @@ export class Transport {
   }: ClientOptions) {
     this.#onWarning = onWarning;
     const socketPath = /^unix:(?:\/\/)?(\/.+)$/.exec(server)?.[1];
-    this.server = server.replace(/\/+$/, '');
-    this.#base = socketPath === undefined ? this.server : 'http://localhost';
+    const url = server.replace(/\/+$/, '');
+    this.#serverInUse = serverInUse ?? (() => url);
+    this.#base = socketPath === undefined ? url : 'http://localhost';
     this.#headers = {
       ...(token === undefined ? {} : { Authorization: `Bearer ${token}` }),
       ...(actor === undefined ? {} : { 'X-Actor': actor }),
@@ -117,6 +121,10 @@ export class Transport {
     };
     this.#fetch = send ?? (socketPath === undefined ? fetch : overSocket(socketPath));
     this.#timeout = timeout;
+  }
+
+  get server(): string {
+    return this.#serverInUse();
   }
 
   /** @throws ApiError, Unreachable @internal */

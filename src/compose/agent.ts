@@ -1,5 +1,5 @@
 import { Agent } from '../agent/agent.ts';
-import { clientOf } from '../agent/connect.ts';
+import { connectAgent } from '../agent/connect.ts';
 import { nftIn } from '../agent/filter/nft.ts';
 import { openTable } from '../agent/filter/open-table.ts';
 import { listDhcpServers } from '../agent/hooks/dhcp-servers.ts';
@@ -23,7 +23,7 @@ interface AgentEnvironment {
 export async function startAgent(settings: AgentSettings, environment: AgentEnvironment) {
   const log = await createLog('info', undefined, environment.journalStream);
   const hasHook = usesHook(settings);
-  const client = clientOf(settings, environment.token, { log, now: Date.now });
+  const { client, nodes } = connectAgent(settings, environment.token, { log, now: Date.now });
   const agent = await Agent.open(settings, {
     client,
     log,
@@ -41,11 +41,14 @@ export async function startAgent(settings: AgentSettings, environment: AgentEnvi
         throw error;
       })
     : undefined;
+  const stopped = new AbortController();
+  void nodes.follow(stopped.signal);
   notify(environment.notifySocket, log, 'READY=1');
   log.info(`The agent of ${settings.host} is ready`);
   return {
     stop: async () => {
       notify(environment.notifySocket, log, 'STOPPING=1');
+      stopped.abort();
       await hooks?.close();
       await agent.close();
       log.info('stopped');

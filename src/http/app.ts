@@ -42,6 +42,7 @@ import { metricsHandlers } from './routes/metrics.ts';
 import { consolePages } from './routes/console.ts';
 import { containerHandlers } from './routes/containers.ts';
 import { networkHandlers } from './routes/networks.ts';
+import { nodeListHandlers } from './routes/nodes.ts';
 import { openApiHandlers } from './routes/openapi.ts';
 import { reservationHandlers } from './routes/reservations.ts';
 import { rootLinks } from './routes/root.ts';
@@ -187,6 +188,7 @@ function nodeHandlers({
     ...backupHandlers(useCases.backups, version),
     ...tokenHandlers(useCases),
     ...webhookHandlers(useCases, deliveries),
+    ...nodeListHandlers({ cluster, advertiseUrl, tls }, health),
     ...healthHandlers(health, ignoredNames, version, identify),
     ...metricsHandlers(metrics),
     ...openApiHandlers(version),

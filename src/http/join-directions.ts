@@ -77,12 +77,18 @@ function requireOneAuthority(members: readonly LiveNode[]): void {
   throw new PoolError('invalid_request', text, { field: 'urls' });
 }
 
+/** Returns the URLs that only this node publishes. A load balancer's name, or a NAT bridge's address, leads to no particular node. */
+export function ownUrlsOf(name: string, members: readonly LiveNode[]): string[] {
+  const publishedBy = ({ url, urls = [] }: LiveNode) => (ANY_ADDRESS.test(url) ? urls : distinct([url]));
+  const foreign = new Set(members.filter(({ node }) => node !== name).flatMap(publishedBy));
+  const published = members.filter(({ node }) => node === name).flatMap(publishedBy);
+  return published.filter((url) => !foreign.has(url));
+}
+
 function clusterUrls(members: readonly LiveNode[]): string[][] {
-  const all = members.flatMap(({ urls = [] }) => urls);
-  const nodes = members.map(({ node, url, urls = [] }) => {
+  const nodes = members.map(({ node, url }) => {
     if (!ANY_ADDRESS.test(url)) return distinct([url]);
-    // A load balancer's name, or the address of a NAT bridge, does not lead to one particular node.
-    const own = urls.filter((each) => all.indexOf(each) === all.lastIndexOf(each));
+    const own = ownUrlsOf(node, members);
     if (own.length > 0) return own;
     // A node's ID is its host name by default. A numeric ID is unusable, because a URL would treat it as an IPv4 address.
     const named = /^\d+$/.test(node) ? [] : distinct([url.replace(ANY_ADDRESS, `//${node}`)]);
@@ -103,13 +109,13 @@ function ownUrls({ host, socket }: Context, { advertiseUrl, tls }: Directions): 
   return remote.length > 0 ? remote : urls;
 }
 
-function coveredUrls(tls: Directions['tls'], port: string): string[] {
+export function coveredUrls(tls: Directions['tls'], port: string): string[] {
   const [own] = certificatesIn(tls?.current.cert?.toString());
   const names = [...(own?.subjectAltName ?? '').matchAll(/(?:^|, )(?:DNS|IP Address):([\w.:-]+)(?=,|$)/g)];
   return distinct(names.map(([, name = '']) => `https://${name.includes(':') ? `[${name}]` : name}:${port}`));
 }
 
-function distinct(urls: readonly string[]): string[] {
+export function distinct(urls: readonly string[]): string[] {
   return [...new Set(urls.filter((url) => URL.canParse(url)).map((url) => new URL(url).href.replace(/\/$/, '')))];
 }
 

@@ -167,6 +167,17 @@ describe('an agent with several nodes', () => {
     assert.equal(feed.state, 'ended');
   });
 
+  it('stays on its node when the list changes, and leaves it with its feed when it is dropped', async (t) => {
+    const { failover, asked, request, follow } = clusterOf(t, { [FIRST]: staysOpen });
+    failover.setServers([FIRST]);
+    const feed = await follow();
+    failover.setServers(['http://d', FIRST, THIRD]);
+    assert.deepEqual([failover.server, feed.state], [FIRST, 'open']);
+    failover.setServers([THIRD]);
+    await request();
+    assert.deepEqual([asked, feed.state], [[FIRST, THIRD], 'ended']);
+  });
+
   it('returns to the best node that is ready, after a pause', async (t) => {
     const { failover, nodes, request } = clusterOf(t, { [FIRST]: answers(503, 'loading'), [SECOND]: isDown });
     const serverAfter = async (minutes: number) => {

@@ -302,6 +302,8 @@ export const RUNNING: readonly Call[] = [
   [`get ${NETWORK}/forecast`, 400, '?vrf=a/b'],
   [`get ${NETWORK}/forecast`, 404, 'nowhere'],
   [`get ${NETWORK}/forecast`, 409, 'twin'],
+  ['get /api/v1/nodes', 200],
+  ['get /api/v1/nodes', 400, '?url=hv1'],
   ['get /api/v1/summary', 200, '?vrf=default&include=cluster&vms=true'],
   ['get /api/v1/summary', 400, '?vrf='],
   ['get /api/v1/summary/forecast', 200, '?vrf=default'],

@@ -1,6 +1,6 @@
-import { ClusterStatus, NodeRequest } from '../schemas/cluster.ts';
+import { ClusterStatus, NodeRequest, ServiceNodes } from '../schemas/cluster.ts';
 import { ACTOR, type Operations } from './operation.ts';
-import { path, TEXT } from './parameter.ts';
+import { path, query, TEXT } from './parameter.ts';
 
 /** The members of a cluster. A single node responds with 404. */
 export const CLUSTER_OPERATIONS = {
@@ -35,6 +35,23 @@ export const CLUSTER_OPERATIONS = {
       parameters: [path('node', 'the node_id, or the id or address of the member', TEXT), ACTOR],
       responses: { 204: null },
       errors: [400, 404, 409, 403, 503],
+    },
+  },
+} as const satisfies Operations;
+
+/** The list from which agents and logins learn the nodes. A single server has it too. */
+export const NODE_LIST_OPERATIONS = {
+  '/api/v1/nodes': {
+    get: {
+      summary: "List the URLs of the service's nodes, for a client that switches to another node when one fails",
+      permission: 'watch',
+      allowsHostTokens: true,
+      rateClass: 'read',
+      parameters: [
+        query('url', 'the URL at which the client reaches the service; default: from the Host header', TEXT),
+      ],
+      responses: { 200: ServiceNodes },
+      errors: [400, 503],
     },
   },
 } as const satisfies Operations;

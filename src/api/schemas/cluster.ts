@@ -76,3 +76,16 @@ export const ClusterStatus = Type.Object({
   clients: Type.Array(ClusterClient, { description: 'the API nodes that respond' }),
 });
 export type ClusterStatus = Static<typeof ClusterStatus>;
+
+export const ServiceNodes = Type.Object({
+  nodes: Type.Array(
+    Type.Object({
+      name: Type.String({ description: 'the node ID; empty for a single server' }),
+      urls: Type.Array(Type.String(), { description: 'the URLs to try, in this order; empty if the node is down' }),
+      is_self: Type.Boolean({ description: 'whether this node has answered' }),
+    }),
+    { description: 'empty if the caller uses a proxy or a load balancer' },
+  ),
+  is_complete: Type.Boolean({ description: 'whether nodes that are down are listed too' }),
+});
+export type ServiceNodes = Static<typeof ServiceNodes>;

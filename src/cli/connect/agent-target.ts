@@ -1,7 +1,8 @@
 // The service that the agent of this hypervisor uses. Import this file on demand: the agent's settings need the schema library.
 import { existsSync } from 'node:fs';
 import { readyNodes } from '../../agent/failover.ts';
-import { type AgentSettings, DEFAULT_SETTINGS_FILE, readSettings, serversOf } from '../../agent/settings.ts';
+import { knownServers } from '../../agent/nodes.ts';
+import { type AgentSettings, DEFAULT_SETTINGS_FILE, readSettings } from '../../agent/settings.ts';
 import { nodeFetch } from '../../client/node-fetch.ts';
 import { setIn } from '../../config/environment.ts';
 import { readSettingsText } from '../../config/input-file.ts';
@@ -36,7 +37,7 @@ export async function agentTarget(agent: AgentSettings, given: Raw, env: NodeJS.
     ...(isUnset('cert') && isUnset('key') && { cert: agent.cert_file, key: agent.key_file }),
     ...(token !== undefined && { token }),
   });
-  const nodes = serversOf(agent);
+  const nodes = knownServers(agent);
   const ready = nodes.length > 1 ? await readyNodes(nodes, nodeFetch(undefined, clientTls(flags, env))) : [];
   const [server = ''] = [...ready, ...nodes];
   const sentences = [`Not logged in: using ${server} from the agent's settings in ${DEFAULT_SETTINGS_FILE}.`];

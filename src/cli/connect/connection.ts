@@ -3,11 +3,13 @@
  * environment, and the saved login (login.ts), and client-tls.ts chooses the certificates. `connect` then returns a `Connection`. For a
  * data folder, it runs the service in this process, so a command uses the same client in both cases.
  *
- * new-login.ts implements `ippool login`. unreachable.ts and missing-home.ts explain a failed connection.
+ * new-login.ts implements `ippool login`, and login-nodes.ts lets a login follow a cluster. unreachable.ts and missing-home.ts explain a
+ * failed connection.
  */
 
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { Client } from '../../client/client.ts';
+import { canLearnFrom } from '../../client/known-nodes.ts';
 import { nodeFetch } from '../../client/node-fetch.ts';
 import { setIn } from '../../config/environment.ts';
 import type { Raw } from '../../config/setting-values.ts';
@@ -48,10 +50,11 @@ export async function connect(
   const traceparent = callersTrace(env);
   if (db === undefined) {
     const fetch = server.startsWith('unix:') ? undefined : nodeFetch(undefined, clientTls(flags, env, login));
-    return {
-      client: new Client({ server, token, actor, traceparent, fetch, strict: true, onWarning }),
-      close: () => Promise.resolve(),
-    };
+    const options = { server, token, actor, traceparent, strict: true, onWarning };
+    // A user who names a server means that node.
+    if (login && fetch && canLearnFrom(server) && chosenBy(flags, env) === undefined)
+      return (await import('./login-nodes.ts')).connectToLogin(login, { ...options, fetch });
+    return { client: new Client({ ...options, fetch }), close: () => Promise.resolve() };
   }
   const isMissing = !existsSync(db) || isEmptyFolder(db);
   if (isMissing && missingFolder === undefined) {

@@ -2,6 +2,7 @@
 // database, so a command that runs without HOME has no login; see ./missing-home.ts.
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { dirname, isAbsolute, join } from 'node:path';
+import { type KnownNode, readNodes, saveNodes } from '../../client/known-nodes.ts';
 import { setIn } from '../../config/environment.ts';
 import { readSettingsText } from '../../config/input-file.ts';
 import { PoolError } from '../../errors.ts';
@@ -58,6 +59,7 @@ export function saveLogin({ server, token, ca, cert_file, key_file }: Login, env
     throw new PoolError('usage', 'There is no folder for the login: set HOME or XDG_CONFIG_HOME to an absolute path');
   change(path, () => {
     mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+    rmSync(nodesPathOf(path), { force: true });
     writeFile(path, jsonText({ version: VERSION, server, token, ca, cert_file, key_file }), 0o600);
   });
   return path;
@@ -67,14 +69,43 @@ export function saveLogin({ server, token, ca, cert_file, key_file }: Login, env
 export function removeLogin(env: NodeJS.ProcessEnv): string | undefined {
   const path = loginPath(env);
   if (path === undefined || !existsSync(path)) return undefined;
-  change(path, () => rmSync(path));
+  change(path, () => {
+    rmSync(nodesPathOf(path), { force: true });
+    rmSync(path);
+  });
   return path;
+}
+
+/** Returns the file beside a login that holds the nodes of its cluster. */
+function nodesPathOf(login: string): string {
+  return join(dirname(login), 'nodes.json');
+}
+
+/** Returns the nodes that a login has learned, or else its own URL. */
+export function loginNodes({ path, server }: SavedLogin): readonly KnownNode[] {
+  return readNodes(nodesPathOf(path), [withoutPage(server)]);
+}
+
+/** @throws Error from the file system */
+export function saveLoginNodes({ path, server }: SavedLogin, nodes: readonly KnownNode[]): void {
+  saveNodes(nodesPathOf(path), [withoutPage(server)], nodes);
+}
+
+/** Whether a URL leads to the login's service, and so may receive its token. */
+export function isLoginFor(login: SavedLogin, url: string): boolean {
+  const urls = [login.server, ...loginNodes(login).flatMap((node) => node.urls)];
+  return urls.some((each) => isSameServer(each, url));
 }
 
 /** Compares the scheme, host, port, and path. Behind a proxy, another path may be another service. */
 export function isSameServer(one: string, other: string): boolean {
-  const canonical = (url: string) => (URL.canParse(url) ? new URL(url).href : url).replace(/\/*(?:[?#].*)?$/, '');
+  const canonical = (url: string) => withoutPage(URL.canParse(url) ? new URL(url).href : url);
   return canonical(one) === canonical(other);
+}
+
+/** Removes the final slash, and the query and fragment of a URL that was copied from the console. */
+function withoutPage(url: string): string {
+  return url.replace(/\/*(?:[?#].*)?$/, '');
 }
 
 function change(path: string, work: () => void): void {

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { ApiError, Client, Unreachable } from '../../client/client.ts';
+import { canLearnFrom } from '../../client/known-nodes.ts';
 import { type ClientTls, nodeFetch } from '../../client/node-fetch.ts';
 import { TlsError } from '../../client/tls-error.ts';
 import { setIn } from '../../config/environment.ts';
@@ -14,6 +15,7 @@ import { clientTls } from './client-tls.ts';
 import { caWithFingerprint } from './fingerprint.ts';
 import { isOurHealth } from './identify.ts';
 import { isSameServer, saveLogin, usableLogin } from './login.ts';
+import { learnNodes } from './login-nodes.ts';
 import { chosenBy, isLocalServer, TOKEN, urlOf } from './target.ts';
 
 const TIMEOUT_MS = 15_000;
@@ -27,6 +29,7 @@ export async function logIn(context: Context): Promise<number> {
   const token = await tokenFor(server, tls, context);
   const [cert_file, key_file] = [tls.files?.cert, tls.files?.key].map((file) => file && resolve(file));
   const path = saveLogin({ server, token, ca: tls.ca?.toString(), cert_file, key_file }, env);
+  if (canLearnFrom(server)) await learnNodes({ server, path }, { server, token, fetch: nodeFetch(undefined, tls) });
 
   const others = ['IPPOOL_TOKEN', 'IPPOOL_CACERT'].filter((name) => setIn(env, name) !== undefined);
   for (const variable of [chosenBy({}, env) ?? [], others].flat())

@@ -4,7 +4,7 @@ import { setIn } from '../../config/environment.ts';
 import type { Raw } from '../../config/load.ts';
 import { PoolError } from '../../errors.ts';
 import { serverOfContainer } from '../../host/container.ts';
-import { isSameServer, readLogin, type SavedLogin, usableLogin } from './login.ts';
+import { isLoginFor, readLogin, type SavedLogin, usableLogin } from './login.ts';
 
 /** Where a command finds the service. */
 export interface Target {
@@ -38,7 +38,8 @@ const ACTOR = /^[\x21-\x7e](?:[\x20-\x7e]{0,126}[\x21-\x7e])?$/;
 
 /**
  * Chooses the service or data folder. The order of precedence is --server or --db, IPPOOL_SERVER, IPAM_DB_PATH, and then {@link ownServer}.
- * The saved login chooses the server only if no flag or variable does, and its token is sent only to its own URL.
+ * The saved login chooses the server only if no flag or variable does, and its token is sent only to its own URL and to the
+ * nodes that it has learned there.
  *
  * @throws PoolError `usage`
  */
@@ -62,7 +63,7 @@ export function targetOf(flags: Raw, env: NodeJS.ProcessEnv): Target {
   const saved = isChosen ? usableLogin(env) : readLogin(env);
   const named = server === undefined ? undefined : urlOf(String(server), source);
   const url = saved && !isChosen ? urlOf(saved.server, `The server in ${saved.path}`) : (named ?? ownServer(env));
-  const login = saved && isSameServer(saved.server, url) ? saved : undefined;
+  const login = saved && isLoginFor(saved, url) ? saved : undefined;
   return {
     server: url,
     ...(login && { login }),

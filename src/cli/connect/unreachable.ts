@@ -2,13 +2,14 @@ import { lookup } from 'node:dns/promises';
 import { existsSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { RECOVERY_ADVICE } from '../../agent/commands.ts';
-import { type AgentSettings, serversOf } from '../../agent/settings.ts';
+import { knownServers } from '../../agent/nodes.ts';
+import type { AgentSettings } from '../../agent/settings.ts';
 import { within } from '../../retry.ts';
 import { shellWord } from '../../shell-quote.ts';
 import { RECORD_PATH } from '../setup/record.ts';
 import { localAgent } from './agent-target.ts';
 import { acceptsConnections } from './identify.ts';
-import { isSameServer, usableLogin } from './login.ts';
+import { isLoginFor, isSameServer, usableLogin } from './login.ts';
 import { isLocalServer } from './target.ts';
 
 const SET_ADDRESS = 'set its address with --server or IPPOOL_SERVER';
@@ -30,7 +31,7 @@ export async function unreachableRemedy(
   { deadHost, agent = localAgent() }: Circumstances = {},
 ): Promise<string> {
   const login = usableLogin(env);
-  const nodes = agent ? serversOf(agent) : [];
+  const nodes = agent ? knownServers(agent) : [];
   const check = isLocalServer(server)
     ? 'check that the service is running'
     : 'check that the service is running, and that no firewall blocks its port';
@@ -40,8 +41,7 @@ export async function unreachableRemedy(
     return urls.every(isLocalServer) ? advice : `${advice}. ${RECOVERY_ADVICE}`;
   };
   if (nodes.some((node) => isSameServer(node, server))) return withRecovery(`${check}; ippool doctor shows more`);
-  if (login && isSameServer(login.server, server))
-    return withRecovery(`${check}, or choose another one with ippool login`);
+  if (login && isLoginFor(login, server)) return withRecovery(`${check}, or choose another one with ippool login`);
   if (login) return `${check}, or use your login with --server ${shellWord(login.server)}`;
   if (nodes.length > 0) {
     const answers = await Promise.all(nodes.map(acceptsConnections));

@@ -11,7 +11,8 @@ import { existsSync } from 'node:fs';
 import { release } from 'node:os';
 import { resolve } from 'node:path';
 import { readyNodes } from '../../agent/failover.ts';
-import { DEFAULT_SETTINGS_FILE, readSettings, serversOf } from '../../agent/settings.ts';
+import { knownServers } from '../../agent/nodes.ts';
+import { DEFAULT_SETTINGS_FILE, readSettings } from '../../agent/settings.ts';
 import { Client } from '../../client/client.ts';
 import { nodeFetch } from '../../client/node-fetch.ts';
 import type { Config } from '../../config/config.ts';
@@ -91,7 +92,7 @@ export async function examine(
 async function agentsTarget(): Promise<Raw> {
   try {
     const settings = readSettings();
-    const servers = serversOf(settings);
+    const servers = knownServers(settings);
     const tls = defined({ cacert: settings.ca_file, cert: settings.cert_file, key: settings.key_file });
     const ready = servers.length > 1 ? await readyNodes(servers, nodeFetch(undefined, clientTls(tls, {}))) : [];
     return { server: ready[0] ?? servers[0], cacert: settings.ca_file };

@@ -1,5 +1,6 @@
-import { type AgentSettings, type Binding, hypervisorOf, readSettings, serversOf } from '../../agent/settings.ts';
-import { clientOf } from '../../agent/connect.ts';
+import { knownServers } from '../../agent/nodes.ts';
+import { type AgentSettings, type Binding, hypervisorOf, readSettings } from '../../agent/settings.ts';
+import { clientOfNode } from '../../agent/connect.ts';
 import { restartDnsmasqCommand } from '../../agent/commands.ts';
 import { ApiError, type Client, type Network } from '../../client/client.ts';
 import { readableCount } from '../output/count.ts';
@@ -105,7 +106,7 @@ function checkAgent(settings: AgentSettings, status: AgentStatus | undefined, is
 
 /** Checks each node of a cluster. While one works, the failure of another is only a warning. */
 async function checkNodes(settings: AgentSettings): Promise<Diagnosis[]> {
-  const servers = serversOf(settings);
+  const servers = knownServers(settings);
   if (servers.length === 1) return checkAccess(settings, servers[0] ?? '');
   const troubles = await Promise.all(servers.map((server) => troubleOf(settings, server)));
   const healthy = servers.filter((_, index) => troubles[index] === undefined);
@@ -127,7 +128,7 @@ async function checkNodes(settings: AgentSettings): Promise<Diagnosis[]> {
 /** Returns why a node cannot serve the agent, if it cannot. It uses the health check, as a node without its store still lists networks. */
 async function troubleOf(settings: AgentSettings, server: string): Promise<string | undefined> {
   try {
-    const { status, reason } = await clientOf({ ...settings, server }).health();
+    const { status, reason } = await clientOfNode(settings, server).health();
     return status === 'healthy' ? undefined : `${server}: ${reason ?? status}`;
   } catch (error) {
     return error instanceof ApiError ? `${server}: ${error.message}` : (error as Error).message;
@@ -139,7 +140,7 @@ async function checkAccess(settings: AgentSettings, server: string): Promise<Dia
   const about = 'Agent to service';
   const { token_file, bindings } = settings;
   try {
-    const client = clientOf({ ...settings, server });
+    const client = clientOfNode(settings, server);
     const all = await client.networks.list();
     const findings = [ok(about, `${server} accepts it, ${token_file ? `with ${token_file}` : 'without a token'}`)];
     for (const { networks = [], vrf = 'default' } of bindings)

@@ -79,6 +79,17 @@ export class Cluster {
     return (await this.#options.membership.nodes()).toSorted(byNode);
   }
 
+  /**
+   * Lists the nodes for a caller that may have to switch between them, whatever its scope.
+   *
+   * @returns `members`: the names of all nodes, including those that are down; undefined unless each node runs a member
+   */
+  async roster(): Promise<{ own: string; live: LiveNode[]; members: string[] | undefined }> {
+    const { membership, node: own, ownsMembers } = this.#options;
+    const [live, cluster] = await Promise.all([this.registered(), ownsMembers ? membership.cluster() : undefined]);
+    return { own, live, members: cluster?.members.map(({ node }) => node) };
+  }
+
   /** Returns the cluster as its database knows it. It probes no process, so all nodes get the same result. */
   async seen(): Promise<Seen> {
     const { membership, node } = this.#options;

@@ -479,6 +479,7 @@ export const SCOPED_REQUESTS: Table = {
   'GET /readyz': one('/readyz'),
   'GET /healthz': one('/healthz'),
 
+  'GET /api/v1/nodes': one('/nodes'),
   'GET /api/v1/cluster/status': one('/cluster/status'),
   'POST /api/v1/cluster/invitations': () =>
     ['node-1', 'node-9'].map((name) => ({

@@ -46,9 +46,10 @@ export class OwnMembers {
     assert.equal(code, 0, stderr);
   }
 
-  async start(id: number): Promise<Server> {
+  /** @param flags replace the flags of every start */
+  async start(id: number, flags = this.#args): Promise<Server> {
     const config = join(this.dataDir(id), 'cluster.json');
-    const args = ['--cluster', '--config', config, '--etcd-binary', etcdBinary(), ...this.#args];
+    const args = ['--cluster', '--config', config, '--etcd-binary', etcdBinary(), ...flags];
     const node = await startServer({ command: [process.execPath, MAIN, 'serve'], args });
     this.#nodes.set(id, node);
     return node;

@@ -1,0 +1,43 @@
+// Lets a login follow the nodes of a cluster.
+import { Client, type ClientOptions } from '../../client/client.ts';
+import type { Fetch } from '../../client/fetch.ts';
+import { mergeNodes, preferredUrls } from '../../client/known-nodes.ts';
+import { NodeChoice } from '../../client/node-choice.ts';
+import type { Connection } from './connection.ts';
+import { loginNodes, type SavedLogin, saveLoginNodes } from './login.ts';
+
+/** How long a finished command waits for the list of nodes; milliseconds. */
+const LEARN_MS = 2000;
+
+type Options = ClientOptions & { readonly fetch: Fetch };
+
+/** Connects to a ready node of the login's service. Closing the connection updates the saved nodes, if the service has answered. */
+export function connectToLogin(login: SavedLogin, options: Options): Connection {
+  const known = loginNodes(login);
+  const urls = [...new Set([...preferredUrls(known), ...known.flatMap((node) => node.urls)])];
+  const choice = known.length > 1 ? new NodeChoice(urls, options.fetch) : undefined;
+  const [first = options.server] = urls;
+  const serverInUse = () => choice?.server ?? first;
+  let hasSucceeded = false;
+  const fetch: Fetch = async (url, init) => {
+    hasSucceeded = false;
+    const response = await (choice ? choice.fetch(url.slice(first.length), init) : options.fetch(url, init));
+    hasSucceeded = response.ok;
+    return response;
+  };
+  const client = new Client({ ...options, server: first, serverInUse, fetch });
+  const close = async () => {
+    if (hasSucceeded) await learnNodes(login, { ...options, server: serverInUse() });
+  };
+  return { client, close };
+}
+
+/** Saves the nodes that a server names. A failure is ignored: the service may be too old, or the user's folder read-only. */
+export async function learnNodes(login: SavedLogin, { server, token, fetch }: Options): Promise<void> {
+  try {
+    const answer = await new Client({ server, token, fetch, timeout: LEARN_MS }).cluster.nodes(server);
+    saveLoginNodes(login, mergeNodes(loginNodes(login), answer, server));
+  } catch {
+    // The next command tries again.
+  }
+}

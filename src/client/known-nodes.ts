@@ -1,0 +1,91 @@
+// The nodes that an agent or a login has learned from the service, and the file that keeps them across restarts.
+import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import type { ServiceNodes } from '../api/schemas/cluster.ts';
+
+export interface KnownNode {
+  /** Absent for a URL from the settings that no node has claimed, such as the URL of a proxy. Such a URL is never dropped. */
+  readonly name?: string;
+  /** The preferred URL is first. */
+  readonly urls: readonly [string, ...string[]];
+}
+
+const VERSION = 1;
+/** Limits the list where nodes come and go under new names, and the service cannot tell which ones will return. */
+const MAX_ABSENT = 16;
+
+/** Only a server that has proved its identity may name other servers, which then receive the token. */
+export function canLearnFrom(server: string): boolean {
+  return server.startsWith('https://');
+}
+
+/** Returns the preferred URL of each node. */
+export function preferredUrls(nodes: readonly KnownNode[]): string[] {
+  return [...new Set(nodes.map(({ urls }) => urls[0]))];
+}
+
+/**
+ * Updates the known nodes with an answer of the service. Nodes keep their order and their preferred URLs.
+ *
+ * @param used the URL at which the answering node was reached
+ */
+export function mergeNodes(known: readonly KnownNode[], answer: ServiceNodes, used: string): readonly KnownNode[] {
+  if (answer.nodes.length === 0) return known;
+  const listed = answer.nodes.flatMap(({ name, urls, is_self }): KnownNode[] => {
+    const former = known.find((node) => node.name === name);
+    const offered = [...(is_self ? [used] : []), ...urls.filter(canLearnFrom)];
+    if (offered.length === 0) return former ? [former] : [];
+    // Other nodes do not list the loopback URL at which a machine reaches its own node.
+    const loopback = offered.some(isLoopback) ? [] : (former?.urls.filter(isLoopback) ?? []);
+    const proven = preferredUrls(known).filter((url) => offered.includes(url) || loopback.includes(url));
+    const [first = used, ...rest] = new Set([...(is_self ? [used] : []), ...proven, ...offered]);
+    return [{ name, urls: [first, ...rest] }];
+  });
+  const isReplacedBy = (old: KnownNode, node: KnownNode) => old.name === node.name || node.urls.includes(old.urls[0]);
+  const absent = known
+    .filter((old) => !listed.some((node) => isReplacedBy(old, node)))
+    .filter(({ name }) => name === undefined || !answer.is_complete)
+    .slice(0, MAX_ABSENT);
+  const inFormerOrder = known.flatMap(
+    (old) => listed.find((node) => isReplacedBy(old, node)) ?? (absent.includes(old) ? old : []),
+  );
+  return [...new Set([...inFormerOrder, ...listed])];
+}
+
+/**
+ * Returns the saved nodes, or else the given URLs. The file is only a cache, so it counts as absent if it is unreadable, or if an operator
+ * has changed the given URLs since it was written.
+ */
+export function readNodes(path: string, given: readonly string[]): readonly KnownNode[] {
+  try {
+    const file = JSON.parse(readFileSync(path, 'utf8')) as { version: unknown; given: unknown; nodes: KnownNode[] };
+    const isCurrent = file.version === VERSION && JSON.stringify(file.given) === JSON.stringify(given);
+    if (isCurrent && file.nodes.length > 0 && file.nodes.every(hasUrls)) return file.nodes;
+  } catch {
+    // The service will name its nodes again.
+  }
+  return given.map((url) => ({ urls: [url] }));
+}
+
+/** Saves the nodes if they have changed. A single server at the given URL needs no file. @throws Error from the file system */
+export function saveNodes(path: string, given: readonly string[], nodes: readonly KnownNode[]): void {
+  const [only, other] = preferredUrls(nodes);
+  if (other === undefined && given.length === 1 && given[0] === only) return rmSync(path, { force: true });
+  if (JSON.stringify(readNodes(path, given)) === JSON.stringify(nodes)) return;
+  // Several commands may save at the same time.
+  const temporary = `${path}.${process.pid}.tmp`;
+  try {
+    const text = JSON.stringify({ version: VERSION, given, nodes }, undefined, 2);
+    writeFileSync(temporary, `${text}\n`, { mode: 0o644, flush: true });
+    renameSync(temporary, path);
+  } finally {
+    rmSync(temporary, { force: true });
+  }
+}
+
+function hasUrls({ urls }: KnownNode): boolean {
+  return urls.length > 0 && urls.every((url) => typeof url === 'string' && URL.canParse(url));
+}
+
+function isLoopback(url: string): boolean {
+  return /^https:\/\/(?:127\.[\d.]+|localhost|\[::1\])(?::|$)/.test(url);
+}

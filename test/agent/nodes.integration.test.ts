@@ -1,0 +1,133 @@
+// An agent and a login that were given the URL of one node, in a cluster of three with their own etcd.
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { type AddressInfo, connect, createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { connectAgent } from '../../src/agent/connect.ts';
+import { knownServers } from '../../src/agent/nodes.ts';
+import { withDefaults } from '../../src/agent/settings.ts';
+import { openAuthority } from '../../src/auto-tls/authority.ts';
+import { loginNodes, readLogin, saveLogin } from '../../src/cli/connect/login.ts';
+import { Client } from '../../src/client/client.ts';
+import { preferredUrls } from '../../src/client/known-nodes.ts';
+import { nodeFetch } from '../../src/client/node-fetch.ts';
+import { ippool } from '../cli/in-process.ts';
+import { missingEtcd } from '../support/programs/etcd-binary.ts';
+import { OwnMembers } from '../support/programs/own-members.ts';
+import { eventually } from './site.ts';
+
+describe('an agent and a login with the URL of one node', { skip: missingEtcd() }, () => {
+  const folder = mkdtempSync(join(tmpdir(), 'ippool-nodes-'));
+  const [tls, env] = [join(folder, 'tls'), { HOME: folder }];
+  const warnings: string[] = [];
+  let members: OwnMembers;
+  let urls: string[];
+  let ca: string;
+  let adminToken: string;
+  let hostToken: string;
+
+  const adminAt = (server: string) => new Client({ server, token: adminToken, fetch: nodeFetch(undefined, { ca }) });
+  const settingsOf = (host: string, server = urls[0]) => {
+    const state_dir = join(folder, host);
+    mkdirSync(state_dir, { recursive: true });
+    return withDefaults({ host, server, state_dir, ca_file: join(tls, 'ca.pem'), bindings: [] });
+  };
+  /** Each call is a new run of the agent. */
+  const agentOf = (host: string, server?: string) => {
+    const log = { info: () => undefined, warn: (text: string) => void warnings.push(text) };
+    return connectAgent(settingsOf(host, server), hostToken, { log, now: () => 0 });
+  };
+  const loginUrls = () => preferredUrls(loginNodes(readLogin(env)!));
+  const succeeds = async (line: string) => {
+    const { code, stdout, stderr } = await ippool(line.split(' '), { env });
+    assert.equal(code, 0, stderr);
+    return stdout;
+  };
+
+  before(async () => {
+    await openAuthority(tls);
+    ca = readFileSync(join(tls, 'ca.pem'), 'utf8');
+    members = await OwnMembers.prepare(3, ['--tls-auto', '--tls-dir', tls]);
+    await members.startAll();
+    urls = [1, 2, 3].map((id) => members.node(id).url);
+    const lan = await adminAt(urls[0]).networks.add({ name: 'lan', cidr: '10.9.0.0/24' });
+    adminToken = (await adminAt(urls[0]).tokens.create({ name: 'root', role: 'admin' })).secret;
+    const request = { name: 'hv1', role: 'allocator', own: true, networks: [lan.id] } as const;
+    hostToken = (await adminAt(urls[0]).tokens.create(request)).secret;
+    await eventually(async () => assert.ok((await adminAt(urls[0]).cluster.nodes()).nodes.every((n) => n.urls[0])));
+  });
+  after(async () => {
+    await members?.remove();
+    rmSync(folder, { recursive: true });
+  });
+
+  it('learn the other nodes', async () => {
+    await agentOf('hv1').nodes.refresh();
+    saveLogin({ server: urls[0], token: adminToken, ca }, env);
+    await succeeds('network list');
+    assert.deepEqual([knownServers(settingsOf('hv1')), loginUrls(), warnings], [urls, urls, []]);
+    assert.match(await succeeds(`status --server ${urls[2]}`), /node 3 of 3/);
+  });
+
+  it('learn nothing through a proxy', async (t) => {
+    const proxy = createServer((socket) => {
+      const node = connect(Number(new URL(urls[0]).port), '127.0.0.1').on('error', () => socket.destroy());
+      socket.on('error', () => node.destroy()).pipe(node);
+      node.pipe(socket);
+      t.after(() => socket.destroy());
+    }).listen(0, '127.0.0.1');
+    t.after(() => proxy.close());
+    await once(proxy, 'listening');
+    const server = `https://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+    const { nodes, client } = agentOf('hv2', server);
+    await client.networks.list();
+    await nodes.refresh();
+    assert.deepEqual(nodes.servers, [server]);
+  });
+
+  it('send no token to a node with another CA', async () => {
+    await members.node(3).stop();
+    await members.start(3, ['--tls-auto', '--tls-dir', join(folder, 'other')]);
+    const stranger = members.node(3).url;
+    await eventually(async () => {
+      await agentOf('hv3').nodes.refresh();
+      assert.match(warnings.join(), /Cannot reach the node 3/);
+    }, 500);
+    assert.deepEqual(knownServers(settingsOf('hv3')), urls.slice(0, 2));
+    await succeeds('network list');
+    assert.match((await ippool(['status', '--server', stranger], { env })).stderr, /cannot be verified/);
+  });
+
+  it('follow a node to its new URL', async () => {
+    await members.node(3).stop();
+    urls[2] = (await members.start(3)).url;
+    const { client, nodes } = agentOf('hv1');
+    await eventually(async () => {
+      await client.networks.list();
+      await nodes.refresh();
+      await succeeds('network list');
+      assert.deepEqual([knownServers(settingsOf('hv1')), loginUrls()], [urls, urls]);
+    }, 500);
+  });
+
+  it('work after a restart while that node is down, and keep it', async () => {
+    await members.node(1).stop();
+    const { client, nodes } = agentOf('hv1');
+    await eventually(() => client.networks.list());
+    await nodes.refresh();
+    assert.match(await succeeds('allocate --network lan --vm web1'), /10\.9\.0\./);
+    assert.deepEqual([knownServers(settingsOf('hv1')), loginUrls()], [urls, urls]);
+    assert.notEqual((await ippool(['status', '--server', urls[0]], { env })).code, 0, 'a named node is not replaced');
+  });
+
+  it('forget that node when it is removed', async () => {
+    await succeeds('cluster remove-node 1');
+    const { client, nodes } = agentOf('hv1');
+    await client.networks.list();
+    await nodes.refresh();
+    assert.deepEqual([knownServers(settingsOf('hv1')), loginUrls()], [urls.slice(1), urls.slice(1)]);
+  });
+});

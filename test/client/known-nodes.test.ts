@@ -1,0 +1,76 @@
+import assert from 'node:assert/strict';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import { type KnownNode, mergeNodes, preferredUrls, readNodes, saveNodes } from '../../src/client/known-nodes.ts';
+
+const [A, B, C, PROXY, LOCAL] = ['a', 'b', 'c', 'proxy', '127.0.0.1'].map((name) => `https://${name}:8080`);
+const THREE: KnownNode[] = Object.entries({ a: A, b: B, c: C }).map(([name, url]) => ({ name, urls: [url] }));
+const given = (...urls: string[]): KnownNode[] => urls.map((url) => ({ urls: [url] }));
+
+/** The preferred URLs after an answer of the first node in `nodes`, which was reached at `used`. */
+function after(known: KnownNode[], used: string, nodes: Record<string, string[]>, is_complete = true): string[] {
+  const listed = Object.entries(nodes).map(([name, urls], index) => ({ name, urls, is_self: index === 0 }));
+  return preferredUrls(mergeNodes(known, { nodes: listed, is_complete }, used));
+}
+
+describe('the nodes that a client knows', () => {
+  it('grow from one URL to all nodes, without http URLs', () => {
+    assert.deepEqual(after(given(A), A, { a: [A], b: [B], c: [C], d: ['http://d:8080'] }), [A, B, C]);
+  });
+
+  it('keep a member that is down, and lose one that is removed', () => {
+    assert.deepEqual(after(THREE, B, { b: [B], a: [], c: [C] }), [A, B, C]);
+    assert.deepEqual(after(THREE, B, { b: [B], c: [C] }), [B, C]);
+  });
+
+  it('keep a missing node if the service cannot tell whether it is down or removed', () => {
+    assert.deepEqual(after(THREE, B, { b: [B] }, false), [A, B, C]);
+  });
+
+  it('shrink to a single server that has taken the URL of a node', () => {
+    assert.deepEqual(after(THREE, B, { '': [B] }), [B]);
+  });
+
+  it("keep an operator's URL that belongs to no node", () => {
+    assert.deepEqual(after(given(PROXY), PROXY, {}), [PROXY]);
+    assert.deepEqual(after(given(PROXY, A), A, { a: [A], b: [B] }), [PROXY, A, B]);
+  });
+
+  it('keep the URL at which a node was reached while the node has it, also on loopback', () => {
+    assert.deepEqual(after(THREE, A, { a: [A], b: [PROXY, B], c: ['https://new:8080'] }), [A, B, 'https://new:8080']);
+    assert.deepEqual(after([{ name: 'a', urls: [LOCAL, A] }, THREE[1]], B, { b: [B], a: [A] }), [LOCAL, B]);
+  });
+});
+
+describe('the file with the nodes', () => {
+  const pathFor = (t: TestContext) => {
+    const folder = mkdtempSync(join(tmpdir(), 'nodes-'));
+    t.after(() => rmSync(folder, { recursive: true }));
+    return join(folder, 'nodes.json');
+  };
+
+  it('counts only for the URLs that it was learned from', (t) => {
+    const path = pathFor(t);
+    saveNodes(path, [A], THREE);
+    assert.deepEqual([readNodes(path, [A]), readNodes(path, [PROXY])], [THREE, given(PROXY)]);
+  });
+
+  it('is removed when only the given URL is left', (t) => {
+    const path = pathFor(t);
+    saveNodes(path, [A], THREE);
+    saveNodes(path, [A], THREE.slice(0, 1));
+    assert.equal(existsSync(path), false);
+  });
+
+  it('is ignored if it is damaged, or from a newer release', (t) => {
+    const path = pathFor(t);
+    const changes = [{ version: 2 }, { nodes: [] }, { nodes: [null] }, { nodes: [{ urls: [1] }] }, { nodes: 'a' }];
+    const texts = changes.map((change) => JSON.stringify({ version: 1, given: [A], nodes: THREE, ...change }));
+    for (const text of ['', 'null', ...texts]) {
+      writeFileSync(path, text);
+      assert.deepEqual(readNodes(path, [A]), given(A), text);
+    }
+  });
+});

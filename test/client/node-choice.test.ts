@@ -1,0 +1,60 @@
+import assert from 'node:assert/strict';
+import { Readable } from 'node:stream';
+import { describe, it } from 'node:test';
+import { NodeChoice } from '../../src/client/node-choice.ts';
+import { toResponse } from '../../src/client/node-fetch.ts';
+
+type State = 'ready' | 'not ready' | 'down' | 'silent';
+
+/** Two nodes in memory. `sent` lists the requests other than probes. */
+function clusterOf(states: { a: State; b: State }) {
+  const sent: string[] = [];
+  const choice = new NodeChoice(['https://a', 'https://b'], async (url, { method, signal }) => {
+    const { hostname, pathname } = new URL(url);
+    if (pathname !== '/readyz') sent.push(`${method} ${hostname}`);
+    if (states[hostname] === 'silent') await new Promise((resolve) => signal?.addEventListener('abort', resolve));
+    if (!states[hostname].endsWith('ready')) throw new Error(`${hostname} does not answer`);
+    const statusCode = states[hostname] === 'ready' ? 200 : 503;
+    return toResponse({ statusCode, statusMessage: '', headers: {} }, Readable.from([], { objectMode: false }));
+  });
+  const send = async (method: string) => (await choice.fetch('/api', { method, headers: {} })).status;
+  return { states, sent, send };
+}
+
+describe('a command with several nodes', () => {
+  for (const a of ['not ready', 'down', 'silent'] as const)
+    it(`sends nothing to a node that is ${a}`, async () => {
+      const { sent, send } = clusterOf({ a, b: 'ready' });
+      assert.deepEqual([await send('POST'), sent], [200, ['POST b']]);
+    });
+
+  for (const failure of ['not ready', 'down'] as const) {
+    it(`repeats a read on another node when its node is ${failure}`, async () => {
+      const { states, sent, send } = clusterOf({ a: 'ready', b: 'ready' });
+      await send('GET');
+      states.a = failure;
+      assert.deepEqual([await send('GET'), await send('POST')], [200, 200]);
+      assert.deepEqual(sent, ['GET a', 'GET a', 'GET b', 'POST b']);
+    });
+
+    it(`stays on a node that is ${failure} once it has sent a change`, async () => {
+      const { states, sent, send } = clusterOf({ a: 'ready', b: 'ready' });
+      await send('GET');
+      states.a = failure;
+      for (const method of ['POST', 'GET']) assert.notEqual(await send(method).catch(String), 200);
+      assert.deepEqual(sent, ['GET a', 'POST a', 'GET a']);
+    });
+  }
+
+  it('uses a node that answers if none is ready', async () => {
+    const { sent, send } = clusterOf({ a: 'down', b: 'not ready' });
+    assert.deepEqual([await send('GET'), sent], [503, ['GET b']]);
+  });
+
+  it("fails with the preferred node's error if none answers, and finds a node that returns", async () => {
+    const { states, send } = clusterOf({ a: 'down', b: 'down' });
+    await assert.rejects(send('GET'), /a does not answer/);
+    states.b = 'ready';
+    assert.equal(await send('GET'), 200);
+  });
+});
