@@ -29,8 +29,19 @@ const OF_AN_ADDRESS: ReadonlySet<string> = new Set<ErrorCode>([
 /** Whether a VM must not start from the cache. */
 export function refusesStart(error: ApiError): boolean {
   const { status, code, details } = error;
+  if (code === 'host_conflict') return refusesMachine(error);
+  // The request has collided with another one, and nothing was decided.
+  if (code === 'conflict') return false;
   const isAboutNic = code === 'invalid_request' && /^(nics|networks)\b/.test(String(details.field));
   return status === CONFLICT || OF_A_START.has(code) || isAboutNic;
+}
+
+/**
+ * Whether the service says that another machine is this host. A restored backup has no say, because it may be older than a replacement of
+ * the hardware. A clone still knows from its cache that it is one.
+ */
+export function refusesMachine(error: unknown): boolean {
+  return error instanceof ApiError && error.code === 'host_conflict' && error.details.is_restored !== true;
 }
 
 /** Whether the service has decided against an address that the agent registers again, or asks it to hold. */

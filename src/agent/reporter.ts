@@ -11,6 +11,7 @@ import type { HostsClient } from '../client/hosts.ts';
 import type { AddressBook } from './address-book.ts';
 import type { Ownership } from './ownership.ts';
 import type { Peers } from './peers.ts';
+import { refusesMachine } from './refusals.ts';
 import { type AgentSettings, hypervisorOf, isHooked } from './settings.ts';
 
 /** The limits of a report. */
@@ -219,7 +220,6 @@ export class Reporter {
   }
 
   async #noteRefusal(error: unknown): Promise<void> {
-    if (error instanceof ApiError && error.code === 'host_conflict')
-      await this.#options.ownership.decide({ isRefused: true });
+    if (refusesMachine(error)) await this.#options.ownership.decide({ isRefused: true });
   }
 }

@@ -34,6 +34,7 @@ describe('a known VM', () => {
       [403, errorOf('certificate_required')],
       [400, errorOf('invalid_request', { field: 'Host' })],
       [401, errorOf('unauthorized')],
+      [409, errorOf('conflict')],
     ] as const;
     for (const [status, body] of answers) {
       answer(status, body);

@@ -34,10 +34,13 @@ export interface IdentityOptions {
  */
 export function refuseOtherMachine(host: Host | undefined, agent: Agent): void {
   if (!isOtherMachine(host, agent)) return;
+  // Until the registered machine has recovered from a restore, only the backup speaks for it.
+  const is_restored = host?.report.restored_at !== undefined && !host.report.disputed;
   const text =
-    `Another machine is registered as host ${agent.host}. If this machine is a clone, give it its own host name and token. ` +
+    `Another machine is registered as host ${agent.host}${is_restored ? ' in the backup that was restored' : ''}. ` +
+    'If this machine is a clone, give it its own host name and token. ' +
     `If it replaces that machine, run ippool host replace ${shellWord(agent.host)}`;
-  throw new PoolError('host_conflict', text, { host: agent.host });
+  throw new PoolError('host_conflict', text, { host: agent.host, ...(is_restored && { is_restored }) });
 }
 
 /** Runs the request of an agent. If its machine is refused, this stores the fact, so that every node can report it. */
