@@ -40,7 +40,7 @@ interface VmList {
 interface Members {
   readonly nodename: string;
   /** Missing on a single node. */
-  readonly nodelist?: Readonly<Record<string, unknown>>;
+  readonly nodelist?: Readonly<Record<string, { readonly online?: number }>>;
 }
 
 const ATTEMPTS = 5;
@@ -85,9 +85,7 @@ export class ProxmoxFiles {
 
   async membership(): Promise<Membership> {
     const isQuorate = await this.#isQuorate();
-    const { nodename: node, nodelist } = JSON.parse(
-      await readFile(join(this.#root, 'etc/pve/.members'), 'utf8'),
-    ) as Members;
+    const { nodename: node, nodelist } = await this.#members();
     return { node, nodes: nodelist ? Object.keys(nodelist) : [node], isQuorate };
   }
 
@@ -111,6 +109,20 @@ export class ProxmoxFiles {
 
   async processes(): Promise<Process[]> {
     return [...(await this.#qemuProcesses()), ...this.#containers()];
+  }
+
+  /** The VMIDs that run in the cluster. For other nodes, this is what their pvestatd has announced, which it does every ten seconds. */
+  async runningIn({ node, vms }: Cluster): Promise<Set<string>> {
+    const { nodelist = {} } = await this.#members();
+    // A guest's line begins with its VMID and its uptime, which is 0 unless it runs. It outlives a failure of its node by five minutes.
+    const lines = ((await ifPresent(readToEnd(join(this.#root, 'etc/pve/.rrd')))) ?? '').split('\n');
+    const announced = new Set(lines.map((line) => /^pve[\w.-]*-vm[\w.-]*\/(\d+):[1-9]/.exec(line)?.[1]));
+    const remote = vms.filter((vm) => vm.node !== node && nodelist[vm.node]?.online === 1 && announced.has(vm.vmid));
+    return new Set([...remote, ...(await this.processes())].map(({ vmid }) => vmid));
+  }
+
+  async #members(): Promise<Members> {
+    return JSON.parse(await readFile(join(this.#root, 'etc/pve/.members'), 'utf8')) as Members;
   }
 
   /** Without quorum, pmxcfs shows its folders as read-only. */

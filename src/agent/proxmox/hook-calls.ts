@@ -10,7 +10,7 @@ import { labelOf } from './config.ts';
 import { copyError } from './copies.ts';
 import { type Guest, Guests } from './guests.ts';
 import { portsOf } from './ports.ts';
-import { refuseForeignAddress, withStaticAddresses } from './static-addresses.ts';
+import { refuseForeignAddress, refuseRunningRival, withStaticAddresses } from './static-addresses.ts';
 import { type OfferedLoan, Takeovers } from './takeovers.ts';
 
 /*
@@ -78,6 +78,7 @@ export class HookCalls {
       if (force) return this.#forceStart(guest, cluster, resumes);
       return this.#asStart(guest, async () => {
         if (!isIncoming && this.#agent.settings.all_guests) this.refuseCopy(guest, cluster);
+        if (!isIncoming) await refuseRunningRival(this.guests, guest, () => this.#files.runningIn(cluster));
         const served = await (isIncoming
           ? this.#agent.starts.receive(guest)
           : withStaticAddresses(this.guests, guest, (wanted) => this.start(wanted, cluster, { resumes })));

@@ -55,8 +55,12 @@ export class Inventory {
   }
 
   /** Finds a guest with another ID that is configured with this address. */
-  findRival(id: string, ip: string, vrf = DEFAULT_VRF): ConfiguredGuest | undefined {
-    return [...this.#guests.values()].find(
+  findRival(id: string, ip: string, vrf?: string): ConfiguredGuest | undefined {
+    return this.rivalsOf(id, ip, vrf)[0];
+  }
+
+  rivalsOf(id: string, ip: string, vrf = DEFAULT_VRF): ConfiguredGuest[] {
+    return [...this.#guests.values()].filter(
       ({ vm_id, addresses }) =>
         vm_id !== id && addresses?.some((each) => each.ip === ip && each.vrf === vrf && !each.dormant),
     );

@@ -63,6 +63,29 @@ export async function withStaticAddresses<T>(
   }
 }
 
+/**
+ * The service may know that a static address is this guest's, but not that another guest is running with it.
+ *
+ * @param running returns the VMIDs that run in the cluster
+ * @throws Error if this node has no record that the address is the guest's, and such a guest runs
+ */
+export async function refuseRunningRival(
+  guests: Guests,
+  guest: Guest,
+  running: () => Promise<ReadonlySet<string>>,
+): Promise<void> {
+  for (const nic of guest.nics) {
+    for (const ip of unallocatedIps(guests, guest, nic)) {
+      const rivals = guests.inventory.rivalsOf(guest.id, ip, nic.binding.vrf);
+      const vmids = rivals.length > 0 ? await running() : undefined;
+      const rival = rivals.find(({ vmid }) => vmids?.has(vmid));
+      if (!rival) continue;
+      const cause = `the running ${rival.kind} ${rival.vmid} on ${rival.host} has too (if that guest is a copy, stop it first)`;
+      throw staticError(guest, nic, ip, cause);
+    }
+  }
+}
+
 /** @throws Error if a guest is configured with an address other than its own */
 export function refuseForeignAddress(guests: Guests, guest: Guest): void {
   for (const nic of guest.nics) {

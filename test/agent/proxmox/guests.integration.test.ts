@@ -208,6 +208,35 @@ describe('with the hookscript alone', () => {
     assert.deepEqual([await ips(100), (await get(100)).host, await count()], ['10.9.0.5', 'pve2', 1]);
   });
 
+  it('a VM does not start after the death of its node while a clone is running with its static address', async (t) => {
+    const { admin, pve1, pve2, roots, ips } = await start(t, { all_guests: false });
+    const configOf = (number: number, more = '') => vm(number, `${more}ipconfig0: ip=10.9.0.5/29\n`);
+    pve1.root.define(100, configOf(1, HOOK));
+    await pve1.preStart(100);
+    await pve1.host.stop();
+    await admin.hosts.declareDead('pve1', { force: true });
+    for (const root of roots) {
+      root.define(100, configOf(1, HOOK), 'pve2');
+      root.define(101, configOf(2), 'pve2');
+      root.define(102, configOf(3), 'pve3');
+    }
+    await pve2.restart('reconnect');
+    await pve2.pass();
+    pve2.root.run(101, `uuid=${uuidOf(2)}`);
+    await assert.rejects(pve2.preStart(100), /the running VM 101 on pve2 has too/);
+    pve2.root.stop(101);
+    for (const key of ['pve2.3-vm', 'pve-vm-9.0']) {
+      pve2.root.write(
+        'etc/pve/.rrd',
+        `${key}/101:0:web:stopped:0:1767000000\n${key}/102:75:web:running:0:1767000000\n`,
+      );
+      await assert.rejects(pve2.preStart(100), /the running VM 102 on pve3 has too/);
+    }
+    pve2.root.setMembers(['pve1', 'pve2', 'pve3'], 'pve3');
+    await pve2.preStart(100);
+    assert.equal(await ips(100), '10.9.0.5');
+  });
+
   it('a VM that loses its UUID and its hookscript keeps its address, also on another node', async (t) => {
     const { pve1, pve2, roots, get, ips } = await start(t, { all_guests: false });
     pve1.root.define(100, vm(1, HOOK));

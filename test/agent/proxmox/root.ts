@@ -51,8 +51,10 @@ export class Root {
     rmSync(join(this.#folder, name));
   }
 
-  setMembers(nodes: readonly string[]): void {
-    const nodelist = Object.fromEntries(nodes.map((name, index) => [name, { id: index + 1, online: 1 }]));
+  setMembers(nodes: readonly string[], offline?: string): void {
+    const nodelist = Object.fromEntries(
+      nodes.map((name, index) => [name, { id: index + 1, online: Number(name !== offline) }]),
+    );
     this.write('etc/pve/.members', JSON.stringify({ nodename: this.#node, nodelist }));
   }
 

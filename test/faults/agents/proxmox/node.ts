@@ -136,6 +136,7 @@ export class Node {
       cluster: async () => this.#read(),
       membership: async () => this.#read(),
       processes: async () => running(),
+      runningIn: async () => new Set(this.#cluster.vms.flatMap(({ run, vmid }) => (run ? vmid : []))),
       fingerprint: async () => JSON.stringify([this.#read(), running()]),
     } as unknown as ProxmoxFiles;
     this.hooks = new HookCalls(agent, files);
