@@ -2,13 +2,14 @@ import { Mutex } from 'async-mutex';
 import type { Log } from '../dnsmasq/keeper.ts';
 import { foldVm } from '../pool/uuid.ts';
 import type { AddressBook } from './address-book.ts';
+import { Attempts } from './attempts.ts';
 import { addedOf, hasLostSince, onlyGuarded, withEntries, withoutEntries } from './entries.ts';
 import type { PortFilter } from './filter/filter.ts';
 import { withMemory, withPossibleRun } from './memory.ts';
 import { isEmpty, isLive, newRecord, ranHereLast, type VmRecord } from './record.ts';
 import type { ReplyFilter } from './shared-dhcp/reply-filter.ts';
 import type { Folder } from './state-folder.ts';
-import { withEpochOfView, withoutRemovedNics } from './transitions.ts';
+import { withEpochOfView, withoutPreviousGuest, withoutRemovedNics } from './transitions.ts';
 
 interface RecordsOptions {
   readonly host: string;
@@ -27,6 +28,7 @@ const EFFECT_OF_UNSAVED = 'Until then, VMs start only with unchanged addresses, 
 
 /** The VMs of this host: in memory, in the state folder, and in the entries of dnsmasq. */
 export class Records {
+  readonly attempts = new Attempts();
   readonly #records = new Map<string, VmRecord>();
   readonly #mutexes = new Map<string, Mutex>();
   /** For each record that is newer than its file: the record in the file, and the reason why the write has failed. */
@@ -43,6 +45,7 @@ export class Records {
     for (const saved of folder.readVms()) {
       const resumed = hasHypervisor ? withoutRemovedNics(saved) : saved;
       const record = this.follow(saved, withEntries(isLive(saved) ? resumed : onlyGuarded(resumed), now()));
+      if (isEmpty(saved)) this.attempts.add(saved.id);
       this.#records.set(record.id, record);
       book.changeVm(undefined, record);
     }
@@ -148,6 +151,21 @@ export class Records {
       await this.lock(id, (record) => this.put(withEntries(record, this.#options.now())));
   }
 
+  /** Call it before a start. If the VM has no addresses yet, its record is kept until {@link endAttempt}; see attempts.ts. */
+  beginAttempt(vmId: string): Promise<void> {
+    return this.lock(vmId, async (record) => {
+      // After the loss of the cache, the agent claims all VMs of its host anyway.
+      if (record.view.vm.nics.length > 0 || !this.#options.book.isComplete) return;
+      this.attempts.add(record.id);
+      await this.put(isLive(record) ? record : withoutPreviousGuest(record));
+    });
+  }
+
+  async endAttempt(vmId: string): Promise<void> {
+    if (!this.attempts.has(foldVm(vmId))) return;
+    await this.lock(vmId, async (record) => this.attempts.delete(record.id) && this.put(record));
+  }
+
   /** Resolves when the changes that are under way have ended. */
   async idle(): Promise<void> {
     await Promise.all([...this.#mutexes.values()].map((mutex) => mutex.waitForUnlock()));
@@ -157,13 +175,19 @@ export class Records {
     return this.#records.get(id) ?? newRecord(id);
   }
 
+  #isNeedless(record: VmRecord): boolean {
+    return isEmpty(record) && !this.attempts.has(record.id);
+  }
+
   #isChanged(record: VmRecord): boolean {
-    return JSON.stringify(this.#records.get(record.id)) !== JSON.stringify(isEmpty(record) ? undefined : record);
+    return (
+      JSON.stringify(this.#records.get(record.id)) !== JSON.stringify(this.#isNeedless(record) ? undefined : record)
+    );
   }
 
   async #write(record: VmRecord): Promise<void> {
     if (this.isSaved(record.id) && !this.#isChanged(record)) return;
-    await this.#options.folder.writeVm(record.id, isEmpty(record) ? undefined : record);
+    await this.#options.folder.writeVm(record.id, this.#isNeedless(record) ? undefined : record);
     if (this.#unsaved.delete(record.id)) this.#changes++;
   }
 
@@ -172,7 +196,7 @@ export class Records {
     const before = this.#records.get(record.id);
     const isChanged = this.#isChanged(record);
     if (isChanged && filter) await filter.setRecord(record);
-    if (isEmpty(record)) this.#records.delete(record.id);
+    if (this.#isNeedless(record)) this.#records.delete(record.id);
     else this.#records.set(record.id, record);
     if (!isChanged) return record;
     this.#changes++;

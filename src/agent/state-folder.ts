@@ -24,6 +24,8 @@ export const STATE_FILES = {
   forced: 'forced',
   /** A folder in which the hook notes the stops that it could not report; see libvirt/missed-stops.ts. */
   stopped: 'stopped',
+  /** The boot ID with which the agent has run last; see libvirt/last-boot.ts. */
+  boot: 'boot',
   /** The list of dnsmasq folders and pid files for the hooks; see hooks/dhcp-servers.ts. */
   dhcpServers: 'dhcp-servers',
   /** A marker that the agent has used nftables; see filter/open-table.ts. */

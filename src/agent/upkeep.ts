@@ -53,6 +53,8 @@ export class Upkeep {
     for (let rounds = 1, reported = ''; await pause(); rounds++) {
       await takeForcedNotes(this.#options).catch(() => undefined);
       await records.saveAgain().catch(() => undefined);
+      for (const id of records.attempts.countRound(follower.isConnected))
+        await records.endAttempt(id).catch(() => undefined);
       if (idle.skip() && rounds < ROUNDS_PER_REPORT && reporter.restoredAt === undefined) continue;
       await this.#dropEnded().catch(() => undefined);
       if (!follower.isConnected) continue;

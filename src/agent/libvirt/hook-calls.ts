@@ -1,10 +1,12 @@
 import { randomUUID } from 'node:crypto';
+import { ApiError } from '../../client/client.ts';
 import type { DomainDefinition } from '../../provider/libvirt/definition.ts';
 import { waitWhile } from '../../retry.ts';
 import type { Agent, LocalVm, Served } from '../agent.ts';
 import { Activity } from '../hooks/activity.ts';
 import { Expiring } from '../hooks/expiring.ts';
 import { hasNic } from '../hooks/nics.ts';
+import { refusesStart } from '../refusals.ts';
 import { localVmOf, portsOf } from './nics.ts';
 
 /*
@@ -101,7 +103,7 @@ export class HookCalls {
     const resumes = start ? false : undefined; // a guest that resumes was already checked by `restore`
     try {
       return await this.#serve(domain, (vm, force) =>
-        this.#start(vm, () => this.#agent.starts.start(vm, { force, resumes })).finally(() => {
+        this.#attempt(vm, () => this.#agent.starts.start(vm, { force, resumes })).finally(() => {
           if (force) this.#forcedVms.set(uuid, vm);
         }),
       );
@@ -121,7 +123,7 @@ export class HookCalls {
       // Use `addNic`, because `start` would treat this NIC as the VM's only one. A NIC may first appear here during a start, since
       // `prepare` does not see the NICs of a libvirt network that forwards to a bound bridge.
       if (isLive) return this.#agent.starts.addNic(vm);
-      return this.#start(vm, () => (force ? this.#agent.starts.start(vm, { force }) : this.#agent.starts.addNic(vm)));
+      return this.#attempt(vm, () => (force ? this.#agent.starts.start(vm, { force }) : this.#agent.starts.addNic(vm)));
     });
   }
 
@@ -182,6 +184,22 @@ export class HookCalls {
 
   plugged(uuid: string, mac: string): void {
     this.#plugs.delete(`${uuid} ${mac}`);
+  }
+
+  /** As `#start`, but notes the attempt first. A transient domain vanishes if its start fails, although the service may have stored it. */
+  #attempt(vm: LocalVm, serve: () => Promise<Served>): Promise<Served> {
+    const { records } = this.#agent;
+    return this.#start(vm, async () => {
+      await records.beginAttempt(vm.id);
+      try {
+        const served = await serve();
+        if (!served.isCached) await records.endAttempt(vm.id);
+        return served;
+      } catch (error) {
+        if (error instanceof ApiError && refusesStart(error)) await records.endAttempt(vm.id);
+        throw error;
+      }
+    });
   }
 
   /** Serves a start as an incoming migration if one was announced, and otherwise calls `serve`. */

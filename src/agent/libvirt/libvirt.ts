@@ -19,6 +19,7 @@ import { Deletions } from './deletions.ts';
 import { type Domains, virshDomains } from './domains.ts';
 import { type EventListener, followEvents } from './events.ts';
 import { HookCalls } from './hook-calls.ts';
+import { type LastBoot, lastBootIn } from './last-boot.ts';
 import { type MissedStops, missedStopsIn } from './missed-stops.ts';
 import { Reconciler } from './reconciler.ts';
 import { Stops } from './stops.ts';
@@ -38,6 +39,7 @@ export interface Libvirt {
   readonly domains: Domains;
   /** The host's boot ID, which changes at each boot. */
   readonly bootId: string;
+  readonly lastBoot: LastBoot;
   /** Follows libvirt's events. When the connection ends, it resolves with the reason. */
   readonly follow: (listener: EventListener) => Promise<string>;
   readonly missedStops: MissedStops;
@@ -60,6 +62,7 @@ export async function startLibvirt({ agent, log, PATH }: LibvirtOptions): Promis
   const { routes, watch } = connectLibvirt(agent, log, {
     domains: virshDomains(URI, PATH, stop.signal),
     bootId: readBootId(),
+    lastBoot: lastBootIn(agent.settings.state_dir),
     follow,
     missedStops: missedStopsIn(agent.settings.state_dir),
     storedTicket,
@@ -85,6 +88,7 @@ export function connectLibvirt(
   const hooks = new HookCalls(agent);
   const deletions = new Deletions(agent, hooks, domains);
   const stops = new Stops(agent, deletions, missedStops);
+  stops.noteBoot(libvirt.bootId, libvirt.lastBoot);
   const reconciler = new Reconciler(agent, hooks, domains, deletions, libvirt.bootId);
   const watcher = new Watcher({
     reconciler,

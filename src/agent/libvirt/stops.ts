@@ -1,7 +1,9 @@
 import { waitWhile } from '../../retry.ts';
 import type { Agent } from '../agent.ts';
+import { isLive } from '../record.ts';
 import type { Deletions } from './deletions.ts';
 import type { DomainEvent } from './events.ts';
+import type { LastBoot } from './last-boot.ts';
 import type { MissedStops } from './missed-stops.ts';
 
 /** How long a start waits for the event that explains the previous stop, and the polling interval, in milliseconds. */
@@ -18,6 +20,7 @@ export class Stops {
   /** The domains that have passed `prepare` and have had no event since. If one of them stops, its guest has never run. */
   readonly #starting = new Set<string>();
   #isWatching = false;
+  #booted: Promise<void> | undefined;
 
   constructor(agent: Agent, deletions: Deletions, missed: MissedStops) {
     this.#agent = agent;
@@ -32,12 +35,28 @@ export class Stops {
     this.#deletions.reset();
   }
 
+  /**
+   * Call it once, before the first hook is answered. No guest outlives a reboot, so the agent need not wait for libvirt to say so. If
+   * libvirt stayed down, a fenced group would otherwise refuse to start the VMs on another host.
+   */
+  noteBoot(bootId: string, last: LastBoot): void {
+    const previous = last.read();
+    if (previous === bootId) return;
+    // A forced start may have happened in this boot, before the agent was running.
+    const ended = this.#agent.records.all.filter((record) => previous && isLive(record) && !record.forcedStarts);
+    const end = async () => {
+      // These come first, because a guest that stopped before the reboot may have migrated away.
+      await this.#takeMissed();
+      for (const { id } of ended) await this.#agent.vms.stopped(id);
+      last.write(bootId);
+    };
+    this.#booted = end().catch(() => undefined);
+  }
+
   /** Tells the agent of the stops that the hook could not report. */
   async catchUp(): Promise<void> {
-    for (const uuid of this.#missed.list()) {
-      await this.#agent.vms.stopped(uuid, { mayHaveLeft: true });
-      this.#missed.remove(uuid);
-    }
+    await this.#booted;
+    await this.#takeMissed();
   }
 
   /** Call it before a domain is served for a start. */
@@ -65,5 +84,12 @@ export class Stops {
     // A revert to a snapshot starts the domain again.
     else if (detail !== 'Snapshot') this.#deletions.stopped(uuid);
     this.#agent.vms.explain(uuid, ending).catch(() => undefined);
+  }
+
+  async #takeMissed(): Promise<void> {
+    for (const uuid of this.#missed.list()) {
+      await this.#agent.vms.stopped(uuid, { mayHaveLeft: true });
+      this.#missed.remove(uuid);
+    }
   }
 }

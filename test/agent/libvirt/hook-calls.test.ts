@@ -23,10 +23,12 @@ describe('the calls of a hook without tickets for an incoming migration', () => 
         calls.push(name);
         await Promise.resolve();
         t.mock.timers.tick(44_000);
+        return {};
       };
       const hooks = new HookCalls({
         settings: { bindings: [{ libvirt_network: 'lan' }] },
         gate: new StartGate({ now: Date.now } as never),
+        records: { beginAttempt: () => undefined, endAttempt: () => undefined },
         vms: { get: () => ({ state: 'incoming' }), stopped: slow('stopped') },
         starts: { receive: slow('receive'), start: slow('start') },
       } as unknown as Agent);

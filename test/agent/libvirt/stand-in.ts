@@ -3,6 +3,7 @@ import type { TestContext } from 'node:test';
 import type { Routes } from '../../../src/agent/hooks/socket.ts';
 import type { Domains, Ending, Snapshot } from '../../../src/agent/libvirt/domains.ts';
 import type { EventListener } from '../../../src/agent/libvirt/events.ts';
+import { lastBootIn } from '../../../src/agent/libvirt/last-boot.ts';
 import { connectLibvirt } from '../../../src/agent/libvirt/libvirt.ts';
 import { missedStopsIn } from '../../../src/agent/libvirt/missed-stops.ts';
 import { parseDomain } from '../../../src/provider/libvirt/definition.ts';
@@ -50,6 +51,7 @@ export class LibvirtHost {
       {
         domains: this.#queries(),
         bootId: this.bootId,
+        lastBoot: lastBootIn(this.hv.settings.state_dir),
         follow: (listener) => this.#follow(listener),
         missedStops: missedStopsIn(this.hv.settings.state_dir),
         storedVersion: () => this.storedVersion,

@@ -50,7 +50,8 @@ export class AgentRun {
       dnsmasqOf: (binding) => servers.get(binding.dnsmasq)!.openFor(process),
     });
     const { routes, watch } = connectLibvirt(agent, log, {
-      bootId: String(machine.boots),
+      bootId: `${machine.name} ${machine.boots}`,
+      lastBoot: { read: () => cache.bootId, write: (id) => (cache.bootId = cache.isFull ? undefined : id) },
       domains: queriesOf(machine.libvirt, process),
       follow: (listener) => machine.libvirt.follow(listener, process),
       missedStops: { list: () => [...cache.stopped], remove: (uuid) => cache.stopped.delete(uuid) },

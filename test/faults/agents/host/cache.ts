@@ -11,6 +11,7 @@ export class Cache {
   readonly forced = new Map<string, number>();
   /** The hook leaves no marker unless the folder exists. */
   exists = false;
+  bootId: string | undefined;
   /** Files can still be renamed and removed, and empty ones created. */
   isFull = false;
   readonly #outdated = new Set<string>();
@@ -21,6 +22,7 @@ export class Cache {
   copy(): Cache {
     const copy = new Cache();
     copy.exists = this.exists;
+    copy.bootId = this.bootId;
     for (const [name, text] of this.#files) copy.#files.set(name, text);
     for (const name of this.#outdated) copy.#outdated.add(name);
     for (const uuid of this.stopped) copy.stopped.add(uuid);

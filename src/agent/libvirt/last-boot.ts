@@ -1,0 +1,31 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { STATE_FILES } from '../state-folder.ts';
+
+/** The boot ID with which the agent has run last. */
+export interface LastBoot {
+  /** Undefined if it is not known. */
+  read(): string | undefined;
+  write(bootId: string): void;
+}
+
+/** Errors are ignored, because the agent then learns from libvirt that the guests have stopped. */
+export function lastBootIn(stateDir: string): LastBoot {
+  const path = join(stateDir, STATE_FILES.boot);
+  return {
+    read() {
+      try {
+        return /^(.+)\n$/.exec(readFileSync(path, 'utf8'))?.[1];
+      } catch {
+        return undefined;
+      }
+    },
+    write(bootId) {
+      try {
+        writeFileSync(path, `${bootId}\n`);
+      } catch {
+        // On a full disk, the file is now empty.
+      }
+    },
+  };
+}

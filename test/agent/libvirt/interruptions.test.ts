@@ -1,0 +1,87 @@
+// An answer is lost, or a host reboots without its libvirt.
+import assert from 'node:assert/strict';
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { describe, it, type TestContext } from 'node:test';
+import { Attempts } from '../../../src/agent/attempts.ts';
+import { startLan } from '../service.ts';
+import { eventually } from '../site.ts';
+import { LibvirtHost, xmlOf } from './stand-in.ts';
+import { uuidOf } from './xml.ts';
+
+const IP = '10.9.0.2';
+
+async function start(t: TestContext) {
+  const site = await startLan(t);
+  const hostOf = async (name: string) => new LibvirtHost(t, name, site.url, await site.tokenOf(name)).startAgent();
+  const hv1 = await hostOf('hv1');
+  await hv1.reconciled();
+  return { ...site, hv1, hostOf };
+}
+
+describe('a new transient domain whose start gets no answer', () => {
+  for (const when of ['at once', 'after a restart'] as const) {
+    it(`gives its address and its MAC back ${when}`, async (t) => {
+      const { app, admin, hv1 } = await start(t);
+      const { handler } = app;
+      app.handler = (request, response) => {
+        if (!request.url?.includes('/hosts/hv1/vms/')) return handler(request, response);
+        // The service stores the VM, but the agent learns nothing about it.
+        return handler(request, Object.assign(response, { end: () => response.destroy() }));
+      };
+      await assert.rejects(hv1.hook('prepare', xmlOf(1)), { code: 'store_unavailable' });
+      await hv1.hook('release', xmlOf(1));
+      await hv1.reconciled();
+      assert.equal((await admin.vms.get(uuidOf(1))).nics[0]?.addresses[0]?.ip, IP);
+      if (when === 'after a restart') await hv1.startAgent();
+      app.handler = handler;
+      await eventually(() => assert.rejects(admin.vms.get(uuidOf(1)), { code: 'allocation_not_found' }));
+      await eventually(async () => assert.equal((await admin.hosts.get('hv1')).held_addresses, 0));
+      assert.equal(await hv1.start(2, xmlOf(2, [1])), IP);
+    });
+  }
+
+  it('leaves no record once the service has refused it', async (t) => {
+    const { hv1 } = await start(t);
+    await hv1.start(1);
+    await assert.rejects(hv1.hook('prepare', xmlOf(2, [1])), { code: 'mac_taken' });
+    assert.deepEqual(readdirSync(`${hv1.hv.settings.state_dir}/vms`), [`${uuidOf(1)}.json`]);
+  });
+
+  it('is forgotten only after a minute with a working connection', () => {
+    const attempts = new Attempts();
+    const pass = (rounds: number, isConnected: boolean) =>
+      Array.from({ length: rounds }, () => attempts.countRound(isConnected)).flat();
+    attempts.add('vm1');
+    assert.deepEqual([...pass(29, true), ...pass(100, false), ...pass(29, true)], []);
+    assert.deepEqual(pass(1, true), ['vm1']);
+  });
+});
+
+describe('a host whose libvirt is down', () => {
+  it('lets its fenced group take a VM over after a reboot, but not after a restart of its agent', async (t) => {
+    const { admin, hv1, hostOf } = await start(t);
+    const hv2 = await hostOf('hv2');
+    await hv1.start(1);
+    await admin.fencedGroups.set('ha', { hosts: ['hv1', 'hv2'], vms: [uuidOf(1)] });
+    hv1.stopLibvirtd();
+    await hv1.startAgent();
+    await hv1.start(2); // waits until the agent has looked at the boot ID
+    assert.equal(hv1.hv.agent.vms.get(uuidOf(1))?.state, 'running');
+    hv1.bootId = 'second';
+    await hv1.startAgent();
+    assert.equal(await hv2.start(1), IP);
+  });
+
+  it('starts a VM without the service after a reboot, unless its guest may have migrated away before', async (t) => {
+    const { hv1 } = await start(t);
+    for (const number of [1, 2]) await hv1.start(number);
+    await hv1.stopAgent();
+    mkdirSync(`${hv1.hv.settings.state_dir}/stopped`);
+    writeFileSync(`${hv1.hv.settings.state_dir}/stopped/${uuidOf(2)}`, '');
+    hv1.stopLibvirtd();
+    hv1.bootId = 'second';
+    await hv1.startAgent('unreachable');
+    assert.equal(await hv1.start(1), IP);
+    await assert.rejects(hv1.start(2), { code: 'store_unavailable' });
+  });
+});
