@@ -54,6 +54,7 @@ export async function showStatus({ input, out, env, client }: Context): Promise<
     ? [
         ...conflictAttention(summary),
         ...clusterAttention(summary),
+        ...refusedHostAttention(summary, hosts),
         ...hostAttention(hosts),
         ...hosts.flatMap(leaseAttention),
         ...hosts.flatMap(filterAttention),
@@ -230,6 +231,18 @@ function networkAttention({ levels, missing, critical_drift, pending_proposals }
   return counts.flatMap(([kind, what, count, command]) =>
     count > 0 ? [{ kind, problem: `${what}: ${count}`, command }] : [],
   );
+}
+
+function refusedHostAttention({ refused_hosts = [] }: Summary, hosts: readonly Host[]): Attention[] {
+  return refused_hosts.map((name) => {
+    const isKnown = hosts.some((host) => host.name === name);
+    const risk = isKnown ? 'It cannot start new VMs' : 'Other VMs may get the addresses of its guests';
+    return {
+      kind: 'host_token_refused',
+      problem: `An agent reports as the host ${name}, but its token is unknown, expired, or revoked. ${risk}. If the host is yours, let it join again`,
+      command: `ippool host add ${shellWord(name)}${isKnown ? '' : ' --network NETWORK'}`,
+    };
+  });
 }
 
 /** Dead hosts need no attention, because an operator has declared them so. */

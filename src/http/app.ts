@@ -20,6 +20,7 @@ import { counted } from './metrics/requests.ts';
 import { mounted } from './mount.ts';
 import { warnOfGuests } from './guest-warning.ts';
 import { RequestIds } from './request-id.ts';
+import { RefusedAgents } from './refused-agents.ts';
 import { sendStreams } from './respond.ts';
 import { revisionHeader } from './revision.ts';
 import { accountHandlers } from './routes/accounts.ts';
@@ -127,8 +128,9 @@ export function createApp(options: AppOptions): Koa {
   if (options.login) app.use(outsideApi(loginRouter(options.login)));
   const addNames = dotmacNames(options.useCases.listing);
   const { revisions, published } = options;
-  const router = { identify, limits, ignoredNames, revisions, published, addNames };
-  app.use(routerOf(NODE_ENDPOINTS, nodeHandlers(options), router).routes());
+  const refusedAgents = new RefusedAgents();
+  const router = { identify: refusedAgents.watching(identify), limits, ignoredNames, revisions, published, addNames };
+  app.use(routerOf(NODE_ENDPOINTS, nodeHandlers(options, refusedAgents), router).routes());
   if (options.cluster) {
     const { cluster, clusterLog, invitations } = options;
     const handlers = { ...clusterHandlers(cluster, clusterLog), ...invitationHandlers(invitations, options) };
@@ -138,22 +140,25 @@ export function createApp(options: AppOptions): Koa {
 }
 
 /** The handlers of {@link NODE_ENDPOINTS}. */
-function nodeHandlers({
-  useCases,
-  cluster,
-  advertiseUrl,
-  tls,
-  deliveries,
-  dns,
-  health,
-  ignoredNames,
-  log,
-  version,
-  metrics,
-  limits,
-  identify = anonymous,
-  templates = new Templates(),
-}: AppOptions): Handlers<typeof NODE_ENDPOINTS> {
+function nodeHandlers(
+  {
+    useCases,
+    cluster,
+    advertiseUrl,
+    tls,
+    deliveries,
+    dns,
+    health,
+    ignoredNames,
+    log,
+    version,
+    metrics,
+    limits,
+    identify = anonymous,
+    templates = new Templates(),
+  }: AppOptions,
+  refusedAgents: RefusedAgents,
+): Handlers<typeof NODE_ENDPOINTS> {
   const callerIds = new CallerIds(useCases);
   return {
     ...ipHandlers(useCases),
@@ -175,7 +180,7 @@ function nodeHandlers({
     ...sightingHandlers(useCases),
     ...whyHandlers(useCases),
     ...historyHandlers(useCases, callerIds),
-    ...summaryHandlers(useCases, health, cluster),
+    ...summaryHandlers(useCases, health, cluster, refusedAgents),
     ...usageHandlers(useCases),
     ...checkHandlers(useCases),
     ...driftHandlers(useCases),

@@ -97,6 +97,12 @@ export const Summary = Type.Object({
         'up to three of those drifts in which another device uses an allocated address; absent if there is none',
     }),
   ),
+  refused_hosts: Type.Optional(
+    Type.Array(Type.String(), {
+      description:
+        'up to 20 unverified names under which agents have reported to this node without a valid token in the last 90 seconds; absent if there is none, and for a limited token',
+    }),
+  ),
   pending_proposals: Type.Integer({
     description: "proposals that await approval, regardless of the request's filters",
   }),

@@ -25,6 +25,7 @@ import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { viewMap } from '../views/map-view.ts';
 import { realizationFor } from '../realization.ts';
+import type { RefusedAgents } from '../refused-agents.ts';
 import { respondJson } from '../respond.ts';
 import { viewStats } from '../views/stats-view.ts';
 import { Views } from '../views/view.ts';
@@ -54,6 +55,7 @@ export function summaryHandlers(
   services: Services,
   health: Health,
   cluster: Cluster | undefined,
+  refusedAgents: RefusedAgents,
 ): Handlers<typeof SUMMARY_OPERATIONS> {
   const { summaries, forecasts, reservations, search, drifts, reviews } = services;
   const view = new Views();
@@ -98,6 +100,7 @@ export function summaryHandlers(
       const { fullest, containers, groups, ...counts } = await summaries.of(scope, selection);
       const vmCount = vms ? await services.vmCounts.of(scope, selection) : undefined;
       const hosts = isLimited(scope) ? undefined : services.hosts.list(scope);
+      const refused_hosts = hosts ? refusedAgents.names : [];
       const where = { vrf: selection.vrf, account: selection.account };
       const address_conflicts = (await drifts.lastConflicts(scope, where))
         .slice(0, MAX_CONFLICTS)
@@ -111,6 +114,7 @@ export function summaryHandlers(
         ...(address_conflicts.length > 0 && { address_conflicts }),
         pending_proposals: reviews.countPending(scope),
         hosts: countHosts(hosts ?? []),
+        ...(refused_hosts.length > 0 && { refused_hosts }),
         ...(vmCount && { vms: viewVms(vmCount, hosts) }),
         addresses: counts.addresses.map(({ family, networks, ...rest }) => ({
           family,

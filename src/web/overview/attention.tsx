@@ -36,7 +36,18 @@ export function Attention({ summary, selection, cluster }: AttentionProps) {
 }
 
 function concernsOf(
-  { status, reason, levels, missing, critical_drift, address_conflicts = [], pending_proposals, hosts, vms }: Summary,
+  {
+    status,
+    reason,
+    levels,
+    missing,
+    critical_drift,
+    address_conflicts = [],
+    pending_proposals,
+    hosts,
+    refused_hosts = [],
+    vms,
+  }: Summary,
   { vrf = '', account = '' }: FacetSelection,
 ): Concern[] {
   const [nearly = 0, full = 0] = [NEARLY_FULL, 100].map(
@@ -53,6 +64,8 @@ function concernsOf(
     const text = `${counted(hosts.out_of_step, 'hypervisor')} ${hosts.out_of_step === 1 ? 'is' : 'are'} offline or out of step`;
     found.push({ text, href: linkTo('hypervisors'), isUrgent: true });
   }
+  for (const name of refused_hosts)
+    found.push({ text: `The token of hypervisor ${name} is refused: see ippool status`, isUrgent: true });
   const dead = vms?.hosts.filter((host) => host.status === 'dead' && host.vms > 0) ?? [];
   if (dead[0]) {
     const left = dead.reduce((sum, host) => sum + host.vms, 0);
