@@ -13,7 +13,7 @@ import type { Site } from './site.ts';
 const commands = [...HOST_COMMANDS, ...VM_COMMANDS, release];
 
 /** Runs a real command with the operator's client. @param line without `ippool` @throws PoolError `usage` */
-export async function ippool({ admin }: Site, line: string): Promise<{ isOk: boolean; text: string }> {
+export async function ippool({ admin }: Pick<Site, 'admin'>, line: string): Promise<{ isOk: boolean; text: string }> {
   let text = '';
   const sink = new Writable({
     write(chunk, _encoding, done) {

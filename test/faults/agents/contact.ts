@@ -18,6 +18,8 @@ export class Contact {
   readonly #fullAt = new Map<Machine, number>();
   /** The hardware that an operator has accepted on each machine, until the service accepts it too. */
   readonly #vouched = new Map<Machine, readonly string[]>();
+  /** The hardware of which the agent on each machine knows that the service has accepted it. */
+  readonly #accepted = new Map<Machine, readonly string[]>();
 
   constructor(site: Site) {
     this.#site = site;
@@ -37,13 +39,15 @@ export class Contact {
     this.#vouched.set(machine, machine.marks);
   }
 
+  /** Whether the agent may trust its cache although it is a stranger: an operator has said so, or only a restore has made it one. */
   isVouchedFor(machine: Machine): boolean {
-    return this.#vouched.get(machine) === machine.marks;
+    return [this.#vouched, this.#accepted].some((marks) => marks.get(machine) === machine.marks);
   }
 
   /** Whether the agent may have to decide a start without the service. */
   isOnItsOwn(machine: Machine): boolean {
-    return this.isCutOff(machine) || (this.isStranger(machine) && this.isVouchedFor(machine));
+    if (this.isCutOff(machine)) return true;
+    return this.isStranger(machine) && (this.isVouchedFor(machine) || this.#isAwaited(machine));
   }
 
   /** Whether the agent and the service have had time to tell each other everything that happened up to a moment. */
@@ -62,12 +66,20 @@ export class Contact {
       const { link, libvirt, run } = machine;
       if (machine.cache.isFull) this.#fullAt.set(machine, now);
       if (!this.isStranger(machine)) this.#vouched.delete(machine);
+      else if (!this.#isAwaited(machine)) this.#accepted.delete(machine);
       if (!link.isWorking) this.#cutOffAt.set(machine, now);
       else if (!link.isBusy || now > (this.#cutOffAt.get(machine) ?? 0) + 2 * TIMEOUT_MS)
         this.#cutOffAt.delete(machine);
       if (!run?.routes || !libvirt.daemon || this.isCutOff(machine) || this.isStranger(machine))
         this.#silentAt.set(machine, now);
-      else if (now >= (this.#silentAt.get(machine) ?? 0) + CATCH_UP_MS) this.#caughtUpAt.set(machine, now);
+      else if (now >= (this.#silentAt.get(machine) ?? 0) + CATCH_UP_MS) {
+        this.#caughtUpAt.set(machine, now);
+        if (!this.#fullAt.has(machine)) this.#accepted.set(machine, machine.marks);
+      }
     }
+  }
+
+  #isAwaited({ name }: Machine): boolean {
+    return this.#site.service.ledger.awaited.includes(name);
   }
 }

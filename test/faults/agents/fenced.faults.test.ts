@@ -9,4 +9,6 @@ const SEEDS = sized(40, 400);
 it(`keeps the rule in ${SEEDS} seeds in which a cluster manager fences hosts and moves their VMs`, async () => {
   const counts = await assertSeedsPass(1, SEEDS, playFenced);
   assert.ok(counts.has('fenced failover: done'));
+  assert.ok(counts.has('failover after a reboot: done'));
+  assert.ok(counts.has('start a second guest: refused'));
 });

@@ -2,6 +2,7 @@
 import { describe } from './checks.ts';
 import { entryAt } from './guest.ts';
 import type { Machine } from './host/machine.ts';
+import { findLeak } from './leaks.ts';
 import * as lifecycle from './libvirt/lifecycle.ts';
 import type { Vm } from './profile.ts';
 import { attendToHosts, follow, isStranded } from './remedies.ts';
@@ -111,6 +112,11 @@ function flawOf(site: Site): Flaw | undefined {
     const served = spot && nic && grants.get(entryAt(spot.machine, nic)?.ip ?? '');
     if (spot && nic && (served?.vmId !== vmId || served.mac !== nic.mac))
       return ['cannot renew', `${describe(spot)} is not served its address ${ip}`, ip, name];
+  }
+  const leak = findLeak(site);
+  if (leak) {
+    const name = site.nameOf(leak.vmId);
+    return ['leaked address', `${name} keeps ${leak.ip}, but ${leak.host} has no such domain`, leak.ip, name];
   }
   return wrongNameOf(site);
 }

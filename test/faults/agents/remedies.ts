@@ -5,6 +5,7 @@ import type { Machine } from './host/machine.ts';
 import * as lifecycle from './libvirt/lifecycle.ts';
 import type { Vm } from './profile.ts';
 import type { Site, Spot } from './site.ts';
+import { replaceToken } from './steps/faults.ts';
 import { force } from './steps/force.ts';
 import { type Action, perform } from './steps/step.ts';
 import { virsh } from './steps/users.ts';
@@ -56,8 +57,13 @@ const REMEDIES: readonly Remedy[] = [
   },
 ];
 
-/** Follows the advice of `ippool host show` for every host. */
+/** Follows the advice of `ippool status` about tokens, and that of `ippool host show` for every host. */
 export async function attendToHosts(site: Site): Promise<void> {
+  for (const machine of site.machines.filter(({ isGone, link }) => !isGone && link.isRefused)) {
+    if (!(await site.admin.summary()).refused_hosts?.includes(machine.host)) continue;
+    site.stage.count('remedy: a new token');
+    await perform(site, 'step', 'healing, a new token', replaceToken(machine, site));
+  }
   for (const machine of site.machines.filter(({ isClone }) => !isClone)) {
     const { text } = await ippool(site, `host show ${machine.host}`);
     // The problems of a host that is gone are those of its last report.

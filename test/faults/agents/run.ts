@@ -87,6 +87,7 @@ async function playLibvirt(stage: Stage, routes: Routes, prepare?: (site: Site) 
   for (let index = 0; index < profile.steps; index++) {
     if (!probe(site, checks)) takeStep(site, index < profile.vms.length - 1 ? opening : mix);
     await stage.wait(stage.between(1, stage.random.pick([30, 300, 1500, 1500, 5000])));
+    while (stage.isPaused) await stage.wait(TICK_MS);
     if (index === longPauseAt) await pauseLong(site);
     checks.run();
     service.checkReplay();

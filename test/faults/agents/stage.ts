@@ -35,6 +35,8 @@ export class Stage {
   readonly counts = new Map<string, number>();
   /** Whether the hosts enforce the port filter. */
   hasFilter = false;
+  /** While it is true, no further step begins. */
+  isPaused = false;
   /** The first one, which ends the seed. */
   failure: Failure | undefined;
 
@@ -65,6 +67,16 @@ export class Stage {
     for (const end = this.time.now + limitMs; !(await isTrue()); await this.wait(everyMs))
       if (this.time.now >= end) return false;
     return true;
+  }
+
+  /** Runs a step during which no other one begins. */
+  async alone<T>(work: () => Promise<T>): Promise<T> {
+    this.isPaused = true;
+    try {
+      return await work();
+    } finally {
+      this.isPaused = false;
+    }
   }
 
   note(kind: Line['kind'], text: string): void {

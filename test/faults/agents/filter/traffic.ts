@@ -13,8 +13,8 @@ const BLOCK_MS = 45_000;
 export class Traffic {
   readonly #site: Site;
   readonly #disks = new Map<Nic, string>();
-  /** Since when each wrong use has passed although the agent could know better; milliseconds. */
-  #passing = new Map<string, number>();
+  /** Since when the filter has dropped each right use, or passed each wrong one although the agent could know better; milliseconds. */
+  #wrongSince = new Map<string, number>();
   readonly #counted = new Set<string>();
 
   constructor(site: Site) {
@@ -24,8 +24,8 @@ export class Traffic {
   async run(): Promise<void> {
     for (;;) {
       await this.#site.stage.wait(TICK_MS);
-      const before = this.#passing;
-      this.#passing = new Map();
+      const before = this.#wrongSince;
+      this.#wrongSince = new Map();
       for (const spot of this.#site.guests)
         for (const [nic, lease] of spot.guest.leases) {
           if (lease && spot.domain.vm.isStatic && !this.#disks.has(nic)) this.#disks.set(nic, lease.ip);
@@ -35,24 +35,31 @@ export class Traffic {
   }
 
   #send(spot: Spot, nic: Nic, ip: string, before: ReadonlyMap<string, number>): void {
-    const { stage, service, guests } = this.#site;
+    const { stage, service, guests, contact } = this.#site;
     const { machine, domain } = spot;
     const { uuid, name } = domain.vm;
-    const isLeased = domain.qemu!.guest!.leases.get(nic)?.ip === ip;
+    const lease = domain.qemu!.guest!.leases.get(nic);
+    const isLeased = lease?.ip === ip;
     const passes = machine.kernel!.send(domain.qemu!, nic, ip);
     const use = `${describe(spot)} uses ${ip}`;
+    const noteWrong = () => {
+      const key = `${use}: ${passes}`;
+      this.#wrongSince.set(key, before.get(key) ?? stage.time.now);
+      return this.#wrongSince.get(key)!;
+    };
     const grant = service.ledger.grants.get(ip);
     if (grant?.vmId === uuid || service.ledger.holds.some((hold) => hold.ip === ip && hold.vmId === uuid)) {
-      if (isLeased && !passes) stage.fail('cut off', `${use}, which is its own, but the filter drops it`, ip, name);
+      // A guest may lease its address from another host, before its own host has learned of that address.
+      if (isLeased && !passes && (lease.server === machine || contact.hasWritten(machine, noteWrong())))
+        stage.fail('cut off', `${use}, which is its own, but the filter drops it`, ip, name);
       const runsTwice = guests.some((other) => other.domain !== domain && other.domain.vm === domain.vm);
       if (isLeased) this.#count(use, runsTwice ? 'VM that runs twice' : 'own address', passes);
       return;
     }
     this.#count(use, isLeased ? this.#exceptionFor(ip) : 'address on the disk', passes);
     if (!passes || !grant || !this.#canKnow(spot, ip)) return;
-    const since = before.get(use) ?? stage.time.now;
-    this.#passing.set(use, since);
-    if (stage.time.now - since > BLOCK_MS) stage.fail('not blocked', `${use}, which belongs to another VM`, ip, name);
+    if (stage.time.now - noteWrong() > BLOCK_MS)
+      stage.fail('not blocked', `${use}, which belongs to another VM`, ip, name);
   }
 
   /** An agent also permits every address that its own dnsmasq gives to the guest. */

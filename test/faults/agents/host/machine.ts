@@ -24,7 +24,7 @@ export class Machine {
   readonly stage: Stage;
   readonly host: string;
   readonly name: string;
-  readonly token: string | undefined;
+  token: string | undefined;
   readonly link: Link;
   readonly libvirt: Libvirt;
   readonly dnsmasqs: ReadonlyMap<Network, Dnsmasq>;
@@ -52,7 +52,7 @@ export class Machine {
     this.host = host;
     this.name = name;
     this.token = token;
-    this.link = new Link(stage, service, name);
+    this.link = new Link(stage, service, name, () => this.token);
     this.dnsmasqs = new Map(networks.map((network) => [network, new Dnsmasq(stage, name)]));
     this.libvirt = new Libvirt(this);
     this.replaceHardware();

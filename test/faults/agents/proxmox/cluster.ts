@@ -4,7 +4,7 @@ import { SERVER } from '../host/agent-run.ts';
 import { UUID_PREFIX } from '../profile.ts';
 import { Link } from '../service/link.ts';
 import type { Routes } from '../service/routes.ts';
-import { Service } from '../service/service.ts';
+import { type Backup, Service } from '../service/service.ts';
 import type { Stage } from '../stage.ts';
 import { Node, STATIC_IP } from './node.ts';
 import type { History } from './pmxcfs.ts';
@@ -42,6 +42,7 @@ export class Cluster {
   readonly vms: readonly Vm[];
   /** If so, only the first guest has the hookscript. */
   readonly servesAll: boolean;
+  backup: Backup | undefined;
 
   constructor(stage: Stage, routes: Routes) {
     this.stage = stage;
@@ -116,13 +117,18 @@ export class Cluster {
       service: { ledger },
     } = this;
     const { now } = stage.time;
+    // While a restore waits for a node, the pool gives out no address.
+    const isWaiting = ledger.awaited.length > 0;
+    const isRestoring = isWaiting || ledger.disputes.length > 0;
     for (const node of this.nodes)
-      if (!node.hooks || !node.link.isWorking || !node.replica.isQuorate) node.disturbedAt = now;
+      if (!node.hooks || !node.link.isWorking || !node.replica.isQuorate || isRestoring) node.disturbedAt = now;
     for (const vm of this.vms) {
       const { name, uuid } = vm;
-      const own = [...ledger.grantsOf(uuid), ...ledger.holds].filter(({ vmId }) => vmId === uuid);
+      const other = this.vms.find((each) => each !== vm && each.ip !== undefined && each.ip === vm.ip);
+      if (other) stage.fail('shared address', `${name} and ${other.name} both have ${vm.ip}`, name, other.name, vm.ip!);
+      const own = [...ledger.grantsOf(uuid), ...ledger.holds, ...ledger.disputes].filter(({ vmId }) => vmId === uuid);
       for (const ip of this.#offered(vm).concat(vm.ip ?? []))
-        if (!own.some((each) => each.ip === ip))
+        if (!isWaiting && !own.some((each) => each.ip === ip))
           stage.fail('unprotected address', `${name} has ${ip}, or can start with it`, name, ip);
       const [grant] = ledger.grantsOf(uuid);
       if (grant?.ip === STATIC_IP) stage.fail('unprotected address', `${name} has a static address`, name, STATIC_IP);

@@ -1,3 +1,4 @@
+import { ippool } from '../cli.ts';
 import type { Routes } from '../service/routes.ts';
 import type { Stage } from '../stage.ts';
 import { Cluster, STEADY_MS } from './cluster.ts';
@@ -17,6 +18,7 @@ export async function playProxmox(stage: Stage, routes: Routes): Promise<void> {
   await stage.wait(2000);
   for (const vm of vms) await cluster.start(vm);
   await stage.wait(STEADY_MS);
+  cluster.backup = service.backUp();
   const mix = STEPS.flatMap((step) => Array.from({ length: step[1] * stage.random.pick([0, 1, 1, 2]) }, () => step));
   for (let left = 50; left > 0; left--) {
     const [name, , step] = stage.any(mix) ?? STEPS[0]!;
@@ -37,6 +39,17 @@ async function keepChecking(cluster: Cluster): Promise<void> {
   }
 }
 
+/** Releases the outdated allocations that the nodes name. @returns whether no restore is under way */
+async function endRestore({ stage, service: { ledger }, admin }: Cluster): Promise<boolean> {
+  if (ledger.awaited.length + ledger.disputes.length === 0) return true;
+  const problems = (await admin.hosts.list()).flatMap((host) => host.problems).join('\n');
+  for (const [, ip] of problems.matchAll(/ippool release ([\d.]+)/g)) {
+    stage.note('fault', `RELEASE ${ip}`);
+    await ippool({ admin }, `release ${ip}`);
+  }
+  return false;
+}
+
 /** The faults end by themselves. Then every VM must start, and no hold or claim may be left. */
 async function heal(cluster: Cluster): Promise<void> {
   const { stage, service, admin, nodes, vms, history } = cluster;
@@ -44,6 +57,8 @@ async function heal(cluster: Cluster): Promise<void> {
   for (const { link } of nodes) link.deliverStuck();
   for (const { name, isGone } of nodes) if (isGone) await admin.hosts.declareDead(name, { force: true });
   await stage.wait(1000);
+  if (!(await stage.until(() => endRestore(cluster), 4 * STEADY_MS, 5000)))
+    stage.fail('not in step', `The restore has not ended: ${JSON.stringify(service.ledger.disputes)}`);
   for (const vm of vms) {
     vm.ip = vm.run = undefined;
     cluster.move(vm, stage.random.pick(nodes.filter(({ isOn }) => isOn)));

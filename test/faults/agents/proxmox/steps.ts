@@ -76,6 +76,19 @@ const replace: Step = ({ admin, stage }, { uuid, mac }) => {
   return attempt(admin.vms.set(uuid, { nics, replace: true }));
 };
 
+const backUp: Step = (cluster) => {
+  if (cluster.service.run) cluster.backup = cluster.service.backUp();
+};
+
+const restore: Step = async ({ stage, service, backup }) => {
+  if (!service.run) return;
+  await service.crash();
+  if (service.run) return; // another step has started it again
+  service.restore(backup!);
+  stage.count('restore: done');
+  await service.start();
+};
+
 export const STEPS: readonly (readonly [name: string, weight: number, Step])[] = [
   ['start', 4, (cluster, vm) => moveAndStart(cluster, vm, vm.node)],
   ['stop', 6, (_cluster, vm) => (vm.ip = vm.run = undefined)],
@@ -90,4 +103,6 @@ export const STEPS: readonly (readonly [name: string, weight: number, Step])[] =
   ['declare dead', 1, declareDead],
   ['vm delete', 3, ({ admin }, { uuid }) => attempt(admin.vms.delete(uuid))],
   ['replace', 2, replace],
+  ['back up', 1, backUp],
+  ['restore', 1, restore],
 ];

@@ -1,10 +1,11 @@
 import { reducersWithStates } from '../../../../src/compose/reducers.ts';
+import { digestOf } from '../../../../src/http/secret.ts';
 import { AddressSpace } from '../../../../src/pool/address-space.ts';
 import type { PoolEvent } from '../../../../src/pool/events.ts';
 import { hostOf } from '../../../../src/pool/reservation.ts';
 import { heldIn } from '../../../../src/service/holds/held-addresses.ts';
 import type { DomainEvent, Reducers } from '../../../../src/store/reducers.ts';
-import type { Stage } from '../stage.ts';
+import { type Stage, START } from '../stage.ts';
 
 export interface Grant {
   readonly ip: string;
@@ -30,6 +31,7 @@ export class Ledger {
   readonly #states = reducersWithStates(this.#pool);
   #grants: Map<string, Grant> | undefined;
   #holds: readonly Hold[] | undefined;
+  readonly #digests = new Map<string, string>();
   readonly #grantsByVm = new Map<string, readonly Grant[]>();
 
   constructor(stage: Stage, events: readonly DomainEvent[] = []) {
@@ -111,6 +113,15 @@ export class Ledger {
 
   isReportedUnserved(host: string, mac: string): boolean {
     return this.#states.hosts.all.get(host)?.report.unserved?.some((nic) => nic.mac === mac) ?? false;
+  }
+
+  isReportedMissing(host: string, vmId: string): boolean {
+    return this.#states.hosts.all.get(host)?.report.missing?.some(({ vm_id }) => vm_id === vmId) ?? false;
+  }
+
+  knowsToken(secret: string): boolean {
+    if (!this.#digests.has(secret)) this.#digests.set(secret, digestOf(secret));
+    return this.#states.tokens.find(this.#digests.get(secret)!, START) !== undefined;
   }
 
   grantsOf(vmId: string): readonly Grant[] {

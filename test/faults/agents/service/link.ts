@@ -38,6 +38,7 @@ export class Link {
   readonly #stage: Stage;
   readonly #service: Service;
   readonly #name: string;
+  readonly #token: (() => string | undefined) | undefined;
   /** Each delivers a request that is stuck on its way. */
   readonly #stuck = new Set<() => void>();
   /** Each closes a feed. */
@@ -45,14 +46,21 @@ export class Link {
   /** The callers that wait for a response, or for a piece of a feed that has been sent. */
   readonly #waiting = new Set<Pick<Caller, 'process'>>();
 
-  constructor(stage: Stage, service: Service, name: string) {
+  constructor(stage: Stage, service: Service, name: string, token?: () => string | undefined) {
+    this.#token = token;
     this.#stage = stage;
     this.#service = service;
     this.#name = name;
   }
 
   get isWorking(): boolean {
-    return this.weather === 'fine' && this.#service.run !== undefined;
+    return this.weather === 'fine' && this.#service.run !== undefined && !this.isRefused;
+  }
+
+  /** Whether the service does not know the machine's token. */
+  get isRefused(): boolean {
+    const token = this.#token?.();
+    return token !== undefined && !this.#service.ledger.knowsToken(token);
   }
 
   get hasStuck(): boolean {
@@ -143,7 +151,9 @@ export class Link {
     run.connections.add(reset);
     const answer = async () => {
       await stage.wait(1, run.process);
-      const headers = { ...init.headers, 'X-Request-Id': this.#service.nextRequestId() };
+      const id = this.#service.nextRequestId();
+      if (remark === '' && init.body?.includes('"reason":"start"')) this.#service.starts.add(id);
+      const headers = { ...init.headers, 'X-Request-Id': id };
       const response = await run.fetch(url, { ...init, headers });
       const { ok, status, statusText } = response;
       const text = ok && isFeed(url) ? undefined : await response.text();

@@ -40,6 +40,8 @@ export class Service {
   /** How far its clock is ahead; milliseconds. */
   skewMs = 0;
   hasSlowReaders = false;
+  /** The IDs of the requests for a start, except those that the network has delayed or repeated. */
+  readonly starts = new Set<string>();
   onCommit: () => void = () => undefined;
   readonly #stage: Stage;
   readonly #routes: Routes;

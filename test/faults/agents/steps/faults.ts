@@ -145,7 +145,7 @@ function declareDead(machine: Machine, site: Site): Action | undefined {
   });
 }
 
-function restore(site: Site): Action {
+export function restore(site: Site): Action {
   const begin = async () => {
     await site.service.crash();
     if (site.service.run) return; // another step has started it again
@@ -155,6 +155,21 @@ function restore(site: Site): Action {
     await site.service.start();
   };
   return { text: '', run: begin };
+}
+
+/** The agent gets the new token at once, but a backup may still have the old one. */
+export function replaceToken(machine: Machine, { admin }: Site): Action {
+  return call(machine.name, async () => {
+    machine.token = (await admin.tokens.rotate(machine.host)).secret;
+    machine.crashAgent();
+    machine.startAgent();
+  });
+}
+
+/** The service would accept a clone instead, if that was refused last. */
+function replaceHost(machine: Machine, site: Site): Action | undefined {
+  if (!site.contact.isStranger(machine) || hasClone(machine, site)) return undefined;
+  return call(machine.name, () => site.admin.hosts.replace(machine.host, { force: true }), 'invalid_request');
 }
 
 function moveClock(clock: { skewMs: number; name?: string }, { stage }: Site): Action {
@@ -215,6 +230,13 @@ export const FAULTS: readonly Step[] = [
     powerCut(machine, site, () => machine.replaceHardware()),
   ),
   step('replace the network card', 0.5, originals, replaceNetworkCard),
+  step('host replace', 3, originals, replaceHost),
+  step(
+    'replace a token',
+    1.5,
+    machines(({ isOn, isClone, token }) => isOn && !isClone && token),
+    replaceToken,
+  ),
   step('lose the cache', 1.2, on, loseCache),
   step('unmount the definitions', 1, on, unmount),
   step('clone', 0.6, originals, clone),

@@ -3,11 +3,12 @@ import { FAULTS } from './faults.ts';
 import { FORCE } from './force.ts';
 import { GROW } from './growth.ts';
 import { OPERATOR } from './operator.ts';
+import { SEQUENCES } from './sequences.ts';
 import type { Step } from './step.ts';
 import { TRANSIENT } from './transient.ts';
 import { START, USERS } from './users.ts';
 
-export const STEPS: readonly Step[] = [...USERS, ...TRANSIENT, FORCE, ...OPERATOR, GROW, ...FAULTS];
+export const STEPS: readonly Step[] = [...USERS, ...TRANSIENT, FORCE, ...OPERATOR, GROW, ...FAULTS, ...SEQUENCES];
 
 /** Some faults need six or more steps of certain kinds with one VM. A theme gives those steps their weights, by name. */
 const THEMES: readonly Readonly<Record<string, number>>[] = [
@@ -25,6 +26,10 @@ const THEMES: readonly Readonly<Record<string, number>>[] = [
   },
   // After a restore, the backup and a host give one address to different VMs.
   { start: 25, stop: 15, undefine: 15, define: 8, 'back up': 5, 'restore a backup': 6 },
+  // A restore brings back the former hardware of a host, or its former token.
+  { start: 25, stop: 15, 'replace the hardware': 4, 'host replace': 15, 'replace a token': 3, 'restore a backup': 6 },
+  // The answer to the start of a transient domain is lost.
+  { 'create a transient domain': 25, stop: 15, undefine: 10, 'flaky network': 25, 'crash the agent soon': 5 },
   // A host cannot write what happens to its VMs, and then loses its memory or the service.
   {
     start: 25,

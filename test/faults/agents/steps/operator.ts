@@ -68,7 +68,7 @@ export function evacuate(from: string, { stage, admin, profile }: Site): Action 
   });
 }
 
-function replaceAddress(vm: Vm, { stage, service, admin }: Site): Action {
+export function replaceAddress(vm: Vm, { stage, service, admin }: Site): Action {
   const { ip: old, mac = null } = stage.random.pick(service.ledger.grantsOf(vm.uuid));
   const ip = old.replace(/\d+$/, String(stage.between(2, 14)));
   // The NIC may be gone when the request arrives.
@@ -96,10 +96,11 @@ function reconcile(network: string, { guests, outsiders, admin }: Site): Action 
   return call(network, () => admin.reconcile(request).then(() => admin.reconcile(request)));
 }
 
-function allocate(network: string, { stage, admin, outsiders }: Site): Action {
+export function allocate(network: string, { stage, admin, outsiders }: Site, wanted?: string): Action {
   const vm_id = `outsider${stage.between(1, 3)}`;
   return call(`${vm_id} in ${network}`, async () => {
-    const { ip } = await admin.allocations.create({ network, vm_id, nic: network, hostname: vm_id });
+    const request = wanted === undefined ? { nic: network } : { nic: 'wanted', ip: wanted };
+    const { ip } = await admin.allocations.create({ network, vm_id, hostname: vm_id, ...request });
     stage.note('step', `${vm_id} gets ${ip}`);
     outsiders.set(ip, vm_id);
   });

@@ -1,0 +1,98 @@
+// Cases that need so many steps in one order that chance alone would hardly ever reach them. The other steps go on meanwhile.
+import { describe } from '../checks.ts';
+import * as lifecycle from '../libvirt/lifecycle.ts';
+import { enteredIdOf } from '../profile.ts';
+import type { Site, Spot } from '../site.ts';
+import { restore } from './faults.ts';
+import { force } from './force.ts';
+import { allocate, call, replaceAddress } from './operator.ts';
+import { type Action, perform, type Step, step } from './step.ts';
+import { isIdle, isStartable, launch, virsh } from './users.ts';
+
+/** A part of a sequence. Its action is undefined if it is not possible any more. */
+type Part = readonly [name: string, draw: () => Action | false | undefined];
+
+/** Performs the parts in order, until one does not succeed or the healing begins. */
+async function inOrder(site: Site, parts: readonly Part[]): Promise<string> {
+  for (const [name, draw] of parts) {
+    const action = !site.stage.repairs.isKilled && draw();
+    if (!action || (await perform(site, 'step', name, action)) !== 'done') return 'overtaken';
+    await site.stage.wait(site.stage.between(1, 500));
+  }
+  return 'done';
+}
+
+function start(site: Site, spot: Spot): Action | false {
+  return isIdle(spot) && isStartable(spot.domain) && launch(site, spot, lifecycle.start);
+}
+
+/** A host fails, and its VM is forced to start elsewhere. The old address stays held for the silent host, but must block no start. */
+function failOverByForce(target: Spot, site: Site): Action | undefined {
+  const { stage, service, exceptions, guests } = site;
+  const { vm } = target.domain;
+  const former = guests.find(({ domain }) => domain.vm === vm)?.machine;
+  if (!former) return undefined;
+  const run = async () => {
+    exceptions.losesPower(former);
+    former.powerOff();
+    if (!isStartable(target.domain)) lifecycle.define(target.machine.libvirt.daemon!, target.domain, vm.nics);
+    const outcome = await inOrder(site, [
+      ['force a start', () => force(site, target)],
+      ['replace an address', () => service.ledger.grantsOf(vm.uuid).length > 0 && replaceAddress(vm, site)],
+      ['stop', () => isIdle(target) && target.domain.qemu && virsh(target, lifecycle.stop)],
+      ['start', () => start(site, target)],
+    ]);
+    stage.note('fault', `${former.name} boots`);
+    former.boot();
+    return outcome;
+  };
+  return { text: `${describe(target)}, while ${former.name} is off`, run };
+}
+
+/** A backup gives a guest's address to a former owner. Once that allocation is released, only the dispute protects the address. */
+function dispute(spot: Spot, site: Site): Action {
+  const { stage, service, admin } = site;
+  const { name, uuid, nics } = spot.domain.vm;
+  const network = nics[0]!.network.name;
+  const release = () => call('former', () => admin.vms.delete('former'));
+  let ip: string | undefined;
+  const awaitDispute = async () => {
+    const find = () => service.ledger.disputes.find(({ vmId }) => vmId === uuid);
+    await stage.until(() => find() !== undefined && service.ledger.awaited.length === 0, 10_000);
+    ip = find()?.ip;
+    return ip === undefined ? 'none' : 'done';
+  };
+  const allocateAny = async () => {
+    const outcome = String(await allocate(network, site).run());
+    if (outcome.startsWith('address_reserved')) stage.fail('needless refusal', outcome, name);
+  };
+  const parts: Part[] = [
+    ['allocate', () => call('former', () => admin.allocations.create({ network, vm_id: 'former' }))],
+    ['back up', () => service.run && { text: '', run: () => void (site.backup = service.backUp()) }],
+    ['release', release],
+    ['start', () => start(site, spot)],
+    ['restore a backup', () => service.run && restore(site)],
+    ['wait for a dispute', () => ({ text: name, run: awaitDispute })],
+    ['release', release],
+    ['allocate beside a dispute', () => ({ text: network, run: allocateAny })],
+    ['allocate a disputed address', () => allocate(network, site, ip)],
+  ];
+  return {
+    text: describe(spot),
+    run: () => inOrder(site, parts).then(() => (ip === undefined ? 'overtaken' : 'done')),
+  };
+}
+
+const stopped = ({ spots }: Site) =>
+  spots.filter((spot) => !spot.machine.isClone && isIdle(spot) && !spot.domain.qemu && !spot.domain.managed);
+
+function newVms(site: Site): Spot[] {
+  const { ledger } = site.service;
+  const isNew = ({ domain: { vm } }: Spot) => [vm.uuid, enteredIdOf(vm)].every((id) => !ledger.grantsOf(id).length);
+  return stopped(site).filter((spot) => isStartable(spot.domain) && isNew(spot));
+}
+
+export const SEQUENCES: readonly Step[] = [
+  step('fail over by force', 1, stopped, failOverByForce),
+  step('dispute an address', 0.7, newVms, dispute),
+];
