@@ -14,12 +14,14 @@ interface Options {
   /** The names and addresses to cover at this moment. */
   readonly names: () => readonly string[];
   /** Provides the CAs of `--tls-client-ca`. */
-  readonly files: ServedTls;
+  readonly files?: ServedTls;
+  /** Whether the certificate is for an etcd member. */
+  readonly isMember?: boolean;
   /** The wall clock, which may jump in either direction. */
   readonly now: () => number;
 }
 
-/** A server certificate from the service's own CA. The certificate and its key exist only in memory. */
+/** A server certificate from the service's own CA. It writes neither the certificate nor its key to a file. */
 export class RenewingCertificate implements ServedTls {
   readonly #options: Options;
   #pair: Tls = {};
@@ -38,15 +40,15 @@ export class RenewingCertificate implements ServedTls {
   }
 
   get current(): Tls {
-    return { ...this.#options.files.current, ...this.#pair };
+    return { ...this.#options.files?.current, ...this.#pair };
   }
 
   async changed(): Promise<Tls | undefined> {
-    return (await this.#renewIfDue()) || (await this.#options.files.changed()) ? this.current : undefined;
+    return (await this.#renewIfDue()) || (await this.#options.files?.changed()) ? this.current : undefined;
   }
 
   async #renewIfDue(): Promise<boolean> {
-    const { authority } = this.#options;
+    const { authority, isMember } = this.#options;
     const now = this.#options.now();
     if (Math.abs(now - this.#checkedAt) < CHECK_MS) return false;
     this.#checkedAt = now;
@@ -54,7 +56,7 @@ export class RenewingCertificate implements ServedTls {
     if (names.join() === this.#names && Math.abs(now - this.#issuedAt) < RENEWAL_MS) return false;
 
     const key = newKey();
-    const certificate = await serverCertificate(authority, key, names, now + LIFETIME_MS);
+    const certificate = await serverCertificate(authority, key, names, now + LIFETIME_MS, isMember);
     // The chain includes the CA, because a new client knows only its fingerprint.
     this.#pair = { cert: Buffer.from(certificate + authority.certificate), key: Buffer.from(keyText(key)) };
     this.#names = names.join();

@@ -43,23 +43,47 @@ export async function authorityCertificate(key: KeyObject): Promise<string> {
   });
 }
 
-/** @param expiresAt milliseconds since 1970 */
-export async function serverCertificate(
+/**
+ * @param expiresAt milliseconds since 1970
+ * @param isMember whether it is for an etcd member, which also presents it as a client of the other members
+ */
+export function serverCertificate(
   authority: Authority,
   key: KeyObject,
   names: readonly string[],
   expiresAt: number,
+  isMember = false,
+): Promise<string> {
+  const { serverAuth, clientAuth } = x509.ExtendedKeyUsage;
+  return issue(authority, key, isMember ? 'CN=ippool member' : 'CN=ippool service', new Date(expiresAt), [
+    new x509.ExtendedKeyUsageExtension(isMember ? [serverAuth, clientAuth] : [serverAuth]),
+    new x509.SubjectAlternativeNameExtension(names.map((value) => ({ type: isIP(value) ? 'ip' : 'dns', value }))),
+  ]);
+}
+
+/** Returns a certificate for a client of etcd. It does not expire, so its key must exist only in the memory of one process. */
+export function clientCertificate(authority: Authority, key: KeyObject): Promise<string> {
+  return issue(authority, key, 'CN=ippool node', new Date(NO_EXPIRY), [
+    new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.clientAuth]),
+  ]);
+}
+
+async function issue(
+  authority: Authority,
+  key: KeyObject,
+  subject: string,
+  notAfter: Date,
+  purposes: readonly x509.Extension[],
 ): Promise<string> {
   return sign(authority.key, {
-    subject: 'CN=ippool service',
+    subject,
     issuer: new x509.X509Certificate(authority.certificate).subjectName,
     publicKey: publicKeyOf(key),
-    notAfter: new Date(expiresAt),
+    notAfter,
     extensions: [
       new x509.BasicConstraintsExtension(false, undefined, true),
       new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
-      new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth]),
-      new x509.SubjectAlternativeNameExtension(names.map((value) => ({ type: isIP(value) ? 'ip' : 'dns', value }))),
+      ...purposes,
       await x509.AuthorityKeyIdentifierExtension.create(publicKeyOf(authority.key)),
     ],
   });

@@ -1,10 +1,15 @@
 import type { Config } from '../config/config.ts';
 import { noteApiUrl } from '../etcd-member/api-url.ts';
 import { endpointOf } from '../config/cluster-settings.ts';
+import type { MemberSettings } from '../config/member-settings.ts';
+import type { Tls } from '../config/tls.ts';
+import { waitsForOthers } from '../etcd-member/bootstrap.ts';
 import { EtcdMembership } from '../etcd-member/membership.ts';
 import { Member } from '../etcd-member/process.ts';
 import { SpaceWatch } from '../etcd-member/space-watch.ts';
 import { thisProcess } from '../host/process-identity.ts';
+import { notify } from '../host/systemd.ts';
+import { sleep } from '../retry.ts';
 import { Cluster } from '../service/cluster/cluster.ts';
 import { EtcdClient } from '../store/etcd/client.ts';
 import { EtcdEngine } from '../store/etcd/engine.ts';
@@ -34,14 +39,25 @@ const SPACE_TURNS = 60;
 const SETTLE_MS = 10_000;
 /** Timeout for one page of a migration. */
 const MIGRATION_MS = 10_000;
+/** How often a starting node checks whether it waits for other machines, and how long members that respond may take to elect a leader. */
+const QUORUM_CHECK_MS = 200;
+const ELECTION_MS = 5000;
+
+/** Returns the certificates with which this process connects to etcd. @throws PoolError `usage` */
+export async function etcdTlsOf({ member, etcdTls }: Config): Promise<Tls | undefined> {
+  const dir = member?.authorityDir;
+  return dir === undefined ? etcdTls : (await import('./member-tls.ts')).clientTlsFrom(dir);
+}
 
 /** Runs `work` on the whole state in etcd, while no node is running. The settings name the endpoints and the prefix. */
 export async function withClusterState<T>(
-  { etcd: endpoints = [], etcdTls: tls, etcdPrefix }: Config,
+  config: Config,
   now: () => number,
   word: string,
   work: (cluster: ClusterState) => Promise<T>,
 ): Promise<T> {
+  const { etcd: endpoints = [], etcdPrefix } = config;
+  const tls = await etcdTlsOf(config);
   const engine = new EtcdEngine(new EtcdClient({ endpoints, tls, timeoutMs: MIGRATION_MS, now }), etcdPrefix);
   try {
     return await work(new ClusterState(engine, `etcd at ${etcdPrefix}`, word));
@@ -52,11 +68,13 @@ export async function withClusterState<T>(
 
 /** Lets `work` read the whole state in etcd, in the current key layout or the legacy one. */
 export async function withClusterSource<T>(
-  { etcd: endpoints = [], etcdTls: tls, etcdPrefix }: Config,
+  config: Config,
   now: () => number,
   word: string,
   work: (cluster: ClusterSource) => Promise<T>,
 ): Promise<T> {
+  const { etcd: endpoints = [], etcdPrefix } = config;
+  const tls = await etcdTlsOf(config);
   const client = new EtcdClient({ endpoints, tls, timeoutMs: MIGRATION_MS, now });
   try {
     const legacy = new LegacyEtcd(client, etcdPrefix);
@@ -69,10 +87,12 @@ export async function withClusterSource<T>(
 
 /** Lets `work` inspect the members and nodes of an etcd cluster without joining it. @param now milliseconds since 1970 */
 export async function withMembership<T>(
-  { etcd: endpoints = [], etcdTls: tls, etcdPrefix }: Config,
+  config: Config,
   now: () => number,
   work: (membership: Pick<Membership, 'cluster' | 'nodes'>) => Promise<T>,
 ): Promise<T> {
+  const { etcd: endpoints = [], etcdPrefix } = config;
+  const tls = await etcdTlsOf(config);
   const client = new EtcdClient({ endpoints, tls, now });
   const membership = new EtcdMembership({ client, engine: new EtcdEngine(client, etcdPrefix), tls, now });
   try {
@@ -84,7 +104,8 @@ export async function withMembership<T>(
 }
 
 /** Creates the shared store and the {@link ClusterNode}. */
-export function clusterParts(options: ClusterOptions): { cluster: ReplicatedStore; node: ClusterNode } {
+export async function clusterParts(given: ClusterOptions): Promise<{ cluster: ReplicatedStore; node: ClusterNode }> {
+  const options = { ...given, config: { ...given.config, etcdTls: await etcdTlsOf(given.config) } };
   const { endpoints, config, now } = options;
   const engine = new EtcdEngine(new EtcdClient({ endpoints, tls: config.etcdTls, now }), config.etcdPrefix);
   return { cluster: sharedLog(engine, options), node: new ClusterNode(options) };
@@ -101,6 +122,9 @@ export class ClusterNode {
   readonly cluster: Cluster;
   #own: Awaited<ReturnType<EtcdMembership['state']>>;
   #timer: NodeJS.Timeout | undefined;
+  #stopRenewals: (() => void) | undefined;
+  #isStarting = true;
+  #hasLeader = false;
 
   constructor(options: ClusterOptions) {
     const { endpoints, config, fatal, log, now, clock } = options;
@@ -141,16 +165,34 @@ export class ClusterNode {
   }
 
   async #startMember(): Promise<void> {
-    const { log } = this.#options;
-    if (!this.#member || this.#endpoint === undefined) return;
+    const { config, log, now } = this.#options;
+    if (!config.member || !this.#member || this.#endpoint === undefined) return;
+    if (config.member.authorityDir !== undefined) {
+      const { keepMemberCertificate } = await import('./member-tls.ts');
+      this.#stopRenewals = await keepMemberCertificate(config.member, (...entry) => log('warn', ...entry), now);
+    }
+    if (config.notifySocket !== undefined) void this.#releaseBoot(config.member);
     await this.#member.start();
     await this.#membership.takesPart(this.#endpoint, (reason) => {
       log('warn', {}, `the etcd member of this node is not ready yet: ${reason}`);
     });
+    this.#hasLeader = true;
+  }
+
+  /** Tells systemd that the node has started as soon as it waits for other machines, because the agent and the VMs start after it. */
+  async #releaseBoot(member: MemberSettings): Promise<void> {
+    const { config, log, clock } = this.#options;
+    const lateAt = clock() + ELECTION_MS;
+    while (this.#isStarting && !(await waitsForOthers(member, !this.#hasLeader && clock() > lateAt)))
+      await sleep(QUORUM_CHECK_MS);
+    if (!this.#isStarting) return;
+    const warn = (facts: object, message: string) => log('warn', facts, message);
+    notify(config.notifySocket, { warn }, 'READY=1', 'STATUS=Waiting for a majority of the nodes');
   }
 
   /** Called when the node accepts requests. Starts to watch the members. */
   async serve(url: string): Promise<void> {
+    this.#isStarting = false;
     let turn = 0;
     const tend = async () => {
       if (this.#endpoint !== undefined && turn % STATE_TURNS === 0)
@@ -172,7 +214,9 @@ export class ClusterNode {
 
   /** Call this after the store is closed, because closing the store still needs the member. */
   async close(): Promise<void> {
+    this.#isStarting = false;
     clearInterval(this.#timer);
+    this.#stopRenewals?.();
     this.#membership.close();
     this.#client.close();
     await this.#member?.stop();

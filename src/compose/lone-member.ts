@@ -14,6 +14,8 @@ import { Member } from '../etcd-member/process.ts';
 import { flock } from '../host/flock.ts';
 import { EtcdClient } from '../store/etcd/client.ts';
 import { EtcdEngine } from '../store/etcd/engine.ts';
+import { etcdTlsOf } from './cluster-node.ts';
+import { keepMemberCertificate } from './member-tls.ts';
 
 /**
  * Gives access to the data of a lost cluster by running one node's etcd member alone. The member runs on a temporary copy, so the
@@ -53,7 +55,8 @@ export async function withLoneMember<T>(dir: string, binary: string, work: (url:
  *
  * @throws PoolError `data_mismatch` when the node has data; `member_ended`
  */
-export async function withNewMember<T>({ member, etcdTls }: Config, work: () => Promise<T>): Promise<T> {
+export async function withNewMember<T>(config: Config, work: () => Promise<T>): Promise<T> {
+  const { member } = config;
   if (!member) throw new PoolError('internal', 'no cluster file is configured');
   const folder = folderOf(member);
   if (existsSync(folder)) {
@@ -64,11 +67,14 @@ export async function withNewMember<T>({ member, etcdTls }: Config, work: () => 
   }
   const { node_id, raft_addr } = member.file;
   const file = { ...member.file, initial_members: { [node_id]: raft_addr }, join: false };
+  const stopRenewals = await keepMemberCertificate(member, () => undefined, Date.now);
   try {
-    return await run({ ...member, file }, etcdTls, work);
+    return await run({ ...member, file }, await etcdTlsOf(config), work);
   } catch (error) {
     await rm(folder, { recursive: true, force: true });
     throw error;
+  } finally {
+    stopRenewals();
   }
 }
 

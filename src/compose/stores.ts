@@ -68,7 +68,7 @@ export async function openableStore(options: StoreOptions): Promise<OpenableStor
   // gRPC takes more time and memory to load than everything that a single node needs.
   const { cluster, node } =
     postgres === undefined
-      ? (await import('./cluster-node.ts')).clusterParts({ endpoints: endpoints ?? [], ...shared })
+      ? await (await import('./cluster-node.ts')).clusterParts({ endpoints: endpoints ?? [], ...shared })
       : (await import('./postgres-node.ts')).postgresParts(postgres, shared);
   return { store: cluster, cluster, node };
 }

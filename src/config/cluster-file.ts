@@ -9,10 +9,10 @@ export interface HostPort {
   readonly port: number;
 }
 
-/** The content of cluster.json: the fields of go-ipam, and `client_addr`, which is an addition. */
+/** The content of cluster.json: the fields of go-ipam, and the additions `client_addr` and `tls_auto`. */
 export interface ClusterFile {
-  /** At least 1. Also the name of the node and of its etcd member. */
-  readonly node_id: number;
+  /** A number of at least 1, or a name. It identifies the node and its etcd member. */
+  readonly node_id: number | string;
   /** Members with different cluster ids do not connect to each other. */
   readonly cluster_id: number;
   /** The host:port at which the other members reach this member. */
@@ -27,6 +27,8 @@ export interface ClusterFile {
   /** raft_addr of every member, by node_id. */
   readonly initial_members: Readonly<Record<string, string>>;
   readonly enable_single_node: boolean;
+  /** Whether the members use TLS, with certificates from the service's own CA. */
+  readonly tls_auto?: true;
 }
 
 export const DEFAULT_DATA_DIR = 'ipam-cluster-data';
@@ -35,6 +37,9 @@ const FILE_NAME = 'cluster.json';
 export const DEFAULT_FILE = `${DEFAULT_DATA_DIR}/${FILE_NAME}`;
 const CLIENT_PORTS_ABOVE = 1000;
 const MAX_PORT = 65_535;
+const NODE_NUMBER = /^[1-9]\d{0,14}$/;
+const NODE_NAME = /^(?!\d+$)[\w.-]{1,64}$/;
+const NODE_RULE = 'must be a whole number of at least 1, or a name of up to 64 letters, digits, -, _ and .';
 
 /** The URL of a member's address. */
 export function urlOf({ tls }: { readonly tls: unknown }, address: string): string {
@@ -110,10 +115,10 @@ function writeWhole(path: string, text: string): void {
 export function checked(values: Readonly<Record<string, unknown>>, nameOf: (field: string) => string): ClusterFile {
   const refuse = (field: string, rule: string): PoolError =>
     new PoolError('usage', `${nameOf(field)} ${rule}`, { field });
-  const whole = (field: string): number => {
+  const whole = (field: string, rule = 'must be a whole number of at least 1'): number => {
     const value = values[field];
     if (Number.isSafeInteger(value) && (value as number) > 0) return value as number;
-    throw refuse(field, 'must be a whole number of at least 1');
+    throw refuse(field, rule);
   };
   const text = (field: string, rule: string, fallback?: string): string => {
     const value = values[field] ?? fallback;
@@ -130,7 +135,8 @@ export function checked(values: Readonly<Record<string, unknown>>, nameOf: (fiel
     if (typeof value === 'boolean') return value;
     throw refuse(field, 'must be true or false');
   };
-  const node_id = whole('node_id');
+  const { node_id: given } = values;
+  const node_id = typeof given === 'string' && NODE_NAME.test(given) ? given : whole('node_id', NODE_RULE);
   const raft_addr = address('raft_addr', 'node1.example.com:5001');
   const enable_single_node = flag('enable_single_node');
   const members = membersOf(values.initial_members ?? {}, (rule) => refuse('initial_members', rule));
@@ -159,7 +165,14 @@ export function checked(values: Readonly<Record<string, unknown>>, nameOf: (fiel
     join,
     initial_members: isAlone ? { [String(node_id)]: raft_addr } : members,
     enable_single_node,
+    ...(flag('tls_auto') && { tls_auto: true }),
   };
+}
+
+/** Returns the `node_id` for a node's name, or undefined if a node cannot have that name. */
+export function nodeIdOf(name: string): ClusterFile['node_id'] | undefined {
+  if (NODE_NUMBER.test(name)) return Number(name);
+  return NODE_NAME.test(name) ? name : undefined;
 }
 
 /** Parses members in go-ipam's format for the command line, `1:host1:5001,2:host2:5002`; undefined for other text. */
@@ -182,7 +195,7 @@ export function parseHostPort(text: string): HostPort | undefined {
 }
 
 /** host:port at which ippool reaches the node's own member. */
-export function clientAddress({ client_addr, raft_addr }: ClusterFile): string {
+export function clientAddress({ client_addr, raft_addr }: Pick<ClusterFile, 'client_addr' | 'raft_addr'>): string {
   if (client_addr !== undefined) return client_addr;
   const port = parseHostPort(raft_addr)?.port ?? 0;
   return `127.0.0.1:${port + CLIENT_PORTS_ABOVE <= MAX_PORT ? port + CLIENT_PORTS_ABOVE : port - CLIENT_PORTS_ABOVE}`;
@@ -194,8 +207,7 @@ function membersOf(value: unknown, refuse: (rule: string) => PoolError): Record<
   }
   const members: Record<string, string> = {};
   for (const [id, address] of Object.entries(value)) {
-    if (!/^[1-9]\d{0,14}$/.test(id))
-      throw refuse(`contains the invalid node ID ${JSON.stringify(id)}: it must be a whole number of at least 1`);
+    if (nodeIdOf(id) === undefined) throw refuse(`contains the invalid node ID ${JSON.stringify(id)}: it ${NODE_RULE}`);
     if (typeof address !== 'string' || !parseHostPort(address)) {
       throw refuse(`must have host:port for node ${id}, not ${JSON.stringify(address)}`);
     }

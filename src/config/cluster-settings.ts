@@ -1,4 +1,6 @@
+import { join, resolve } from 'node:path';
 import { PoolError } from '../errors.ts';
+import { CA_CERTIFICATE, CA_FOLDER, MEMBER_CERTIFICATE } from './auto-tls.ts';
 import { type ClusterFile, clientAddress, parseHostPort, urlOf } from './cluster-file.ts';
 import type { MemberSettings } from './member-settings.ts';
 
@@ -44,10 +46,20 @@ export function memberOf(file: ClusterFile, textOf: (name: string) => string | u
     throw new PoolError('usage', `--node-id ${JSON.stringify(id)} ${rule}`, { field: 'node-id' });
   }
   const [ca, cert, key] = [textOf('etcd-ca'), textOf('etcd-cert'), textOf('etcd-key')];
+  const binary = textOf('etcd-binary') ?? 'etcd';
+  if (file.tls_auto) {
+    if ((ca ?? cert ?? key) !== undefined) {
+      const rule = 'cannot be combined with "tls_auto" in the cluster file: omit them';
+      throw new PoolError('usage', `--etcd-ca, --etcd-cert and --etcd-key ${rule}`, { field: 'etcd-ca' });
+    }
+    const authorityDir = resolve(textOf('tls-dir') ?? join(file.data_dir, CA_FOLDER));
+    const own = join(file.data_dir, MEMBER_CERTIFICATE);
+    return { file, binary, tls: { ca: join(authorityDir, CA_CERTIFICATE), cert: own, key: own }, authorityDir };
+  }
   const tls = ca !== undefined && cert !== undefined && key !== undefined ? { ca, cert, key } : undefined;
   if (!tls && (ca ?? cert ?? key) !== undefined) {
     const rule = 'must be set together: the etcd that this node runs requires certificates from all clients';
     throw new PoolError('usage', `--etcd-ca, --etcd-cert and --etcd-key ${rule}`, { field: 'etcd-ca' });
   }
-  return { file, binary: textOf('etcd-binary') ?? 'etcd', tls };
+  return { file, binary, tls };
 }

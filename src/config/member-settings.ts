@@ -7,6 +7,8 @@ export interface MemberSettings {
   readonly binary: string;
   /** The paths of the PEM files, which etcd reads itself; undefined without TLS. */
   readonly tls: TlsFiles | undefined;
+  /** The folder of the CA with which ippool signs the files of `tls`. It is absent if the operator provides them. */
+  readonly authorityDir?: string;
   /** Whether the member leaves its cluster and continues with its data as the only member (`--force-new-cluster`). */
   readonly isAlone?: true;
 }

@@ -2,6 +2,7 @@ import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { clientAddress, parseHostPort, urlOf } from '../config/cluster-file.ts';
 import type { MemberSettings } from '../config/member-settings.ts';
+import { isLoopback } from '../config/setting-parsers.ts';
 
 /** How a member starts: as part of a new cluster, or as an additional member of an existing one. */
 export interface Beginning {
@@ -22,6 +23,8 @@ export function argumentsOf(settings: MemberSettings, { state, members }: Beginn
   const { file, tls, isAlone } = settings;
   const client = urlOf(settings, clientAddress(file));
   const peer = urlOf(settings, file.raft_addr);
+  // At boot, the machine may not have its address yet, and etcd would exit.
+  const listened = file.tls_auto ? onEveryAddress(file.raft_addr) : file.raft_addr;
   return [
     `--name=${file.node_id}`,
     `--data-dir=${folderOf(settings)}`,
@@ -31,7 +34,7 @@ export function argumentsOf(settings: MemberSettings, { state, members }: Beginn
       .join(',')}`,
     `--initial-cluster-state=${state}`,
     `--initial-advertise-peer-urls=${peer}`,
-    `--listen-peer-urls=${urlOf(settings, bound(file.raft_addr))}`,
+    `--listen-peer-urls=${urlOf(settings, bound(listened))}`,
     `--advertise-client-urls=${client}`,
     `--listen-client-urls=${urlOf(settings, bound(clientAddress(file)))}`,
     '--auto-compaction-mode=periodic',
@@ -62,6 +65,12 @@ function secured(prefix: '' | 'peer-', { ca, cert, key }: NonNullable<MemberSett
 
 /** etcd can bind only to an IP address or `localhost`, so for any other host name this returns the wildcard address. */
 function bound(address: string): string {
+  const host = parseHostPort(address)?.host ?? '';
+  return isIP(host) !== 0 || host === 'localhost' ? address : onEveryAddress(address);
+}
+
+/** Replaces the host with the wildcard address, on which etcd also accepts IPv6. A loopback address stays as it is. */
+function onEveryAddress(address: string): string {
   const { host = '', port = 0 } = parseHostPort(address) ?? {};
-  return isIP(host) !== 0 || host === 'localhost' ? address : `0.0.0.0:${port}`;
+  return isLoopback(host) ? address : `0.0.0.0:${port}`;
 }

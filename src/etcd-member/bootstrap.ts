@@ -11,11 +11,13 @@ interface Peer {
   /** Missing until the member has started. */
   readonly name?: string;
   readonly peerURLs: readonly string[];
+  readonly isLearner?: boolean;
 }
 
 type Log = (level: 'info' | 'warn', facts: object, message: string) => void;
 
 const TIMEOUT_MS = 2000;
+const PROBE_MS = 500;
 const AGAIN_MS = 1000;
 const SAY_AGAIN_MS = 10_000;
 
@@ -33,7 +35,7 @@ export async function beginningOf(settings: MemberSettings, log: Log): Promise<B
   const { file } = settings;
   const urls = Object.entries(file.initial_members).map(([name, address]) => [name, urlOf(settings, address)] as const);
   const begin: Beginning = { state: 'new', members: Object.fromEntries(urls) };
-  if (!file.join || existsSync(join(folderOf(settings), 'member'))) return begin;
+  if (!isJoining(settings)) return begin;
   const own = urlOf(settings, file.raft_addr);
   const others = urls.flatMap(([, url]) => (url === own ? [] : [url]));
   const isListed = others.length < urls.length;
@@ -43,13 +45,38 @@ export async function beginningOf(settings: MemberSettings, log: Log): Promise<B
     if (place && !place.name) return { state: 'existing', members: withNames(peers ?? [], own, String(file.node_id)) };
     if (place || (!peers && isListed)) return begin;
     if (waited % SAY_AGAIN_MS === 0) {
-      const what = `POST /api/v1/cluster/nodes {"node_id":${file.node_id},"addr":"${file.raft_addr}"}`;
+      const what = `POST /api/v1/cluster/nodes {"node_id":${JSON.stringify(file.node_id)},"addr":"${file.raft_addr}"}`;
       const facts = { node_id: file.node_id, raft_addr: file.raft_addr, members: others };
       const why = peers ? `waiting to be added; send ${what} to an existing node` : 'waiting for a member to respond';
       log('warn', facts, `this node is not yet a member of the cluster: ${why}`);
     }
     await sleep(AGAIN_MS);
   }
+}
+
+/** Whether the member has yet to find its cluster. */
+function isJoining(settings: MemberSettings): boolean {
+  return settings.file.join && !existsSync(join(folderOf(settings), 'member'));
+}
+
+/**
+ * Whether the node's starting member waits for other machines: it has not joined yet, or too few members respond for a quorum.
+ *
+ * @param isLate whether the member should have a leader by now; the other members then count as missing even if they respond
+ */
+export async function waitsForOthers(settings: MemberSettings, isLate: boolean): Promise<boolean> {
+  if (isJoining(settings)) return true;
+  const { raft_addr } = settings.file;
+  const own = urlOf(settings, raft_addr);
+  // Until the machine has its address, only the loopback address leads to the member.
+  const local = urlOf(settings, raft_addr.replace(/^.*:/, '127.0.0.1:'));
+  const urls = settings.file.tls_auto ? [own, local] : [own];
+  const peers = (await firstResponse(urls.map((url) => requestMembers(settings, url, PROBE_MS)))) ?? [];
+  const voters = peers.filter(({ isLearner }) => !isLearner);
+  const others = voters.flatMap(({ peerURLs: [url] }) => (url === undefined || url === own ? [] : [url]));
+  if (others.length === 0 || isLate) return others.length > 0;
+  const responses = await Promise.allSettled(others.map((url) => requestMembers(settings, url, PROBE_MS)));
+  return responses.filter(({ status }) => status === 'rejected').length >= voters.length / 2;
 }
 
 /** Maps member names to peer URLs, with placeholders for unnamed members: etcd requires a name for each, but compares only the URLs. */
@@ -76,8 +103,8 @@ export function memberResponds(settings: MemberSettings, address: string, timeou
 
 /** Requests /members, which etcd serves to other members at its peer port. */
 function requestMembers({ tls }: MemberSettings, url: string, timeout = TIMEOUT_MS): Promise<Peer[]> {
-  const files = tls && { ca: readFileSync(tls.ca), cert: readFileSync(tls.cert), key: readFileSync(tls.key) };
   return new Promise((resolve, reject) => {
+    const files = tls && { ca: readFileSync(tls.ca), cert: readFileSync(tls.cert), key: readFileSync(tls.key) };
     const send = tls ? secure : plain;
     const request = send(`${url}/members`, { timeout, ...files }, (response) => {
       let text = '';

@@ -1,5 +1,8 @@
 import { spawn } from 'node:child_process';
-import type { Logger } from 'pino';
+
+interface Log {
+  warn(facts: object, message: string): void;
+}
 
 /**
  * Sends states to systemd if it expects notifications (sd_notify(3)). Node cannot write to a Unix datagram socket, so this runs
@@ -7,7 +10,7 @@ import type { Logger } from 'pino';
  *
  * @param states in wire format, such as READY=1, because the flag --stopping would require systemd 253
  */
-export function notify(socket: string | undefined, log: Logger, ...states: string[]): void {
+export function notify(socket: string | undefined, log: Log, ...states: string[]): void {
   if (socket === undefined) return;
   const child = spawn('systemd-notify', [`--pid=${process.pid}`, ...states], { stdio: 'ignore' });
   child.on('error', (error) => log.warn({ err: error }, 'cannot notify systemd: systemd-notify is missing'));

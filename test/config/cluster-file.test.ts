@@ -18,6 +18,8 @@ describe('cluster.json', () => {
     ['node_id', { node_id: 0 }],
     ['node_id', { node_id: '1' }],
     ['node_id', { node_id: 1.5 }],
+    ['node_id', { node_id: 'a,b' }],
+    ['tls_auto', { tls_auto: 'yes' }],
     ['node_id', { node_id: undefined }],
     ['cluster_id', { cluster_id: -1 }],
     ['raft_addr', { raft_addr: 'a' }],
@@ -45,6 +47,12 @@ describe('cluster.json', () => {
 
   it('may omit the node from its members when it joins', () => {
     assert.deepEqual(read({ node_id: 4, raft_addr: 'd:5004', join: true }).initial_members, THREE);
+  });
+
+  it('may name its nodes', () => {
+    const file = read({ node_id: 'hv1', initial_members: { hv1: 'a:5001', 'hv2.example.com': 'b:5002' } });
+    assert.equal(file.node_id, 'hv1');
+    assert.throws(() => read({ initial_members: { '1': 'a:5001', 'b=c': 'b:5002' } }), /invalid node ID "b=c"/);
   });
 
   it('needs no members for a single node', () => {
@@ -86,6 +94,11 @@ describe('the etcd of a node', () => {
     assert.ok(flags().includes('--initial-advertise-peer-urls=http://a:5001'));
     const file = read({ raft_addr: 'localhost:5001', initial_members: { '1': 'localhost:5001' } });
     assert.ok(flags({ file }).includes('--listen-peer-urls=http://localhost:5001'));
+  });
+
+  it('listens on all addresses with tls_auto, because its own may be missing at boot', () => {
+    const file = read({ raft_addr: '10.0.0.1:5001', initial_members: { '1': '10.0.0.1:5001' }, tls_auto: true });
+    assert.ok(flags({ file }).includes('--listen-peer-urls=http://0.0.0.0:5001'));
   });
 
   it('requires client certificates if it has a certificate itself', () => {
