@@ -12,6 +12,7 @@ import { formatOf, later, load, repair, setTime, verify } from '../store/journal
 import { allReducers } from './reducers.ts';
 
 export { FIRST_SET } from '../service/core/clock.ts';
+export { moveAside } from '../store/journal/create.ts';
 
 /** Runs `work` on the whole state in the configured shared database, while no node is running. */
 export async function withClusterState<T>(config: Config, work: (cluster: ClusterState) => Promise<T>): Promise<T> {

@@ -40,7 +40,7 @@ export async function writeBackup(file: string, lines: AsyncIterable<string>): P
     await rename(temporary, file);
     const folder = await open(dirname(file));
     await folder.sync().finally(() => folder.close());
-    return { ...backup, size: (await stat(file)).size };
+    return { ...backup, file, size: (await stat(file)).size };
   } catch (error) {
     await rm(temporary, { force: true }).catch(() => undefined);
     const { syscall, code, message } = error as NodeJS.ErrnoException;

@@ -33,13 +33,15 @@ function wordsIn(unitText: string, key: string): string[] {
  * @throws PoolError if there is no room for the copy, or if the data is newer than this version
  */
 export async function planDataCopy(unit: Unit, programs: Programs, env = environmentOf(unit)): Promise<Plan> {
-  const folder = dataFolderOf(configOf(unit, env));
+  const config = configOf(unit, env);
+  const folder = dataFolderOf(config);
+  // A cluster converts its data only after its last node is upgraded.
+  if (config.member) return planOf([]);
   if (folder === undefined) {
     const note = `${unit.name} keeps no data folder, so its data has not been copied. See docs/operate/upgrade.md.`;
     return { steps: [], notes: [note] };
   }
-  if (!existsSync(folder) || !readdirSync(folder).some((name) => name.startsWith('journal-')))
-    return { steps: [], notes: [] };
+  if (!hasJournal(folder)) return { steps: [], notes: [] };
   const { offline } = await import('../../compose/offline.ts');
   const { version, newest } = await offline.format(folder);
   if (version === newest) return { steps: [], notes: [] };
@@ -78,6 +80,10 @@ export async function planCopyBeforeStart(unit: Unit, programs: Programs): Promi
   const isCopied =
     folder !== undefined && latestChange(BACKUPS, `before-${packageVersion()}-`) > latestChange(folder, 'journal-');
   return isCopied ? planOf([]) : planDataCopy(unit, programs);
+}
+
+export function hasJournal(folder: string): boolean {
+  return existsSync(folder) && readdirSync(folder).some((name) => name.startsWith('journal-'));
 }
 
 /** When a file with this prefix was last written or put in the folder, in milliseconds since 1970; 0 if there is none. */

@@ -11,6 +11,7 @@ import { planExactNames } from './proxmox/exact-names.ts';
 import { Proxmox } from './proxmox/proxmox.ts';
 import { readRecord, recordSteps } from './record.ts';
 import { backupUnits } from './server/backups.ts';
+import { planNodeUpgrade } from './server/node/upgrade.ts';
 import { joined, type Plan, planOf, refusal, type Step } from './steps.ts';
 import { hasSystemd } from './systemd.ts';
 import { requireRunnable } from './unit-program.ts';
@@ -27,6 +28,7 @@ export async function planUpgrade(programs: Programs): Promise<Plan> {
   const others = [...Object.values(backupUnits(programs)), dnsmasqUnit('', programs)];
   const migration = isBound || record.has_service ? recordSteps(record) : [];
   const shadow = shadowingProgram();
+  const node = await planNodeUpgrade(programs);
   return joined(
     // Start the checksum units only when migrating an older record. With a current record, a stopped unit was turned off by the user.
     planOf(
@@ -41,6 +43,7 @@ export async function planUpgrade(programs: Programs): Promise<Plan> {
     planOf(others.flatMap((unit) => unit.updateSteps())),
     planOf(allHooks().flatMap(repointingSteps)),
     isBound && existsSync(DEFAULT_SETTINGS_FILE) ? await planHookUpgrade(programs) : planOf([]),
+    node,
     { steps: [], notes: shadow ? [shadow.join('. Remove it with: ')] : [] },
   );
 }

@@ -82,6 +82,16 @@ async function writePast(dir: string, { last, count, read }: Past, created: stri
   return log.crc;
 }
 
+/** Moves the data files of a folder into a new subfolder. @throws PoolError `data_locked` while a server uses the folder */
+export async function moveAside(dir: string, name: string): Promise<void> {
+  const lock = await lockFolder(dir);
+  try {
+    await moveAll(dir, await listFolder(dir), name);
+  } finally {
+    await lock.close();
+  }
+}
+
 async function moveAll(dir: string, contents: Contents, name: string): Promise<void> {
   const { journals, snapshots, segments, indexes, isRepairing } = contents;
   // Move the snapshots last, so that after an interruption a start refuses the remaining files instead of loading a wrong state.

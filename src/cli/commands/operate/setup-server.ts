@@ -9,17 +9,34 @@ export const setupServer: Command = {
     { name: 'name', kind: 'list', help: "Names and addresses of the service besides the machine's own, or none" },
     { name: 'port', kind: 'text', help: 'Port of the service, if setup starts it (default: 8080)' },
     { name: 'cacert', kind: 'text', completes: 'file', help: 'PEM file with the private CA of your own certificate' },
+    { name: 'cluster', kind: 'switch', help: 'Make the service the first node of a cluster, with all its data' },
+    {
+      name: 'peer-address',
+      kind: 'text',
+      help: 'Address, or address:port, at which other nodes reach this one (default port: 7380)',
+    },
     { name: 'dry-run', kind: 'switch', help: 'Print the steps, and change nothing' },
-    { name: 'undo', kind: 'switch', help: 'Return to 127.0.0.1; keep the tokens, the CA, and the backups' },
-    { name: 'force', kind: 'switch', help: 'Continue although other hosts lose their connection' },
+    { name: 'undo', kind: 'switch', help: 'Leave the cluster, or else return to 127.0.0.1; keep the data' },
+    {
+      name: 'force',
+      kind: 'switch',
+      help: 'Continue although other hosts lose their connection, or the cluster does not answer',
+    },
     { name: 'json', kind: 'switch', help: 'Print results and errors as JSON' },
   ],
-  examples: ['setup server', 'setup server --name ippool.example.com --dry-run', 'setup server --undo'],
+  examples: [
+    'setup server',
+    'setup server --name ippool.example.com --dry-run',
+    'setup server --cluster',
+    'setup server --undo',
+  ],
   isLocal: true,
   run: async (context) => {
     const { input } = context;
-    const flag = ['name', 'port', 'cacert'].find((name) => input.flags[name] !== undefined);
+    const flag = ['name', 'port', 'cacert', 'cluster', 'peer-address'].find((name) => input.flags[name] !== undefined);
     if (flag !== undefined && input.on('undo')) throw flagError(flag, 'cannot be combined with --undo');
+    if (input.text('peer-address') !== undefined && !input.on('cluster'))
+      throw flagError('peer-address', 'is only for a node of a cluster: add --cluster');
     return (await import('../../setup/server/run.ts')).runServerSetup(context);
   },
 };

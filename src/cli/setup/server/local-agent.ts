@@ -9,7 +9,7 @@ import { withCurrentCidrs } from '../networks.ts';
 import type { Programs } from '../programs.ts';
 import { bindingOf, labelOf, type SetupRecord } from '../record.ts';
 import { CA_PATH, TOKEN_PATH } from '../service.ts';
-import { type Plan, refusal, type Step } from '../steps.ts';
+import { type Plan, planOf, refusal, type Step } from '../steps.ts';
 import { type Admin, secretIn } from './admin.ts';
 import { type Endpoint, isThisService } from './endpoint.ts';
 
@@ -73,6 +73,18 @@ export async function planReconnection(endpoint: Endpoint, programs: Programs): 
   };
   const notes = shouldRun ? [] : [`${unit.name} is not running. If you run the agent in another way, restart it.`];
   return { steps: [{ text: `Connect the agent to ${endpoint.url}`, run }], notes };
+}
+
+/** Plans the agent's move to other nodes of the same cluster, which have the same CA and tokens. */
+export async function planRedirection(urls: readonly string[], programs: Programs): Promise<Plan> {
+  const isRunning = await agentUnit(programs).shouldRun();
+  const run = async () => {
+    const [url = '', ...others] = urls;
+    writeSettings({ ...readSettings(), server: others.length > 0 ? [...urls] : url });
+    await restartRunningAgent(programs);
+    if (isRunning) await connectionStep(readSettings()).run();
+  };
+  return planOf([{ text: `Connect the agent to ${urls.join(' and ')}`, run }]);
 }
 
 /** Writes the keys in the same order as the hypervisor's setup, which would otherwise see a change and write the file again. */

@@ -2,7 +2,7 @@
  * This folder implements `ippool setup server`, which opens this machine's service to other hosts with TLS, tokens, and nightly backups.
  * plan.ts derives a `Goal` from the flags and the user's settings. `planStart` then starts the service on loopback, and `planServer`
  * creates the tokens through `Admin`, restarts the service with its new `ServiceSettings`, and reconnects the local agent. `Endpoint` is
- * the URL and the CA that local programs use, and undo.ts reverses the setup.
+ * the URL and the CA that local programs use, and undo.ts reverses the setup. node/ makes the service a node of a cluster.
  */
 
 import { X509Certificate } from 'node:crypto';
@@ -15,6 +15,9 @@ import { refusal } from '../steps.ts';
 import { hasSystemd } from '../systemd.ts';
 import { BACKUP_FOLDER } from './backups.ts';
 import { PUBLIC_CA_PATH, urlOf } from './endpoint.ts';
+import { planFirstNode } from './node/first.ts';
+import { isNode, readNode } from './node/node.ts';
+import { undoNode } from './node/undo.ts';
 import { type Goal, goalOf, planServer, planStart } from './plan.ts';
 import { planServerUndo } from './undo.ts';
 
@@ -28,24 +31,30 @@ export async function runServerSetup(context: Context): Promise<number> {
   const programs = new Programs(context.env);
   const progress = new Progress(context);
   if (context.input.on('undo')) {
+    const node = readNode();
+    if (node) return undoNode(node, context, programs, progress);
     const plan = await planServerUndo(context, programs);
     await progress.run(plan);
     return progress.finish(plan.steps.length > 0 ? ['The setup has been undone.'] : []);
   }
 
   const goal = await goalOf(context.input, programs);
+  const conversion = context.input.on('cluster') ? await planFirstNode(goal, context.input, programs) : undefined;
   await progress.run(await planStart(goal, programs));
   const { steps, notes } = await planServer(goal, context, programs);
   await progress.run({ steps, notes: steps.length > 0 ? [...notes, ...adviceFor(goal)] : notes });
+  if (conversion) await progress.run(conversion);
 
   const url = publicUrlOf(goal);
   const ca = goal.config.autoTls && goal.endpoint.ca();
   const fingerprint = ca ? new X509Certificate(ca).fingerprint256.replaceAll(':', '').toLowerCase() : null;
   const trust = fingerprint ? ` --fingerprint ${fingerprint}` : goal.hasCa ? ' --cacert FILE' : '';
-  const summary = [`The service accepts other hosts at ${url}.`];
+  const node = conversion !== undefined || isNode();
+  const summary = [`The service ${node ? 'is a node of a cluster, and ' : ''}accepts other hosts at ${url}.`];
   const code = await progress.finish(summary, { url, fingerprint });
   // These lines are not wrapped, so that they can be copied.
   if (!context.out.isJson && !context.input.on('dry-run')) {
+    if (node) await context.out.line('To add a node:        ippool cluster invite NAME');
     await context.out.line('To add a hypervisor:  ippool host add NAME --network NETWORK');
     await context.out.line(`To log in elsewhere:  ippool login ${url}${trust}`);
   }
@@ -60,7 +69,7 @@ function publicUrlOf({ names, config: { autoTls, port }, endpoint }: Goal): stri
 function adviceFor({ config, endpoint, hasCa }: Goal): string[] {
   const { autoTls, port } = config;
   const ca = hasCa ? `, the CA in ${PUBLIC_CA_PATH} (IPPOOL_CACERT)` : '';
-  const sharing = clusterBackend(config) ? ' All nodes of the cluster need the same copy.' : '';
+  const sharing = clusterBackend(config) && !isNode() ? ' All nodes of the cluster need the same copy.' : '';
   return [
     `Open TCP port ${port} in your firewall for the other hosts.`,
     `Local scripts need the URL ${endpoint.url} (IPPOOL_SERVER, or IPPOOL_URL in hooks)${ca}, and a token from ippool token create (IPPOOL_TOKEN). Root's ippool commands use the saved login.`,

@@ -1,0 +1,135 @@
+/*
+ * This folder makes the service of `ippool setup server` a node of a cluster, with an etcd member of its own. A machine is a node while
+ * its settings have a block that names /etc/ippool/cluster.json; this file reads and writes both. Writing or removing the block is the one
+ * change that decides whether the journal or etcd holds the data, so every other step can be repeated.
+ *
+ * first.ts turns a single server into the first node, and joined.ts starts a further node. undo.ts takes a node out of its cluster, and
+ * move.ts copies the data in both directions.
+ */
+
+import { existsSync, mkdirSync, renameSync } from 'node:fs';
+import { join } from 'node:path';
+import { CA_FOLDER, MEMBER_CERTIFICATE } from '../../../../config/auto-tls.ts';
+import { clusterBackend } from '../../../../config/cluster-backend.ts';
+import { checked, type ClusterFile, nodeIdOf, readClusterFile } from '../../../../config/cluster-file.ts';
+import { jsonText, removeSteps, SETTINGS_FOLDER, textOf, writeSteps } from '../../files.ts';
+import { serviceUnit, SETTINGS } from '../../local-service.ts';
+import type { Programs } from '../../programs.ts';
+import { refusal, type Step } from '../../steps.ts';
+import { giveToService } from '../ownership.ts';
+import type { ServiceSettings } from '../settings.ts';
+import { writeOrRemove } from '../variables.ts';
+import { portOf } from './peer-address.ts';
+
+export const CLUSTER_PATH = join(SETTINGS_FOLDER, 'cluster.json');
+export const NODE_VARIABLES = { IPAM_CLUSTER_MODE: 'true', IPAM_CONFIG_FILE: CLUSTER_PATH } as const;
+const BLOCK = [
+  '# Begin of ippool cluster node. To remove these lines, run ippool setup server --undo.',
+  ...Object.entries(NODE_VARIABLES).map(([name, value]) => `${name}=${value}`),
+  '# End of ippool cluster node\n',
+].join('\n');
+const ANY_BLOCK = /^# Begin of ippool cluster node.*\n([^]*?)^# End of ippool cluster node.*\n?/m;
+const OWN_LINE = /^IPAM_(?:CLUSTER_MODE|CONFIG_FILE)=.*\n/gm;
+
+/** What setup needs to know about a new node. */
+export interface NewNode {
+  readonly name: string;
+  /** The host:port of its etcd member. */
+  readonly address: string;
+  readonly clusterId: number;
+  /** The host:port of each other member, by name. It is empty for the first node. */
+  readonly members: Readonly<Record<string, string>>;
+}
+
+/** Whether setup has made this machine a node. */
+export function isNode(): boolean {
+  return ANY_BLOCK.test(textOf(SETTINGS) ?? '');
+}
+
+/** Adds or removes the block. Lines that the user has added inside it stay. */
+export function setNode(isOn: boolean): void {
+  const others = (textOf(SETTINGS) ?? '').replace(ANY_BLOCK, (_, lines: string) => lines.replaceAll(OWN_LINE, ''));
+  writeOrRemove(SETTINGS, isOn ? others.replace(/(?<=[^\n])$/, '\n') + BLOCK : others);
+}
+
+/** @throws PoolError if the user's settings rule out a cluster that setup manages */
+export function requireClusterable({ users }: ServiceSettings): void {
+  const byHand = 'or set up the cluster by hand, as docs/operate/etcd.md describes';
+  const backend = isNode() ? undefined : clusterBackend(users);
+  if (backend) throw refusal(`The service already keeps its data in ${backend.place}, so it needs no further cluster`);
+  if (users.tls?.current.cert)
+    throw refusal(
+      `The nodes share the service's own CA, but this service has your certificate. Remove IPPOOL_TLS_CERT and IPPOOL_TLS_KEY from ${SETTINGS}, ${byHand}`,
+    );
+  if (users.dnsmasq)
+    throw refusal(
+      `A cluster cannot keep a dnsmasq up to date. Let the agent do that (ippool setup libvirt), and remove IPPOOL_DNSMASQ from ${SETTINGS}`,
+    );
+}
+
+/** Returns the step that writes cluster.json. @throws PoolError if a node cannot have this name */
+export function clusterFileSteps({ name, address, clusterId, members }: NewNode, data: string): Step[] {
+  const isFirst = Object.keys(members).length === 0;
+  const values = {
+    node_id: nodeIdOf(name) ?? name,
+    cluster_id: clusterId,
+    raft_addr: address,
+    data_dir: data,
+    join: !isFirst,
+    initial_members: members,
+    enable_single_node: isFirst,
+    tls_auto: true,
+  };
+  return writeSteps(CLUSTER_PATH, jsonText(checked(values, (field) => `The node's ${field}`)));
+}
+
+/** Returns cluster.json, which also exists while a setup or an undo is unfinished. @throws PoolError if it is damaged */
+export function readNode(): ClusterFile | undefined {
+  return existsSync(CLUSTER_PATH) ? readClusterFile(CLUSTER_PATH) : undefined;
+}
+
+export function nodeAdvice(address: string): string[] {
+  return [
+    `Open TCP port ${portOf(address)} in your firewall for the other nodes. They reach this one at ${address}, so this machine must keep that address.`,
+    'A cluster keeps its history for 30 days instead of 400 (IPPOOL_AUDIT_RETENTION), and at most 1 GiB of it. Addresses are not allocated in order, and one request can allocate about 5,000 at most. See docs/operate/etcd.md.',
+  ];
+}
+
+/** Returns a name for a subfolder of the data folder, such as `before-cluster-20260131T120000Z`. */
+export function timedName(prefix: string): string {
+  return `${prefix}-${new Date().toISOString().replaceAll(/[-:]|\.\d+/g, '')}`;
+}
+
+/**
+ * Returns the steps that stop the service, and leave nothing of a node in use. They delete no data.
+ *
+ * @param options.withCa whether the CA is moved too, so that this machine can never start a second service that the hosts trust
+ */
+export function retireNodeSteps(programs: Programs, { withCa = false } = {}): Step[] {
+  const node = readNode();
+  if (!node) return [];
+  return [
+    serviceUnit(programs).pauseStep(),
+    ...settingsSteps(),
+    ...retirementSteps(node, withCa),
+    ...removeSteps(CLUSTER_PATH),
+  ];
+}
+
+/** Returns the step that removes the node's block from the settings. */
+export function settingsSteps(): Step[] {
+  return isNode() ? [{ text: `Remove the node's settings from ${SETTINGS}`, run: () => setNode(false) }] : [];
+}
+
+/** Returns the step that moves the data of a stopped member aside; see {@link retireNodeSteps}. */
+export function retirementSteps({ data_dir }: ClusterFile, withCa: boolean): Step[] {
+  const folder = join(data_dir, timedName('former-node'));
+  const names = ['etcd', ...(withCa ? [CA_FOLDER] : [])].filter((name) => existsSync(join(data_dir, name)));
+  const move = () => {
+    mkdirSync(folder, { recursive: true, mode: 0o700 });
+    for (const name of names) renameSync(join(data_dir, name), join(folder, name));
+    giveToService(data_dir);
+  };
+  const text = `Move the node's data${withCa ? ' and the CA' : ''} to ${folder}`;
+  return [...(names.length > 0 ? [{ text, run: move }] : []), ...removeSteps(join(data_dir, MEMBER_CERTIFICATE))];
+}

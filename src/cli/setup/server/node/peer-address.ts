@@ -1,0 +1,99 @@
+// The address at which the other nodes reach this machine's etcd member. It is never a name, because the site's DNS may run in a VM.
+import { once } from 'node:events';
+import { createServer, isIP, isIPv6 } from 'node:net';
+import { clientAddress, parseHostPort } from '../../../../config/cluster-file.ts';
+import { machineAddresses } from '../../../../config/machine-names.ts';
+import { flagError, type Input } from '../../../parse/input.ts';
+import { listenerOn } from '../../listener.ts';
+import type { Programs } from '../../programs.ts';
+import { readRecord } from '../../record.ts';
+import { refusal } from '../../steps.ts';
+
+/** etcd's usual ports, 2379 and 2380, are left to the distribution's own service. */
+const PEER_PORT = 7380;
+/** The bridges of libvirt's and Docker's private networks, whose addresses repeat on every host. */
+const PRIVATE_BRIDGE = /^(?:virbr|docker|lxcbr|podman)\d/;
+
+interface Link {
+  readonly ifname?: string;
+  readonly addr_info?: readonly {
+    readonly local?: string;
+    readonly temporary?: boolean;
+    readonly secondary?: boolean;
+  }[];
+}
+
+/**
+ * Returns host:port for a new member, and checks that its ports are free.
+ *
+ * @param local the address to use without `--peer-address`; by default, this machine's main address
+ * @throws PoolError
+ */
+export async function peerAddressOf(input: Input, programs: Programs, local?: string): Promise<string> {
+  const address = givenPeerAddress(input) ?? withPort(local ?? (await mainAddress(programs)), PEER_PORT);
+  for (const each of [address, clientAddress({ raft_addr: address })]) await requireFree(portOf(each), programs);
+  return address;
+}
+
+/** Returns `--peer-address` as host:port. @throws PoolError */
+export function givenPeerAddress(input: Input): string | undefined {
+  const text = input.text('peer-address');
+  if (text === undefined) return undefined;
+  const { host, port } = (isIP(text) === 0 ? parseHostPort(text) : undefined) ?? { host: text, port: PEER_PORT };
+  const own = machineAddresses();
+  if (!own.includes(host.toLowerCase()))
+    throw flagError(
+      'peer-address',
+      `${JSON.stringify(text)} must be an address of this machine, with or without a port: ${own.join(', ') || 'it has none'}`,
+    );
+  if (port < 1024) throw flagError('peer-address', 'needs a port of 1024 or higher');
+  return withPort(host.toLowerCase(), port);
+}
+
+export function portOf(address: string): number {
+  return parseHostPort(address)?.port ?? PEER_PORT;
+}
+
+function withPort(host: string, port: number): string {
+  return `${isIPv6(host) ? `[${host}]` : host}:${port}`;
+}
+
+/** Returns the address on the interface of the default route, or else the only address that other hosts can reach. IPv4 is preferred. */
+async function mainAddress(programs: Programs): Promise<string> {
+  const ip = async <T>(...args: string[]) => JSON.parse(await programs.run('ip', '-json', ...args)) as T[];
+  const local = readRecord().segments.flatMap(({ is_local, bridge }) => (is_local ? [bridge] : []));
+  for (const family of ['-4', '-6']) {
+    const links = await ip<Link>(family, 'address', 'show', 'up', 'scope', 'global');
+    const routes = await ip<{ readonly dev?: string }>(family, 'route', 'show', 'default');
+    const shared = links.filter(({ ifname = '' }) => !PRIVATE_BRIDGE.test(ifname) && !local.includes(ifname));
+    const routed = addressesOf(shared.filter(({ ifname }) => ifname === routes[0]?.dev));
+    const [address, ...others] = routed.length > 0 ? routed : addressesOf(shared);
+    if (others.length > 0)
+      throw flagError(
+        'peer-address',
+        `is missing: choose the address at which the other nodes reach this machine, out of ${[address, ...others].join(', ')}`,
+      );
+    if (address !== undefined) return address;
+  }
+  throw refusal('This machine has no address at which other nodes could reach it. Connect it to their network first');
+}
+
+/** Leaves out the addresses that are likely to change or move, such as a floating address. */
+function addressesOf(links: readonly Link[]): string[] {
+  const entries = links.flatMap(({ addr_info = [] }) => addr_info);
+  return entries.flatMap(({ local, temporary, secondary }) => (local && !temporary && !secondary ? [local] : []));
+}
+
+async function requireFree(port: number, programs: Programs): Promise<void> {
+  const server = createServer().listen(port);
+  try {
+    await once(server, 'listening');
+  } catch {
+    const listener = await listenerOn(port, programs);
+    const owner = listener ? `${listener.name} (process ${listener.pid})` : 'another program';
+    throw refusal(
+      `Port ${port}, which etcd needs, belongs to ${owner}. Stop it, or choose other ports with --peer-address ADDRESS:PORT`,
+    );
+  }
+  await once(server.close(), 'close');
+}

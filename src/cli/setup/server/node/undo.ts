@@ -1,0 +1,176 @@
+// `ippool setup server --undo` on a node. cluster.json is removed last, so that a repeated undo continues here.
+import { serversOf } from '../../../../agent/settings.ts';
+import { Client, type ClusterStatus } from '../../../../client/client.ts';
+import { nodeFetch } from '../../../../client/node-fetch.ts';
+import { type ClusterFile, parseHostPort } from '../../../../config/cluster-file.ts';
+import type { Context } from '../../../command.ts';
+import { removeSteps } from '../../files.ts';
+import type { Programs } from '../../programs.ts';
+import type { Progress } from '../../progress.ts';
+import { readRecord, RECORD_PATH, recordSteps } from '../../record.ts';
+import { hasJournal } from '../../service-data.ts';
+import { joined, type Plan, planOf, refusal, type Step } from '../../steps.ts';
+import { Admin } from '../admin.ts';
+import { BACKUP_FOLDER, backupRemovalSteps } from '../backups.ts';
+import { type Endpoint, endpointOf, isThisService, PUBLIC_CA_PATH, TIMEOUT_MS, urlOf } from '../endpoint.ts';
+import { planRedirection, readAgent } from '../local-agent.ts';
+import { loginStep, rootLogin } from '../root-login.ts';
+import { ServiceSettings } from '../settings.ts';
+import { journalSteps } from './first.ts';
+import { copyToJournal } from './move.ts';
+import { CLUSTER_PATH, isNode, retirementSteps, setNode, settingsSteps, timedName } from './node.ts';
+import { portOf } from './peer-address.ts';
+import { becomesReady } from './ready.ts';
+
+/** How long a node that has just been started may take to find the others. */
+const START_MS = 15_000;
+
+/** The running cluster, as this node sees it. */
+interface Cluster {
+  readonly status: ClusterStatus;
+  readonly admin: Admin;
+}
+
+/** Takes this machine out of its cluster, or turns the last node into a single server. Returns the exit code. */
+export async function undoNode(
+  node: ClusterFile,
+  context: Context,
+  programs: Programs,
+  progress: Progress,
+): Promise<number> {
+  const settings = new ServiceSettings(programs);
+  const endpoint = await endpointOf(settings.configWith(settings.tlsVariables([])));
+  const cluster = isNode() ? await clusterOf(settings, endpoint, context, programs, progress) : undefined;
+  const isLast = cluster
+    ? cluster.status.members.every(({ node_id, role }) => node_id === node.node_id || role === 'learner')
+    : !isNode() && hasJournal(node.data_dir);
+  if (isLast) {
+    await progress.run(planSingleServer(node, settings));
+    return progress.finish(['The service is a single server again. To close it to other hosts, repeat this command.']);
+  }
+  await progress.run(await planDeparture({ node, cluster, settings, endpoint }, context, programs));
+  return progress.finish(['This machine is no longer a node.']);
+}
+
+/** Asks the node about its cluster. Returns undefined if the node has already been removed, or if it is not ready and the undo is forced. */
+async function clusterOf(
+  settings: ServiceSettings,
+  endpoint: Endpoint,
+  { input, env }: Context,
+  programs: Programs,
+  progress: Progress,
+): Promise<Cluster | undefined> {
+  const { unit } = settings;
+  const wasRemoved = async () => (await unit.lastMessage()).includes('was removed from the cluster');
+  if (!(await unit.isActive())) {
+    if (await wasRemoved()) return undefined;
+    if (input.on('dry-run')) throw refusal('Only a running node knows its cluster. First run: systemctl start ippool');
+    // The checks below explain a failure.
+    const { text, run } = unit.launchStep('Start');
+    await progress.run(planOf([{ text, run: () => Promise.allSettled([run()]) }]));
+  }
+  if (await becomesReady(endpoint, programs, START_MS)) {
+    const admin = await Admin.connect(settings, env);
+    return { admin, status: await admin.client.cluster.status() };
+  }
+  if (input.on('force') || (await wasRemoved())) return undefined;
+  throw refusal(
+    `This node is not ready, so it cannot leave its cluster; see journalctl -u ${unit.name}. Start a majority of the nodes, or pass --force to leave without telling them. If they are lost for good, see docs/guides/host-failure.md`,
+  );
+}
+
+function planSingleServer(node: ClusterFile, { unit, users }: ServiceSettings): Plan {
+  const { member } = users;
+  const copy = async () => {
+    await unit.pauseStep().run();
+    try {
+      if (member) await copyToJournal(users, member, timedName('unfinished-undo'));
+    } catch (error) {
+      // The first failure is the one to report.
+      await Promise.allSettled([unit.launchStep('Start').run()]);
+      throw error;
+    }
+    setNode(false);
+  };
+  const steps = [
+    ...(isNode() ? [{ text: `Stop ${unit.name}, and copy the data and its history into a journal`, run: copy }] : []),
+    unit.launchStep('Start'),
+    ...retirementSteps(node, false),
+    ...removeSteps(CLUSTER_PATH),
+  ];
+  return { steps, notes: [`You can close port ${portOf(node.raft_addr)} in your firewall.`] };
+}
+
+interface Departure {
+  readonly node: ClusterFile;
+  readonly cluster: Cluster | undefined;
+  readonly settings: ServiceSettings;
+  readonly endpoint: Endpoint;
+}
+
+async function planDeparture(departure: Departure, { env }: Context, programs: Programs): Promise<Plan> {
+  const { node, cluster, settings, endpoint } = departure;
+  const { unit, users } = settings;
+  const { server, ...record } = readRecord();
+  const urls = cluster ? otherUrls(cluster.status) : [];
+  const [url] = urls;
+  const ca = endpoint.ca();
+  const remaining = url === undefined ? undefined : { url, ca: () => ca };
+  if (cluster && !remaining) throw refusal('No other node answers. Start them first');
+  const login = rootLogin(env);
+  const isLocal = login !== undefined && (await isThisService(login.server, users.port));
+  const isEmpty = record.segments.length === 0;
+  const notes = [
+    ...(cluster
+      ? []
+      : [`If the cluster still lists this node, run on another one: ippool cluster remove-node ${node.node_id}`]),
+    ...(cluster?.status.members.length === 3 ? ['Two nodes remain, which stop if either of them fails.'] : []),
+    `You can close the ports ${users.port} and ${portOf(node.raft_addr)} in your firewall.`,
+    `The former-node folder in ${node.data_dir} has the cluster's data and the key of its CA, and ${BACKUP_FOLDER} has backups. Delete both before you give this machine away.`,
+  ];
+  return joined(
+    await planAgent(urls, users.port, programs),
+    planOf([
+      ...(cluster && remaining ? [removalStep(node, remaining, cluster.admin)] : []),
+      ...(await unit.stopSteps()),
+      ...(remaining && isLocal ? [loginStep(remaining, login.token, env)] : []),
+      ...(await backupRemovalSteps(server?.has_timer === true, programs)),
+      ...journalSteps(node.data_dir),
+      ...settingsSteps(),
+      ...retirementSteps(node, true),
+      ...settings.writeSteps({}, 'Remove the settings of the server'),
+      ...removeSteps(PUBLIC_CA_PATH),
+      ...(isEmpty ? removeSteps(RECORD_PATH) : recordSteps({ ...record, has_service: false }, 'the change')),
+    ]),
+    { steps: removeSteps(CLUSTER_PATH), notes },
+  );
+}
+
+/** Gives this host's agent the URLs of the other nodes, if its settings name this one. */
+async function planAgent(urls: readonly string[], port: number, programs: Programs): Promise<Plan> {
+  const agent = readAgent();
+  const given = agent ? serversOf(agent) : [];
+  const isOwn = await Promise.all(given.map((url) => isThisService(url, port)));
+  if (!agent || !isOwn.includes(true)) return planOf([]);
+  const others = urls.length > 0 ? urls : given.filter((_, index) => !isOwn[index]);
+  if (others.length > 0) return planRedirection(others, programs);
+  const command = `ippool setup ${agent.hypervisor ?? 'libvirt'} --server URL`;
+  return { steps: [], notes: [`Give this host's agent the URL of another node: ${command}`] };
+}
+
+/** Another node removes this one, because a node whose member is gone could not finish the request. */
+function removalStep({ node_id }: ClusterFile, { url, ca }: Endpoint, { secret }: Admin): Step {
+  const fetch = nodeFetch(undefined, { ca: ca() });
+  const client = new Client({ server: url, token: secret, actor: 'root', fetch, timeout: TIMEOUT_MS, strict: true });
+  return { text: `Remove the node ${node_id} from the cluster`, run: () => client.cluster.remove(String(node_id)) };
+}
+
+/** Returns the URL of each other node that answers. A node that listens on every address is reached at the address of its member. */
+function otherUrls({ node_id: own, members, clients }: ClusterStatus): string[] {
+  return clients.flatMap(({ node_id, api_url }) => {
+    const host = parseHostPort(members.find((member) => member.node_id === node_id)?.raft_addr ?? '')?.host;
+    if (node_id === own || host === undefined) return [];
+    const { hostname, port } = new URL(api_url);
+    return ['0.0.0.0', '[::]'].includes(hostname) ? urlOf('https', host, Number(port)) : api_url;
+  });
+}

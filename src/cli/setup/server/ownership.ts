@@ -1,0 +1,15 @@
+import { lchownSync, readdirSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+
+/** Gives the files that root has written in a data folder to the folder's owner. systemd checks only the owner of the folder itself. */
+export function giveToService(folder: string): void {
+  const { uid, gid } = statSync(folder);
+  const give = (parent: string): void => {
+    for (const entry of readdirSync(parent, { withFileTypes: true })) {
+      const path = join(parent, entry.name);
+      lchownSync(path, uid, gid);
+      if (entry.isDirectory()) give(path);
+    }
+  };
+  give(folder);
+}

@@ -1,0 +1,110 @@
+// A service becomes the first node of a cluster, and a single server again. Both hosts have real systemd, the package, and Debian's etcd.
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { sharedPackage } from '../package/shared.ts';
+import { cached } from '../support/programs/cache.ts';
+import { missingProgram } from '../support/programs/tools.ts';
+import { missingRealHost, RealHost } from './host.ts';
+import { complaints, define, failure, lease } from './libvirt.ts';
+
+const FILES = 'cat /etc/default/ippool /etc/ippool/*.json; ls /etc/ippool /var/lib/ippool/';
+const READY = 'curl --fail --cacert /etc/ippool/server-ca.pem https://127.0.0.1:8080/readyz';
+const ALLOCATE = 'ippool allocate --network 10.1.0.0/24 --vm';
+
+/** Joins the wrapped lines of a command's output. */
+const flat = (text: string) => text.replaceAll(/\s+/g, ' ');
+
+const skip = missingRealHost() || missingProgram(() => cached('real-host-etcd'));
+describe('a node of a cluster, set up by ippool setup server', { skip }, () => {
+  let hv1: RealHost;
+  let hv2: RealHost;
+  const network = (number: number) => `ip link add br0 up type bridge; ip link set lan0 master br0 up
+    ip address add 10.1.0.1${number}/24 dev br0`;
+  const allocations = (host: RealHost) => host.run(`ippool audit --action ip_allocated --output json | jq -c '.[] | del(.id)'`);
+
+  before(async () => {
+    const shared = { 'ippool.deb': await sharedPackage(), etcd: cached('real-host-etcd') };
+    hv1 = await RealHost.make(shared, 'hv1');
+    hv2 = await RealHost.make(shared, 'hv2');
+    hv1.connect(hv2);
+    for (const [index, host] of [hv1, hv2].entries())
+      await host.run(`${network(index + 1)}; dpkg --no-triggers --install /srv/ippool.deb`);
+    await hv1.run(`ippool setup libvirt --bridge br0 --range 10.1.0.100-10.1.0.199 --gateway 10.1.0.1 --no-sweep; ippool setup server
+      ${ALLOCATE} gone; ippool release 10.1.0.100`);
+    await define(hv1, 1, 'bridge', 'br0');
+    await hv1.run('virsh start --paused vm1');
+  });
+  after(() => Promise.all([hv1?.stop(), hv2?.stop()]));
+
+  it('changes nothing without etcd, with a wrong address or a busy port, or in a dry run', async () => {
+    const files = await hv1.run(FILES);
+    assert.match(flat(await failure(hv1, 'ippool setup server --cluster')), /apt install etcd-server/);
+    // Debian's package starts an etcd of its own.
+    await hv1.run(
+      'cp /srv/etcd/usr/bin/etcd /usr/bin; systemd-run --unit etcd -p Type=notify etcd --data-dir /var/lib/etcd',
+    );
+    for (const [flags, message] of [
+      ['--cluster --peer-address 10.1.0.12', /must be an address of this machine.* 10\.1\.0\.11/],
+      ['--cluster --peer-address 10.1.0.11:2380', /Port 2380, which etcd needs, belongs to etcd/],
+      ['--peer-address 10.1.0.11', /only for a node/],
+      ['--cluster --undo', /cannot be combined/],
+    ] as const)
+      assert.match(flat(await failure(hv1, `ippool setup server ${flags}`)), message);
+    const plan = flat(await hv1.run('ippool setup server --cluster --dry-run'));
+    assert.match(plan, /as the node hv1.*port 7380.*10\.1\.0\.11:7380.*30 days.*disable --now etcd/);
+    assert.equal(await hv1.run(FILES), files);
+  });
+
+  it('stays a single server if the node does not start', async () => {
+    await hv1.run(`mkdir /run/systemd/system/ippool.service.d
+      printf '[Service]\\nInaccessiblePaths=/usr/bin/etcd\\n' > /run/systemd/system/ippool.service.d/fault.conf; systemctl daemon-reload`);
+    assert.match(flat(await failure(hv1, 'ippool setup server --cluster')), /etcd cannot be run.*repeat the command/);
+    await hv1.run(`${ALLOCATE} meanwhile; rm -r /run/systemd/system/ippool.service.d; systemctl daemon-reload`);
+  });
+
+  it('keeps the data, the history, and the tokens, and hosts see no restore', async () => {
+    const [address, history] = [await lease(hv1, 1, 'br0'), await allocations(hv1)];
+    assert.match(history, /meanwhile[^]*gone/);
+    // With a stopped agent, a restore would block the network.
+    await hv1.run('systemctl stop ippool-agent');
+    console.log(await hv1.run('ippool setup server --cluster'));
+    assert.equal(await allocations(hv1), history);
+    await hv1.run(`${ALLOCATE} first; systemctl start ippool-agent ippool-backup`);
+    assert.match(await hv1.run('ippool cluster status'), /Node hv1: 10\.1\.0\.11:7380 \(LEADER\)/);
+    assert.equal(
+      await hv1.run(
+        'cd /var/lib/ippool; find . -maxdepth 1 -name "journal-*"; ls before-cluster-*/journal-* > /dev/null',
+      ),
+      '',
+    );
+    assert.equal(await lease(hv1, 1, 'br0'), address);
+    await define(hv1, 2, 'bridge', 'br0');
+    await hv1.run('virsh start --paused vm2');
+    assert.equal(await complaints(hv1), '');
+    assert.match(await hv1.run('ippool setup server --cluster'), /^Nothing to do/);
+    assert.match(
+      flat(await failure(hv1, 'ippool setup server --cluster --peer-address 10.1.0.11:7000')),
+      /cannot change/,
+    );
+  });
+
+  it('lets only members into etcd, and adds a new address to the certificate without a restart', async () => {
+    const members = 'curl --fail --cacert /etc/ippool/server-ca.pem';
+    await failure(hv1, `${members} https://10.1.0.11:7380/members`);
+    await failure(hv1, `${members} https://127.0.0.1:8380/version`);
+    await hv1.run('ip address add 10.9.0.1/32 dev br0');
+    await hv1.until(`${members} --cert /var/lib/ippool/member.pem https://10.9.0.1:7380/members`);
+    await hv1.run('ip address delete 10.9.0.1/32 dev br0');
+  });
+
+  it('becomes a single server with its data when the last node is undone', async () => {
+    const history = await allocations(hv1);
+    console.log(await hv1.run('ippool setup server --undo'));
+    assert.equal(await allocations(hv1), history);
+    assert.doesNotMatch(await hv1.run(FILES), /IPAM_|cluster\.json|^etcd$|member\.pem/m);
+    await define(hv1, 3, 'bridge', 'br0');
+    await hv1.run('virsh start --paused vm3');
+    assert.match(await hv1.run('ippool setup server'), /^Nothing to do/);
+    assert.equal(await complaints(hv1), '');
+  });
+});
