@@ -36,10 +36,11 @@ const REMOVED = /^server error: the member has been permanently removed/;
  * A shell script that runs etcd and watches a pipe from ippool. A line on the pipe stops etcd with SIGTERM. The end of the pipe, which
  * occurs however ippool exits, kills etcd. So even after kill -9 of ippool, no etcd is left holding the data and the ports.
  * prctl(PR_SET_PDEATHSIG) would do the same, but Node cannot call it, and setpriv exists only in util-linux. With a PID file, the member
- * would keep running until the next start of ippool.
+ * would keep running until the next start of ippool. NOTIFY_SOCKET is unset, or etcd would tell systemd that ippool is ready.
  */
 const WATCHED = `
 exec 3<&0 </dev/null
+unset NOTIFY_SOCKET
 "$@" 3<&- &
 etcd=$!
 { read -r _ <&3 && kill -TERM "$etcd"; read -r _ <&3; kill -KILL "$etcd"; } 2>/dev/null &
