@@ -32,6 +32,21 @@ export function dnsName(text = ''): string | undefined {
   return isHostName(name) ? name : undefined;
 }
 
+/** Whether two names differ at most in case, or in that one lacks the domain. Names in different domains are different hosts. */
+export function isSameHost(one: string, other: string): boolean {
+  const [a = '', b = ''] = [one, other].map((name) => name.toLowerCase().replace(/\.$/, ''));
+  const labelOf = (name: string) => name.replace(/\..*/s, '');
+  return a === b || labelOf(a) === b || a === labelOf(b);
+}
+
+/** Returns the known host that a name stands for, or undefined if there is none or more than one. */
+export function hostMeantBy(name: string, known: readonly string[]): string | undefined {
+  if (known.includes(name)) return name;
+  const inOtherCase = known.filter((host) => host.toLowerCase() === name.toLowerCase());
+  const [only, another] = inOtherCase.length > 0 ? inOtherCase : known.filter((host) => isSameHost(host, name));
+  return another === undefined ? only : undefined;
+}
+
 /** Whether `name` equals `domain` or lies below it. Both must be normalized by {@link dnsName}. */
 export function isInDomain(name: string, domain: string): boolean {
   return `.${name}`.endsWith(`.${domain}`);

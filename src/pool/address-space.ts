@@ -145,6 +145,11 @@ export class AddressSpace {
     return this.#records.tally.of(fact, name);
   }
 
+  /** The hosts that allocations are assigned to. */
+  get hostNames(): Iterable<string> {
+    return this.#records.tally.namesOf('host');
+  }
+
   /** How much is allocated in the networks of a VRF. */
   amountIn(vrf: string): Readonly<Amount> {
     return this.#records.tally.inVrf(vrf);

@@ -319,7 +319,15 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     drifting.drifts,
   );
   const advising = { occupancy, realized: table.realizations.all };
-  const healthChecks = new Checks({ ...advising, transactions, visibility, tenants: tokens.tenants, settings, random });
+  const healthChecks = new Checks({
+    ...advising,
+    hosts,
+    transactions,
+    visibility,
+    tenants: tokens.tenants,
+    settings,
+    random,
+  });
   const providerEnds = (provider: string | undefined) => endsKeptBy(observed, provider);
   const executing = executionUseCases({ ...shared, ...discovering, ...proposing, ...realizing, clock });
   const { finder, realms, ...vms } = vmUseCases({ ...renumbering, listing, counters, agents, history: store.history });

@@ -1,7 +1,7 @@
 /*
  * The health checks. Each rule looks at the pool and returns `Finding`s, which describe a problem and a command that helps.
  * service/reports/checks.ts runs the rules. networks.ts, containers.ts, fill.ts, overlaps.ts, and former-addresses.ts check networks and
- * containers; allocations.ts and names.ts check allocations. Reading every allocation is slow, so survey.ts caches counts and name hashes,
+ * containers; allocations.ts, names.ts, and unknown-hosts.ts check allocations. Reading every allocation is slow, so survey.ts caches counts and name hashes,
  * and rereads only the parts of a network that have changed. switches.ts turns rules on and off.
  */
 
@@ -21,6 +21,7 @@ export const RULE_SEVERITIES = {
   undersized: 'warning',
   long_drain: 'warning',
   former_address: 'warning',
+  unknown_host: 'warning',
   guest_settings: 'info',
   overlap: 'info',
   fragmentation: 'info',

@@ -34,6 +34,10 @@ export class Tally {
     return amount;
   }
 
+  namesOf(fact: TallyFact): Iterable<string> {
+    return this.#amounts[fact].keys();
+  }
+
   of(fact: TallyFact, name: string): Readonly<Amount> {
     return this.#amounts[fact].get(name) ?? NOTHING;
   }

@@ -11,6 +11,7 @@ import { checkBlock } from '../../plan/check/networks.ts';
 import { byAddress, checkOverlaps } from '../../plan/check/overlaps.ts';
 import { type Part, Surveys } from '../../plan/check/survey.ts';
 import { RuleSwitches } from '../../plan/check/switches.ts';
+import { type Agents, checkHosts } from '../../plan/check/unknown-hosts.ts';
 import type { Surroundings } from '../../plan/surroundings.ts';
 import type { Network } from '../../pool/network.ts';
 import { occupiedIn } from '../../pool/strangers.ts';
@@ -19,7 +20,7 @@ import type { Block } from '../../pool/tree/tree.ts';
 import { GLANCE, TimeSlicer } from '../../time-slicer.ts';
 import { findFree } from '../networks/free-space.ts';
 import type { Occupancy } from '../core/occupied.ts';
-import type { Scope } from '../core/scope.ts';
+import { isLimited, type Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
 import { checkGuestSettings } from './guest-check.ts';
@@ -36,6 +37,7 @@ export interface ChecksOptions {
   readonly visibility: Visibility;
   readonly tenants: TenantTable;
   readonly occupancy: Occupancy;
+  readonly hosts: Agents;
   /** The realized networks, by ID. They must keep the CIDR of their subnet. */
   readonly realized: ReadonlyMap<string, unknown>;
   readonly settings?: CheckSettings | undefined;
@@ -125,9 +127,20 @@ export class Checks {
     }
     const view = JSON.stringify([scope.tenant, [...(scope.networks ?? [])], network, vrf]);
     await this.#checkAllocations(networks, view, found, byId, slicer);
+    if (this.#hasUnknownHosts(scope)) {
+      for (const finding of await slicer.run(checkHosts(networks, this.#options.hosts)))
+        found.add([finding], undefined);
+    }
     let allocations = 0;
     await slicer.each(counts, (count) => (allocations += count));
     return { findings: found.sorted(), counts: found.counts, networks: networks.length, allocations };
+  }
+
+  /** Whether the allocations are worth reading for hosts without an agent. A limited token must not learn which hosts have one. */
+  #hasUnknownHosts(scope: Scope): boolean {
+    const { transactions, hosts } = this.#options;
+    if (hosts.all.size === 0 || isLimited(scope)) return false;
+    return [...transactions.local().hostNames].some((name) => !hosts.all.has(name));
   }
 
   /** Whether a VM has an address within a tenant. The same ID in another tenant is a different VM. */

@@ -9,6 +9,7 @@ const TITLES: ReadonlyMap<string, string> = new Map([
   ['undersized', 'Networks that are nearly full'],
   ['long_drain', 'Networks that have been draining for long'],
   ['former_address', 'Former addresses of VMs that are gone'],
+  ['unknown_host', 'Hypervisors without an agent'],
   ['guest_settings', 'Settings that do not reach guests'],
   ['overlap', 'Networks that overlap across VRFs'],
   ['fragmentation', 'Containers with scattered free space'],

@@ -78,6 +78,10 @@ const CAUSES: Readonly<Record<(typeof RULE_NAMES)[number], (site: Site) => Promi
     await replaceAddress(site);
     await site.remove('/vms/moved');
   },
+  unknown_host: async ({ api, give }) => {
+    assert.ok((await api.put('/api/v1/hosts/kvm1').send({ bindings: [] })).ok);
+    await give({ network: 'default', vm_id: 'stray', host: 'KVM1' });
+  },
   old_reservation: ({ post }) =>
     post('/networks/default/reservations', { range: '172.16.0.9', vm_id: 'late', reason: 'soon' }),
 };
