@@ -21,13 +21,21 @@ export const TIERS = ['dev', 'stg', 'sbx', 'prd'] as const;
 
 /** The fields by name. The name is also used for the CLI flag and the CSV column. */
 export const METADATA_FIELDS = {
-  role: { kind: 'text', rule: 'the role of the addresses, such as vms', help: 'Role, such as vms or management' },
+  role: {
+    kind: 'text',
+    rule: 'the role of the addresses in at most 64 characters, such as vms',
+    help: 'Role, such as vms or management',
+  },
   purpose: {
     kind: 'text',
-    rule: 'the reason for the network or allocation, such as customer 4711',
+    rule: 'the reason for the network or allocation in at most 64 characters, such as customer 4711',
     help: 'Purpose, such as customer 4711',
   },
-  environment: { kind: 'text', rule: 'an environment such as production', help: 'Environment, such as production' },
+  environment: {
+    kind: 'text',
+    rule: 'an environment of at most 64 characters, such as production',
+    help: 'Environment, such as production',
+  },
   tier: { kind: 'text', rule: `one of ${TIERS.join(', ')}`, choices: TIERS, help: `Tier: ${TIERS.join(', ')}` },
   region: {
     kind: 'text',
