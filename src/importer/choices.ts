@@ -1,8 +1,9 @@
 import { PoolError } from '../errors.ts';
-import type { ColumnChoice } from '../input/columns.ts';
+import type { Column, ColumnChoice } from '../input/columns.ts';
 import type { DateStyle } from '../input/date.ts';
 import { parseCidr } from '../net/cidr.ts';
 import { isVrfName, VRF_RULE } from '../net/vrf.ts';
+import { shellQuoted } from '../shell-quote.ts';
 
 // The user's choices where a file is ambiguous. Messages refer to each choice by its flag of `ippool import`.
 
@@ -39,6 +40,11 @@ export function validated(choices: ReadChoices): ReadChoices {
 /** Whether any choice is about the columns, sheets, or VRFs of a table. */
 export function isMapped({ columns, vrfs, sheets }: ReadChoices): boolean {
   return columns.length > 0 || vrfs.size > 0 || sheets.length > 0;
+}
+
+/** The flag that gives a column a meaning, for messages. */
+export function mapFlag({ heading, index }: Column, field: string): string {
+  return `--map ${shellQuoted(`${heading || `#${index + 1}`}=${field}`)}`;
 }
 
 export function choiceError(flag: string, rule: string): PoolError {

@@ -1,5 +1,6 @@
 import { addressesIn, saysNoAddress } from '../input/address-list.ts';
-import type { Column } from '../input/columns.ts';
+import { type Column, keyOf } from '../input/columns.ts';
+import { isPlaceholder } from '../input/placeholder.ts';
 import type { Row } from '../input/table.ts';
 
 /** A column, with what its heading and its first values reveal. */
@@ -10,9 +11,22 @@ export interface Evidence extends Column {
   readonly values: readonly string[];
 }
 
+/** One interpretation of a table: the field of each of some columns. */
+export type Reading = readonly (readonly [column: Column, field: string])[];
+
+/** The answer to one question about a table. */
+export interface Verdict {
+  /** No reading means that the headings stand, and several mean that the user must choose. */
+  readonly readings: readonly Reading[];
+  readonly warning?: string | undefined;
+}
+
+export const AS_HEADINGS_SAY: Verdict = { readings: [] };
+
 export function evidenceOf(column: Column, sample: readonly Row[]): Evidence {
   const cells = sample.map((row) => row.cells[column.index] ?? '');
-  return { ...column, words: wordsOf(column.heading), values: cells.map((cell) => (saysNoAddress(cell) ? '' : cell)) };
+  const values = cells.map((cell) => (saysNoAddress(cell) || isPlaceholder(cell) ? '' : cell));
+  return { ...column, words: wordsOf(column.heading), values };
 }
 
 /** A heading as lowercase words: `Guest.IPAddress` is `guest ip address`. */
@@ -26,7 +40,33 @@ export function wordsOf(heading: string): string {
 
 /** Whether the words of a heading announce addresses, as in `Primary IP` or `IP 1`. */
 export function namesAddresses(words: string): boolean {
-  return /\b(?:ips?|ipv[46]|(?:ip)?add?r(?:ess(?:es?|en)?)?)\b/.test(words) && !/\b(?:mac|e?mail)\b/.test(words);
+  return (
+    /\b(?:ips?|ipv[46]|(?:ip)?add?r(?:ess(?:es?|en)?)?|ansible (?:ssh )?host)\b/.test(words) &&
+    !/\b(?:mac|e?mail)\b/.test(words)
+  );
+}
+
+export function withField(columns: readonly Evidence[], ...fields: string[]): Evidence | undefined {
+  return columns.find(({ field = '' }) => fields.includes(field));
+}
+
+/** The columns that have no meaning yet. */
+export function unreadOf(columns: readonly Evidence[]): Evidence[] {
+  return columns.filter(({ field, isChosen, isJudged }) => field === undefined && !isChosen && !isJudged);
+}
+
+/** The unread columns that have values and one of these headings, in the order of the headings. */
+export function unreadUnder(columns: readonly Evidence[], headings: readonly string[]): Evidence[] {
+  const unread = unreadOf(columns).filter((column) => !isEmpty(column));
+  return headings.map(keyOf).flatMap((key) => unread.filter(({ heading }) => keyOf(heading) === key));
+}
+
+/** Narrows columns by each test in turn, and skips a test that no column passes. */
+export function preferring(
+  columns: readonly Evidence[],
+  ...tests: readonly ((column: Evidence) => boolean)[]
+): readonly Evidence[] {
+  return tests.reduce((left, test) => (left.some(test) ? left.filter(test) : left), columns);
 }
 
 export function isEmpty({ values }: Evidence): boolean {

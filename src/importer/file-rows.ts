@@ -36,6 +36,10 @@ export class FileRows {
   readonly changed: RowNote[] = [];
   /** Rows that cannot be turned into a request. */
   readonly invalid: RefusedRow[] = [];
+  /** The rows that safeguards.ts has refused. They stop the import of any file. */
+  readonly unsafe: RefusedRow[] = [];
+  /** Whether ippool has written the file. */
+  isExport = false;
   /** Whether the file comes from another program, whose rows need not follow ippool's rules. */
   isForeign = false;
   /** Fields that come from columns whose meaning is a guess. */
@@ -61,6 +65,10 @@ export class FileRows {
   readonly withoutHostname = new Set<number>();
   /** The lines of a sheet that name a hypervisor. */
   readonly withHypervisor = new Set<number>();
+  /** The lines that name a hypervisor, and whose VM may be the namesake of another. */
+  readonly withGuessedVm = new Set<number>();
+  /** The hypervisor and the UUID of each VM, with its first line. */
+  readonly identities = new Map<string, { line: number; host: string | undefined; uuid: string | undefined }>();
   /** Whether a table has the names of VMs, as opposed to IDs that were chosen for ippool. */
   hasVmNames = false;
   /** The VM names that are not valid IDs. */
@@ -89,6 +97,10 @@ export class FileRows {
       this[list].add(line, row.item);
       for (const reason of row.changes) this.changed.push({ list, line, reason });
     }
+  }
+
+  refuse(line: number, field: string, reason: string): void {
+    this.unsafe.push({ list: 'allocations', line, reason, field, code: 'invalid_request' });
   }
 
   /** Keeps the second address of a row for {@link appendSeconds}. The row's other notes were already recorded with its first address. */

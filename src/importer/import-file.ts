@@ -4,9 +4,9 @@
  * out those that need not stop the import (row-check.ts). `importRows` then sends them in batches (batches.ts). An export is split by
  * parts.ts instead, and is checked and sent by import-run.ts.
  *
- * Most of the code interprets tables, starting in table-rows.ts: vocabulary.ts lists the known headings, inferred-columns.ts and
- * judged-columns.ts infer the meaning of other columns from their values, layout.ts combines both into a `Layout`, and address-rows.ts
- * and network-rows.ts convert each row. Totals and notes are reported through totals.ts and outcome.ts.
+ * Most of the code interprets tables, starting in table-rows.ts: vocabulary.ts lists the known headings, inferred-columns.ts
+ * chooses among the columns that fit a field, layout.ts combines both into a `Layout`, and address-rows.ts and network-rows.ts convert
+ * each row. safeguards.ts limits the harm of a wrong choice. Totals and notes are reported through totals.ts and outcome.ts.
  */
 
 import { countLines } from '../input/csv.ts';

@@ -2,8 +2,10 @@ import type { Warn } from '../input/decode.ts';
 import type { Progress } from './progress.ts';
 import { type Batch, batchesOf, batchesOfGroups, partOfBatch } from './batches.ts';
 import type { FileRows } from './file-rows.ts';
+import { noteFormerAddresses } from './former-addresses.ts';
 import { type ImportClient, runImport } from './import-run.ts';
 import { describeStop } from './outcome.ts';
+import { matchHosts } from './known-hosts.ts';
 import { KnownNetworks } from './known-networks.ts';
 import { rivalsOf } from './rivals.ts';
 import { checkBatch } from './row-check.ts';
@@ -28,6 +30,7 @@ export async function checkRows(rows: FileRows, options: RowImportOptions): Prom
   await networks.preferKnown();
   await deriveVmIds(rows, client);
   await completeVms(rows, client);
+  await matchHosts(rows, client, warn);
   await networks.checkGateways(warn);
   await networks.checkBareRanges(warn);
   const expendable = isStrict ? new Set<string>() : rows.guessed;
@@ -41,6 +44,7 @@ export async function checkRows(rows: FileRows, options: RowImportOptions): Prom
     nicOf: nicNamer(rows),
   };
   const totals = new Totals();
+  for (const row of rows.unsafe) totals.refused.push(row);
   for (const row of rows.invalid) {
     if (check.isLenient) rows.leftOut.push({ list: row.list, line: row.line, reason: row.reason });
     else totals.refused.push(row);
@@ -64,6 +68,7 @@ export async function checkRows(rows: FileRows, options: RowImportOptions): Prom
     progress.stop();
   }
   await networks.suggestMissing();
+  if (totals.refused.length === 0) await noteFormerAddresses(rows, client);
   return totals;
 }
 

@@ -3,7 +3,7 @@ import type { ImportPart } from './parts.ts';
 import { Totals } from './totals.ts';
 
 /** The calls that an import makes. */
-export type ImportClient = Pick<Client, 'import' | 'health' | 'networks' | 'allocations'>;
+export type ImportClient = Pick<Client, 'import' | 'health' | 'networks' | 'allocations' | 'hosts'>;
 
 export interface ImportRunOptions {
   readonly client: ImportClient;

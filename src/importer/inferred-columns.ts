@@ -12,12 +12,16 @@ import { fileError, quoted } from '../input/file-error.ts';
 import { hasAddress, networkIn, onOneLine, rangeIn } from '../input/spelling.ts';
 import type { Row } from '../input/table.ts';
 import { formatCidr, lastAddress } from '../net/cidr.ts';
+import { judgeAddresses } from './address-columns.ts';
 import { cidrOf, rangeTextOf } from './cells.ts';
-import { namesAddresses, wordsOf } from './column-evidence.ts';
-import { judgeColumns } from './judged-columns.ts';
+import { evidenceOf, namesAddresses, type Reading, type Verdict, wordsOf } from './column-evidence.ts';
+import { judgeNames, judgeVmColumn } from './name-columns.ts';
+import { hasOwnAddress, type ListedNetwork, networkOfRow } from './safeguards.ts';
+import { kindOf } from './table-kind.ts';
 import { ADDRESS_FIELDS, NETWORK_FIELDS, RANGE_HEADINGS } from './vocabulary.ts';
 
-// Some headings have more than one meaning. The first rows below them decide.
+// Headings choose, and values check. table-kind.ts decides what a table lists, and name-columns.ts and address-columns.ts then choose
+// its columns. The first rows may settle a choice between two headings that fit. Otherwise they only cause a warning or a question.
 
 /** The number of rows that are examined. */
 export const SAMPLE_ROWS = 100;
@@ -42,36 +46,61 @@ export type DescribeReading = (choices: readonly ColumnChoice[]) => string;
 
 const asPairs: DescribeReading = (choices) => choices.map(({ column, field }) => `${column}=${field}`).join(', ');
 
-/**
- * Infers the meanings of columns from their content, and returns them as if the user had chosen them.
- *
- * @throws PoolError `import_refused` if several readings are plausible
- */
-export function inferColumns(
-  beginning: Beginning,
-  isInUse: IsInUse,
-  choices: readonly ColumnChoice[],
-  file: string,
-  describe: DescribeReading = asPairs,
-): ColumnChoice[] {
+export interface InferOptions {
+  readonly file: string;
+  readonly choices: readonly ColumnChoice[];
+  readonly isInUse: IsInUse;
+  readonly networks: readonly ListedNetwork[];
+  readonly describeReading?: DescribeReading | undefined;
+}
+
+export interface Inferred {
+  /** The inferred meanings, as if the user had chosen them. */
+  readonly choices: readonly ColumnChoice[];
+  readonly warnings: readonly string[];
+  /** The index of the column that names hypervisors, even if it is not imported. */
+  readonly hypervisor?: number | undefined;
+}
+
+/** @throws PoolError `import_refused` if several readings are plausible */
+export function inferColumns(beginning: Beginning, options: InferOptions): Inferred {
   const { header, sample } = beginning;
-  const columns = matchColumns(header, ADDRESS_FIELDS, choices, file).map((column) => ({
-    ...column,
-    isChosen: choices.some((choice) => isChoiceOf(choice, column.heading, column.index)),
-  }));
-  const { certain, alternatives } = judgeColumns(columns, sample);
-  const readings = alternatives
-    .slice(0, MAX_READINGS)
-    .map((reading) => describe(reading.map(([{ index }, field]) => ({ column: columnNameOf(header, index), field }))));
-  if (readings.length > 0) throw ambiguityError(beginning, readings, file);
-  if (!columns.some(({ field }) => field === 'ip') && !certain.some(([, field]) => field === 'ip'))
-    refuseLostLists(columns, sample, file);
-  const judged = certain.map(([{ index }, field]): ColumnChoice => ({
-    column: `#${index + 1}`,
-    field,
-    isJudged: true,
-  }));
-  return [...judged, ...inferFurther(beginning, isInUse, [...choices, ...judged], file)];
+  const { file, choices, isInUse, networks, describeReading = asPairs } = options;
+  const columnsWith = (judged: readonly ColumnChoice[]) =>
+    matchColumns(header, ADDRESS_FIELDS, [...choices, ...judged], file).map((column) => {
+      const field = choices.find((choice) => isChoiceOf(choice, column.heading, column.index))?.field;
+      return evidenceOf({ ...column, field: field ?? column.field, isChosen: field !== undefined }, sample);
+    });
+  const flags = judgeVmColumn(columnsWith([]), sample);
+  const columns = columnsWith(settledBy([flags]));
+  const kind = kindOf(columns);
+  if (kind === 'networks') return { choices: [], warnings: [] };
+
+  const reader = new ColumnReader(columns);
+  const names = judgeNames(columns, kind);
+  const isOwn = (cell: string, at: number) =>
+    hasOwnAddress(cell, sample[at] && networkOfRow(reader.read(sample[at])), networks);
+  const verdicts = [flags, ...names.verdicts, ...judgeAddresses({ ...names, columns, kind, hasOwnAddress: isOwn })];
+  const [open, ...others] = verdicts.map(({ readings }) => readings).filter((readings) => readings.length > 1);
+  if (open) {
+    const all = others.reduce((some, more) => some.flatMap((one) => more.map((other) => [...one, ...other])), open);
+    const describe = (reading: Reading) =>
+      describeReading(reading.map(([{ index }, field]) => ({ column: columnNameOf(header, index), field })));
+    throw ambiguityError(beginning, all.slice(0, MAX_READINGS).map(describe), file);
+  }
+  const judged = settledBy(verdicts);
+  if (![...columns, ...judged].some(({ field }) => field === 'ip')) refuseLostLists(columns, sample, file);
+  return {
+    choices: [...judged, ...inferFurther(beginning, isInUse, [...choices, ...judged], file)],
+    warnings: verdicts.flatMap(({ warning }) => warning ?? []),
+    hypervisor: names.hypervisor?.index,
+  };
+}
+
+function settledBy(verdicts: readonly Verdict[]): ColumnChoice[] {
+  return verdicts
+    .flatMap(({ readings: [reading = []] }) => reading)
+    .map(([{ index }, field]) => ({ column: `#${index + 1}`, field, isJudged: true }));
 }
 
 /** Refuses a file in which PowerShell's Export-Csv has written the type of a list instead of its addresses. */

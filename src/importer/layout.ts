@@ -21,6 +21,8 @@ import { ADDRESS_FIELDS, FOREIGN_FIELDS, HYPERVISOR_HEADINGS, NETWORK_FIELDS } f
 export interface Layout extends Dialect {
   readonly list: 'networks' | 'allocations';
   readonly columns: readonly Column[];
+  /** Whether ippool has written the table, so that nothing needs to be guessed. */
+  readonly isExport: boolean;
 }
 
 /** What the rows are for: `import` also reads networks, and `allocate --from` reads only requests. */
@@ -38,7 +40,9 @@ export const FIELDS: readonly string[] = Object.keys({
 
 const REQUIRED: readonly string[] = ['ip', 'prefix', 'network', 'network_id', 'cidr', 'subnet', 'vm_id'];
 /** The fields that only allocations have, and networks do not. */
-const OF_ALLOCATIONS: readonly string[] = ['ip', 'vm_id', 'nic', 'hostname', 'mac', 'count', 'ttl', 'expires_at'];
+const OF_ALLOCATIONS: readonly string[] = ['ip', 'vm_id', 'hostname', 'mac', 'count', 'ttl', 'expires_at'];
+/** The fields that only describe a row. */
+const REMARKS: readonly string[] = ['description', 'role', 'purpose', 'environment', 'tags'];
 const IP_HEADINGS: ReadonlySet<string> = new Set(['ip', ...(ADDRESS_FIELDS.ip ?? [])].map(keyOf));
 
 export function counterOf(choices: readonly ColumnChoice[]): HeadingCounter {
@@ -102,7 +106,7 @@ export function layoutOf(header: Row, choices: readonly ColumnChoice[], purpose:
     };
     const columns = matchColumns(header, vocabulary, choices, file);
     if (!isForeign && !isPlan) refuseTypos(columns, Object.keys(NETWORK_FIELDS), 'network row', file);
-    return { list: 'networks', isForeign, isNetBox: isForeign && hasField('prefix'), columns };
+    return { list: 'networks', isForeign, isNetBox: isForeign && hasField('prefix'), isExport: false, columns };
   }
 
   const isNetBox =
@@ -121,12 +125,18 @@ export function layoutOf(header: Row, choices: readonly ColumnChoice[], purpose:
     ...labelFieldsOf(choices),
   };
   const columns = matchColumns(header, vocabulary, choices, file);
-  // A row with an address needs no VM. In an inventory, headings such as `NICs` and `Network 1` are not misspellings either.
+  // A row with an address needs no VM. In an inventory, headings such as `Roles` and `Network 1` are not misspellings either, so only a
+  // field that changes which addresses are in use is worth stopping for.
   const isInventory = !header.cells.includes('ip') && !header.cells.includes('vm_id');
-  const dispensable = ['vm_id', ...(isInventory ? ['nic', 'network', 'network_id'] : [])];
-  const known = Object.keys(ADDRESS_FIELDS).filter((name) => !hasField('ip') || !dispensable.includes(name));
+  const isNeeded = (name: string) => (isInventory ? ['vrf', 'end_ip', 'count'].includes(name) : name !== 'vm_id');
+  const known = Object.keys(ADDRESS_FIELDS).filter((name) => !hasField('ip') || isNeeded(name));
   if (!isForeign) refuseTypos(columns, known, 'allocation row', file);
-  return { list: 'allocations', isForeign, isNetBox, columns };
+  return { list: 'allocations', isForeign, isNetBox, isExport: isExportHeader(header), columns };
+}
+
+/** Whether a header is that of `ippool export --format csv`, in any release. */
+export function isExportHeader({ cells }: Row): boolean {
+  return ['ip', 'vm_id', 'allocated_at'].every((heading) => cells.includes(heading));
 }
 
 /** Whether the column of VMs has their names. Under the heading `vm_id`, and in NetBox, a missing host name is intended. */
@@ -143,12 +153,13 @@ export function possibleOwnerOf({ list, columns }: Layout): string | undefined {
 }
 
 /**
- * Returns the fields of columns whose meaning is only a guess, such as `Interface` for `nic`. An invalid value in such a field does not
- * stop the import. `vm_id` is never included, because it names the owner.
+ * Returns the fields in which an invalid value does not stop the import: remarks, and columns whose meaning is only a guess, such as
+ * `Interface` for `nic`. `vm_id` is never included, because it names the owner.
  */
 export function guessedFieldsOf({ columns }: Layout): string[] {
   return columns.flatMap(({ heading, field, isChosen }) => {
     if (field === undefined || field === 'vm_id' || isChosen) return [];
+    if (REMARKS.includes(field)) return field;
     if (field === 'host' && !columns.some((each) => each.field === 'hostname')) return field;
     return [keyOf(field), 'macaddress'].includes(keyOf(heading)) ? [] : field;
   });

@@ -101,7 +101,7 @@ export function joinRvTools(tables: readonly Table[]): readonly Table[] {
 function rowsByVm(table: Table | undefined, hasIds: boolean): Map<string, Row[]> {
   const byVm = new Map<string, Row[]>();
   if (!table) return byVm;
-  const [nameAt, dnsNameAt] = [indexOf(table, HEADINGS.vm_id), indexOf(table, HEADINGS.hostname)];
+  const nameAt = indexOf(table, HEADINGS.vm_id);
   const [idOf, stateOf] = [readerOf(table, hasIds ? ['vmid'] : []), readerOf(table, ['powerstate'])];
   const rankOf = (row: Row) => Number(stateOf(row) !== 'poweredOn');
   const rows = [...table.rows].sort((a, b) => rankOf(a) - rankOf(b));
@@ -112,7 +112,6 @@ function rowsByVm(table: Table | undefined, hasIds: boolean): Map<string, Row[]>
   for (const row of rows) {
     const cells = [...row.cells];
     if (shared.has(cells[nameAt])) cells[nameAt] = `${cells[nameAt] ?? ''} (${idOf(row)})`;
-    if (/^localhost(?:\.|$)/.test(cells[dnsNameAt] ?? '')) cells[dnsNameAt] = '';
     const name = cells[nameAt] ?? '';
     const own = byVm.get(name) ?? [];
     own.push({ ...row, cells });

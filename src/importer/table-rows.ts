@@ -1,17 +1,16 @@
 import { VM_ID } from '../api/vm-id.ts';
 import { saysNoAddress } from '../input/address-list.ts';
-import { type Column, ColumnReader, type Fields, IGNORE, keyOf } from '../input/columns.ts';
+import { type Column, ColumnReader, type Fields, keyOf } from '../input/columns.ts';
 import { fileError, quoted } from '../input/file-error.ts';
 import { hasAddress, networkIn } from '../input/spelling.ts';
 import type { HeadingCounter, Row, Table } from '../input/table.ts';
 import type { Warn } from '../input/decode.ts';
-import { shellQuoted } from '../shell-quote.ts';
 import type { Progress } from './progress.ts';
 import { AddressRows } from './address-rows.ts';
 import { rangeTextOf, saysInUse, valuesOf } from './cells.ts';
 import { type Converted, FileRows } from './file-rows.ts';
 import { VrfNames } from './foreign-names.ts';
-import { type Beginning, type DescribeReading, inferColumns, SAMPLE_ROWS } from './inferred-columns.ts';
+import { type Beginning, type DescribeReading, inferColumns, type Inferred, SAMPLE_ROWS } from './inferred-columns.ts';
 import { ANY_LABEL, labelKeyOf, withLabels } from './label-columns.ts';
 import {
   counterOf,
@@ -20,14 +19,16 @@ import {
   hasPlaces,
   hasVmNames,
   isAddressHeader,
+  isExportHeader,
   type Layout,
   layoutOf,
   possibleOwnerOf,
   type Purpose,
 } from './layout.ts';
 import { convertNetworks } from './network-rows.ts';
-import type { ReadChoices } from './choices.ts';
+import { mapFlag, type ReadChoices } from './choices.ts';
 import { conflictingLinesOf, isRvTools, rvToolsColumns } from './rvtools.ts';
+import { type ListedNetwork, Safeguards } from './safeguards.ts';
 import { splitByAddress } from './split-row.ts';
 import { checkChoices, headingsOf, nameOf, warnOfUnused } from './tables.ts';
 import { type TitledNetwork, titledNetworkOf } from './titled-network.ts';
@@ -43,6 +44,8 @@ export interface ReadOptions {
   /** Starts to show the progress through a number of lines. */
   readonly progress?: (lines: number) => Promise<Progress>;
   readonly describeReading?: DescribeReading;
+  /** Lists the networks of the service. It is called only if they decide how a table is read. */
+  readonly listNetworks?: () => Promise<readonly ListedNetwork[]>;
   /** Called with all tables of the file, before any is interpreted. */
   readonly onTables?: (tables: readonly Table[]) => void;
   /** Called with the interpretation of each header. */
@@ -75,7 +78,8 @@ export async function rowsOfTables(
       for (const part of partsOf(table, count)) {
         if ('sample' in part) {
           const titled = sections.length === 0 ? titledNetworkOf(table) : sections.at(-1)?.titled();
-          const section = startSection({ table, ...part, titled, offset, rows, vrfs }, options);
+          const networks = needsNetworks(part) ? ((await options.listNetworks?.()) ?? []) : [];
+          const section = startSection({ table, ...part, titled, networks, offset, rows, vrfs }, options);
           if (section) sections.push(section);
           else if (known.length > 1) warn(`Ignored ${nameOf(table, file)}: it has no column of addresses or networks`);
         } else sections.at(-1)?.add(part);
@@ -91,6 +95,17 @@ export async function rowsOfTables(
   if (!hasSections) throw noColumnError(tables, file);
   rows.appendSeconds();
   return rows;
+}
+
+/** Whether rows name their networks, and have addresses under an unknown heading. */
+function needsNetworks({ header, sample }: Beginning): boolean {
+  const keys = header.cells.map(keyOf);
+  const isNetwork = (key: string) => /^(?:network|networkid|cidr|subnet)$/.test(key);
+  const hasAddresses = (key: string, index: number) =>
+    !isNetwork(key) &&
+    !/^(?:end)?ip$|^gateway$/.test(key) &&
+    sample.some(({ cells }) => hasAddress(cells[index] ?? ''));
+  return keys.some(isNetwork) && keys.some(hasAddresses);
 }
 
 function noColumnError([first]: readonly Table[], file: string): Error {
@@ -126,6 +141,7 @@ interface Reading extends Beginning {
   readonly table: Table;
   /** The network of the last title or heading. */
   readonly titled: TitledNetwork | undefined;
+  readonly networks: readonly ListedNetwork[];
   /** The number of lines in earlier tables. */
   readonly offset: number;
   readonly rows: FileRows;
@@ -142,7 +158,7 @@ interface Section {
 
 /** Returns undefined for a sheet without addresses and networks. */
 function startSection(
-  { table, header, sample, titled, offset, rows, vrfs }: Reading,
+  { table, header, sample, titled, networks: known, offset, rows, vrfs }: Reading,
   options: ReadOptions,
 ): Section | undefined {
   const { purpose, choices, warn } = options;
@@ -152,17 +168,20 @@ function startSection(
   const isImport = purpose === 'import';
   const preset = isImport && isRvTools(table) ? rvToolsColumns(table, choices.columns) : undefined;
   if (preset) for (const line of conflictingLinesOf(table)) rows.conflicting.add(offset + line);
-  const inferred =
-    preset ??
-    (isImport ? inferColumns({ header, sample }, isInUse, choices.columns, file, options.describeReading) : []);
-  const isPlan = inferred.some(({ field }) => field === 'ranges');
-  const meanings = [...choices.columns, ...inferred];
+  const { describeReading } = options;
+  const inferred: Inferred =
+    preset || !isImport || isExportHeader(header)
+      ? { choices: preset ?? [], warnings: [], hypervisor: header.cells.indexOf('Host') }
+      : inferColumns({ header, sample }, { file, choices: choices.columns, isInUse, networks: known, describeReading });
+  const isPlan = inferred.choices.some(({ field }) => field === 'ranges');
+  const meanings = [...choices.columns, ...inferred.choices];
   // In a CSV file with a known header, the missing column is more likely misspelled, which has a better message.
   const mayBeSkipped = table.sheet !== undefined || counterOf(choices.columns)(header.cells) === 0;
   if (isImport && mayBeSkipped && header === table.header && !hasPlaces(header, meanings, file)) return undefined;
   const layout = { ...layoutOf(header, meanings, purpose, file), ...(preset && { isForeign: true, isNetBox: false }) };
   options.onLayout?.(table, header, layout);
   rows.isForeign &&= layout.isForeign;
+  rows.isExport ||= layout.isExport;
   for (const field of guessedFieldsOf(layout)) rows.guessed.add(field);
   const reader = new ColumnReader(layout.columns);
   const addresses = new AddressRows({
@@ -172,6 +191,10 @@ function startSection(
     onGateway: (ip) => rows.gateways.add(ip),
     onBareRange: (line, range) => rows.bareRanges.set(offset + line, range),
   });
+  const { hypervisor } = inferred;
+  const safeguards = isImport
+    ? new Safeguards({ rows, layout, choices: choices.columns, hypervisor, networks: known })
+    : undefined;
   const networks: { line: number; values: Fields }[] = [];
   const isVmList = isImport && hasVmNames(layout);
   rows.hasVmNames ||= isVmList;
@@ -200,12 +223,15 @@ function startSection(
     if (others.length > 0 && first.ip !== values.ip) rows.withAddressList.add(line);
     const converted = addresses.convert(first, row);
     const isOpen = isImport && !('skipped' in converted);
-    rows.add('allocations', line, (isOpen ? withoutAddress(first, row, layout) : undefined) ?? converted);
+    const outcome = (isOpen ? withoutAddress(first, hasIps) : undefined) ?? converted;
+    if ('item' in outcome) safeguards?.check(first, row, line);
+    rows.add('allocations', line, outcome);
     for (const other of others) rows.addSecond(line, addresses.convert(other, row));
   };
   const add = (row: Row) => {
     const line = offset + row.line;
-    const values = withLabels(valuesOf(reader.read(row), layout), choices.columns);
+    const cells = withLabels(valuesOf(reader.read(row), layout), choices.columns);
+    const values = safeguards?.withoutPlaceholders(cells, line) ?? cells;
     const skipped = whyNoData(row, header, values);
     if (row.merged)
       rows.merged.set(
@@ -227,6 +253,7 @@ function startSection(
     const owner = possibleOwnerOf(layout);
     if (owner !== undefined) warn(`If the column ${owner} has the IDs of VMs, add --map '${owner}=vm_id'`);
     if (isImport) for (const column of reader.ignoredAddresses) warn(`${file}: ${unreadAddresses(column, layout)}`);
+    for (const warning of inferred.warnings) warn(`${file}: ${warning}`);
     if (isPlan) warn(`${file} ${readAsPlan(layout)}`);
     addresses.warnOfRows(warn);
   };
@@ -238,29 +265,20 @@ function withRangeExcluded({ ranges, end_ip, excluded, ...others }: Fields): Fie
 }
 
 /** Returns the outcome for a row without an address, or undefined if the row has an address or asks for a free one. */
-function withoutAddress(values: Fields, { cells }: Row, { columns }: Layout): Converted | undefined {
-  const { ip, prefix, end_ip, network, network_id, cidr, subnet } = values;
+function withoutAddress(values: Fields, hasIps: boolean): Converted | undefined {
+  const { ip, prefix, end_ip, network, network_id, cidr } = values;
   const name = values.vm_id ?? values.hostname ?? 'it';
   if (ip !== undefined) return saysNoAddress(ip) ? { skipped: `${name} has no fixed address (${ip})` } : undefined;
   if (hasAddress(prefix ?? '') || end_ip !== undefined) return undefined;
-  const hasIps = columns.some(({ field }) => field === 'ip');
-  if ((network ?? network_id ?? cidr ?? (hasIps ? undefined : subnet)) === undefined)
-    return hasIps ? { skipped: `${name} has no address` } : undefined;
-  const unread = columns.find(
-    ({ field, isChosen, isJudged, index }) =>
-      field === undefined && !isChosen && !isJudged && hasAddress(cells[index] ?? ''),
-  );
-  if (!unread) return undefined;
-  const heading = unread.heading || `#${unread.index + 1}`;
-  const remedy = `add --map ${shellQuoted(`${heading}=ip`)} or --map ${shellQuoted(`${heading}=${IGNORE}`)}`;
-  return { invalid: `${name} would get a new address, but has one under ${quoted(heading)}: ${remedy}`, field: 'ip' };
+  return hasIps && (network ?? network_id ?? cidr) === undefined ? { skipped: `${name} has no address` } : undefined;
 }
 
-function unreadAddresses({ heading, index, isJudged }: Column, { list, columns }: Layout): string {
+function unreadAddresses(column: Column, { list, columns }: Layout): string {
+  const { heading, index, isJudged } = column;
   const name = heading || `#${index + 1}`;
   if (isJudged)
     return `the column ${quoted(name)} is not imported, because its addresses are not those of the listed machines`;
-  const mapTo = (field: string) => `add --map ${shellQuoted(`${name}=${field}`)}`;
+  const mapTo = (field: string) => `add ${mapFlag(column, field)}`;
   const hasFirst = columns.some(({ field }) => field === 'ip');
   const remedy =
     list === 'networks'

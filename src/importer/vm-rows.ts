@@ -1,27 +1,28 @@
-import type { NetworkAllocation } from '../client/client.ts';
 import { isObject } from '../input/json.ts';
 import { markOf, userLabelsOf } from '../marks.ts';
-import { nearestHostName } from '../net/host-name.ts';
+import { isSameHost, nearestHostName } from '../net/host-name.ts';
 import type { FileRows } from './file-rows.ts';
 import type { ImportClient } from './import-run.ts';
+import { checkAgainstStored } from './safeguards.ts';
+import { type Stored, StoredAllocations } from './stored-allocations.ts';
 
 /** A number or a UUID. */
 const NOT_A_NAME = /^(?:\d+|[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12})$/i;
 
 type Row = Readonly<Record<string, unknown>>;
-type Known = Pick<NetworkAllocation, 'vm_id' | 'nic' | 'hostname' | 'host' | 'labels'>;
 
 /** Uses the names of a sheet's VMs as their host names, and keeps the sheet from overwriting more reliable data in the service. */
 export async function completeVms(rows: FileRows, client: ImportClient): Promise<void> {
   const { allocations, withoutHostname, withHypervisor, hasLabelColumns } = rows;
-  if (!rows.hasVmNames && withHypervisor.size === 0 && !hasLabelColumns) return;
-  const all = await readKnown(rows, client);
+  if (!rows.hasVmNames && withHypervisor.size + rows.withGuessedVm.size === 0 && !hasLabelColumns) return;
+  const stored = await StoredAllocations.read(rows, client);
+  checkAgainstStored(rows, stored);
   const resendsMarks = hasLabelColumns && (await erasesMarks(client));
   for (const index of allocations.indexes()) {
     const [row, line] = [allocations.at(index), allocations.lineOf(index)];
     if (!isObject(row)) continue;
     const name = typeof row.vm_id === 'string' ? row.vm_id : '';
-    const known = all.get(keyOf(row));
+    const known = stored.ofRow(row);
     const change: Record<string, unknown> = {};
     if (withoutHostname.has(line) && !known?.hostname && !NOT_A_NAME.test(name))
       change.hostname = nearestHostName(name);
@@ -51,27 +52,10 @@ async function erasesMarks(client: ImportClient): Promise<boolean> {
  * Returns the host to set, or undefined to keep the current one. A sheet does not track migrations, so it must not move a VM that has
  * been started or declared.
  */
-function hypervisorOf({ host }: Row, name: string, known: Known | undefined, note: (reason: string) => void): unknown {
+function hypervisorOf({ host }: Row, name: string, known: Stored | undefined, note: (reason: string) => void): unknown {
   // Under the heading "Host", some sheets repeat the name of the VM.
   if (name === '' || `${String(host)}.`.toLowerCase().startsWith(`${name.toLowerCase()}.`)) return undefined;
   if (known?.host === undefined || markOf(known, 'position') === undefined) return host;
-  if (known.host !== host) note(`without its hypervisor: ${name} is on ${known.host}`);
+  if (!isSameHost(known.host, String(host))) note(`without its hypervisor: ${name} is on ${known.host}`);
   return undefined;
-}
-
-/** Reads the existing allocations that match the file's rows, keyed by {@link keyOf}. */
-async function readKnown({ allocations }: FileRows, client: ImportClient): Promise<Map<string, Known>> {
-  const wanted = new Set(allocations.indexes().map((index) => keyOf(allocations.at(index))));
-  const known = new Map<string, Known>();
-  for await (const { ip, vrf, vm_id, nic, hostname, host, labels = {} } of client.allocations.list({})) {
-    const keys = [{ ip }, { ip, vrf }, { vm_id }, { vm_id, vrf }].map(keyOf);
-    for (const key of keys.filter((each) => wanted.has(each)))
-      known.set(key, { vm_id, nic, hostname, labels, ...(host !== undefined && { host }) });
-  }
-  return known;
-}
-
-/** Returns the lookup key of a row: its address, or else its VM, together with its VRF. */
-function keyOf(row: unknown): string {
-  return isObject(row) ? JSON.stringify([row.ip ?? row.vm_id, row.vrf]).toLowerCase() : '';
 }

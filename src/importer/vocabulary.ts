@@ -52,6 +52,34 @@ export const HYPERVISOR_HEADINGS: readonly string[] = [
   ...['physical host', 'proxmox node', 'proxmox host', 'pve node', 'compute node', 'runs on', 'node'],
 ];
 
+/** The headings of a column that may name the machines, best first. */
+export const NAME_HEADINGS: readonly string[] = [
+  'vm name',
+  'name',
+  'vm',
+  'virtual machine',
+  'guest name',
+  'guest vm',
+  'display name',
+];
+/** Headings that count as a name only if another column names the hypervisor. */
+export const VAGUE_NAME_HEADINGS: readonly string[] = [
+  'guest',
+  'machine',
+  'machine name',
+  'instance',
+  'instance name',
+  'container',
+  'server',
+];
+
+/** Matches the words of a heading that can only mean a machine's own address, such as `IP Addresses`, `Guest IP`, or `IP/Mask`. */
+export const PLAIN_ADDRESS =
+  /^(?:(?:vm|guest|primary|main) )*(?:ips?|ipv4|addr(?:ess(?:es)?)?)(?: (?:addr(?:ess(?:es)?)?|e?s|subnet|mask|cidr))*$/;
+/** Matches the words of a heading whose addresses belong to no listed machine. */
+export const OF_NO_MACHINE =
+  /\b(?:gateway|gw|router|dns|name ?servers?|resolvers?|ntp|wins|dhcp server|scope(?:id)?|subnet|broadcast|version|firmware)\b/;
+
 export const NETWORK_FIELDS: Vocabulary = {
   ...Object.fromEntries(NETWORK_COLUMNS.map((name) => [name, []])),
   cidr: ['prefix', 'subnet', 'network', 'network address', 'subnet address'],

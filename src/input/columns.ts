@@ -142,15 +142,15 @@ export class ColumnReader {
     return inherited === Object.keys(fields).length ? {} : fields;
   }
 
-  /** The names of the columns that were left out of the rows so far, without those that the user chose to ignore. */
+  /** The names of the columns that were left out of the rows so far, and whose meaning is unknown. */
   get ignored(): string[] {
     return this.#columns
-      .filter(({ field, isChosen }) => field === undefined && !isChosen)
+      .filter(({ field, isChosen, isJudged }) => field === undefined && !isChosen && !isJudged)
       .filter(({ heading, index }) => heading !== '' || this.#filled.has(index))
       .map(({ heading, index }) => heading.toLowerCase().replaceAll(/[\s-]+/g, '_') || `#${index + 1}`);
   }
 
-  /** The {@link ignored} columns that contain addresses. */
+  /** The columns with addresses that were left out, unless the user chose so. */
   get ignoredAddresses(): Column[] {
     return this.#columns.filter(({ index, isChosen }) => this.#withAddresses.has(index) && !isChosen);
   }

@@ -5,7 +5,12 @@ import type { HeadingCounter, Row, Table } from './table.ts';
 const INCUS_ROW = /^[\w-]+,[A-Z]+,(?:(?:"[^"]*"|[^,"\n]*),){2}(?:CONTAINER|VIRTUAL-MACHINE)[^,\n]*,\d+(,.*)?(?:\n|$)/;
 const INCUS_HEADER = 'NAME,STATE,IPV4,IPV6,TYPE,SNAPSHOTS';
 
-/** Reads the list of Incus, or any table with borders of `+---+`. Returns undefined for any other text. */
+/** The rule below the header of a table in Markdown, such as `|:--|--:|`. */
+const MARKDOWN_RULE = /^(?=.*\|)(?=.*-)[ \t|:+-]+$/gm;
+/** Stands for an escaped `|` while the cells are split. It is a character for private use. */
+const BAR = '\uE000';
+
+/** Reads the list of Incus, a table in Markdown, or any table with borders of `+---+`. Returns undefined for any other text. */
 export function readPrintedTable(text: string, file: string, count: HeadingCounter): Table | undefined {
   if (/^\s*\+-[-+]+\n\|/.test(text)) {
     const borders = /^\+[-+= ]+\+$/gm;
@@ -14,11 +19,40 @@ export function readPrintedTable(text: string, file: string, count: HeadingCount
     const hasTallRows = (text.match(borders) ?? []).length > 3 || table.header.cells.includes('IPV4');
     return hasTallRows ? { ...table, rows: joinLines(table.rows) } : table;
   }
+  if (isMarkdown(text)) return readMarkdown(text, file, count);
   const incus = INCUS_ROW.exec(text);
   if (!incus) return undefined;
   const table = readCsv(`${INCUS_HEADER}${incus[1] === undefined ? '' : ',LOCATION'}\n${text}`, file, count);
   const moveUp = (row: Row): Row => ({ ...row, line: row.line - 1 });
   return { ...table, header: moveUp(table.header), rows: Array.from(table.rows, moveUp) };
+}
+
+function isMarkdown(text: string): boolean {
+  const lines = text.slice(0, 10_000).split('\n');
+  return lines.some(
+    (line, at) => /^\s*\|.*\|\s*$/.test(line) || (line.includes('|') && lines[at + 1]?.search(MARKDOWN_RULE) === 0),
+  );
+}
+
+function readMarkdown(text: string, file: string, count: HeadingCounter): Table {
+  const table = readCsv(text.replaceAll(MARKDOWN_RULE, '').replaceAll('\\|', BAR), file, count);
+  const plain = (row: Row): Row => ({ ...row, cells: row.cells.map(withoutMarks) });
+  function* rows() {
+    for (const row of table.rows) yield plain(row);
+  }
+  return { ...table, header: plain(table.header), rows: { [Symbol.iterator]: rows } };
+}
+
+/** Removes the marks of code, emphasis, and links from a cell. */
+function withoutMarks(cell: string): string {
+  return cell
+    .replaceAll(/\[([^[\]]*)\]\([^()]*\)/g, '$1')
+    .replaceAll(/`|\*\*|~~/g, '')
+    .replace(/^(\*|__?)(.+)\1$/, '$2')
+    .replaceAll(/<br ?\/?>/gi, '\n')
+    .replaceAll(/\\(?=[_*])/g, '')
+    .replaceAll(BAR, '|')
+    .trim();
 }
 
 function joinLines(lines: Iterable<Row>): Row[] {

@@ -16,11 +16,15 @@ export function addressIn(text: string): string | undefined {
   return address && formatAddress(address.family, address.value);
 }
 
-/** Whether a text has an address anywhere in it. A netmask does not count. */
-export function hasAddress(text: string): boolean {
-  if (!/\d\.\d|:[\da-f]*:/i.test(text)) return false;
+/** The canonical addresses anywhere in a text. A netmask does not count. */
+export function addressesWithin(text: string): string[] {
+  if (!/\d\.\d|:[\da-f]*:/i.test(text)) return [];
   const words = text.slice(0, 1000).match(/(?:\d{1,3}\.){3}\d{1,3}|[\da-f]{1,4}:[\da-f:]{1,38}/gi) ?? [];
-  return words.some((word) => !word.startsWith('255.') && addressIn(word) !== undefined);
+  return words.flatMap((word) => (word.startsWith('255.') ? [] : (addressIn(word) ?? [])));
+}
+
+export function hasAddress(text: string): boolean {
+  return addressesWithin(text).length > 0;
 }
 
 /** Splits a range at its dash, tilde, dots, or word. A text that is not a range has one part. */

@@ -1,5 +1,5 @@
 import { Writable } from 'node:stream';
-import { run } from '../../src/cli/cli.ts';
+import { run as current } from '../../src/cli/cli.ts';
 import { start } from '../../src/compose/compose.ts';
 import { DEFAULT_NETWORK } from '../../src/config/config.ts';
 import { loadConfig, type Raw } from '../../src/config/load.ts';
@@ -8,7 +8,11 @@ import type { Finished } from '../support/cli.ts';
 // Commands and services in the process of the test, which saves starting Node for each. A test of signals, standard input, or
 // a command that never ends needs the real binary: see support/cli.ts.
 
+export type Run = typeof current;
+
 interface Options {
+  /** The command line of an earlier release, instead of the current one. */
+  readonly run?: Run | undefined;
   /** The whole environment of the command. */
   readonly env?: Readonly<Record<string, string>>;
   /** The process has one working directory, so commands that run at the same time must agree on it. */
@@ -18,7 +22,10 @@ interface Options {
 }
 
 /** Runs a command line until it ends. */
-export async function ippool(args: readonly string[], { env = {}, cwd, columns }: Options = {}): Promise<Finished> {
+export async function ippool(
+  args: readonly string[],
+  { env = {}, cwd, columns, run = current }: Options = {},
+): Promise<Finished> {
   const stdout = Object.assign(new Collector(), columns === undefined ? {} : { isTTY: true, columns });
   const stderr = new Collector();
   const code = await inFolder(cwd, () => run(args, { stdout, stderr, env }));

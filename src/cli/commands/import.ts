@@ -71,6 +71,7 @@ async function importFile(context: Context, choices: ReadChoices, warned: readon
     warn,
     progress,
     describeReading: (columns) => commandWith(input, columns),
+    listNetworks: async () => (await client()).networks.list(),
     onLayout: (table, _, layout) => layouts.push(() => showLayout(out, table, layout)),
   });
   // Print the layouts only now that the progress bar has been cleared.
@@ -114,6 +115,7 @@ function importClientOf(client: Client): ImportClient {
   return {
     networks: client.networks,
     allocations: client.allocations,
+    hosts: client.hosts,
     health: () => client.health(),
     import: async (request, options) => {
       // The service may have closed an idle connection while a large file was prepared. Node notices that only after a poll

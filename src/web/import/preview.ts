@@ -72,6 +72,7 @@ async function check(client: ImportClient, file: File, preview: Preview): Promis
     warn,
     describeReading: (columns) =>
       `Set ${columns.map(({ column, field }) => `"${column}" to "${titleOf(field)}"`).join(' and ')}`,
+    listNetworks: () => client.networks.list(),
     onTables: (tables) => (preview.tables = tables),
     onLayout: (table, header, layout) => preview.understood.push({ table, header, layout }),
   });

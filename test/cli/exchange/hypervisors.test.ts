@@ -27,9 +27,9 @@ describe('a sheet for a site with agents', () => {
   });
 
   for (const host of ['HV2', 'hv2.example.com']) {
-    it(`with the host ${host} is reported by status, whose command lets the VM start`, async (t) => {
+    it(`whose host ${host} was stored as it is, is reported by status, whose command lets the VM start`, async (t) => {
       const site = await start(t);
-      await site.import(`VM,IP,MAC,Hypervisor\nweb1,10.6.0.50,${MAC},${host}`);
+      await site.client.import({ allocations: [{ vm_id: 'web1', ip: '10.6.0.50', mac: MAC, host }] });
       const [, command = ''] = /no agent has registered.*\n +→ ippool (.*)/.exec(await site.status()) ?? [];
       assert.equal(command, `vm move --from ${host} --to hv2 --force`);
       assert.equal((await site.run(...command.split(' '))).code, 0);

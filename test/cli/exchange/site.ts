@@ -2,12 +2,11 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { TestContext } from 'node:test';
 import { Client } from '../../../src/client/client.ts';
 import { ippool, startService } from '../in-process.ts';
 
 /** A new service with the network 10.6.0.0/24, whose gateway is 10.6.0.1, and a folder for files. */
-export async function startSite(t: TestContext) {
+export async function startSite(t: { after: (hook: () => Promise<void>) => unknown }) {
   const dir = mkdtempSync(join(tmpdir(), 'ippool-files-'));
   const server = await startService({ memory: true, network: '10.6.0.0/24' });
   t.after(async () => {
@@ -36,6 +35,13 @@ export async function startSite(t: TestContext) {
       const { code, stdout, stderr } = await tryImport(content, ...flags);
       assert.equal(code, 0, stderr);
       return stderr + stdout;
+    },
+    /** Releases all addresses, and removes the networks that were added. */
+    clear: async () => {
+      const ids: string[] = [];
+      for await (const { id } of client.allocations.list({})) ids.push(id);
+      for (const id of ids) await client.allocations.release(id);
+      for (const { id } of await client.networks.list()) if (id !== 'default') await client.networks.remove(id);
     },
     /** Each allocation as its address, followed by those of the fields that are set. */
     held: async (...fields: string[]) => {

@@ -1,0 +1,201 @@
+import { IGNORE, keyOf } from '../input/columns.ts';
+import { quoted } from '../input/file-error.ts';
+import type { Row } from '../input/table.ts';
+import { mapFlag } from './choices.ts';
+import {
+  agree,
+  AS_HEADINGS_SAY,
+  type Evidence,
+  hasAddresses,
+  mostly,
+  preferring,
+  type Reading,
+  repeats,
+  unreadUnder,
+  type Verdict,
+  withField,
+} from './column-evidence.ts';
+import type { TableKind } from './table-kind.ts';
+import { HYPERVISOR_HEADINGS, NAME_HEADINGS, VAGUE_NAME_HEADINGS } from './vocabulary.ts';
+
+// Decides which column names the machines of a table, and which names their hypervisors.
+
+/** The words of the headings that people use both for a machine and for its hypervisor. */
+const MACHINE_OR_HYPERVISOR = /^(?:host|host name|computer name|server name)$/;
+const HYPERVISOR_NAME = /(?:^|[^a-z])(?:esxi?|hv|hyper-?v|pve|kvm|xen)(?![a-z])/i;
+const FOREIGN_HYPERVISOR = /(?<![a-z])(?:esx|vmware|ntnx|nutanix|xcp|(?:ahv|hyper-?v)(?![a-z]))/i;
+const PRODUCT = /^(?:KVM|QEMU|Proxmox|Xen|libvirt)(?:[ /].*)?$/;
+const PORT_NAME =
+  /^(?:network adapter|(?:eth|en[ops]|nic|vlan|bond|ethernet|port) ?\d|(?:[lw]an|dmz|mgmt|management|public|private|(?:in|ex)ternal|uplink|backup|storage)$)/i;
+const FLAG =
+  /^(?:y|n|j|x|yes|no|true|false|ja|nein|oui|non|[\u2611\u2705\u2713\u2714]\uFE0F?|vm|virtual|physical|kvm|qemu|lxc|ct|vmware)$/iu;
+/** A text such as `Mini PC` or `Tower`, which describes a machine instead of naming it. */
+const DESCRIPTIVE = /\s|^\p{Lu}\p{Ll}+$/u;
+
+export interface Names {
+  readonly verdicts: readonly Verdict[];
+  /** The column that tells the machines apart. */
+  readonly machine: Evidence | undefined;
+  /** The column that names their hypervisors, even if it is not imported. */
+  readonly hypervisor?: Evidence | undefined;
+}
+
+/** Under the heading `VM`, a list of machines may say whether each is virtual. */
+export function judgeVmColumn(columns: readonly Evidence[], sample: readonly Row[]): Verdict {
+  const vm = withField(columns, 'vm_id');
+  if (!vm || vm.isChosen || !/^(?:vm|virtual machine)$/.test(vm.words)) return AS_HEADINGS_SAY;
+  const cells = sample.map((row) => row.cells[vm.index] ?? '');
+  // A single 1 is more likely the number of a VM.
+  const isFlag = (cell: string) => FLAG.test(cell) || (cell === '0' && cells.length > 1);
+  const hasOnlyFlags = vm.values.every((value) => value === '' || value === '1' || isFlag(value));
+  const name = withField(columns, 'hostname') ?? unreadUnder(columns, [...NAME_HEADINGS, 'host'])[0];
+  if (!hasOnlyFlags || !(cells.some(isFlag) || (name && repeats(vm, name)))) return AS_HEADINGS_SAY;
+  const warning = `the column ${quoted(vm.heading)} is not imported, because it only says whether a machine is virtual. If it has the IDs of VMs, add ${mapFlag(vm, 'vm_id')}`;
+  return { readings: [[[vm, IGNORE]]], warning };
+}
+
+export function judgeNames(columns: readonly Evidence[], kind: TableKind): Names {
+  const vm = withField(columns, 'vm_id');
+  return vm ? namesOfVms(columns, vm) : namesOfMachines(columns, kind);
+}
+
+function namesOfVms(columns: readonly Evidence[], vm: Evidence): Names {
+  const known = withField(columns, 'hostname');
+  const isId = keyOf(vm.heading).endsWith('id') || mostly(vm, (value) => /^\d+$/.test(value));
+  // Beside ippool's own heading, a name that several VMs share is more likely that of their network.
+  const isOfVms = (column: Evidence) => !namesPorts(column) && (vm.heading !== 'vm_id' || !repeats(column, vm));
+  const name = isId ? unreadUnder(columns, NAME_HEADINGS).find(isOfVms) : vm;
+  const named: Reading = name && name !== vm ? [[name, 'hostname']] : [];
+  const hosts = withField(columns, 'host') ? [] : unreadUnder(columns, ['host', ...HYPERVISOR_HEADINGS]);
+  const [hypervisor] = preferring(
+    hosts,
+    (column) => !mostly(column, (value) => PRODUCT.test(value)),
+    (column) => !agree(column, vm),
+    (column) => signsOfHypervisors(column, vm).length > 0,
+  );
+  const ofHosts = hypervisor ? judgeHypervisor(columns, hosts, hypervisor, vm, known ?? name) : AS_HEADINGS_SAY;
+  const names = { machine: vm, hypervisor };
+  if (!known) return { ...names, verdicts: [{ readings: [named] }, ofHosts] };
+
+  const signs = known.isChosen ? [] : signsOfHypervisors(known, vm);
+  // In the output of Hyper-V's commands, ComputerName is the hypervisor.
+  const isHyperV =
+    known.heading === 'ComputerName' && columns.some((it) => it.heading === 'VMName' && !agree(known, it));
+  if (name && !known.isChosen && (isHyperV || isOverruled(known, signs)))
+    return { machine: vm, hypervisor: hypervisor ?? known, verdicts: [takenForHypervisor(known, named), ofHosts] };
+  const doubt = signs.length > 0 ? mayBeHypervisor(known, mapFlag(known, IGNORE)) : AS_HEADINGS_SAY;
+  return { ...names, verdicts: [doubt, ofHosts] };
+}
+
+/** @param hosts all columns whose headings fit a hypervisor @param name the column that gives the VMs their host names */
+function judgeHypervisor(
+  columns: readonly Evidence[],
+  hosts: readonly Evidence[],
+  best: Evidence,
+  vm: Evidence,
+  name: Evidence | undefined,
+): Verdict {
+  const heading = quoted(best.heading);
+  const isOurs = best.heading === 'host';
+  // No agent runs on VMware, Nutanix, XCP-ng, or Hyper-V, so a VM that is assigned to such a host could not start anywhere.
+  const isForeign =
+    hosts.some((host) => mostly(host, (value) => FOREIGN_HYPERVISOR.test(value))) ||
+    columns.some((column) => mostly(column, (value) => /^poweredOn$/i.test(value)));
+  if (isForeign && !isOurs) {
+    const warning = `the column ${heading} is not imported, because ippool has no agent for such hypervisors. To import it, add ${mapFlag(best, 'host')}`;
+    return { readings: [hosts.map((host) => [host, IGNORE])], warning };
+  }
+  if (hasAddresses(best)) return AS_HEADINGS_SAY;
+  // If another column names the hypervisor, `Host` names the VM itself.
+  const own = hosts.filter((column) => column !== best && column.words === 'host');
+  const readings: Reading[] = [
+    [[best, 'host'], ...own.map((it) => [it, name || hasAddresses(it) ? IGNORE : 'hostname'] as const)],
+  ];
+  if (mostly(best, (value) => PRODUCT.test(value)))
+    return {
+      readings,
+      warning: `${heading} is read as the names of hypervisors. If it has their kinds, add ${mapFlag(best, IGNORE)}`,
+    };
+  const count = new Set(best.values.filter((value) => value !== '')).size;
+  const isOnePerVm = best.words === 'host' && !agree(best, vm) && signsOfHypervisors(best, vm).length === 0;
+  if (!isOnePerVm || (name && (name !== vm || count < 2))) return { readings };
+  if (name || isOurs || count < 3)
+    return {
+      readings,
+      warning: `${heading} is read as the hypervisor of each VM. If it has the VMs' own names, add ${mapFlag(best, 'hostname')}`,
+    };
+  const warning = `${heading} is read as the host name, because each VM has another value. If it names hypervisors, add ${mapFlag(best, 'host')}`;
+  return { readings: [[[best, 'hostname']]], warning };
+}
+
+/** Chooses between a heading such as `Host`, which ranks first, and one such as `Name`. */
+function namesOfMachines(columns: readonly Evidence[], kind: TableKind): Names {
+  const known = withField(columns, 'hostname') ?? unreadUnder(columns, ['host'])[0];
+  const [name] = unreadUnder(columns, [...NAME_HEADINGS, ...VAGUE_NAME_HEADINGS]);
+  const [other] = unreadUnder(columns, HYPERVISOR_HEADINGS);
+  const decided = (verdict: Verdict, machine = known ?? name, hypervisor = other): Names => ({
+    verdicts: [verdict],
+    machine,
+    hypervisor,
+  });
+  if (name && namesPorts(name)) {
+    // PowerCLI lists each NIC with its VM as the parent.
+    const [parent] = known ? [] : unreadUnder(columns, ['parent']);
+    if (parent) return decided({ readings: [[[parent, 'vm_id']]] }, parent);
+    if (kind !== 'vms') return decided(AS_HEADINGS_SAY);
+  }
+  if (!known || known.isChosen || (name && agree(known, name))) return decided(AS_HEADINGS_SAY);
+  if (!name) {
+    const isDoubtful = signsOfHypervisors(known, undefined).length > 1;
+    return decided(isDoubtful ? mayBeHypervisor(known, mapFlag(known, IGNORE)) : AS_HEADINGS_SAY);
+  }
+
+  const named: Reading = [[name, 'hostname']];
+  if (known.words === 'host' && hasAddresses(known)) return decided({ readings: [[...named, [known, IGNORE]]] }, name);
+  const signs = signsOfHypervisors(known, name);
+  const isHost = known.words === 'host' || known.heading === 'ComputerName';
+  const isFirst = name.index < known.index;
+  const isName = !mostly(name, (value) => DESCRIPTIVE.test(value)) && !repeats(name, known);
+  // A table that has each hypervisor once may be a list of hypervisors. One that repeats a name may list the ports of machines.
+  const listsGuests = signs.includes('shared')
+    ? signs.length > 1 || isName || (isFirst && !repeats(name, known))
+    : isName && (isFirst || name.words === 'name');
+  if ((kind === 'vms' && isHost && !other) || ((kind === 'vms' || listsGuests) && isOverruled(known, signs)))
+    return decided(takenForHypervisor(known, named), name, known);
+  const isOpen = isHost && isName && name.words === 'name' && !other;
+  if (isOpen && isFirst) return decided({ readings: [[...named, [known, IGNORE]], [[known, 'hostname']]] });
+  return decided(isOpen || signs.length > 0 ? mayBeHypervisor(known, mapFlag(name, 'hostname')) : AS_HEADINGS_SAY);
+}
+
+function namesPorts(column: Evidence): boolean {
+  return mostly(column, (value) => PORT_NAME.test(value));
+}
+
+type Sign = 'shared' | 'named';
+
+/** What suggests that a column names the hypervisors of machines: several machines share a value, or the values are named like `esx1`. */
+function signsOfHypervisors(column: Evidence, machine: Evidence | undefined): Sign[] {
+  if (machine && agree(column, machine)) return [];
+  const isNamedSo = (each: Evidence) => mostly(each, (value) => HYPERVISOR_NAME.test(value));
+  return [
+    ...(repeats(column, machine) ? ['shared' as const] : []),
+    ...(isNamedSo(column) && !(machine && isNamedSo(machine)) ? ['named' as const] : []),
+  ];
+}
+
+/** A heading that fits a hypervisor yields to one sign, any other heading to both, and ippool's own heading to none. */
+function isOverruled({ heading, words }: Evidence, signs: readonly Sign[]): boolean {
+  return heading !== 'hostname' && signs.length >= (MACHINE_OR_HYPERVISOR.test(words) ? 1 : 2);
+}
+
+function takenForHypervisor(column: Evidence, named: Reading): Verdict {
+  const warning = `the column ${quoted(column.heading)} is not imported, because it seems to name hypervisors. If it has the machines' own names, add ${mapFlag(column, 'hostname')}`;
+  return { readings: [[...named, [column, IGNORE]]], warning };
+}
+
+function mayBeHypervisor({ heading }: Evidence, flag: string): Verdict {
+  return {
+    readings: [],
+    warning: `${quoted(heading)} is read as the host name. If it names the hypervisors of the machines, add ${flag}`,
+  };
+}

@@ -1,0 +1,167 @@
+import assert from 'node:assert/strict';
+import { after, before, beforeEach, describe, it } from 'node:test';
+import { fixture } from '../../input/samples.ts';
+import { startSite } from './site.ts';
+
+const [A, B, C] = ['10.0.1.50', '10.0.1.51', '10.0.1.52'];
+const [M1, M2, M3] = ['52:54:00:00:01:50', '52:54:00:00:01:51', '52:54:00:00:01:52'];
+const [U1, U2] = ['abcdef00-0000-4000-8000-000000000001', 'abcdef00-0000-4000-8000-000000000002'];
+const VMS = [`${A} alder alder`, `${B} birch birch`];
+const NAMED = [`${A} alder`, `${B} birch`];
+const FREE = ['10.0.1.2 maple'];
+
+/** Each file or text, its allocations with their VM, NIC, host name, and hypervisor, and what the import must say. */
+const IMPORTED: [input: string, held: string[], output?: RegExp][] = [
+  ['02-address-under-host.csv', VMS],
+  ['04-host-is-the-guest.csv', [`${A} 101 alder`, `${B} 102 birch`, `${C} 103 cedar`], /--map 'Host=host'/],
+  ['05-vm-yes-or-no.csv', [...NAMED, `${C} cedar`], /"VM" is not imported/],
+  ['06-no-vm.csv', [`${A} alder alder`, B, C], /line 3: without the VM "N\/A"/],
+  ['07-list-of-hypervisors.csv', [`${A} pve1`, `${B} pve2`]],
+  ['08-name-of-the-port.csv', [...NAMED, '10.0.1.60 alder']],
+  ['10-second-address-of-a-host.csv', NAMED, /"Storage IP" contains addresses/],
+  ['11-long-role.csv', VMS, /line 2: without role: .*64 characters/],
+  ['12-markdown.md', VMS, /^Imported 0 networks and 2 allocations\n$/],
+  ['13-hostname-is-the-hypervisor.csv', [...VMS, `${C} cedar cedar`], /"Hostname" is not imported/],
+  ['14-localhost.csv', [`${A} alder`, B], /line 3: without the host name "localhost"/],
+  ['15-former-address.csv', FREE, /"old_ip" contains addresses/],
+  [
+    `VM,Host,IP,MAC\nalder,kvm1,${A},${M1}\nalder,kvm1,${B},${M2}`,
+    [`${A} alder alder kvm1`, `${B} alder eth1 alder kvm1`],
+  ],
+  [`VM,FQDN,IP,MAC\nalder,www,${A},${M1}\nalder,mail,${B},${M2}`, [`${A} alder www`, `${B} alder eth1 mail`]],
+  [`VMID,Host,IP\n101,zeus,${A}\n102,hera,${B}`, [`${A} 101 zeus`, `${B} 102 hera`], /--map 'Host=hostname'/],
+  [`VM,Host,Node,IP\n101,alder,pve1,${A}\n102,birch,pve1,${B}`, [`${A} 101 alder pve1`, `${B} 102 birch pve1`]],
+  [`VM,Hostname,IP\nalder,www,${A}\nbirch,www,${B}`, [`${A} alder www`, `${B} birch www`], /Hostname=ignore/],
+  [`Name;Virtual Machine;IP\nalder;Y;${A}\nbirch;N;${B}`, NAMED],
+  [`Host,IP,VM\nalder,${A},1\nbirch,${B},1`, NAMED],
+  [`vm_id,ip,hostname\n?,${A},unknown\nnone,${B},(none)`, [A, B]],
+  [`Machine,Host,IP\nTower,pve1,${A}\nMini PC,pve2,${B}`, [`${A} pve1`, `${B} pve2`]],
+  [`Name,Server Name,IP\nLAN,alder,${A}\nBackup,alder,${B}`, [`${A} alder`, `${B} alder`]],
+  [`Hostname,IP,VM\nalder,${A},Yes (Proxmox)\nbirch,${B},Yes (Proxmox)`, NAMED],
+  [`VM,IP,MAC,Roles,Tag\nalder,${A},TBD,web,prod\nbirch,${B},unknown,db,prod`, VMS],
+  [`Host,Guest VM,Guest IP,Host IP\none,alder,${A},10.0.1.2\ntwo,birch,${B},10.0.1.3`, NAMED],
+  [`Domain,Host,IP\nalder,kvm1,${A}\nbirch,kvm1,${B}`, [`${A} kvm1`, `${B} kvm1`], /--map 'Host=ignore'/],
+  [`VMID,Name,IP\n100,debian,${A}\n101,debian,${B}`, [`${A} 100 debian`, `${B} 101 debian`]],
+  ['vm_id,network,backup_server\nmaple,lan,192.168.1.5', FREE, /"backup_server" contains addresses/],
+  ['vm_id,network,mgmt_ip\nmaple,lan,192.168.1.5', FREE, /"mgmt_ip" contains addresses/],
+  ['vm_id,network,via,DNS\nmaple,lan,10.0.1.1,10.0.1.53', FREE],
+  [`# VMs\n\nName | **IP** | Notes\n:-- | --- | -\n[alder](http://a) | **${A}** | a \\| b\n_birch_ | ${B} |`, NAMED],
+];
+
+const REFUSED: [input: string, message: RegExp][] = [
+  ['01-same-name.csv', /line 3: "debian" is on kvm2 here, but on kvm1 in line 2/],
+  [`VM,Host,IP Address\ndebian,esx1,${A}\ndebian,esx2,10.6.0.9`, /line 3: "debian" is on esx2/],
+  [`VM,Node,IP,MAC\na,kvm1.one.test,${A},${M1}\na,kvm1.two.test,${B},${M2}`, /line 3: "a" is on/],
+  [`VM,UUID,IP,MAC\ndebian,${U1},${A},${M1}\ndebian,${U2},${B},${M2}`, /line 3: "debian" has another UUID in line 2/],
+  [`VM,Network,Node\nalder,lan,${A}\nbirch,lan,${B}`, /Node=ip/],
+  [`vm_id,network,old_ip\nmaple,lan,${A}`, /old_ip=ip/],
+  [`VM,Network,IP,ansible_host\nalder,lan,${A},${A}\nbirch,lan,,${B}`, /line 3: birch .* has one under "ansible_host"/],
+];
+
+const contentOf = (input: string) => (/^\d\d-/.test(input) ? fixture(`machines/${input}`) : input);
+
+/** Gives the tests of a suite one service, in which the network `lan` is new for each test. */
+function useSite() {
+  let site: Awaited<ReturnType<typeof startSite>>;
+  let stop: () => unknown;
+  before(async () => void (site = await startSite({ after: (hook) => (stop = hook) })));
+  after(() => stop());
+  beforeEach(async () => {
+    await site.clear();
+    await site.client.networks.add({ cidr: '10.0.1.0/24', name: 'lan', gateway: '10.0.1.1' });
+  });
+  return () => ({ ...site, all: () => site.held('vm_id', 'nic', 'hostname', 'host') });
+}
+
+describe('ippool import of a list of machines', () => {
+  const site = useSite();
+
+  for (const [input, held, output = /Imported/] of IMPORTED) {
+    it(`reads ${input.split('\n')[0]}`, async () => {
+      const printed = await site().import(contentOf(input));
+      assert.deepEqual(await site().all(), held, printed);
+      assert.match(printed, output);
+    });
+  }
+
+  for (const [input, message] of REFUSED) {
+    it(`refuses ${input.split('\n')[0]}`, async () => {
+      const { code, stderr } = await site().tryImport(contentOf(input));
+      assert.match(stderr, message);
+      assert.deepEqual([code, await site().all()], [1, []]);
+    });
+  }
+
+  it('reads a plan with a column of addresses as networks', async () => {
+    assert.match(await site().import(contentOf('09-plan-with-an-address.csv')), /"Primary DC IP" contains addresses/);
+    const added = ['10.0.1.0/24 lan', '10.0.10.0/24 office 10', '10.0.20.0/24 lab 20'];
+    assert.deepEqual([await site().added('name', 'vlan'), await site().all()], [added, []]);
+  });
+
+  it("takes mapped columns and ippool's exports literally", async () => {
+    await site().import(`VM,IP\nnone,${C}`, '--map', 'VM=vm_id');
+    await site().import(contentOf('01-same-name.csv'), '--map', 'VM=vm_id');
+    const held = [`${A} debian debian kvm1`, `${B} debian eth1 debian kvm2`, `${C} none none`];
+    assert.deepEqual(await site().all(), held);
+    const exported = (await site().run('export', '--format', 'csv')).stdout;
+    await site().run('release', A, B, C);
+    await site().import(exported);
+    assert.deepEqual(await site().all(), held);
+  });
+
+  it('does not join a VM with its namesake from the sheet of another hypervisor', async () => {
+    await site().import(`VM,Host,IP,MAC\ndebian,kvm1,${A},${M1}`);
+    const { code, stderr } = await site().tryImport(`VM,Host,IP,MAC\ndebian,kvm2,10.6.0.9,${M2}`);
+    assert.match(stderr, /line 2: "debian" is on kvm2 here, but ippool has it on kvm1/);
+    assert.equal(code, 1);
+    await site().import(`VM,Host,IP,MAC\ndebian,kvm2,${A},${M1}`);
+    assert.deepEqual(await site().all(), [`${A} debian debian kvm2`]);
+  });
+
+  it('counts a row as in use although its name is a placeholder', async () => {
+    await site().import(`IP,Hostname\n${A},reserved\n${B},free`, '--skip-unnamed');
+    assert.deepEqual(await site().all(), [A]);
+  });
+
+  it('says that a MAC keeps the address of an earlier import', async () => {
+    for (const [heading, mac, old] of [
+      ['Name', M1, A],
+      ['VM', M3, C],
+    ]) {
+      const sheet = (ip?: string) => `${heading},IP Address,MAC\nalder,${ip},${mac?.replaceAll(':', '-')}`;
+      assert.doesNotMatch(await site().import(sheet(old)), /also keeps/);
+      assert.doesNotMatch(await site().import(sheet(old)), /also keeps/);
+      assert.match(
+        await site().import(sheet(`${old}`.replace('.5', '.6'))),
+        new RegExp(`line 2: its MAC ${mac} .* ippool release ${old}\n`),
+      );
+    }
+  });
+});
+
+describe('the hypervisors of a sheet', () => {
+  it('get the names of their agents, and the unknown ones are listed', async (t) => {
+    const site = await startSite(t);
+    await site.client.networks.add({ cidr: '10.0.1.0/24' });
+    await site.client.networks.update('default', { unique_mac: true });
+    for (const name of ['kvm1', 'kvm2.one.test', 'kvm3.one.test', 'kvm3.two.test'])
+      await site.client.hosts.report(name, { bindings: [{ networks: ['default'] }] });
+    assert.match(await site.import(contentOf('03-hypervisor-spelling.csv')), /line 2: the hypervisor KVM1 is kvm1/);
+    const rows = ['kvm1.one.test', 'KVM2', 'kvm2.two.test', 'kvm3'].map((host, at) => `vm${at},${host},10.6.0.1${at}`);
+    const output = await site.import(['VM,Node,IP', ...rows].join('\n'));
+    assert.match(output, /No agent has registered as kvm2.two.test, kvm3\. /);
+    const hosts = (await site.held('host')).map((each) => each.split(' ')[1]);
+    assert.deepEqual(hosts, ['kvm1', 'kvm1', 'kvm1', 'kvm2.one.test', 'kvm2.two.test', 'kvm3']);
+
+    await site.import(`VM,Node,IP\nother,rack9,${C}`);
+    const { findings } = await site.client.check({});
+    assert.deepEqual(
+      findings.filter(({ rule }) => rule === 'unknown_host').map(({ severity, command }) => `${severity} ${command}`),
+      [
+        'warning ippool vm list --host kvm2.two.test',
+        'warning ippool vm list --host kvm3',
+        'info ippool vm list --host rack9',
+      ],
+    );
+  });
+});
