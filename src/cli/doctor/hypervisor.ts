@@ -3,6 +3,7 @@ import { type AgentSettings, type Binding, hypervisorOf, readSettings } from '..
 import { clientOfNode } from '../../agent/connect.ts';
 import { restartDnsmasqCommand } from '../../agent/commands.ts';
 import { ApiError, type Client, type Network } from '../../client/client.ts';
+import { canLearnFrom } from '../../client/known-nodes.ts';
 import { readableCount } from '../output/count.ts';
 import { type AgentStatus, isOtherRelease, readAgentStatus } from '../setup/agent-status.ts';
 import { withholdsHostNames } from '../setup/dnsmasq-config.ts';
@@ -107,7 +108,10 @@ function checkAgent(settings: AgentSettings, status: AgentStatus | undefined, is
 /** Checks each node of a cluster. While one works, the failure of another is only a warning. */
 async function checkNodes(settings: AgentSettings): Promise<Diagnosis[]> {
   const servers = knownServers(settings);
-  if (servers.length === 1) return checkAccess(settings, servers[0] ?? '');
+  if (servers.length === 1) {
+    const findings = await checkAccess(settings, servers[0] ?? '');
+    return [...findings, ...(findings[0]?.level === 'ok' ? await checkFurtherNodes(settings, servers[0]) : [])];
+  }
   const troubles = await Promise.all(servers.map((server) => troubleOf(settings, server)));
   const healthy = servers.filter((_, index) => troubles[index] === undefined);
   const [finding, effect] =
@@ -122,7 +126,26 @@ async function checkNodes(settings: AgentSettings): Promise<Diagnosis[]> {
   return [
     ...troubles.flatMap((text) => (text === undefined ? [] : finding('Agent to service', text, remedy))),
     ...(await Promise.all(accesses)).flat(),
+    ...(await checkFurtherNodes(settings, healthy[0])),
   ];
+}
+
+/** Warns of running nodes that the agent cannot learn, because this host does not reach them. */
+async function checkFurtherNodes(settings: AgentSettings, server: string | undefined): Promise<Diagnosis[]> {
+  if (server === undefined || !canLearnFrom(server)) return [];
+  const known = knownServers(settings);
+  const { nodes } = await clientOfNode(settings, server)
+    .cluster.nodes()
+    .catch(() => ({ nodes: [] }));
+  const further = nodes.filter(({ is_self, urls }) => !is_self && !urls.some((url) => known.includes(url)));
+  const findings = further.map(async ({ name, urls }) => {
+    const troubles = await Promise.all(urls.map((url) => troubleOf(settings, url)));
+    const [trouble] = troubles;
+    if (trouble === undefined || troubles.includes(undefined)) return [];
+    const remedy = `let this host reach the service's port on ${name}; until then, the agent cannot switch to that node`;
+    return [warning('Agent to service', trouble, remedy)];
+  });
+  return (await Promise.all(findings)).flat();
 }
 
 /** Returns why a node cannot serve the agent, if it cannot. It uses the health check, as a node without its store still lists networks. */

@@ -171,13 +171,13 @@ export async function planSegments(
   };
   const rights = filterSteps(settings, agentUnit(programs), programs);
   const hooks = hypervisor.planHooks(settings);
+  const access = [...secrets, ...rights, ...service.nodeSteps()];
   const steps = [
     ...record.segments.flatMap((segment) => networkSteps(segment, site.networks, client)),
     ...recordSteps({ ...record, has_token: token?.isOurs === true }),
     ...adoptions,
-    ...secrets,
-    ...rights,
-    ...(await agentSteps(settings, secrets.length + rights.length > 0, programs)),
+    ...access,
+    ...(await agentSteps(settings, access.length > 0, programs)),
     ...appArmorSteps(programs),
     ...connections,
     ...(await checksumSteps(record.segments, programs)),

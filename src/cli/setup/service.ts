@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { readyNodes } from '../../agent/failover.ts';
+import { forgetNodes, knownServers } from '../../agent/nodes.ts';
 import {
   type AgentSettings,
   DEFAULT_SETTINGS_FILE,
@@ -19,6 +20,7 @@ import { readText } from '../file.ts';
 import { defined, flagError, type Input } from '../parse/input.ts';
 import { SETTINGS_FOLDER } from './files.ts';
 import type { Join } from './join/join.ts';
+import type { Step } from './steps.ts';
 
 export const TOKEN_PATH = join(SETTINGS_FOLDER, 'agent.token');
 export const CA_PATH = join(SETTINGS_FOLDER, 'agent-ca.pem');
@@ -36,6 +38,8 @@ export class Service {
   readonly port: number | undefined;
   /** Set when joining with a secret, which then determines the servers, the CA, the name of this host, and the token. */
   readonly join: Join | undefined;
+  /** Whether the user has named a server that the agent has dropped, because it was no longer a node. */
+  readonly #namesFormerNode: boolean;
   readonly #token: string | undefined;
   #options: ConstructorParameters<typeof Client>[0];
 
@@ -77,6 +81,9 @@ export class Service {
     });
     const { ca_file: _, ...withoutCa } = former ?? withDefaults({ bindings: [] });
     this.settings = { ...(former && (!joining || this.ca !== undefined) ? former : withoutCa), ...changes };
+    const known = knownServers(this.settings);
+    const isNamed = joining !== undefined || input.flags.server !== undefined;
+    this.#namesFormerNode = isNamed && serversOf(this.settings).some((url) => !known.includes(url));
     const { ca_file, cert_file, key_file } = this.settings;
     const files = { cacert: this.ca === undefined ? ca_file : cacert, cert: cert_file, key: key_file };
     const tls = joining?.tls ?? clientTls(defined({ server, ...files }), {}, login);
@@ -99,11 +106,16 @@ export class Service {
    */
   async chooseNode(): Promise<string[]> {
     const { server, fetch } = this.#options;
-    const nodes = serversOf(this.settings);
-    if (nodes.length === 1 || !fetch) return [];
-    const ready = await readyNodes(nodes, fetch);
-    this.#options = { ...this.#options, server: ready[0] ?? server };
+    const nodes = this.#namesFormerNode ? serversOf(this.settings) : knownServers(this.settings);
+    const ready = nodes.length > 1 && fetch ? await readyNodes(nodes, fetch) : nodes;
+    this.#options = { ...this.#options, server: ready[0] ?? nodes[0] ?? server };
     return nodes.filter((node) => !ready.includes(node));
+  }
+
+  /** Returns the step that makes the agent use the servers that the user has named, instead of the nodes that it has learned. */
+  nodeSteps(): Step[] {
+    const text = 'Forget the nodes that the agent has learned';
+    return this.#namesFormerNode ? [{ text, run: () => forgetNodes(this.settings) }] : [];
   }
 
   get storedSecret(): string | undefined {
