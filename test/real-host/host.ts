@@ -25,9 +25,9 @@ export function missingRealHost(): string | false {
  * changes are kept in memory, and survive a reboot. scripts/test-host.sh builds it.
  */
 export class RealHost {
+  readonly name: string;
   readonly #folder = evidenceFolder('host-');
   readonly #shared: Readonly<Record<string, string>>;
-  readonly #name: string;
   /**
    * Keeps a mount namespace with a tmpfs for the host's changes, until its standard input closes. The temporary folder cannot hold
    * them: in a container it is on an overlay, which cannot be the upper layer of another.
@@ -43,14 +43,14 @@ export class RealHost {
 
   private constructor(shared: Readonly<Record<string, string>>, name: string) {
     this.#shared = shared;
-    this.#name = name;
+    this.name = name;
   }
 
   /** @param shared files and folders of this machine that the host can read, by their names in its /srv */
   static async make(shared: Readonly<Record<string, string>>, name = 'hv1'): Promise<RealHost> {
     const host = new RealHost(shared, name);
     await once(host.#layers.stdout, 'readable');
-    await host.#boot().catch(async (error: unknown) => {
+    await host.boot().catch(async (error: unknown) => {
       await host.stop();
       throw error;
     });
@@ -103,6 +103,11 @@ export class RealHost {
     await this.run(`printf %s ${quoted(text)} > ${path}`);
   }
 
+  /** The ID of the host's process 1 on this machine, which also names its namespaces. */
+  get pid(): number {
+    return Number(this.#init() ?? assert.fail(`${this.name} is not running`));
+  }
+
   /** Connects two hosts with a cable, whose interface is `lan0` on both. */
   connect(other: RealHost): void {
     const link = `ip link add lan0 type veth peer name lan0 netns ${other.#init()}`;
@@ -113,7 +118,14 @@ export class RealHost {
     await this.attempt('systemctl poweroff');
     await this.#exited;
     this.#cgroup.remove();
-    await this.#boot();
+    await this.boot();
+  }
+
+  /** Ends all processes at once, as a power cut does. Unlike a power cut, it loses no writes. */
+  async kill(): Promise<void> {
+    process.kill(this.pid, 'SIGKILL');
+    await this.#exited;
+    this.#cgroup.remove();
   }
 
   async stop(): Promise<void> {
@@ -136,7 +148,7 @@ export class RealHost {
     spawnSync('sh', ['-c', `cd /proc/${pid}/root && cp --recursive --parents ${paths} ${quoted(this.#folder)}`]);
   }
 
-  async #boot(): Promise<void> {
+  async boot(): Promise<void> {
     const tools = cached('real-host-tools');
     const binds = Object.entries(this.#shared).map(([name, path]) => quoted(`--bind-ro=${path}:/srv/${name}`));
     this.#cgroup = new Cgroup(basename(this.#folder));
@@ -147,10 +159,10 @@ export class RealHost {
       mount -t cgroup2 none /sys/fs/cgroup
       mkdir -p layers/upper layers/work root
       mount -t overlay none -o lowerdir=${cached('real-host')}/root,upperdir=layers/upper,workdir=layers/work root
-      sed -i '/^hv1$\\|^127/s/hv1/${this.#name}/' root/etc/hostname root/etc/hosts
-      echo ${this.#name} | md5sum | cut -c -32 > root/etc/machine-id
+      sed -i '/^hv1$\\|^127/s/hv1/${this.name}/' root/etc/hostname root/etc/hosts
+      echo ${this.name} | md5sum | cut -c -32 > root/etc/machine-id
       LD_LIBRARY_PATH=${tools}/usr/lib/${machine()}-linux-gnu/systemd exec ${tools}/usr/bin/systemd-nspawn --quiet --boot \\
-        --directory root --machine ${this.#name} --register=no --keep-unit --private-network --resolv-conf=off --timezone=off \\
+        --directory root --machine ${this.name} --register=no --keep-unit --private-network --resolv-conf=off --timezone=off \\
         --link-journal=no --console=read-only --system-call-filter=bpf ${binds.join(' ')}`;
     const enter = ['--target', String(this.#layers.pid), '--mount', '--wd'];
     this.#nspawn = spawn('nsenter', [...enter, 'unshare', '--mount', '--net', 'sh', '-ec', script], {
