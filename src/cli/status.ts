@@ -17,6 +17,7 @@ import { wrap } from './help/wrap.ts';
 import { readableCount, shortCount } from './output/count.ts';
 import { plural } from './output/output.ts';
 import { printable } from './output/printable.ts';
+import { describeSurvival, SINGLE_SERVER, survivalOf } from './survival.ts';
 
 /** Something that an operator should look at. */
 interface Attention {
@@ -67,10 +68,22 @@ export async function showStatus({ input, out, env, client }: Context): Promise<
   const place = db === undefined ? { server: service.server } : { folder: db };
   // The settings of hosts may differ on purpose, so differences are shown but not listed under "Needs attention".
   const host_differences = differencesOf(hosts);
-  const report = { ...place, ready, ...health, summary: summary ?? null, attention, host_differences };
+  // A site with one host loses its VMs together with the service, so the question does not arise.
+  const isSingleForMany = health.cluster_mode === false && hosts.filter(({ status }) => status !== 'dead').length > 1;
+  const survival = summary?.cluster ? survivalOf(summary.cluster) : isSingleForMany ? SINGLE_SERVER : undefined;
+  const report = {
+    ...place,
+    ready,
+    ...health,
+    ...(survival && { survives_node_loss: survival.survives }),
+    summary: summary ?? null,
+    attention,
+    host_differences,
+  };
   const state = ready ? 'ready' : `not ready (${health.reason ?? health.status})`;
   await out.value(report, db === undefined ? `ippool is ${state}` : `Data folder ${db}`, [
     ...(db === undefined ? serviceFacts(service.server, health, summary?.cluster) : []),
+    ['Node loss', survival && describeSurvival(survival)],
     ...(summary
       ? networkFacts(summary, isForPeople ? readableCount : shortCount)
       : [['Networks', `not shown (${whyHidden(refusal)})`] as const]),
@@ -300,8 +313,11 @@ function filterAttention({ filter_findings: all = [], wrong_leases = [] }: Host)
 function clusterAttention({ cluster_mode, cluster }: Summary): Attention[] {
   const attention = (kind: string, problem: string) => [{ kind, problem, command: 'ippool cluster status' }];
   if (!cluster) return cluster_mode ? attention('cluster_unknown', 'The state of the cluster could not be read') : [];
-  return cluster.members.flatMap(({ node_id, healthy, db_nearly_full }) => [
+  const problems = cluster.members.flatMap(({ node_id, healthy, db_nearly_full }) => [
     ...(healthy ? [] : attention('member_unhealthy', `Database member ${node_id} is unhealthy`)),
     ...(db_nearly_full ? attention('database_nearly_full', `The database of member ${node_id} is nearly full`) : []),
   ]);
+  if (!survivalOf(cluster).isPair) return problems;
+  const problem = 'A cluster of two nodes fails if either does. Add a third node, which can be any small machine';
+  return [...problems, { kind: 'two_nodes', problem, command: 'ippool cluster invite NAME' }];
 }

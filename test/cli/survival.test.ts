@@ -1,0 +1,36 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { describeSurvival, survivalOf } from '../../src/cli/survival.ts';
+import type { ClusterStatus } from '../../src/client/client.ts';
+
+/** @param states a letter for each node: `u` is up, `d` is down, and `l` is a learner */
+function clusterOf(states: string, role = 'leader'): ClusterStatus {
+  const members = [...states].map((state, index) => ({
+    node_id: `hv${index + 1}`,
+    role: state === 'l' ? 'learner' : 'follower',
+    healthy: state !== 'd',
+  }));
+  return { role, members, clients: members.filter(({ healthy }) => healthy) } as never;
+}
+
+describe('the loss of a node', () => {
+  for (const [states, text] of Object.entries({
+    u: 'would stop the service (the cluster has only one node)',
+    uu: 'would stop the service (a cluster of two nodes fails if either does)',
+    uul: 'would stop the service (a cluster of two nodes fails if either does, and hv3 has not joined yet)',
+    uuu: 'would be survived (3 of 3 nodes work, and 2 are needed)',
+    udu: 'would stop the service (hv2 is down, and 2 of the 3 nodes are needed)',
+    uuud: 'would stop the service (hv4 is down, and 3 of the 4 nodes are needed)',
+    uuuud: 'would be survived (4 of 5 nodes work, and 3 are needed)',
+    duuud: 'would stop the service (hv1, hv5 are down, and 3 of the 5 nodes are needed)',
+  }))
+    it(text, () => {
+      const survival = survivalOf(clusterOf(states));
+      assert.deepEqual([describeSurvival(survival), survival.isPair === true], [text, states === 'uu']);
+    });
+
+  it('is survived by two nodes whose database is elsewhere', () => {
+    const survives = (states: string) => survivalOf(clusterOf(states, 'client')).survives;
+    assert.deepEqual([survives('uu'), survives('ud')], [true, false]);
+  });
+});
