@@ -76,6 +76,7 @@ export type ErrorCode =
   | 'commit_too_large'
   | 'position_gone'
   | 'store_unavailable'
+  | 'service_replaced'
   | 'storage_full'
   | 'internal'
   // errors that stop the server, or a command that works on a data folder

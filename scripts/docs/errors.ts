@@ -94,6 +94,8 @@ const API_ERRORS: Readonly<Record<Exclude<ErrorCode, keyof typeof LOCAL_ERRORS>,
   loading: 'The service is starting. Try again.',
   agents_pending:
     'A backup was restored, and an agent has not registered its VMs again, or disputes an address of this VM. See `ippool host list`.',
+  service_replaced:
+    'A recovered service has replaced this one. Use the URL in `details.successor`; see [A replaced service](../operate/replaced-service.md).',
   overloaded: 'The service has too many requests. Try again.',
   store_unavailable:
     'The database is unreachable. The change may have taken effect; see [Retries](api-conventions.md#retries-and-idempotency).',

@@ -192,6 +192,11 @@ export const LAYERS = {
     node: true,
   },
   'etcd-member/': { imports: ['errors.ts', 'retry.ts', 'config/', 'store/'], node: true },
+  'succession/': {
+    imports: ['errors.ts', 'retry.ts', 'api/', 'config/', 'system/', 'store/reducers.ts', 'host/folder.ts'],
+    packages: ['async-mutex'],
+    node: true,
+  },
   'migration/': { imports: ['errors.ts', 'retry.ts', 'pool/', 'store/'], node: true },
   // layer 5, and the wiring
   'importer/': { imports: ['net/', 'errors.ts', 'marks.ts', 'shell-quote.ts', 'input/', 'api/', 'client/'] },
@@ -204,6 +209,7 @@ export const LAYERS = {
       ...['net/', 'errors.ts', 'collections/', 'pool/', 'access/', 'system/', 'plan/', 'drift/', 'provider/', 'api/'],
       ...['host/', 'config/', 'store/', 'service/', 'oidc/', 'http/', 'webhooks/', 'integration/', 'client/', 'web/'],
       ...['etcd-member/', 'migration/', 'dnsmasq/', 'local-dhcp/', 'site-dns/', 'agent/', 'auto-tls/', 'retry.ts'],
+      'succession/',
     ],
     packages: ['pino', 'ioredis', '@opentelemetry', 'light-my-request'],
     node: true,
@@ -220,6 +226,7 @@ export const LAYERS = {
         'provider/present.ts',
         'input/',
         'importer/',
+        'succession/',
         '../config/',
       ],
       // `ippool setup server` saves the secret of a token before it creates the token.

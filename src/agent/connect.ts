@@ -5,6 +5,7 @@ import { PoolError } from '../errors.ts';
 import type { FailoverOptions } from './failover.ts';
 import { AgentNodes } from './nodes.ts';
 import type { AgentSettings } from './settings.ts';
+import { SuccessorGuard } from './successor.ts';
 
 /** A VM's start waits this long for a service that does not respond, unless the VM is in the cache; milliseconds. */
 const TIMEOUT_MS = 15_000;
@@ -15,7 +16,7 @@ const LIST_MS = 5000;
 const CLUSTER = 'the cluster';
 
 type Surroundings = Pick<FailoverOptions, 'log' | 'now'>;
-/** The default for a client that makes only a few requests: it logs nothing, and never fails back to a former node. */
+/** The default for a client that makes only a few requests: it logs and saves nothing, and never fails back to a former node. */
 const SHORT_LIVED: Surroundings = { log: { info: () => undefined, warn: () => undefined }, now: () => 0 };
 
 interface AgentConnection {
@@ -31,9 +32,10 @@ interface AgentConnection {
  * @throws PoolError `usage` if a file that the settings name cannot be read
  */
 export function connectAgent(settings: AgentSettings, token?: string, surroundings = SHORT_LIVED): AgentConnection {
-  const options = optionsOf(settings, token);
+  const { guard, ...options } = optionsOf(settings, token);
   const ask = (server: string) => new Client({ ...options, server, timeout: LIST_MS }).cluster.nodes();
   const nodes = new AgentNodes({ ...surroundings, settings, fetch: options.fetch, ask });
+  if (surroundings !== SHORT_LIVED) guard.steer(nodes);
   const { failover } = nodes;
   if (failover.server.startsWith('unix:')) return { client: clientOfNode(settings, failover.server, token), nodes };
   const client = new Client({
@@ -52,7 +54,7 @@ export function clientOf(settings: AgentSettings, token?: string, surroundings =
 
 /** Creates a client with the agent's token and CA that uses only one node. @throws as {@link connectAgent} */
 export function clientOfNode(settings: AgentSettings, server: string, token?: string): Client {
-  const { fetch, ...options } = optionsOf(settings, token);
+  const { fetch, guard: _, ...options } = optionsOf(settings, token);
   return new Client({ ...options, server, fetch: server.startsWith('unix:') ? undefined : fetch });
 }
 
@@ -66,12 +68,15 @@ function optionsOf(settings: AgentSettings, token: string | undefined) {
       throw new PoolError('usage', text, { field: name }, cause);
     }
   };
+  const ca = read('ca_file');
   const fetch = nodeFetch(undefined, {
-    ca: read('ca_file'),
+    ca,
     cert: read('cert_file'),
     key: read('key_file'),
     files: { ca: settings.ca_file, cert: settings.cert_file, key: settings.key_file },
     trustRemedy: "join this host again, or put the service's CA certificate in the agent's ca_file",
   });
-  return { token: token ?? read('token_file')?.trim(), actor: settings.host.slice(0, 128), timeout: TIMEOUT_MS, fetch };
+  const guard = new SuccessorGuard(settings, ca, fetch);
+  const actor = settings.host.slice(0, 128);
+  return { token: token ?? read('token_file')?.trim(), actor, timeout: TIMEOUT_MS, fetch: guard.fetch, guard };
 }

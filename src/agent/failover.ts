@@ -16,6 +16,7 @@ const RETURN_MS = 120_000;
 /** Error codes that concern only one node, so another node may succeed. An error from a proxy has the code `unknown`. */
 const ABOUT_THE_NODE: ReadonlySet<string> = new Set([
   'store_unavailable',
+  'service_replaced',
   'loading',
   'overloaded',
   'foreign_origin',

@@ -1,6 +1,7 @@
 // Keeps the agent's list of nodes in step with the cluster.
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { isLoopbackUrl } from '../api/join-secret.ts';
 import type { ServiceNodes } from '../api/schemas/cluster.ts';
 import type { Fetch } from '../client/fetch.ts';
 import {
@@ -12,6 +13,7 @@ import {
   saveNodes,
 } from '../client/known-nodes.ts';
 import { probeUrls } from '../client/node-choice.ts';
+import { readOwnAddresses } from '../dnsmasq/interfaces.ts';
 import { sleep } from '../retry.ts';
 import { Failover, type FailoverOptions } from './failover.ts';
 import { type AgentSettings, serversOf } from './settings.ts';
@@ -34,14 +36,18 @@ export function nodesPath({ state_dir }: Pick<Place, 'state_dir'>): string {
   return join(state_dir, STATE_FILES.nodes);
 }
 
+export function successorPath({ state_dir }: Pick<Place, 'state_dir'>): string {
+  return join(state_dir, 'successor.json');
+}
+
 /** Returns the URLs that the agent uses: those that it has learned from the service, or else those in its settings. */
 export function knownServers(settings: Place): string[] {
   return preferredUrls(readNodes(nodesPath(settings), serversOf(settings)));
 }
 
-/** Makes the agent use only the URLs in its settings when it starts the next time. */
+/** Makes the agent use only the URLs in its settings when it starts the next time, even if their service has been replaced. */
 export function forgetNodes(settings: Place): void {
-  rmSync(nodesPath(settings), { force: true });
+  for (const path of [nodesPath(settings), successorPath(settings)]) rmSync(path, { force: true });
 }
 
 /** The nodes that an agent uses. It learns them from the node in use, and saves them, because that node may be down at the next start. */
@@ -87,6 +93,13 @@ export class AgentNodes {
     if (this.#known !== known || this.failover.server !== used) return; // the answer is outdated
     const usable = checked.filter((node) => node !== undefined);
     this.#adopt(usable, unreachable.map(describeUnreachable));
+  }
+
+  /** Whether a request goes straight to a node or to this machine, and not to a proxy that the operator has chosen. */
+  isDirect(url: string): boolean {
+    const { origin, hostname } = new URL(url);
+    const isNode = this.#known.some(({ name, urls }) => name !== undefined && urls.includes(origin));
+    return isNode || isLoopbackUrl(url) || readOwnAddresses().some(({ ip }) => [ip, `[${ip}]`].includes(hostname));
   }
 
   /** Forgets all nodes, and uses only this server from now on. */

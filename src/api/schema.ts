@@ -205,6 +205,12 @@ export const Stats = Type.Object({
 });
 export type Stats = Static<typeof Stats>;
 
+const ReplacedService = Type.Object({
+  url: Type.String(),
+  has_stepped_down: Type.Boolean({ description: 'false if it may still give out addresses' }),
+});
+export type ReplacedService = Static<typeof ReplacedService>;
+
 export const HealthReport = Type.Object({
   status: Type.Union(
     [Type.Literal('healthy'), Type.Literal('loading'), Type.Literal('unavailable'), Type.Literal('draining')],
@@ -219,6 +225,12 @@ export const HealthReport = Type.Object({
     Type.Record(Type.String(), Type.Integer(), {
       description:
         'the number of requests with an unknown field or parameter that was ignored, by endpoint and name; absent if none',
+    }),
+  ),
+  replaced_services: Type.Optional(
+    Type.Array(ReplacedService, {
+      description:
+        'the services that this one has replaced and that still answer; absent if none, and for a limited token',
     }),
   ),
 });

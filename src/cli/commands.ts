@@ -58,6 +58,7 @@ import { poolAdd, poolDelete, poolList, poolUpdate } from './commands/pool.ts';
 import { reservationAdd, reservationDelete, reservationList } from './commands/reservation.ts';
 import { networkMerge, networkMove, networkResize, networkSplit } from './commands/reshape.ts';
 import { resourceList } from './commands/cloud/resource.ts';
+import { reinstate } from './commands/operate/reinstate.ts';
 import { restore } from './commands/operate/restore.ts';
 import { address, search } from './commands/search.ts';
 import { serve, server } from './commands/operate/serve.ts';
@@ -169,6 +170,7 @@ export const COMMANDS: readonly Command[] = [
   demo,
   agent,
   force,
+  reinstate,
   sweep,
   status,
   login,

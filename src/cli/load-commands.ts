@@ -65,6 +65,7 @@ const MODULES: readonly CommandModule[] = [
   { nouns: ['demo'], load: () => import('./commands/operate/demo.ts') },
   { nouns: ['doctor'], load: () => import('./commands/operate/doctor.ts') },
   { nouns: ['force'], load: () => import('./commands/operate/force.ts') },
+  { nouns: ['reinstate'], load: () => import('./commands/operate/reinstate.ts') },
   { nouns: ['install'], load: () => import('./commands/operate/install.ts') },
   { nouns: ['job', 'jobs', 'report'], load: () => import('./commands/operate/job.ts') },
   { nouns: ['journal'], load: () => import('./commands/operate/journal.ts') },

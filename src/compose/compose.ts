@@ -10,10 +10,13 @@
 
 import type { DnsStatus } from '../api/schemas/dns.ts';
 import { randomInt } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import type { Logger } from 'pino';
 import { type Config, OFFLINE } from '../config/config.ts';
 import { isAlone, clusterBackend } from '../config/cluster-backend.ts';
 import { environment } from '../config/environment.ts';
+import { SUCCESSION_FILE, successionFolder } from '../config/succession.ts';
 import type { PoolError } from '../errors.ts';
 import { HeapGauge } from '../host/heap.ts';
 import { createLog } from '../host/log.ts';
@@ -52,6 +55,7 @@ import { logClock, logReady } from './startup-log.ts';
 import { listenForScrapes, metricsOf } from './metrics.ts';
 import { spansTo } from './tracing.ts';
 import { openableStore } from './stores.ts';
+import type { Succession } from './succession.ts';
 import { sweepExpired } from './sweep.ts';
 import { backgroundWorkers } from './background-workers.ts';
 
@@ -80,8 +84,21 @@ export async function start(
   const config = settings.autoTls
     ? await (await import('./auto-tls.ts')).withCertificates(settings, settings.autoTls, log, now)
     : settings;
+  const serve = (succession?: Succession) => startService(config, log, fatal, now, succession);
+  const isReplaceable = config.autoTls !== undefined || existsSync(join(successionFolder(config), SUCCESSION_FILE));
+  if (config.memory || !isReplaceable) return serve();
+  return (await import('./succession.ts')).startReplaceable({ config, log, fatal, now }, serve);
+}
+
+async function startService(
+  config: Config,
+  log: Logger,
+  fatal: (error: PoolError) => void,
+  now: () => number,
+  succession: Succession | undefined,
+): Promise<Running> {
   const origin: Origin = { at: now(), actor: 'ippool', request_id: 'start' };
-  const { http, apis, pool, defaultNetwork, open, run, drain, close } = await build(
+  const { http, apis, parts, pool, defaultNetwork, open, run, drain, close } = await build(
     config,
     log,
     fatal,
@@ -92,7 +109,8 @@ export async function start(
   const handler = createHandler({ ...http, apis });
   // In a cluster, a quick refusal lets the client or its proxy try another node.
   const room = http.health.isCluster ? undefined : new WaitingRoom(handler, ['/metrics', OVN_STATUS_PATH]);
-  const handle = room?.handle ?? handler;
+  const admitted = room?.handle ?? handler;
+  const handle = succession?.wrap(admitted) ?? admitted;
   defaultNetwork.check(origin);
   const server = await (config.socket === undefined
     ? listen(handle, config.host, config.port, { tls: config.tls && { certificate: config.tls, log } })
@@ -102,7 +120,9 @@ export async function start(
     throw error;
   });
   try {
+    await succession?.beforeOpen();
     await open();
+    await succession?.afterOpen(parts, server.url);
   } catch (error) {
     await room?.open();
     await server.close();
@@ -384,5 +404,6 @@ async function build(
     await dnsmasq?.close();
     await node?.close();
   };
-  return { http, apis, health, sweep, pool, defaultNetwork, open, run, drain, close };
+  const parts = { cases, health, reducers, store, system, hosts: states.hosts };
+  return { http, apis, parts, health, sweep, pool, defaultNetwork, open, run, drain, close };
 }

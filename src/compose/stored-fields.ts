@@ -117,6 +117,7 @@ const HOSTS: Table<HostEvent | FencedGroupEvent | GuestsReported | StartForced |
   host_reported: event('hosts', 'name networks named_by_cidr addresses problems restored_at version machine seen_at', {
     reports_guests: 'hosts',
     peers: 'kinds',
+    connection: fields('subnets', 'from to'),
     settings: fields('subnets', 'network filter keep_dhcp all_guests'),
     filter: fields('kinds', 'vm_id kind vrf mac ip blocked', { past: 'subnets' }),
     inventory: fields('kinds', 'vm_id vmid kind name host left_out problem', {
@@ -186,6 +187,7 @@ const SYSTEM: Table<SystemEvent> = {
   member_added: event('system', 'member address name'),
   member_removed: event('system', 'member address name'),
   leader_changed: event('system', 'name'),
+  service_recovered: event('subnets', 'recovered_at rank replaced is_copy'),
   recommendation_dismissed: event('system', 'recommendation reason facts'),
 };
 

@@ -79,6 +79,7 @@ export const STATUS = {
   overloaded: 503,
   agents_pending: 503,
   store_unavailable: 503,
+  service_replaced: 503,
   storage_full: 507,
   internal: 500,
   usage: 500,

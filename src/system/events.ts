@@ -129,9 +129,30 @@ export interface DismissedRecommendation extends Origin {
   readonly facts: string;
 }
 
+/** A service's place among the services that have replaced each other; see succession/file.ts. */
+export interface Succession {
+  /** Identifies the service by the time of the recovery that created it, in milliseconds since 1970. It is 0 without a recovery. */
+  readonly recovered_at: number;
+  /** Of two services, the one with the lower rank steps down. It equals `recovered_at`, unless an operator has reinstated the service. */
+  readonly rank: number;
+}
+
+export interface Recovery extends Succession {
+  /** The URLs of the services that this one has replaced. */
+  readonly replaced: readonly string[];
+}
+
+/** Records that this service has replaced another one, by a recovery or because it was reinstated. */
+export interface ServiceRecovered extends Origin, Recovery {
+  readonly type: 'service_recovered';
+  /** The data was restored from that service's backup. Such a service keeps the rank, but makes no other service step down. */
+  readonly is_copy?: true;
+}
+
 export type WebhookEvent = WebhookAdded | WebhookRemoved | WebhookAdvanced | WebhookFailed;
 export type AccountEvent = AccountSet | AccountRemoved;
 export type JobEvent = JobBegun | JobFinished;
 export type ClusterEvent = NodeChanged | MemberChanged | LeaderChanged;
 /** The events of the system reducer. Every type that was ever written must stay readable. */
-export type SystemEvent = WebhookEvent | AccountEvent | JobEvent | ClusterEvent | DismissedRecommendation;
+export type SystemEvent =
+  WebhookEvent | AccountEvent | JobEvent | ClusterEvent | DismissedRecommendation | ServiceRecovered;

@@ -19,6 +19,7 @@ const KINDS: Readonly<Record<SystemEvent['type'], string | undefined>> = {
   member_added: undefined,
   member_removed: undefined,
   leader_changed: undefined,
+  service_recovered: undefined,
 };
 /** The event types that only record the service's own progress, and are of no interest to users. */
 const UPKEEP: ReadonlySet<string> = new Set([
@@ -27,6 +28,7 @@ const UPKEEP: ReadonlySet<string> = new Set([
   'webhook_resent',
   'job_begun',
   'job_finished',
+  'service_recovered',
   'host_reported',
   'guests_reported',
 ]);
@@ -115,11 +117,12 @@ export class SystemReducer {
       afterReplay: (event: SystemEvent) => event,
       // In another store, event IDs are different, and so are the nodes.
       afterMove: (event: SystemEvent) => {
-        if (event.type === 'account_set') return event;
+        if (event.type === 'account_set' || event.type === 'service_recovered') return event;
         if (event.type !== 'webhook_added') return undefined;
         const { after: _, ...rest } = event;
         return rest;
       },
+      afterRestore: (): SystemEvent[] => (system.recovery ? [{ ...system.recovery, is_copy: true }] : []),
       notAfter: (event: SystemEvent, time: number) => (event.at <= time ? event : { ...event, at: time }),
     };
   }

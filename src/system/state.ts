@@ -1,7 +1,8 @@
 /*
  * This folder holds the stored state that is about the installation instead of addresses. `SystemState`, below, contains webhooks,
- * accounts, background jobs, dismissed recommendations, and the cluster's nodes and members. The `decide…` files produce the events of
- * events.ts, and reducer.ts connects the state to the stores. Hypervisors have their own state and reducer in hosts/.
+ * accounts, background jobs, dismissed recommendations, the cluster's nodes and members, and the last recovery.
+ * The `decide…` files produce the events of events.ts, and reducer.ts connects the state to the stores. Hypervisors have their own state
+ * and reducer in hosts/.
  */
 
 import type {
@@ -15,6 +16,7 @@ import type {
   LeaderChanged,
   MemberChanged,
   NodeChanged,
+  ServiceRecovered,
   SystemEvent,
   WebhookAdded,
   WebhookFailed,
@@ -51,6 +53,7 @@ export class SystemState {
   readonly #nodes = new Map<string, NodeChanged>();
   readonly #members = new Map<string, MemberChanged>();
   #leader: LeaderChanged | undefined;
+  #recovery: ServiceRecovered | undefined;
 
   get webhooks(): ReadonlyMap<string, Webhook> {
     return this.#webhooks;
@@ -86,6 +89,11 @@ export class SystemState {
     return this.#leader?.name;
   }
 
+  /** The recovery with the highest rank. */
+  get recovery(): ServiceRecovered | undefined {
+    return this.#recovery;
+  }
+
   apply(event: SystemEvent): void {
     switch (event.type) {
       case 'webhook_added':
@@ -114,6 +122,9 @@ export class SystemState {
       case 'job_finished':
         this.#jobs.set(event.job, { ...this.#jobs.get(event.job), finished: event });
         return;
+      case 'service_recovered':
+        if (event.rank >= (this.#recovery?.rank ?? 0)) this.#recovery = event;
+        return;
       default:
         this.#applyCluster(event);
     }
@@ -132,6 +143,7 @@ export class SystemState {
     yield* this.#dismissals.values();
     yield* [...this.#accounts.values(), ...this.#nodes.values(), ...this.#members.values()];
     if (this.#leader) yield this.#leader;
+    if (this.#recovery) yield this.#recovery;
   }
 
   #advance(

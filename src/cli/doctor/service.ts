@@ -6,6 +6,7 @@ import { plural } from '../output/output.ts';
 import { connectionProblem } from './connection.ts';
 import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
 import { processUsing } from './folder.ts';
+import { checkReplaced, steppedDownProblem } from './succession.ts';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 const SOON_MS = 14 * DAY_MS;
@@ -35,9 +36,11 @@ export async function checkService({ client, dir, hasHandshake, now }: Installat
       status === 'healthy'
         ? ok(about, text)
         : problem(about, [text, status, reason].filter(Boolean).join(': '), 'see its log');
-    return [service, ...(await checkTokens(client, now))];
+    return [service, ...checkReplaced(health), ...(await checkTokens(client, now))];
   } catch (error) {
     if (error instanceof ApiError && error.code === 'unknown') return [otherServerProblem(client, error.status)];
+    if (error instanceof ApiError && error.code === 'service_replaced')
+      return [steppedDownProblem(client.server, String(error.details.successor))];
     if (error instanceof ApiError) return [problem(about, `${client.server}: ${error.message}`, 'see its log')];
     if (hasHandshake)
       return [

@@ -27,7 +27,7 @@ export function healthHandlers(
   version: string,
   identify: Identify,
 ): Handlers<HealthEndpoints> {
-  /** Only unlimited callers may see the ignored names, because these come from the requests of all tenants. */
+  /** Only unlimited callers may see the ignored names, which come from the requests of all tenants, and the addresses of replaced services. */
   const seesEverything = async (ctx: Context) => {
     try {
       return !isLimited(await identify(ctx.req, ctx.state.requestId as string, 'GET /api/v1/health'));
@@ -52,7 +52,8 @@ export function healthHandlers(
     'GET /healthz': respondReadiness,
 
     'GET /api/v1/health': async (ctx) => {
-      const hasNames = !ignoredNames.isEmpty && (await seesEverything(ctx));
+      const replaced = [...health.replacedServices];
+      const hasDetails = (!ignoredNames.isEmpty || replaced.length > 0) && (await seesEverything(ctx));
       const { status, reason } = health.summary;
       if (status === 'draining') ctx.set('Retry-After', '1');
       // Some deployments use this route as a liveness probe. It stays 200 while the process works, because a restart would not help.
@@ -63,7 +64,8 @@ export function healthHandlers(
         cluster_mode: health.isCluster,
         version,
         uptime_seconds: health.uptime,
-        ...(hasNames && { ignored_names: ignoredNames.counts }),
+        ...(hasDetails && !ignoredNames.isEmpty && { ignored_names: ignoredNames.counts }),
+        ...(hasDetails && replaced.length > 0 && { replaced_services: replaced }),
       } satisfies HealthReport);
     },
   };

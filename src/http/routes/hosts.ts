@@ -9,6 +9,7 @@ import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { respondAll } from '../pagination.ts';
 import { agentOf, epochOf } from '../requests/agent-headers.ts';
+import { remoteConnectionOf } from '../requests/remote-connection.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
 import { FeedStreams } from '../streams/feed-streams.ts';
 import { dnsGroupsOf } from '../../service/hosts/bindings.ts';
@@ -72,6 +73,7 @@ export function hostHandlers(
           })),
         },
         reportsGuests: body.reports_guests,
+        connection: remoteConnectionOf(ctx.req.socket),
         epoch: epochOf(ctx),
       };
       const { host, bindings, resolversOf, guardedOf, peers } = await hosts.report(

@@ -6,6 +6,8 @@ export type Status = 'healthy' | 'loading' | 'unavailable' | 'draining';
 /** Whether this process can serve requests. A full pool is still ready: the judgement is about this process only. */
 export class Health {
   phase: Phase = 'loading';
+  /** The services that this one has replaced after a recovery, and that still answer. */
+  replacedServices: readonly { readonly url: string; readonly has_stepped_down: boolean }[] = [];
   readonly #store: { health(): StoreHealth };
   readonly #now: () => number;
   readonly #started: number;

@@ -4,6 +4,7 @@ import type { Origin } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
 import type {
   DisputedAddress,
+  HostConnection,
   HostReported,
   HostSettings,
   KeptHold,
@@ -56,6 +57,8 @@ export interface AgentReport {
   readonly filter?: HostReported['filter'] | undefined;
   /** The host's settings for each binding, with the binding's index. Older agents do not report them. */
   readonly settings?: readonly (HostSettings & { readonly binding: number })[] | undefined;
+  /** If undefined, the stored connection stays unchanged. */
+  readonly connection?: HostConnection | undefined;
   /** See {@link refuseLateReport}. */
   readonly epoch?: number | undefined;
 }
@@ -127,6 +130,7 @@ export function decideReport(
   const filter = report.filter
     ?.filter((finding) => isCredible(finding, pool, name, networks))
     .map(({ past, ...finding }) => ({ ...finding, ...(past && options.agents.storesReportDetails && { past }) }));
+  const connection = options.agents.storesReportDetails ? (report.connection ?? known?.report.connection) : undefined;
   const event: HostReported = {
     type: 'host_reported',
     name,
@@ -148,6 +152,7 @@ export function decideReport(
     ...(filter && options.agents.guardsUnserved && { filter }),
     ...(settings.length > 0 && options.agents.storesReportDetails && { settings }),
     ...(reportsGuests && { reports_guests: true }),
+    ...(connection && { connection }),
     ...origin,
   };
   const isRecent = before !== undefined && origin.at - (before.seen_at ?? before.at) < STORE_MS;
@@ -216,5 +221,7 @@ function contentOf(report: HostReported): string {
     report.peers,
     report.filter,
     report.settings,
+    // Behind a load balancer, the addresses may differ in every report. A change is stored with the next sign of life.
+    report.connection !== undefined,
   ]);
 }

@@ -58,6 +58,14 @@ export interface RefusedMachine {
   readonly at: number;
 }
 
+/** The two ends of the TLS connection over which a remote agent has reported. */
+export interface HostConnection {
+  /** The IP address of the host, as the service sees it. */
+  readonly from: string;
+  /** The URL of the service, with its IP address. */
+  readonly to: string;
+}
+
 /** The state of a host's agent. Written when it changes, and every few minutes as a sign of life. */
 export interface HostReported extends Origin {
   readonly type: 'host_reported';
@@ -101,6 +109,8 @@ export interface HostReported extends Origin {
   readonly settings?: readonly (HostSettings & { readonly network: string })[];
   /** Whether the agent keeps the state of its guests up to date; see {@link ./guests.ts}. */
   readonly reports_guests?: true;
+  /** The last connection from another machine. A service looks there for its successor. */
+  readonly connection?: HostConnection;
 }
 
 /** An operator vouches that neither the host's guests nor its dnsmasq run. The next report revives the host. */

@@ -1,0 +1,9 @@
+import type { Config } from './config.ts';
+
+/** See {@link ../succession/file.ts}. */
+export const SUCCESSION_FILE = 'succession.json';
+
+/** The folder that holds {@link SUCCESSION_FILE}. */
+export function successionFolder({ member, data }: Config): string {
+  return member?.file.data_dir ?? data;
+}

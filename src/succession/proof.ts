@@ -1,0 +1,106 @@
+// How one service asks another for its rank. The question is a header of GET /livez, which answers in every phase and needs no token.
+import { type KeyObject, randomBytes, sign, verify, X509Certificate } from 'node:crypto';
+import { setMaxListeners } from 'node:events';
+import { request } from 'node:https';
+import { sleep } from '../retry.ts';
+import type { Succession } from '../system/events.ts';
+import type { Successor } from './file.ts';
+
+export const CHALLENGE_HEADER = 'x-succession-challenge';
+export const PROOF_HEADER = 'x-succession-proof';
+const CHALLENGE = /^[\da-f]{32}$/;
+/** Keeps a signature from being valid for anything else that the CA signs, such as a certificate. */
+const CONTEXT = 'ippool succession 1';
+
+/** How long a machine may take to accept the connection; milliseconds. It is the delay that a dead host adds to a start. */
+const CONNECT_MS = 3000;
+/** How long a machine that has accepted the connection may take to answer; milliseconds. */
+const ANSWER_MS = 8000;
+const RETRY_MS = 250;
+/** These errors may mean that this machine's network is still coming up. */
+const NO_ROUTE: ReadonlySet<string | undefined> = new Set(['ENETUNREACH', 'EHOSTUNREACH', 'ENETDOWN']);
+
+/** What a service says about itself. */
+export interface Statement extends Succession {
+  /** Its data is a plain restore of a successor's backup, so it replaces nobody. */
+  readonly is_copy?: true | undefined;
+  /** Present if it has stepped down. */
+  readonly successor?: Successor | undefined;
+}
+
+/** The answer of a server with a certificate from the CA. */
+export interface Answer {
+  readonly url: string;
+  /** Undefined unless the server has proved that it has the CA's key. Earlier releases send no proof. */
+  readonly statement: Statement | undefined;
+}
+
+/** Returns the value of {@link PROOF_HEADER}, or undefined if the challenge is malformed. */
+export function prove(statement: Statement, challenge: unknown, key: KeyObject): string | undefined {
+  if (typeof challenge !== 'string' || !CHALLENGE.test(challenge)) return undefined;
+  const payload = Buffer.from(JSON.stringify(statement)).toString('base64url');
+  return `${payload}.${sign('sha256', signedText(challenge, payload), key).toString('base64url')}`;
+}
+
+/** Asks all URLs at once, and returns the answers in their order. @param ca the CA's certificate, in PEM format */
+export async function askAll(urls: Iterable<string>, ca: string, signal?: AbortSignal): Promise<Answer[]> {
+  const { publicKey } = new X509Certificate(ca);
+  if (signal) setMaxListeners(0, signal);
+  const ask = async (url: string): Promise<Answer[]> => {
+    const challenge = randomBytes(16).toString('hex');
+    const late = AbortSignal.timeout(CONNECT_MS);
+    while (!late.aborted && !signal?.aborted) {
+      try {
+        const proof = await proofAt(url, { ca, challenge, late, signal });
+        return [{ url, statement: statementIn(proof, challenge, publicKey) }];
+      } catch (error) {
+        if (!NO_ROUTE.has((error as NodeJS.ErrnoException).code)) break;
+        await sleep(RETRY_MS, signal);
+      }
+    }
+    return [];
+  };
+  return (await Promise.all([...new Set(urls)].map(ask))).flat();
+}
+
+interface Question {
+  readonly ca: string;
+  readonly challenge: string;
+  /** Ends the request unless it has connected. */
+  readonly late: AbortSignal;
+  readonly signal: AbortSignal | undefined;
+}
+
+function proofAt(url: string, { ca, challenge, late, signal }: Question): Promise<string> {
+  return new Promise((resolve, reject) => {
+    const call = request(new URL('/livez', url), {
+      ca,
+      // Behind NAT, a successor's certificate lacks the address. The signature identifies the service.
+      checkServerIdentity: () => undefined,
+      agent: false,
+      headers: { [CHALLENGE_HEADER]: challenge },
+      ...(signal && { signal }),
+    });
+    const giveUp = () => call.destroy(new Error('no answer'));
+    const timer = setTimeout(giveUp, ANSWER_MS);
+    // After a long pause of this process, timers run before the news of a connection. setImmediate lets that news arrive first.
+    late.addEventListener('abort', () => setImmediate(() => call.socket?.connecting !== false && giveUp()));
+    call.on('close', () => clearTimeout(timer));
+    call.on('error', reject);
+    call.on('response', (response) => {
+      resolve(String(response.headers[PROOF_HEADER] ?? ''));
+      response.destroy();
+    });
+    call.end();
+  });
+}
+
+function statementIn(proof: string, challenge: string, key: KeyObject): Statement | undefined {
+  const [payload = '', signature = ''] = proof.split('.');
+  if (!verify('sha256', signedText(challenge, payload), key, Buffer.from(signature, 'base64url'))) return undefined;
+  return JSON.parse(Buffer.from(payload, 'base64url').toString()) as Statement;
+}
+
+function signedText(challenge: string, payload: string): Buffer {
+  return Buffer.from(`${CONTEXT}\n${challenge}\n${payload}`);
+}

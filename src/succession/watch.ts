@@ -1,0 +1,151 @@
+import { isDeepStrictEqual } from 'node:util';
+import { Mutex } from 'async-mutex';
+import type { ReplacedService } from '../api/schema.ts';
+import { PoolError } from '../errors.ts';
+import type { Recovery, ServiceRecovered } from '../system/events.ts';
+import { isReplacedBy, ORIGINAL } from '../system/succession.ts';
+import { type SuccessionFile, type Successor, writeSuccession } from './file.ts';
+import { type Answer, askAll, type Statement } from './proof.ts';
+
+/** A start asks again if loading the store took longer than this; milliseconds. */
+const FRESH_MS = 3000;
+
+/** What the open store knows. */
+export interface Site {
+  readonly recovery: () => ServiceRecovered | undefined;
+  /** See {@link SuccessionFile.candidates}. */
+  readonly candidates: () => string[];
+  /** Whether a remote host or another node has stopped talking to this service, as it does after a recovery. */
+  readonly isAnySilent: () => Promise<boolean>;
+}
+
+export interface WatchOptions {
+  readonly dir: string;
+  readonly file: SuccessionFile;
+  /** The CA's certificate, in PEM format. */
+  readonly ca: string;
+  readonly log: { warn(facts: object, message: string): void };
+  /** Milliseconds since any fixed time. */
+  readonly clock: () => number;
+  /** Cancels the open questions. */
+  readonly signal: AbortSignal;
+}
+
+/** Looks for the successor of a service that has not stepped down, and for the services that it has replaced. */
+export class SuccessorWatch {
+  readonly #options: WatchOptions;
+  readonly #writing = new Mutex();
+  #file: SuccessionFile;
+  #site: Site | undefined;
+  #asked: { readonly urls: ReadonlySet<string>; readonly at: number } = { urls: new Set(), at: 0 };
+  #replaced: readonly ReplacedService[] = [];
+
+  constructor(options: WatchOptions) {
+    this.#options = options;
+    this.#file = options.file;
+  }
+
+  /** The recovery that this machine's file knows. */
+  get recovery(): Recovery | undefined {
+    return this.#file.own;
+  }
+
+  get statement(): Statement {
+    const [{ own }, stored] = [this.#file, this.#site?.recovery()];
+    if (stored && stored.rank > (own?.rank ?? 0))
+      return { recovered_at: stored.recovered_at, rank: stored.rank, is_copy: stored.is_copy };
+    return own ? { recovered_at: own.recovered_at, rank: own.rank } : ORIGINAL;
+  }
+
+  /** Call it when the store is open. Until then, only the file is used. */
+  follow(site: Site): void {
+    this.#site = site;
+  }
+
+  /** Asks all candidates, unless they were just asked. @throws PoolError `service_replaced` after stepping down, `data_io` */
+  async check(): Promise<void> {
+    const { own, candidates } = this.#current();
+    // A later recovery may have used the machine of a replaced service.
+    const urls = [...candidates, ...(own?.replaced ?? [])];
+    const isFresh = this.#options.clock() - this.#asked.at < FRESH_MS;
+    if (isFresh && urls.every((url) => this.#asked.urls.has(url))) return;
+    await this.#ask(urls);
+    this.#asked = { urls: new Set(urls), at: this.#options.clock() };
+  }
+
+  /** The regular round. @returns the replaced services that still answer @throws PoolError as {@link check} */
+  async poll(): Promise<readonly ReplacedService[]> {
+    const { own, candidates } = this.#current();
+    const former = own?.replaced ?? [];
+    const isDue = (await this.#site?.isAnySilent()) ?? true;
+    const answers = await this.#ask([...(isDue ? candidates : []), ...former]);
+    this.#report(answers.filter(({ url }) => former.includes(url)));
+    return this.#replaced;
+  }
+
+  /** Copies what the store knows to the file. @throws PoolError `data_io` */
+  save(): Promise<void> {
+    return this.#write({});
+  }
+
+  #write(news: Partial<SuccessionFile>): Promise<void> {
+    return this.#writing.runExclusive(async () => {
+      const next = { ...this.#current(), ...news };
+      if (isDeepStrictEqual(next, { own: undefined, ...this.#file })) return;
+      await writeSuccession(this.#options.dir, next);
+      this.#file = next;
+    });
+  }
+
+  #current(): SuccessionFile {
+    const [{ own, candidates }, stored] = [this.#file, this.#site?.recovery()];
+    const isNewer = stored && !stored.is_copy && stored.rank > (own?.rank ?? 0);
+    return {
+      ...this.#file,
+      own: isNewer ? { recovered_at: stored.recovered_at, rank: stored.rank, replaced: stored.replaced } : own,
+      candidates: this.#site?.candidates() ?? candidates,
+    };
+  }
+
+  async #ask(urls: readonly string[]): Promise<Answer[]> {
+    const { ca, signal } = this.#options;
+    const answers = await askAll(urls, ca, signal);
+    const successor = successorsIn(answers).find((other) => isReplacedBy(this.statement, other));
+    if (!successor) return answers;
+    await this.#write({ successor, ca });
+    throw replacedError(successor);
+  }
+
+  #report(answers: readonly Answer[]): void {
+    const before = this.#replaced;
+    // A former address may now belong to a node of this service.
+    this.#replaced = answers
+      .filter(({ statement }) => statement?.recovered_at !== this.statement.recovered_at)
+      .map(({ url, statement }) => ({ url, has_stepped_down: statement?.successor !== undefined }));
+    for (const service of this.#replaced) {
+      if (before.some((known) => isDeepStrictEqual(known, service))) continue;
+      const state = service.has_stepped_down ? 'has stepped down' : 'may give out the same addresses as this one';
+      this.#options.log.warn(service, `the replaced service at ${service.url} still answers, and ${state}: stop it`);
+    }
+  }
+}
+
+/** Returns the services that some answers prove or name, highest rank first. Within a rank, a service that has answered itself is first. */
+export function successorsIn(answers: readonly Answer[]): Successor[] {
+  const named = answers.flatMap(({ statement }) => statement?.successor ?? []);
+  return [...servicesIn(answers), ...named].sort((a, b) => b.rank - a.rank);
+}
+
+/** Returns the services that have answered, and that have neither stepped down nor are copies. */
+export function servicesIn(answers: readonly Answer[]): Successor[] {
+  return answers.flatMap(({ url, statement }) =>
+    !statement || statement.successor || statement.is_copy
+      ? []
+      : { url, recovered_at: statement.recovered_at, rank: statement.rank },
+  );
+}
+
+export function replacedError({ url }: Successor): PoolError {
+  const text = `This service has stepped down, because the service at ${url} has replaced it. Use that URL, and run ippool doctor on this service's machine`;
+  return new PoolError('service_replaced', text, { successor: url });
+}

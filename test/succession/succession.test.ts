@@ -1,0 +1,275 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:https';
+import { join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import { openAuthority } from '../../src/auto-tls/authority.ts';
+import { keyText, newKey, serverCertificate } from '../../src/auto-tls/x509.ts';
+import { nodeFetch } from '../../src/client/node-fetch.ts';
+import { readSuccession } from '../../src/succession/file.ts';
+import { CHALLENGE_HEADER, PROOF_HEADER, prove } from '../../src/succession/proof.ts';
+import { followSuccessor } from '../../src/succession/stepped-down.ts';
+import { SuccessorWatch } from '../../src/succession/watch.ts';
+import { runCli } from '../support/cli.ts';
+import { recover } from './recover.ts';
+import { Site, until } from './site.ts';
+
+const HOUR = 3_600_000;
+
+/** The service of host 1 has failed, and was recovered on host 2. */
+async function recovered(t: TestContext): Promise<{ site: Site; backup: string }> {
+  const site = await Site.make(t);
+  const backup = await site.backUp(1);
+  await site.stop(1);
+  await site.recover(backup, 2);
+  return { site, backup };
+}
+
+/** Runs an HTTPS server on a host, with a certificate from the site's CA. @returns the challenges that it has received */
+async function serveWithCertificate(
+  t: TestContext,
+  site: Site,
+  host: number,
+  proofOf?: (challenge: string, key) => string,
+) {
+  const key = newKey();
+  const cert = await serverCertificate(await openAuthority(site.tls), key, [site.address(host)], Date.now() + HOUR);
+  const challenges: string[] = [];
+  const server = createServer({ key: keyText(key), cert }, (request, response) => {
+    const challenge = String(request.headers[CHALLENGE_HEADER]);
+    challenges.push(challenge);
+    if (proofOf) response.setHeader(PROOF_HEADER, proofOf(challenge, key));
+    response.end();
+  });
+  await once(server.listen(site.port, site.address(host)), 'listening');
+  t.after(() => server.close());
+  return challenges;
+}
+
+function doctor(site: Site, host: number) {
+  return runCli(['doctor', '--memory', '--server', site.url(host), '--cacert', site.caFile]);
+}
+
+describe('a service that a recovery has replaced', () => {
+  it('steps down before it is ready, and stays down without its successor and without TLS', async (t) => {
+    const { site } = await recovered(t);
+    await site.start(1);
+    const refusal = { code: 'service_replaced', status: 503, details: { successor: site.url(2) } };
+    await assert.rejects(site.client(1).ip.allocate({ vm_id: 'new' }), refusal);
+    const { code, stdout } = await doctor(site, 1);
+    assert.equal(code, 1);
+    assert.match(stdout.replaceAll(/\s+/g, ' '), /has stepped down, because .*systemctl disable.*ippool reinstate/);
+
+    const files = () => readdirSync(site.dir(1), { withFileTypes: true }).filter((entry) => entry.isFile());
+    const contents = () => files().map(({ name }) => [name, readFileSync(join(site.dir(1), name))]);
+    const before = contents();
+    await site.stop(2);
+    await site.restart(1);
+    await assert.rejects(site.client(1).ip.allocate({ vm_id: 'new' }), refusal);
+    await site.stop(1);
+    await site.start(1, { 'tls-auto': false });
+    const statusOf = async (path: string) => (await fetch(`${site.url(1).replace('https', 'http')}${path}`)).status;
+    assert.deepEqual([await statusOf('/livez'), await statusOf('/readyz')], [200, 503]);
+    assert.deepEqual(contents(), before);
+  });
+
+  it('works as before while nobody answers, and ends when its successor appears', async (t) => {
+    const { site } = await recovered(t);
+    await site.stop(2);
+    await site.start(1);
+    await site.client(1).ip.allocate({ vm_id: 'new' });
+    await site.start(2);
+    await until('it has found its successor', () => site.fatal.has(1));
+    assert.equal(site.fatal.get(1)?.code, 'service_replaced');
+    await site.stop(2);
+    await site.restart(1);
+    assert.equal(await site.stateOf(1), site.url(2));
+  });
+
+  it('asks only the addresses from which hosts have connected, not those that they report', async (t) => {
+    const site = await Site.make(t);
+    await site.report(2, 1, { bindings: [{ networks: ['default'] }], addresses: ['10.1.0.2'] });
+    await site.report(1, 1);
+    await until('it has saved the addresses', () => readSuccession(site.dir(1)).candidates.length > 1);
+    assert.deepEqual(readSuccession(site.dir(1)).candidates, [site.url(2), site.url(3)]);
+  });
+
+  it('asks again only while a host is silent', async (t) => {
+    const site = await Site.make(t);
+    const challenges = await serveWithCertificate(t, site, 2);
+    const options = { dir: site.dir(4), file: { candidates: [] }, ca: readFileSync(site.caFile, 'utf8') };
+    const watch = new SuccessorWatch({ ...options, log: { warn: assert.fail }, clock: () => 0, signal: t.signal });
+    await site.stop(1);
+    challenges.length = 0;
+    let isSilent = false;
+    watch.follow({ recovery: () => undefined, candidates: () => [site.url(2)], isAnySilent: async () => isSilent });
+    await watch.poll();
+    assert.equal(challenges.length, 0);
+    isSilent = true;
+    await watch.poll();
+    assert.equal(challenges.length, 1);
+  });
+
+  it("ignores a host that has a certificate but not the CA's key, also if it repeats a real proof", async (t) => {
+    const { site } = await recovered(t);
+    const ask = nodeFetch(undefined, { ca: readFileSync(site.caFile) });
+    const real = await ask(`${site.url(2)}/livez`, { method: 'GET', headers: { [CHALLENGE_HEADER]: '0'.repeat(32) } });
+    await real.text();
+    const proof = real.headers.get(PROOF_HEADER);
+    assert.ok(proof);
+    await site.stop(2);
+    const claim = { recovered_at: Date.now(), rank: Date.now() };
+    const asked = [
+      await serveWithCertificate(t, site, 2, () => proof),
+      await serveWithCertificate(t, site, 3, (challenge, key) => prove(claim, challenge, key)!),
+    ];
+    await site.start(1);
+    assert.ok(asked.every((challenges) => challenges.length > 0));
+    assert.equal(await site.stateOf(1), 'healthy');
+  });
+
+  it('ignores the successor of another site', async (t) => {
+    const site = await Site.make(t);
+    const otherCa = join(site.folder, 'other');
+    await openAuthority(otherCa);
+    await recover(await site.backUp(1), otherCa, site.dir(2));
+    await site.start(2);
+    await site.restart(1);
+    assert.equal(await site.stateOf(1), 'healthy');
+  });
+
+  it('is reported by its successor', async (t) => {
+    const { site } = await recovered(t);
+    const reported = async () => (await site.client(2).health()).replaced_services?.[0];
+    assert.equal(await reported(), undefined);
+    await site.start(1);
+    await until('it is reported', reported);
+    assert.deepEqual(await reported(), { url: site.url(1), has_stepped_down: true });
+    assert.match((await doctor(site, 2)).stdout, /Old service.*has stepped down, but still runs/);
+  });
+
+  it('is reported as a danger if its release cannot step down', async (t) => {
+    const { site } = await recovered(t);
+    await serveWithCertificate(t, site, 1);
+    await until('it is reported', async () => (await site.client(2).health()).replaced_services);
+    assert.match((await doctor(site, 2)).stdout, /Old service.*still answers, and may give out/);
+  });
+
+  it('does not start with a damaged file, which might have said that it has stepped down', async (t) => {
+    const site = await Site.make(t);
+    await site.stop(1);
+    for (const [text, code] of [
+      ['{"version":1,"succ', 'data_corrupt'],
+      ['{"version":1,"successor":{},"candidates":[]}', 'data_corrupt'],
+      ['{"version":2}', 'data_mismatch'],
+    ]) {
+      writeFileSync(join(site.dir(1), 'succession.json'), text);
+      await assert.rejects(site.start(1), { code });
+    }
+  });
+});
+
+describe('a plain restore', () => {
+  it('stops nothing, also from the backup of a successor', async (t) => {
+    const { site, backup } = await recovered(t);
+    await site.report(3, 2);
+    await site.restore(await site.backUp(2), 3);
+    await site.restart(2);
+    assert.deepEqual([await site.stateOf(2), await site.stateOf(3)], ['healthy', 'healthy']);
+
+    await site.stop(2);
+    await site.start(1);
+    assert.equal(await site.stateOf(1), 'healthy');
+    await site.stop(3);
+    await site.restore(backup, 3);
+    await site.restart(1);
+    assert.equal(await site.stateOf(1), 'healthy');
+  });
+
+  it('leaves a successor what it is, even with a backup from before the recovery', async (t) => {
+    const { site, backup } = await recovered(t);
+    await site.stop(2);
+    await site.restore(backup, 2);
+    await site.start(1);
+    assert.equal(await site.stateOf(1), site.url(2));
+  });
+});
+
+describe('several recoveries', () => {
+  it('replace a successor too, even with a clock that is wrong', async (t) => {
+    const { site } = await recovered(t);
+    await site.start(1);
+    await site.report(3, 2);
+    const backup = await site.backUp(2);
+    await site.stop(2);
+    await site.recover(backup, 3, 1000);
+    await site.start(2);
+    assert.deepEqual([await site.stateOf(2), await site.stateOf(3)], [site.url(3), 'healthy']);
+    await followSuccessor(site.dir(1));
+    assert.equal(await site.stateOf(1), site.url(3));
+  });
+
+  it('can return to the first machine', async (t) => {
+    const { site } = await recovered(t);
+    await site.start(1);
+    const backup = await site.backUp(2);
+    await Promise.all([site.stop(1), site.stop(2)]);
+    await site.recover(backup, 1);
+    await site.start(2);
+    assert.deepEqual([await site.stateOf(1), await site.stateOf(2)], ['healthy', site.url(1)]);
+  });
+
+  it('of the same backup leave the later one', async (t) => {
+    const { site, backup } = await recovered(t);
+    await site.stop(2);
+    await site.recover(backup, 3, Date.now() + 1);
+    await site.start(2);
+    await site.start(1);
+    await site.restart(3);
+    const states = await Promise.all([1, 2, 3].map((host) => site.stateOf(host)));
+    assert.deepEqual(states, [site.url(3), site.url(3), 'healthy']);
+  });
+});
+
+describe('ippool reinstate', () => {
+  const reinstate = (dir: string) => runCli(['reinstate', '--data', dir]);
+
+  it('is refused while the successor answers', async (t) => {
+    const { site } = await recovered(t);
+    await site.start(1);
+    const { code, stderr } = await reinstate(site.dir(1));
+    assert.equal(code, 1);
+    assert.match(stderr, /The successor at .* still answers.*systemctl disable/);
+    assert.equal(await site.stateOf(1), site.url(2));
+
+    assert.match((await reinstate(site.dir(2))).stdout, /Nothing to do/);
+    assert.equal((await reinstate(site.dir(4))).code, 2);
+  });
+
+  it('lets the service wait for its hosts, and outrank that successor but no later one', async (t) => {
+    const site = await Site.make(t);
+    await site.client(1).networks.update('default', { unique_mac: true });
+    await site.report(2, 1, { bindings: [{ networks: ['default'] }] });
+    const backup = await site.backUp(1);
+    await site.stop(1);
+    await site.recover(backup, 2);
+    await site.start(1);
+    await site.stop(2);
+    assert.match((await reinstate(site.dir(1))).stdout, /^Reinstated/);
+    await until('it serves', async () => (await site.stateOf(1)) === 'healthy');
+    await assert.rejects(site.client(1).ip.allocate({ vm_id: 'new' }), { code: 'agents_pending' });
+    const { restored_at } = await site.client(1).hosts.get('hv2');
+    await site.report(2, 1, { bindings: [{ networks: ['default'] }], recovered_from: restored_at });
+
+    await site.start(2);
+    assert.equal(await site.stateOf(2), site.url(1));
+    await site.restart(1);
+    await site.client(1).ip.allocate({ vm_id: 'new' });
+
+    await site.stop(1);
+    await site.recover(backup, 3);
+    await site.start(1);
+    assert.equal(await site.stateOf(1), site.url(3));
+  });
+});
