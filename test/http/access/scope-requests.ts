@@ -72,6 +72,7 @@ export const SCOPED_REQUESTS: Table = {
     ),
     ...networks.map((network) => ({ at: '/ip/allocate', body: { vm_id: 'new', networks: ['default', network] } })),
     ...vms.map((vm_id) => ({ at: '/ip/allocate', body: { vm_id } })),
+    { at: '/ip/allocate', body: { vm_id: 'new', lifetime: 'run' } },
   ],
   'DELETE /api/v1/ip/release/{vm_id}': ({ networks, vms, addresses }) =>
     vms.flatMap((vm) => [
