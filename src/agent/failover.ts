@@ -20,6 +20,8 @@ const ABOUT_THE_NODE: ReadonlySet<string> = new Set([
   'loading',
   'overloaded',
   'foreign_origin',
+  // No node will accept the token, but each must see it, so that `ippool status` names this host on any of them.
+  'unauthorized',
   'unknown',
 ]);
 

@@ -88,6 +88,7 @@ describe('an agent with several nodes', () => {
     'is down behind a proxy': answers(502),
     'is unknown to its proxy': answers(404),
     'does not know its own name': answers(403, 'foreign_origin'),
+    'refuses the token': answers(401, 'unauthorized'),
   };
   for (const [name, behavior] of Object.entries(FAILURES))
     it(`leaves a node that ${name}, and stays on the next`, async (t) => {
