@@ -43,7 +43,7 @@ async function keepChecking(cluster: Cluster): Promise<void> {
 async function endRestore({ stage, service: { ledger }, admin }: Cluster): Promise<boolean> {
   if (ledger.awaited.length + ledger.disputes.length === 0) return true;
   const problems = (await admin.hosts.list()).flatMap((host) => host.problems).join('\n');
-  for (const [, ip] of problems.matchAll(/ippool release ([\d.]+)/g)) {
+  for (const [, ip] of problems.matchAll(/\brelease ((?:\d+\.){3}\d+)/g)) {
     stage.note('fault', `RELEASE ${ip}`);
     await ippool({ admin }, `release ${ip}`);
   }
