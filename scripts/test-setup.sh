@@ -21,7 +21,7 @@ libpq=(libpq5 libldap-2.5-0 libsasl2-2 libgssapi-krb5-2 libkrb5-3 libk5crypto3 l
 install_all() {
   install_packages bsdutils buildah busybox-static chromium-headless-shell curl docker-compose e2fsprogs fdisk fish fonts-dejavu-core \
     gcc golang-go iproute2 iptables jq libc6-dev lintian make man-db mandoc mount openssl perl-base procps python3 redis-tools shellcheck \
-    slowhttptest strace systemd util-linux valgrind zsh
+    slowhttptest spin strace systemd util-linux valgrind zsh
   has etcd || cached etcd unpack etcd-server
   has redis-server || cached redis unpack redis-server redis-tools
   has /usr/lib/postgresql/*/bin/pgbench || cached postgresql unpack postgresql-15 postgresql-client-15 libicu72 libxml2 "${libpq[@]}"

@@ -1,0 +1,33 @@
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import { promisify } from 'node:util';
+import { missingTools } from '../../../support/programs/tools.ts';
+
+async function check(t: TestContext, ...definitions: string[]): Promise<string> {
+  const cwd = mkdtempSync(join(tmpdir(), 'ippool-spin-'));
+  t.after(() => rmSync(cwd, { recursive: true }));
+  copyFileSync(new URL('starts.pml', import.meta.url), join(cwd, 'starts.pml'));
+  // Compiling the verifier costs more than running it, so it is not optimized.
+  const { stdout } = await promisify(execFile)('spin', [...definitions, '-run', '-O0', '-E', 'starts.pml'], { cwd });
+  return stdout;
+}
+
+describe('the model of starts', { skip: missingTools({ spin: 'spin', gcc: 'gcc' }) }, () => {
+  it('finds a running guest without its VM after a restore, if only epochs decide', async (t) => {
+    assert.match(await check(t, '-DONLY_EPOCHS', '-DNO_FORCE'), /assertion violated \(owner==h\)/);
+  });
+
+  it('finds one after a forced start, too', async (t) => {
+    assert.match(await check(t, '-DONLY_EPOCHS', '-DNO_RESTORE'), /assertion violated \(owner==h\)/);
+  });
+
+  it('finds none if a running guest wins', async (t) => {
+    const output = await check(t);
+    assert.match(output, /errors: 0\n/);
+    assert.doesNotMatch(output, /depth too small|Search not completed/);
+  });
+});
