@@ -14,6 +14,7 @@ import type { Log } from '../dnsmasq/keeper.ts';
 import { packageVersion } from '../host/version.ts';
 import { sleep } from '../retry.ts';
 import { AddressBook } from './address-book.ts';
+import { Claims } from './claims.ts';
 import { PortFilter } from './filter/filter.ts';
 import { FilterMonitor } from './filter/monitor.ts';
 import type { Nft } from './filter/nft.ts';
@@ -31,6 +32,7 @@ import type { Peers } from './peers.ts';
 import { Reconciler } from './reconciler.ts';
 import { Records } from './records.ts';
 import { Reporter } from './reporter.ts';
+import { RunningGuests } from './running-guests.ts';
 import { type DhcpServer, Segment } from './segment.ts';
 import type { AgentSettings, Binding } from './settings.ts';
 import { ReplyFilter } from './shared-dhcp/reply-filter.ts';
@@ -117,6 +119,7 @@ export class Agent {
       hosts,
       host: settings.host,
       records,
+      running: new RunningGuests(),
       state: () => this.#status.forService(),
       peers: () => this.#peers,
     };
@@ -135,11 +138,12 @@ export class Agent {
     const follower = new Follower({ ...shared, reporter, reconciler });
     const guests = new GuestReporter(shared);
     const unservedNics = new UnservedNics(records, book.segments);
-    const forced = new ForcedReporter({ ...shared, reconciler, unservedNics });
-    const all = { ...shared, reporter, reconciler, follower, guests, unservedNics, forced };
+    this.gate = new StartGate({ ...shared, guests });
+    this.starts = new Starts({ ...shared, reporter, reconciler, follower, guests, gate: this.gate });
+    const claims = new Claims({ ...shared, starts: this.starts });
+    const forced = new ForcedReporter({ ...shared, reconciler, unservedNics, claims });
+    const all = { ...shared, reporter, reconciler, follower, guests, unservedNics, claims, forced };
     this.settings = settings;
-    this.gate = new StartGate(all);
-    this.starts = new Starts({ ...all, gate: this.gate });
     this.vms = new KnownVms(all);
     this.records = records;
     this.book = book;

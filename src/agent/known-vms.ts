@@ -9,6 +9,7 @@ import { withImages, withRun } from './memory.ts';
 import type { Reconciler } from './reconciler.ts';
 import { type Image, type ImageName, isLive, type VmRecord, type VmState } from './record.ts';
 import type { Records } from './records.ts';
+import type { RunningGuests } from './running-guests.ts';
 import type { LocalNic } from './starts.ts';
 import {
   asDeleted,
@@ -49,7 +50,7 @@ export interface KnownVm {
 
 /** One comparison of all VMs with the hypervisor. */
 export interface Inspection {
-  /** Reports the NICs of the running guests. Call it before {@link images}, which lets the agent confirm holds. */
+  /** Reports the running guests and their NICs. Call it before {@link images}, which lets the agent confirm holds. */
   readonly nics: UnservedNics['update'];
   /**
    * Reports all images of a VM. Call it after reporting the VM's state, and not at all if a hook has run for the VM since the inspection
@@ -68,6 +69,7 @@ interface KnownVmsOptions {
   readonly reconciler: Reconciler;
   readonly follower: Follower;
   readonly unservedNics: UnservedNics;
+  readonly running: RunningGuests;
   /** Milliseconds since 1970. */
   readonly now: () => number;
 }
@@ -82,17 +84,19 @@ export class KnownVms {
   readonly #reconciler: Reconciler;
   readonly #follower: Follower;
   readonly #unserved: UnservedNics;
+  readonly #running: RunningGuests;
   readonly #now: () => number;
   #missing: readonly MissingVm[] = [];
   /** The IDs of the VMs that the last inspection has covered. */
   #inspected: ReadonlySet<string> = new Set();
 
-  constructor({ records, book, reconciler, follower, unservedNics, now }: KnownVmsOptions) {
+  constructor({ records, book, reconciler, follower, unservedNics, running, now }: KnownVmsOptions) {
     this.#records = records;
     this.#book = book;
     this.#reconciler = reconciler;
     this.#follower = follower;
     this.#unserved = unservedNics;
+    this.#running = running;
     this.#now = now;
   }
 
@@ -129,6 +133,7 @@ export class KnownVms {
    * @param mayHaveLeft whether its guest may have migrated away. The VM then needs the service to start, until {@link explain} is called
    */
   async stopped(id: string, { mayHaveLeft = false }: { readonly mayHaveLeft?: boolean } = {}): Promise<void> {
+    this.#running.stopped(id);
     await this.#change(id, (record) => asStopped(record, mayHaveLeft));
     void this.#tell(id);
   }
@@ -142,7 +147,10 @@ export class KnownVms {
   inspect(): Inspection {
     const before = new Map(this.#records.all.map(({ id, unchecked }) => [id, unchecked]));
     return {
-      nics: (running, exists) => this.#unserved.update(running, exists),
+      nics: (running, exists) => {
+        this.#running.update(running, exists);
+        this.#unserved.update(running, exists);
+      },
       images: async (id, images, isStarting) => {
         // A running guest may have been put into a snapshot after the list was made, and one without a hook may have started.
         await this.#change(id, (record) =>

@@ -22,10 +22,12 @@ import {
 import type { Records } from './records.ts';
 import { refusesAddress } from './refusals.ts';
 import type { Reporter } from './reporter.ts';
+import type { RunningGuests } from './running-guests.ts';
 import {
   asDeparted,
   asStayed,
   withCauseOfUnseenRun,
+  withEpochOfRunningGuest,
   withHoldsConfirmed,
   withLoanSettled,
   withNewsTold,
@@ -37,7 +39,8 @@ const CONCURRENCY = 16;
 
 /** Why the service and the record of a VM do not agree. */
 interface Disagreement {
-  readonly problem: string;
+  /** Undefined while the agent only waits for the hypervisor, whose failures are reported elsewhere. */
+  readonly problem?: string;
   /** The addresses that the service has not accepted. It is undefined if the service has not answered. */
   readonly disputed?: readonly Remembered[];
 }
@@ -48,6 +51,7 @@ interface ReconcilerOptions {
   readonly records: Records;
   readonly book: AddressBook;
   readonly reporter: Reporter;
+  readonly running: RunningGuests;
   readonly peers: () => Peers | undefined;
   readonly log: Log;
   /** Milliseconds since 1970. */
@@ -72,7 +76,7 @@ export class Reconciler {
   }
 
   get problems(): string[] {
-    return [...this.#unsettled.values()].map(({ problem }) => problem);
+    return [...this.#unsettled.values()].flatMap(({ problem }) => problem ?? []);
   }
 
   /** Reconciles these VMs and those that need another attempt, except any whose reconciliation is already queued or running. */
@@ -119,7 +123,7 @@ export class Reconciler {
           : await this.#settle(record).catch((error: unknown) => ({
               problem: `VM ${id}: ${(error as Error).message}`,
             }));
-      if (disagreement && disagreement.problem !== this.#unsettled.get(id)?.problem)
+      if (disagreement?.problem !== undefined && disagreement.problem !== this.#unsettled.get(id)?.problem)
         this.#options.log.warn(disagreement.problem);
       if (disagreement) this.#unsettled.set(id, disagreement);
       else this.#unsettled.delete(id);
@@ -153,12 +157,19 @@ export class Reconciler {
    * Exchanges changes with the service, and confirms needless holds. @returns why the service lacks an address that a guest here may have
    */
   async #settle(before: VmRecord): Promise<Disagreement | undefined> {
-    const { hosts, host, book, records, reporter } = this.#options;
+    const { hosts, host, book, records, reporter, running } = this.#options;
     const view = await reporter.registered(() => hosts.getVm(host, before.id));
     if (before.isBorrowed) return this.#settleBorrowed(before, view);
-    const told = await this.#tell(withCauseOfUnseenRun(before, view, { host, isCacheLost: !book.isComplete }), view);
+    const restoredAt = view.awaited === 'this_host' ? reporter.restoredAt : undefined;
+    // A running guest wins after a restore, and only the hypervisor knows whether this one still runs.
+    if (view.awaited === 'this_host' && before.state === 'running' && !records.areChecked) return {};
+    const isNewGuest = running.isUnregistered(before, restoredAt);
+    const ranked = isNewGuest ? withEpochOfRunningGuest(before, view) : before;
+    const told = await this.#tell(withCauseOfUnseenRun(ranked, view, { host, isCacheLost: !book.isComplete }), view);
     const recovery = await this.#recover(isHome(view, host) ? asStayed(told) : told);
     let record = await records.put(recovery.record);
+    if (isNewGuest) running.registered(record.id, restoredAt);
+    if (isHome(view, host)) running.endClaim(record.id);
     let { problem } = recovery;
     const refused: Remembered[] = [];
     for (const place of lostHoldsOf(record)) {

@@ -20,6 +20,7 @@ import type { Records } from './records.ts';
 import { refusesStart } from './refusals.ts';
 import type { Reporter } from './reporter.ts';
 import { refuseLostAddress, refuseUnknownMemory } from './resumes.ts';
+import type { RunningGuests } from './running-guests.ts';
 import type { Segment } from './segment.ts';
 import type { Binding } from './settings.ts';
 import {
@@ -38,6 +39,9 @@ const [PATIENCE_MS, SHORT_PATIENCE_MS] = [3000, 500] as const;
 
 /** How long a start waits for an agent that has lost its cache to learn the other VMs; milliseconds. */
 const CATCH_UP_MS = 10_000;
+
+/** How long the hooks in config/ wait for the agent; milliseconds. */
+const HOOK_LIMIT_MS = 60_000;
 
 /** The limit of concurrent requests. Further starts queue here, so that in a boot storm no request times out in the service's queue. */
 const CONCURRENCY = 32;
@@ -93,6 +97,10 @@ interface StartOptions {
 
 interface Intent extends StartOptions {
   readonly reason: 'start' | 'migrate' | 'attach';
+  /** For a claim: when the guest started, in milliseconds since 1970. */
+  readonly startedAt?: number;
+  /** When the hook stops waiting, in milliseconds since 1970. */
+  readonly deadline?: number;
 }
 
 interface StartsOptions {
@@ -104,6 +112,7 @@ interface StartsOptions {
   readonly reporter: Reporter;
   readonly reconciler: Reconciler;
   readonly follower: Follower;
+  readonly running: RunningGuests;
   readonly guests: { reportNow(): Promise<void>; started(id: string, options: StartOptions): void };
   readonly gate: { waitedMs(id: string): number | undefined };
   readonly log: Log;
@@ -122,8 +131,11 @@ export class Starts {
 
   /** Serves a VM that starts. It releases nothing. @throws ApiError, PoolError with a message for the user of the hypervisor */
   async start(vm: LocalVm, options: StartOptions = {}): Promise<Served> {
-    const served = await this.#serve(vm, { reason: 'start', ...options });
-    if (!options.isUnseen) this.#options.guests.started(vm.id, options);
+    const { guests, running, now } = this.#options;
+    const served = await this.#serve(vm, { reason: 'start', deadline: now() + HOOK_LIMIT_MS, ...options });
+    if (options.isUnseen) return served;
+    guests.started(vm.id, options);
+    running.started(vm.id, served.isCached ? now() : undefined);
     return served;
   }
 
@@ -135,6 +147,13 @@ export class Starts {
   /** Serves further NICs of a VM that runs. For those that are served already, it sends no request. @throws as {@link start} */
   addNic(vm: LocalVm): Promise<Served> {
     return this.#serve(vm, { reason: 'attach' });
+  }
+
+  /** Takes the VM of a running guest from another host; see claims.ts. @throws as {@link start} */
+  async claim(vm: LocalVm, startedAt: number): Promise<void> {
+    await this.#options.records.lock(vm.id, async (record) => {
+      if (record.state === 'running') await this.#admit(record, vm, { reason: 'attach', startedAt, isUnseen: true });
+    });
   }
 
   /**
@@ -170,7 +189,7 @@ export class Starts {
   async #admit(stored: VmRecord, vm: LocalVm, intent: Intent): Promise<{ record: VmRecord; isCached: boolean }> {
     const { book, records } = this.#options;
     const { reason, resumes, force, isFromFile = false } = intent;
-    if (reason === 'attach' && isLive(stored) && this.#covers(stored.dhcp, vm))
+    if (reason === 'attach' && intent.startedAt === undefined && isLive(stored) && this.#covers(stored.dhcp, vm))
       return { record: stored, isCached: false };
     const isRestart = reason === 'start' && stored.state === 'running';
     const stopped = isRestart ? records.follow(stored, withoutPreviousGuest(stored)) : stored;
@@ -255,19 +274,21 @@ export class Starts {
   async #obtain(before: VmRecord, vm: LocalVm, intent: Intent): Promise<{ record: VmRecord; isCached: boolean }> {
     const hostname = vm.hostname === undefined ? undefined : nearestHostName(vm.hostname);
     const macs = vm.nics.map(({ mac }) => mac);
-    const { reason } = intent;
+    const { reason, startedAt } = intent;
     const started = asStarted(before, { hostname, macs }, reason === 'migrate');
     const force = intent.force === true || intent.takesOver === true;
-    const cached = reason === 'migrate' || force ? undefined : this.#fromCache(before, started, vm);
+    const needsService = reason === 'migrate' || force || startedAt !== undefined;
+    const cached = needsService ? undefined : this.#fromCache(before, started, vm);
     const loan = this.#usableLoan(intent, vm, cached);
     const request = {
       reason,
       ...(force && { force }),
+      ...(startedAt !== undefined && { running_for: Math.max(0, this.#options.now() - startedAt) / 1000 }),
       ...(hostname !== undefined && { hostname }),
       nics: reason === 'attach' ? withNamesForOlderService(this.#nicsOf(vm), before) : this.#nicsOf(vm),
     };
     const ask = (isLate?: () => boolean) =>
-      this.#slots.runExclusive(() => (isLate?.() ? undefined : this.#ask(before, request, isLate)));
+      this.#slots.runExclusive(() => (isLate?.() ? undefined : this.#ask(before, request, intent, isLate)));
     // Do not retry if no hook is waiting, because the caller then tries again by itself.
     const pause = intent.isUnseen ? () => undefined : this.#retryPolicy(vm.id);
     const view = (cached ?? loan) ? await this.#unlessAway(ask) : await retry(ask, pause).catch(refuseUnknown);
@@ -298,10 +319,17 @@ export class Starts {
   }
 
   /** @param isLate whether the VM has started from the cache meanwhile */
-  async #ask(before: VmRecord, request: HostVmRequest, isLate?: () => boolean): Promise<HostVm> {
-    const { hosts, host, book, reporter, reconciler } = this.#options;
+  async #ask(
+    before: VmRecord,
+    request: HostVmRequest,
+    { deadline = Infinity }: Intent,
+    isLate?: () => boolean,
+  ): Promise<HostVm> {
+    const { hosts, host, book, reporter, reconciler, now } = this.#options;
     let [epoch, seen] = [Math.max(before.epoch, before.view.epoch ?? 0), before.view.epoch];
     const declare = async () => {
+      // The guest may have stopped meanwhile, and another one may have started elsewhere.
+      if (request.force && now() > deadline) throw new PoolError('store_unavailable', 'The hook has stopped waiting');
       // End a pending migration to this host first, because the service would treat any start here as that migration.
       const migration = reconciler.outcomeOf(before);
       if (migration) epoch = (await hosts.updateVm(host, before.id, { migration }, { epoch: seen })).epoch ?? epoch;

@@ -27,7 +27,9 @@ import {
   type ForcedStart,
   hasStarted,
   includes,
+  isAllocated,
   isEmpty,
+  isGuarded,
   isLive,
   newRecord,
   type Place,
@@ -207,6 +209,20 @@ export function asOutdated(record: VmRecord): VmRecord {
   const mayHaveLeft = state === 'incoming' || news.hasArrived === true;
   const outdated = withView(record, { ...view, vm: { ...view.vm, host: null } });
   return mayHaveLeft ? { ...outdated, isStopUnexplained: true } : outdated;
+}
+
+/**
+ * Lets a running guest win after a restore. A move without a start leaves two hosts with the same epoch, whereas any later start has a far
+ * higher one. The new epoch also makes the agent register the guest's addresses again, so it is not raised if the pool has only changed
+ * those, or if the guest is about to leave.
+ *
+ * @param record with the last view from before the restore
+ */
+export function withEpochOfRunningGuest(record: VmRecord, restored: HostVm): VmRecord {
+  const own = record.dhcp.filter((entry) => !entry.isTaken && isGuarded(entry));
+  const isChanged = restored.vm.nics.length > 0 && !own.every((entry) => isAllocated(restored, entry));
+  if (own.length === 0 || isChanged || record.view.vm.migrating_to !== null) return record;
+  return { ...record, epoch: record.epoch + 1 };
 }
 
 /** Raises the epoch to that of the view. */

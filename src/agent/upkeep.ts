@@ -1,6 +1,7 @@
 import type { Log } from '../dnsmasq/keeper.ts';
 import { sleep } from '../retry.ts';
 import type { AddressBook } from './address-book.ts';
+import type { Claims } from './claims.ts';
 import { isOver, withEntries } from './entries.ts';
 import type { Follower } from './follower.ts';
 import { takeForcedNotes } from './forced/notes.ts';
@@ -28,6 +29,7 @@ interface UpkeepOptions {
   readonly reporter: Reporter;
   readonly reconciler: Reconciler;
   readonly follower: Follower;
+  readonly claims: Claims;
   readonly forced: ForcedReporter;
   readonly unservedNics: UnservedNics;
   readonly log: Log;
@@ -62,6 +64,7 @@ export class Upkeep {
       const isDue = (record: VmRecord) =>
         reconciler.hasWork(record) || (record.isStopUnexplained === true && isHome(record.view, host));
       await reconciler.catchUp(records.all.filter(isDue).map(({ id }) => id));
+      await this.#options.claims.afterRestore();
       await this.#options.forced.report().catch(() => undefined);
       const current = JSON.stringify(state());
       if (current === reported && rounds < ROUNDS_PER_REPORT && reporter.restoredAt === undefined) continue;

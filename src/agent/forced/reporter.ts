@@ -2,6 +2,7 @@ import { type ForcedStartConflicts, MAX_LISTED } from '../../api/schemas/forced-
 import { ApiError } from '../../client/client.ts';
 import type { HostsClient } from '../../client/hosts.ts';
 import { shellWord } from '../../shell-quote.ts';
+import type { Claims } from '../claims.ts';
 import { addressesInUse, isProtected } from '../memory.ts';
 import type { Reconciler } from '../reconciler.ts';
 import { type ForcedStart, isHome, type VmRecord } from '../record.ts';
@@ -15,11 +16,12 @@ interface ForcedReporterOptions {
   readonly records: Records;
   readonly reconciler: Reconciler;
   readonly unservedNics: UnservedNics;
+  readonly claims: Claims;
   /** Milliseconds since 1970. */
   readonly now: () => number;
 }
 
-/** Tells the service of forced starts, and watches their guests for conflicts. */
+/** Claims the VMs of forced guests, tells the service of their starts, and watches them for conflicts. */
 export class ForcedReporter {
   readonly #options: ForcedReporterOptions;
   #problems: readonly string[] = [];
@@ -38,10 +40,19 @@ export class ForcedReporter {
     const { records } = this.#options;
     // Wait for the first comparison with the hypervisor. Before it, the running guests and their NICs are unknown.
     if (!records.areChecked) return;
-    // Check for conflicts first: that needs no write, which a full store or a cluster with an older node would refuse.
+    // A start stays in its record until the claim has been answered, so the claim outlives a restart of the agent.
+    const unreported = records.all.filter(({ forcedStarts }) => forcedStarts);
+    const answered = await Promise.all(unreported.map((record) => this.#claim(record)));
+    // Check for conflicts next: that needs no write, which a full store or a cluster with an older node would refuse.
     const problems = await Promise.all(records.all.map((record) => this.#problemsOf(record)));
     this.#problems = problems.flat();
-    for (const record of records.all) for (const start of record.forcedStarts ?? []) await this.#record(record, start);
+    for (const record of unreported.filter((_, index) => answered[index]))
+      for (const start of record.forcedStarts ?? []) await this.#record(record, start);
+  }
+
+  async #claim(record: VmRecord): Promise<boolean> {
+    const start = record.isForced ? record.forcedStarts?.at(-1) : undefined;
+    return !start || this.#options.claims.claim(record, start.at);
   }
 
   async #problemsOf(record: VmRecord): Promise<string[]> {

@@ -4,6 +4,7 @@ import { createServer, type IncomingMessage, type Server } from 'node:http';
 import { connect } from 'node:net';
 import { dirname } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { setImmediate } from 'node:timers/promises';
 import { PoolError } from '../../errors.ts';
 
 /**
@@ -57,10 +58,23 @@ async function answer(request: IncomingMessage, routes: Routes): Promise<[status
   if (!handler) return [404, `The agent does not know ${route}. Run ippool setup again to update the hook`];
   try {
     const { 'x-hook-version': version = 1, 'x-forced': forced, 'x-managed-save': managed } = request.headers;
-    return [200, await handler(await text(request), Number(version), forced === 'yes', managed === 'yes')];
+    const body = await text(request);
+    if (await hasHungUp(request)) return [409, 'The hook has stopped waiting'];
+    return [200, await handler(body, Number(version), forced === 'yes', managed === 'yes')];
   } catch (error) {
     return [error instanceof SyntaxError ? 400 : 409, (error as Error).message];
   }
+}
+
+/**
+ * Whether the hook has given up, as it does while the agent is paused. Its request is then outdated: a forced start would take the VM from a
+ * host that has started it since. A hook that gets no answer leaves a note about any start or stop instead.
+ */
+async function hasHungUp({ socket }: IncomingMessage): Promise<boolean> {
+  // The end of the connection follows the request, so the event loop must poll once more.
+  await setImmediate();
+  await setImmediate();
+  return !socket.readable;
 }
 
 async function listen(server: Server, path: string): Promise<void> {

@@ -325,6 +325,13 @@ export const HostVmRequest = Type.Object(
     ),
     hostname: Type.Optional(Hostname),
     force: Type.Optional(Type.Boolean({ description: 'true or false; true takes the VM from another host' })),
+    running_for: Type.Optional(
+      Type.Number({
+        minimum: 0,
+        description:
+          'with attach, the seconds since a running guest started without the service; takes the VM from another host, unless it runs there or has started since',
+      }),
+    ),
   },
   { description: 'a JSON object such as {"reason":"start","nics":[{"mac":"52:54:00:12:34:56","networks":["lan"]}]}' },
 );

@@ -138,6 +138,7 @@ export function hostHandlers(
         reason,
         hostname: hostname === '' ? undefined : hostname,
         force,
+        runningFor: body.running_for,
         nics,
         epoch: epochOf(ctx),
       };

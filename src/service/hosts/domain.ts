@@ -31,9 +31,11 @@ export interface LocalRequest {
    */
   readonly reason: 'start' | 'migrate' | 'attach' | 'recover' | 'link';
   readonly force: boolean;
+  /** For a claim, the seconds since the guest started without the service; see takeovers.ts. */
+  readonly runningFor?: number | undefined;
   /** The epoch that the agent has seen last. Older agents and other programs send none. */
   readonly epoch: number | undefined;
-  /** Set by the service: the hosts of a fenced group that no longer run the VM. */
+  /** Set by the service: the hosts that it has asked, and that no longer run the VM. */
   readonly vacated?: readonly string[];
   /** Set by the service from the history; see last-start.ts. */
   readonly lastStart?: LastStart | undefined;

@@ -1,11 +1,12 @@
 /*
- * Within a fenced group, a start takes a VM from its former host unless that host answers that the VM is still running.
+ * Two requests take a VM from its former host unless that host answers that the VM is still running: a start within a fenced group, and
+ * the *claim* of a running guest that has started without the service.
  *
  * The host's last report cannot decide that, because a host that was fenced a moment ago last reported the VM as running. So the
  * service gives the host a hold on one of the VM's addresses, as the takeover itself would. A live agent confirms the hold or reports
  * why it keeps it, through whichever node of a cluster it uses. That answer shows that its reports about guests are current.
  */
-import { PoolError } from '../../errors.ts';
+import { invalid, PoolError } from '../../errors.ts';
 import { isOnHost } from '../../pool/decide/host.ts';
 import type { Origin } from '../../pool/events.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
@@ -37,22 +38,28 @@ export class FencedTakeovers {
   /**
    * Returns the request with `vacated` set to the hosts from which it may take the VM.
    *
-   * @throws PoolError `host_mismatch` if the VM is running on one of the group's other hosts; the errors of {@link declarationFor}
+   * @throws PoolError `host_mismatch` if the VM is running on a host that was asked; as {@link refuseClaim}; the errors of {@link declarationFor}
    */
   async clear(scope: Scope, domain: Domain, request: LocalRequest): Promise<LocalRequest> {
     const options = this.#options;
-    const groups = options.hosts.groups.including(domain.local.name);
-    if (groups.length === 0 || request.force || !['start', 'attach'].includes(request.reason)) return request;
+    const { hosts, transactions } = options;
+    const { reason, force, runningFor } = request;
+    const isClaim = runningFor !== undefined;
+    if (isClaim && (reason !== 'attach' || force))
+      throw invalid('running_for', 'it needs the reason attach, and cannot be combined with force');
+    const isFenced = hosts.groups.including(domain.local.name).length > 0;
+    if (!(isFenced || isClaim) || force || !['start', 'attach'].includes(reason)) return request;
     const situation = situationOf(options, scope, domain, request);
+    if (isClaim) refuseClaim(situation, transactions.now() - runningFor * 1000);
     const ids = [request.vmId, situation.vm.subject.vmId].map(foldVm);
-    const members = options.hosts.groups.hostsFor(domain.local.name, ids);
+    const members = isClaim ? [...hosts.all.keys()] : hosts.groups.hostsFor(domain.local.name, ids);
     if (members.length === 0) return request;
     const obstacles = this.#obstacles(scope, domain, situation, members);
     const answers = await Promise.all(obstacles.map((host) => this.#isVacated(scope, host, situation)));
     return { ...request, vacated: obstacles.filter((_, index) => answers[index]) };
   }
 
-  /** Returns the group's members that block a request. Throws if the request would be refused anyway, so that it does not wait first. */
+  /** Returns those of `members` that block a request. Throws if the request would be refused anyway, so that it does not wait first. */
   #obstacles(scope: Scope, domain: Domain, { request, existing }: Situation, members: readonly string[]): string[] {
     for (const vacated: string[] = []; ;) {
       try {
@@ -83,8 +90,10 @@ export class FencedTakeovers {
     };
     if (!(await soon(hasAnswered))) return true;
     if (!hosts.all.get(host)?.report.reports_guests) return false;
-    // An epoch is the time of the last start. A guest that has just started may not be reported yet.
-    if (transactions.now() - (situation.stored ?? 0) < REPORT_MS) await soon(() => this.#runsOn(host, address));
+    // An epoch is the time of the last start. A guest that has just started may not be reported yet, and neither may one that has
+    // started from the cache during the outage that a claim follows.
+    const isRecent = transactions.now() - (situation.stored ?? 0) < REPORT_MS;
+    if (isRecent || situation.request.runningFor !== undefined) await soon(() => this.#runsOn(host, address));
     if (await soon(() => !this.#runsOn(host, address))) return true;
     const vm_id = situation.request.vmId;
     const text = `${vm_id} is still running on host ${host}, according to its agent: stop it there first`;
@@ -126,6 +135,22 @@ export class FencedTakeovers {
     const guest = hosts.guests.get(host)?.at({ vrf: network.vrf, ip: network.ipAt(offset) })?.guest;
     return guest === 'booting' || guest === 'running';
   }
+}
+
+/**
+ * A claim only moves a VM, so it never undoes a deletion.
+ *
+ * @param startedAt when the claiming guest started, in milliseconds since 1970
+ * @throws PoolError `allocation_not_found` unless another host has the VM; `host_mismatch` if it has started since, or that is unknown
+ */
+function refuseClaim({ request: { vmId: vm_id }, holders: [host], stored }: Situation, startedAt: number): void {
+  if (host === undefined) {
+    const text = `No other host has addresses of ${vm_id}: omit running_for`;
+    throw new PoolError('allocation_not_found', text, { field: 'running_for', vm_id });
+  }
+  if (stored !== undefined && stored <= startedAt) return;
+  const text = `${vm_id} may have started on host ${host} after this guest did: stop one of the two guests`;
+  throw new PoolError('host_mismatch', text, { field: 'host', vm_id, host });
 }
 
 function holdFor(host: string, { network, offset }: Address): HeldAddress | undefined {

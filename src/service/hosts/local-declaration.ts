@@ -32,7 +32,7 @@ export function declarationFor(
   const { hostname, reason } = request;
   const unserved = networksOfNics(domain.nics).find((network) => !isForDhcp(network));
   if (unserved) throw notForDhcpError(unserved);
-  if (reason !== 'recover' && !request.force) refuseAwaited(options.hosts, domain);
+  if (reason !== 'recover' && !request.force && request.runningFor === undefined) refuseAwaited(options.hosts, domain);
   if (reason === 'link') return declarationOfLink(domain, vmOf(options, scope, domain));
   const situation = situationOf(options, scope, domain, request);
   const terms = TERMS_BY_REASON[reason](options, scope, situation);

@@ -1,15 +1,20 @@
 // `ippool force`. The agents and the service are real; see stand-in.ts for libvirt.
 import assert from 'node:assert/strict';
+import { execFile, spawnSync } from 'node:child_process';
 import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
+import { promisify } from 'node:util';
+import { serveSocket } from '../../../src/agent/hooks/socket.ts';
 import { auditText } from '../../../src/api/audit-text.ts';
-import { startLan } from '../service.ts';
+import { awaitHosts, startLan } from '../service.ts';
 import { eventually, Hypervisor } from '../site.ts';
-import { LibvirtHost } from './stand-in.ts';
+import { LibvirtHost, xmlOf } from './stand-in.ts';
 import { macOf, portXml, uuidOf } from './xml.ts';
 
 const IP = '10.9.0.2';
+/** The service's clock stands still. Advancing it by this much puts all earlier starts before that of any running guest. */
+const LATER_MS = 3_600_000;
 
 /** Two hosts. `vm1` has run on the first one, at {@link IP}. */
 async function start(t: TestContext) {
@@ -131,6 +136,157 @@ describe('a forced start', () => {
   });
 });
 
+describe('a guest that was forced without the service', { concurrency: true }, () => {
+  for (const former of ['has returned', 'is still off']) {
+    it(`gets its VM and its address if the former host ${former}`, async (t) => {
+      const { app, hv1, hv2, audited } = await start(t);
+      await hv1.start(1);
+      await hv1.hv.agent.guests.reportNow();
+      await hv1.stopAgent();
+      hv1.domain(1).state = 'unknown';
+      app.pass(LATER_MS);
+      await hv2.startAgent('unreachable');
+      assert.equal(await forceStart(hv2, 1), undefined);
+
+      if (former === 'has returned') {
+        await hv1.startAgent();
+        await hv1.reconciled();
+        await hv1.hv.agent.guests.reportNow();
+      }
+      await hv2.startAgent();
+      await audited('Forced the start of vm1 on host hv2');
+      await eventually(() => assert.deepEqual(servedBy(hv2), [IP]));
+      await hv1.startAgent();
+      await assert.rejects(hv1.start(1), /belong to host hv2/);
+    });
+  }
+
+  it('gets nothing from a host that runs the VM', async (t) => {
+    const { app, admin, hv1, hv2, audited, reported } = await start(t);
+    await hv1.start(1);
+    await hv1.hv.agent.guests.reportNow();
+    app.pass(LATER_MS);
+    await hv2.startAgent('unreachable');
+    await forceStart(hv2, 1);
+    await hv2.startAgent();
+    await audited('Forced the start of vm1 on host hv2; it belongs to host hv1');
+    await reported('hv2', /belong to host hv1/);
+    assert.deepEqual([(await admin.vms.get(uuidOf(1))).host, servedBy(hv2)], ['hv1', []]);
+  });
+
+  it('gets nothing if its host has lost power since', async (t) => {
+    const { app, admin, hv2, audited } = await start(t);
+    app.pass(LATER_MS);
+    await hv2.startAgent('unreachable');
+    await forceStart(hv2, 1);
+    hv2.domain(1).state = 'unknown';
+    await hv2.startAgent();
+    await audited('Forced the start of vm1 on host hv2; it belongs to host hv1');
+    assert.equal((await admin.vms.get(uuidOf(1))).host, 'hv1');
+  });
+});
+
+describe('a forced start whose hook has stopped waiting', () => {
+  it('takes nothing from a running guest when a paused agent continues', async (t) => {
+    const { admin, hv1, hv2 } = await start(t);
+    await hv1.start(1);
+    const path = join(hv2.hv.settings.state_dir, 'agent.sock');
+    const calls: Promise<string>[] = [];
+    const socket = await serveSocket(path, {
+      'POST /prepare': (xml, _, isForced) => calls[calls.push(hv2.hook('prepare', xml, isForced)) - 1]!,
+      'GET /ready': () => '',
+    });
+    t.after(() => socket.close());
+    // This process serves the socket, so the agent stands still until curl has given up.
+    const forced = ['--max-time', '1', '--header', 'X-Forced: yes', '--data-binary', xmlOf(1), 'http://agent/prepare'];
+    const curl = ['--disable', '--noproxy', '*', '--unix-socket', path];
+    assert.equal(spawnSync('curl', [...curl, ...forced]).status, 28);
+    await promisify(execFile)('curl', [...curl, 'http://agent/ready']);
+    await Promise.all(calls);
+    assert.deepEqual([(await admin.vms.get(uuidOf(1))).host, servedBy(hv2)], ['hv1', []]);
+  });
+
+  it('takes nothing either if the agent was held up after it had accepted the request', async (t) => {
+    const { admin, hv1, hv2 } = await start(t);
+    await hv1.start(1);
+    const { now } = Date;
+    t.mock.method(hv2.hv.agent.reporter, 'reportNewAddresses', async () => {
+      t.mock.method(Date, 'now', () => now() + 61_000);
+    });
+    await hv2.hook('prepare', xmlOf(1), true);
+    assert.equal((await admin.vms.get(uuidOf(1))).host, 'hv1');
+  });
+});
+
+describe('after a restore, a guest that has started without the service', { concurrency: true }, () => {
+  /** Lets both agents register, in this order, with a pool that is older than `vm1` or that has it on hv1. */
+  async function restore(site: Awaited<ReturnType<typeof start>>, hasVm: boolean, order: readonly LibvirtHost[]) {
+    const { app, admin } = site;
+    for (const host of order) await host.stopAgent();
+    // No host is left to hold the address, so the pool forgets it as a backup would.
+    if (hasVm) await admin.vms.move(uuidOf(1), { host: 'hv1', force: true });
+    for (const name of ['hv1', 'hv2']) await admin.hosts.declareDead(name, { force: true });
+    if (!hasVm) await admin.vms.delete(uuidOf(1));
+    awaitHosts(app, 'hv1', 'hv2');
+    for (const host of order) {
+      await host.startAgent();
+      await eventually(async () => assert.equal((await admin.hosts.get(host.hv.settings.host)).restored_at, null));
+    }
+  }
+
+  for (const [hasVm, first] of [
+    [true, 'hv1'],
+    [true, 'hv2'],
+    [false, 'hv1'],
+    [false, 'hv2'],
+  ] as const) {
+    it(`keeps the VM that was moved to it, if the backup ${hasVm ? 'has' : 'lacks'} it and ${first} reports first`, async (t) => {
+      const site = await start(t);
+      const { admin, hv1, hv2 } = site;
+      await hv1.stopAgent();
+      await admin.vms.move(uuidOf(1), { host: 'hv2', force: true });
+      await eventually(() => assert.deepEqual(servedBy(hv2), [IP]));
+      await hv2.startAgent('unreachable');
+      assert.equal(await hv2.start(1), IP);
+
+      await restore(site, hasVm, first === 'hv1' ? [hv1, hv2] : [hv2, hv1]);
+      assert.deepEqual([(await admin.vms.get(uuidOf(1))).host, servedBy(hv2)], ['hv2', [IP]]);
+      await assert.rejects(hv1.start(1), /belong to host hv2/);
+    });
+  }
+
+  it('gets its VM from a host with a later epoch, on which it has only run before', async (t) => {
+    const { app, admin, hv1, hv2 } = await start(t);
+    await hv1.startAgent('unreachable');
+    await forceStart(hv2, 1);
+    await hv2.destroy(1);
+    app.pass(LATER_MS);
+    // This agent must keep running, because only its process knows when the guest has started.
+    const { handler } = app;
+    app.handler = (_, response) => void response.writeHead(502).end();
+    await hv1.startAgent();
+    assert.equal(await hv1.start(1), IP);
+    await hv1.reconciled();
+    awaitHosts(app, 'hv1');
+    app.handler = handler;
+    await eventually(async () => assert.equal((await admin.vms.get(uuidOf(1))).host, 'hv1'));
+    await assert.rejects(hv2.start(1), /belong to host hv1/);
+  });
+
+  it('keeps the restore waiting until libvirt has confirmed it', async (t) => {
+    const { app, admin, hv1 } = await start(t);
+    await hv1.startAgent('unreachable');
+    await hv1.start(1);
+    await hv1.stopAgent();
+    awaitHosts(app, 'hv1');
+    hv1.stopLibvirtd();
+    await hv1.startAgent();
+    assert.notEqual((await hv1.hv.agent.reporter.report()).restored_at, null);
+    hv1.startLibvirtd();
+    await eventually(async () => assert.equal((await admin.hosts.get('hv1')).restored_at, null));
+  });
+});
+
 describe('the report of a forced start', () => {
   it('reaches the audit log once for a guest that resumes', async (t) => {
     const { hv1, audited } = await start(t);
@@ -151,10 +307,12 @@ describe('the report of a forced start', () => {
     await audited('Forced the start of vm2 on host hv2');
   });
 
-  it('names the other host of the VM, and a remedy that gives the guest its address', async (t) => {
-    const { admin, hv2, audited, reported } = await start(t);
+  it('names a host that has started the VM since, and a remedy that gives the guest its address', async (t) => {
+    const { admin, hv1, hv2, audited, reported } = await start(t);
     await hv2.startAgent('unreachable');
     await forceStart(hv2, 1);
+    await hv1.start(1);
+    await hv1.destroy(1);
     await hv2.startAgent();
     await audited('Forced the start of vm1 on host hv2; it belongs to host hv1');
     await reported('hv2', new RegExp(`host hv1.*ippool vm move ${uuidOf(1)} --to hv2 --force`));

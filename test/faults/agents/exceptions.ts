@@ -10,7 +10,7 @@
  *
  * Excused:
  *   - `force` in the API, which moves a VM to another host. That VM may run twice if a guest of it is running, or if it starts on a host
- *     that has not learned of the move. Until its next start, a restore may undo such a move.
+ *     that has not learned of the move, while that host cannot ask the service or a restore is waiting for a host.
  *   - `ippool force`. The VM may run twice in the same way. Its guest may share an address that it had in its saved memory, or that it
  *     leases from another host, but none that its own host gives it.
  *   - A restore that coincides with a lost cache: the addresses that the host's guests, images, and dnsmasq have.
@@ -47,8 +47,10 @@ export class Exceptions {
   readonly #forced = new Map<Vm, number>();
   /** The domains whose hosts have missed that their guests migrated away, each with the time; milliseconds. */
   readonly #departed = new Map<Domain, number>();
-  /** The VMs that have not started through the service since they were moved by force. */
-  readonly #reassigned = new Set<Vm>();
+  /** The domains whose hosts had not learned of a forced move when a backup was restored. They learn of it when that restore ends. */
+  readonly #unaware = new Set<Domain>();
+  /** When a restore was last waiting for a host; milliseconds. */
+  #awaitedAt = -Infinity;
   readonly #addresses = new Set<string>();
   /** The machines whose agents have not caught up since they lost their caches. */
   readonly #forgetful = new Set<Machine>();
@@ -75,10 +77,6 @@ export class Exceptions {
     return this.#twins.has(vm);
   }
 
-  mayLoseMove(vm: Vm): boolean {
-    return this.#reassigned.has(vm);
-  }
-
   mayShare(ip: string): boolean {
     return this.#addresses.has(ip);
   }
@@ -93,7 +91,6 @@ export class Exceptions {
   /** Call it before and after the request. */
   movedByForce(vm: Vm): void {
     this.#forced.set(vm, this.#site.stage.time.now);
-    this.#reassigned.add(vm);
     const isBusy = ({ domain }: Spot) => domain.vm === vm && (domain.qemu !== undefined || domain.jobs > 0);
     if (this.#site.spots.some(isBusy)) this.#excuseTwins(vm, 'force');
   }
@@ -114,7 +111,9 @@ export class Exceptions {
   restores(): void {
     const { service, machines, spots } = this.#site;
     this.#mayHaveLostHolds = true;
-    for (const vm of this.#reassigned) this.movedByForce(vm);
+    this.#awaitedAt = this.#site.stage.time.now;
+    for (const { machine, domain } of spots)
+      if (this.#hasMissed(machine, this.#forced.get(domain.vm))) this.#unaware.add(domain);
     for (const { ip, vmId, hosts } of service.ledger.holds) {
       const knows = ({ cache }: Machine) => JSON.stringify(cache.recordOf(vmId) ?? {}).includes(`"${ip}"`);
       const holders = machines.filter(({ name }) => hosts.includes(name));
@@ -153,14 +152,13 @@ export class Exceptions {
 
   /** Call it before and after the hooks of a start. */
   starts({ machine, domain }: Spot): void {
-    const { contact } = this.#site;
-    if (!contact.isOnItsOwn(machine) && domain.qemu?.guest) this.#reassigned.delete(domain.vm);
-    const hasMissed = (moment: number | undefined) => moment !== undefined && !contact.hasCaughtUp(machine, moment);
-    if (hasMissed(this.#departed.get(domain))) this.#excuseTwins(domain.vm, 'power loss after a switchover');
-    if (!contact.isOnItsOwn(machine)) return;
-    if (hasMissed(this.#forced.get(domain.vm))) this.#excuseTwins(domain.vm, 'force');
-    if (this.#site.service.ledger.awaited.includes(machine.host))
-      this.#excuseTwins(domain.vm, 'restore and unreachable service');
+    const { awaited } = this.#site.service.ledger;
+    const isOnItsOwn = this.#site.contact.isOnItsOwn(machine);
+    if (this.#hasMissed(machine, this.#departed.get(domain)))
+      this.#excuseTwins(domain.vm, 'power loss after a switchover');
+    const isUnaware = this.#unaware.has(domain) || this.#hasMissed(machine, this.#forced.get(domain.vm));
+    if (isUnaware && (isOnItsOwn || awaited.length > 0)) this.#excuseTwins(domain.vm, 'force');
+    if (isOnItsOwn && awaited.includes(machine.host)) this.#excuseTwins(domain.vm, 'restore and unreachable service');
   }
 
   losesPower({ libvirt, cache }: Machine): void {
@@ -188,7 +186,9 @@ export class Exceptions {
 
   /** Call it after each commit, and as time passes. */
   update(): void {
+    if (this.#site.service.ledger.awaited.length > 0) this.#awaitedAt = this.#site.stage.time.now;
     for (const { machine, domain } of this.#site.spots) {
+      if (this.#unaware.has(domain) && !this.#hasMissed(machine, this.#awaitedAt)) this.#unaware.delete(domain);
       if (!domain.file || this.#knownFiles.has(domain.file)) continue;
       const isKnown = machine.cache.recordOf(domain.vm.uuid)?.images.some(({ kind }) => kind === 'file');
       if (isKnown && !domain.qemu) this.#knownFiles.add(domain.file);
@@ -203,6 +203,10 @@ export class Exceptions {
       if (this.#site.service.ledger.awaited.includes(machine.host)) this.#excuseAllOf(machine);
       else if (machine.run?.agent?.status().is_connected && this.#isCaughtUp(machine)) this.#forgetful.delete(machine);
     }
+  }
+
+  #hasMissed(machine: Machine, moment: number | undefined): boolean {
+    return moment !== undefined && !this.#site.contact.hasCaughtUp(machine, moment);
   }
 
   #endExcuses(): void {
@@ -226,6 +230,10 @@ export class Exceptions {
 
   #excuseForcedLeases(): void {
     for (const spot of this.#site.guests.filter(({ guest }) => this.#forcedGuests.has(guest))) {
+      // Without the service, the move happens only when the guest claims its VM.
+      const { vm } = spot.domain;
+      if (this.#site.service.ledger.grantsOf(vm.uuid).some(({ host }) => host !== spot.machine.host))
+        this.#forced.set(vm, this.#site.stage.time.now);
       if (isTraced(this.#site, spot)) this.#forcedGuests.delete(spot.guest);
       for (const lease of spot.guest.leases.values())
         if (lease && lease.server !== spot.machine && !isKeptFor(this.#site, spot, lease.ip))

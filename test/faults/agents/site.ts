@@ -77,7 +77,7 @@ export class Site {
       const { machine, domain } = spot;
       const grants = ledger.grantsOf(domain.vm.uuid);
       const isHome = grants.every(({ host, migratingTo }) => host === machine.host && migratingTo === undefined);
-      if (grants.length > 0 && isHome && !this.exceptions.mayLoseMove(domain.vm)) this.homes.set(domain.vm, spot);
+      if (grants.length > 0 && isHome) this.homes.set(domain.vm, spot);
     }
   }
 

@@ -1,0 +1,65 @@
+import { ApiError, Unreachable } from '../client/client.ts';
+import type { HostsClient } from '../client/hosts.ts';
+import type { Log } from '../dnsmasq/keeper.ts';
+import { PoolError } from '../errors.ts';
+import type { VmRecord } from './record.ts';
+import type { Records } from './records.ts';
+import { refusesStart } from './refusals.ts';
+import type { RunningGuests } from './running-guests.ts';
+import type { Starts } from './starts.ts';
+
+interface ClaimsOptions {
+  readonly hosts: HostsClient;
+  readonly host: string;
+  readonly records: Records;
+  readonly running: RunningGuests;
+  readonly starts: Starts;
+  readonly log: Log;
+}
+
+/**
+ * Asks for the VMs of guests that have started without the service, and whose starts therefore have no epoch. The service grants a claim
+ * unless the VM has started elsewhere since, or its host answers that it runs there. A refusal is final, and the conflict is reported.
+ */
+export class Claims {
+  readonly #options: ClaimsOptions;
+
+  constructor(options: ClaimsOptions) {
+    this.#options = options;
+  }
+
+  /** Claims the VMs that a restore has given to other hosts. It never throws; the next call repeats what is left. */
+  async afterRestore(): Promise<void> {
+    const { host, records, running } = this.#options;
+    const claim = async (record: VmRecord) => {
+      const startedAt = running.claimOf(record.id);
+      if (startedAt === undefined || record.view.vm.host === host) return;
+      if (await this.claim(record, startedAt)) running.endClaim(record.id);
+    };
+    await Promise.all(records.all.map(claim));
+  }
+
+  /**
+   * Claims one VM. It never throws.
+   *
+   * @param startedAt milliseconds since 1970
+   * @returns false if the claim must be repeated, because the hypervisor or the service has not answered
+   */
+  async claim(record: VmRecord, startedAt: number): Promise<boolean> {
+    const { hosts, host, running, starts, log } = this.#options;
+    // The hypervisor's own files decide where a VM with a loan belongs.
+    if (record.state !== 'running' || record.isBorrowed) return true;
+    const guest = running.confirmed(record);
+    if (!guest) return false;
+    try {
+      if ((await hosts.getVm(host, record.id)).vm.host === host) return true;
+      await starts.claim(guest, startedAt);
+      log.info(`VM ${record.id} runs here, and has got its addresses from its former host`);
+      return true;
+    } catch (error) {
+      // A service before 0.4.0 does not know claims.
+      if (error instanceof ApiError) return error.status === 400 || (refusesStart(error) && error.code !== 'conflict');
+      return !(error instanceof Unreachable || (error instanceof PoolError && error.code === 'store_unavailable'));
+    }
+  }
+}
