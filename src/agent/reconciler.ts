@@ -178,7 +178,7 @@ export class Reconciler {
       // A network that this host has left may have been deleted, and an older service holds nothing in it.
       if (!refusal || (refusal.code === 'network_not_found' && !book.includes(place))) continue;
       refused.push(place);
-      problem ??= `VM ${record.id}: ${place.ip} cannot be held for it: ${causeOf(refusal, place)}`;
+      problem ??= `VM ${record.id}: ${place.ip} cannot be held for it: ${causeOf(refusal, place, records.all)}`;
     }
     const holds = records.mayGiveUp(record.id) ? needlessHolds(record) : [];
     if (holds.length > 0) {
@@ -291,7 +291,7 @@ export class Reconciler {
     record = withEntries(record, this.#options.now(), isGivenUp);
     const [lost] = lostOf(record);
     if (!lost) return { record, problem: undefined };
-    return { record, problem: problemOfLoss(record, lost, refusals.get(lost.ip), host) };
+    return { record, problem: problemOfLoss(record, lost, refusals.get(lost.ip), this.#options) };
   }
 
   /** For an entry of a VM that the hypervisor has not reported, finds the domain on this host with the same MAC in the same network. */
@@ -329,21 +329,32 @@ function requestedOf({ vrf, ip, mac }: Remembered): Place & { mac?: string } {
 }
 
 /** Describes why the pool refuses a lost address. `ippool why` matches the beginning of the message about two hosts. */
-function problemOfLoss({ id, state }: VmRecord, lost: Remembered, refusal: ApiError | undefined, host: string): string {
+function problemOfLoss(
+  { id, state }: VmRecord,
+  lost: Remembered,
+  refusal: ApiError | undefined,
+  { host, records }: ReconcilerOptions,
+): string {
   if (refusal?.code !== 'stale_request' || state !== 'running')
-    return `VM ${id} has ${lost.ip} on this host, but the pool does not accept that: ${causeOf(refusal, lost)}`;
+    return `VM ${id} has ${lost.ip} on this host, but the pool does not accept that: ${causeOf(refusal, lost, records.all)}`;
   const other = typeof refusal.details.host === 'string' ? refusal.details.host : 'another host';
   const move = `ippool vm move ${shellWord(id)} --to ${shellWord(host)} --force`;
   return `VM ${id} probably runs on both ${host} and ${other}, which has taken it over. Stop one of the two guests. To keep the one on ${host}, also run ${move}`;
 }
 
-function causeOf(refusal: ApiError | undefined, { vrf, ip, mac }: Remembered): string {
+function causeOf(refusal: ApiError | undefined, { vrf, ip, mac }: Remembered, all: readonly VmRecord[]): string {
   if (!refusal) return 'its migration has not ended';
   if (refusal.code === 'stale_request') return 'the VM has started or moved since it ran here';
   if (refusal.code === 'address_taken' && refusal.details.cooling_until === undefined) {
     const flag = vrf === DEFAULT_VRF ? '' : ` --vrf ${shellWord(vrf)}`;
     return `it is allocated to another owner. If that allocation is outdated, run ippool release ${ip}${flag}`;
   }
+  const keeper = all.find(
+    ({ state, retired, view }) =>
+      state === 'running' && [retired, view.held].every((list) => includes(list, { vrf, ip })),
+  );
+  if (refusal.code === 'address_reserved' && keeper)
+    return `it is held for VM ${keeper.id}, whose guest may use it. Restart VM ${keeper.id} from the hypervisor, without any saved state`;
   // Replace the service's message, which advises using another MAC; a recovery cannot choose one.
   if (refusal.code !== 'mac_taken' || refusal.details.link_refused || mac === undefined) return refusal.message;
   return `another VM has its MAC. Find that VM with ippool search ${mac}, and release that address if it is outdated, or else change its MAC`;

@@ -147,6 +147,27 @@ describe('a replaced address that a restored backup gives to another VM', () => 
   });
 });
 
+describe('a lost address that is held for another running guest of the host', () => {
+  it('is registered after the restart that the host advises', async (t) => {
+    const { app, admin, url, tokenOf } = await startLan(t);
+    const hv = await new Hypervisor(t, 'hv1', url, { token: await tokenOf('hv1') }).start();
+    await hv.boot(1);
+    await hv.agent.vms.stopped('vm1');
+    await hv.boot(2);
+    await hv.stop();
+    await admin.hosts.declareDead('hv1', { force: true });
+    await admin.vms.delete('vm1');
+    awaitHosts(app, 'hv1');
+    await admin.hosts.updateVm('hv1', 'vm2', { hold: [{ vrf: 'default', ip: '10.9.0.2' }] });
+    editCache(hv, (text) => text.replace('"retired":[]', '"retired":[{"vrf":"default","ip":"10.9.0.2"}]'), 'vm2');
+    await hv.start();
+    await eventually(() => assert.match(hv.agent.status().problems.join(), /held for VM vm2.*Restart VM vm2/));
+    await hv.agent.vms.stopped('vm2');
+    await eventually(() => assert.deepEqual(hv.agent.status().problems, []));
+    assert.equal((await admin.vms.get('vm1')).host, 'hv1');
+  });
+});
+
 describe('a released address that another host has taken for itself', () => {
   it('stays held for its guest, and does not keep a restore from ending', async (t) => {
     const { app, admin, url, tokenOf } = await startLan(t);
