@@ -30,7 +30,7 @@ const OF_GUEST = /\b(?:vm|guest|primary|main)\b/;
 const OF_HYPERVISOR = /\b(?:(?<!ansible (?:ssh )?)host|hypervisor|hv|esxi?|node|pve|kvm|cluster|vcenter|sdk)\b/;
 const OF_NEIGHBOR = /\b(?:switch|uplink|neighbou?r|peer|parent|bridge|ap|bssid)\b/;
 const ADDITIONAL =
-  /\b(?:ilo|idrac|ipmi|bmc|oob|nat|public|external|vip|floating|backup|old|former|previous|second(?:ary)?|other|additional|[2-9])\b/;
+  /\b(?:ilo|idrac|ipmi|bmc|oob|nat|vip|floating|backup|old|former|previous|second(?:ary)?|other|additional|[2-9])\b/;
 
 /** How well a heading fits the main address of a machine, best first. */
 const FIT = {
@@ -42,7 +42,7 @@ const FIT = {
   qualified: 2,
   /** `IPv6`, or `Node IP` in a table without VMs */
   lesser: 3,
-  /** `LAN` */
+  /** `LAN`, or `Public IP`, which may belong to a router in front of the machine */
   unnamed: 4,
   /** A column that is meant for addresses, but has none in the sample. */
   vacant: 5,
@@ -136,7 +136,7 @@ function fitOf(column: Evidence, question: AddressQuestion): number | undefined 
   // With `Old IP` and `New IP`, either may be in use.
   const isPlanned = /\bnew\b/.test(words) && question.columns.some((other) => /\bold\b/.test(other.words));
   if (ADDITIONAL.test(words) || isPlanned) return FIT.doubtful;
-  return namesAddresses(words) ? FIT.qualified : FIT.unnamed;
+  return namesAddresses(words) && !/\b(?:public|external)\b/.test(words) ? FIT.qualified : FIT.unnamed;
 }
 
 function isShared(column: Evidence, { columns, machine }: AddressQuestion): boolean {
@@ -156,9 +156,8 @@ function isSetting(column: Evidence, { columns, machine }: AddressQuestion): boo
 /** Whether a heading such as `Host IP` means the hypervisor: the table names hypervisors too, or its machines share the address. */
 function isOfHypervisor(column: Evidence, question: AddressQuestion): boolean {
   const { machine, hypervisor } = question;
-  if (!OF_HYPERVISOR.test(column.words) || !machine) return false;
-  const mayListVms = machine.field !== 'hostname' && machine.words !== 'host';
-  return (hypervisor !== undefined && !agree(hypervisor, machine)) || (mayListVms && isShared(column, question));
+  if (!OF_HYPERVISOR.test(column.words) || !machine || machine.words === 'host') return false;
+  return (hypervisor !== undefined && !agree(hypervisor, machine)) || isShared(column, question);
 }
 
 function judgeMac({ columns, machine }: AddressQuestion): Verdict {

@@ -69,6 +69,12 @@ export function wholeOf(cell: string | undefined): number | string | undefined {
   return digits === undefined ? cell : Number(digits);
 }
 
+/** Restores the number of a VM that a spreadsheet has written as 101.0 or 1.01E+02. */
+export function withWholeVmId(values: Fields): Fields {
+  const id = /^[1-9].*\./.test(values.vm_id ?? '') ? wholeOf(values.vm_id) : undefined;
+  return typeof id === 'number' ? { ...values, vm_id: String(id) } : values;
+}
+
 export function flagOf(cell: string | undefined): boolean | string | undefined {
   if (/^(?:true|yes|1)$/i.test(cell ?? '')) return true;
   return /^(?:false|no|0)$/i.test(cell ?? '') ? false : cell;

@@ -1,6 +1,7 @@
 import { IGNORE, keyOf } from '../input/columns.ts';
 import { quoted } from '../input/file-error.ts';
 import type { Row } from '../input/table.ts';
+import { wholeOf } from './cells.ts';
 import { mapFlag } from './choices.ts';
 import {
   agree,
@@ -61,7 +62,7 @@ export function judgeNames(columns: readonly Evidence[], kind: TableKind): Names
 
 function namesOfVms(columns: readonly Evidence[], vm: Evidence): Names {
   const known = withField(columns, 'hostname');
-  const isId = keyOf(vm.heading).endsWith('id') || mostly(vm, (value) => /^\d+$/.test(value));
+  const isId = keyOf(vm.heading).endsWith('id') || mostly(vm, (value) => typeof wholeOf(value) === 'number');
   // Beside ippool's own heading, a name that several VMs share is more likely that of their network.
   const isOfVms = (column: Evidence) => !namesPorts(column) && (vm.heading !== 'vm_id' || !repeats(column, vm));
   const name = isId ? unreadUnder(columns, NAME_HEADINGS).find(isOfVms) : vm;
@@ -69,7 +70,7 @@ function namesOfVms(columns: readonly Evidence[], vm: Evidence): Names {
   const hosts = withField(columns, 'host') ? [] : unreadUnder(columns, ['host', ...HYPERVISOR_HEADINGS]);
   const [hypervisor] = preferring(
     hosts,
-    (column) => !mostly(column, (value) => PRODUCT.test(value)),
+    (column) => !namesProducts(column),
     (column) => !agree(column, vm),
     (column) => signsOfHypervisors(column, vm).length > 0,
   );
@@ -111,7 +112,7 @@ function judgeHypervisor(
   const readings: Reading[] = [
     [[best, 'host'], ...own.map((it) => [it, name || hasAddresses(it) ? IGNORE : 'hostname'] as const)],
   ];
-  if (mostly(best, (value) => PRODUCT.test(value)))
+  if (namesProducts(best))
     return {
       readings,
       warning: `${heading} is read as the names of hypervisors. If it has their kinds, add ${mapFlag(best, IGNORE)}`,
@@ -132,7 +133,9 @@ function judgeHypervisor(
 function namesOfMachines(columns: readonly Evidence[], kind: TableKind): Names {
   const known = withField(columns, 'hostname') ?? unreadUnder(columns, ['host'])[0];
   const [name] = unreadUnder(columns, [...NAME_HEADINGS, ...VAGUE_NAME_HEADINGS]);
-  const [other] = unreadUnder(columns, HYPERVISOR_HEADINGS);
+  const other = unreadUnder(columns, ['host', ...HYPERVISOR_HEADINGS]).find(
+    (column) => column !== known && !namesProducts(column) && (kind === 'vms' || repeats(column, known ?? name)),
+  );
   const decided = (verdict: Verdict, machine = known ?? name, hypervisor = other): Names => ({
     verdicts: [verdict],
     machine,
@@ -165,6 +168,10 @@ function namesOfMachines(columns: readonly Evidence[], kind: TableKind): Names {
   const isOpen = isHost && isName && name.words === 'name' && !other;
   if (isOpen && isFirst) return decided({ readings: [[...named, [known, IGNORE]], [[known, 'hostname']]] });
   return decided(isOpen || signs.length > 0 ? mayBeHypervisor(known, mapFlag(name, 'hostname')) : AS_HEADINGS_SAY);
+}
+
+function namesProducts(column: Evidence): boolean {
+  return mostly(column, (value) => PRODUCT.test(value));
 }
 
 function namesPorts(column: Evidence): boolean {

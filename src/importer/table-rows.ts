@@ -7,7 +7,7 @@ import type { HeadingCounter, Row, Table } from '../input/table.ts';
 import type { Warn } from '../input/decode.ts';
 import type { Progress } from './progress.ts';
 import { AddressRows } from './address-rows.ts';
-import { rangeTextOf, saysInUse, valuesOf } from './cells.ts';
+import { rangeTextOf, saysInUse, valuesOf, withWholeVmId } from './cells.ts';
 import { type Converted, FileRows } from './file-rows.ts';
 import { VrfNames } from './foreign-names.ts';
 import { type Beginning, type DescribeReading, inferColumns, type Inferred, SAMPLE_ROWS } from './inferred-columns.ts';
@@ -169,6 +169,7 @@ function startSection(
   const preset = isImport && isRvTools(table) ? rvToolsColumns(table, choices.columns) : undefined;
   if (preset) for (const line of conflictingLinesOf(table)) rows.conflicting.add(offset + line);
   const { describeReading } = options;
+  // The columns of RVTools and of ippool's exports are known. RVTools has the ESXi host under `Host`.
   const inferred: Inferred =
     preset || !isImport || isExportHeader(header)
       ? { choices: preset ?? [], warnings: [], hypervisor: header.cells.indexOf('Host') }
@@ -202,6 +203,9 @@ function startSection(
   if (isVmList && !header.cells.includes('nic')) rows.guessed.add('nic');
   const hasIps = layout.columns.some(({ field }) => field === 'ip');
   const mayNameBridges = hasIps || (isVmList && table.sheet !== undefined);
+  const hasOwnIds = layout.columns.some(
+    ({ field, heading, isChosen }) => field === 'vm_id' && (isChosen || heading === 'vm_id'),
+  );
   const isOurNetwork = !isVmList && header.cells.includes('network');
   const isOurHost = !isVmList && layout.columns.some(({ heading }) => heading === 'host');
   const addAllocations = (values: Fields, row: Row) => {
@@ -231,7 +235,7 @@ function startSection(
   const add = (row: Row) => {
     const line = offset + row.line;
     const cells = withLabels(valuesOf(reader.read(row), layout), choices.columns);
-    const values = safeguards?.withoutPlaceholders(cells, line) ?? cells;
+    const values = safeguards?.withoutPlaceholders(hasOwnIds ? cells : withWholeVmId(cells), line) ?? cells;
     const skipped = whyNoData(row, header, values);
     if (row.merged)
       rows.merged.set(
