@@ -8,21 +8,24 @@ import {
   AS_HEADINGS_SAY,
   type Evidence,
   hasAddresses,
+  isEmpty,
   mostly,
   preferring,
   type Reading,
   repeats,
+  unreadOf,
   unreadUnder,
   type Verdict,
   withField,
 } from './column-evidence.ts';
 import type { TableKind } from './table-kind.ts';
-import { HYPERVISOR_HEADINGS, NAME_HEADINGS, VAGUE_NAME_HEADINGS } from './vocabulary.ts';
+import { HYPERVISOR_HEADINGS, NAME_HEADINGS, OF_NO_MACHINE, VAGUE_NAME_HEADINGS } from './vocabulary.ts';
 
 // Decides which column names the machines of a table, and which names their hypervisors.
 
 /** The words of the headings that people use both for a machine and for its hypervisor. */
 const MACHINE_OR_HYPERVISOR = /^(?:host|host name|computer name|server name)$/;
+const PLACE_OF_VM = /(?<!ansible )\b(?:host(?: machine| system)?|hypervisor|node|server|parent|esxi?|proxmox|cluster)$/;
 const HYPERVISOR_NAME = /(?:^|[^a-z])(?:esxi?|hv|hyper-?v|pve|kvm|xen)(?![a-z])/i;
 const FOREIGN_HYPERVISOR = /(?<![a-z])(?:esx|vmware|ntnx|nutanix|xcp|(?:ahv|hyper-?v)(?![a-z]))/i;
 const PRODUCT = /^(?:KVM|QEMU|Proxmox|Xen|libvirt)(?:[ /].*)?$/;
@@ -75,7 +78,10 @@ function namesOfVms(columns: readonly Evidence[], vm: Evidence): Names {
     (column) => signsOfHypervisors(column, vm).length > 0,
   );
   const ofHosts = hypervisor ? judgeHypervisor(columns, hosts, hypervisor, vm, known ?? name) : AS_HEADINGS_SAY;
-  const names = { machine: vm, hypervisor };
+  // A heading such as `Server` is too vague to import, but its values still tell two VMs of one name apart.
+  const isPlace = (column: Evidence) =>
+    PLACE_OF_VM.test(column.words) && !OF_NO_MACHINE.test(column.words) && !hasAddresses(column) && !isEmpty(column);
+  const names = { machine: vm, hypervisor: hypervisor ?? unreadOf(columns).find(isPlace) };
   if (!known) return { ...names, verdicts: [{ readings: [named] }, ofHosts] };
 
   const signs = known.isChosen ? [] : signsOfHypervisors(known, vm);
@@ -88,7 +94,12 @@ function namesOfVms(columns: readonly Evidence[], vm: Evidence): Names {
   return { ...names, verdicts: [doubt, ofHosts] };
 }
 
-/** @param hosts all columns whose headings fit a hypervisor @param name the column that gives the VMs their host names */
+/**
+ * Checks the values of the column that best fits the hypervisor.
+ *
+ * @param hosts all columns whose headings fit a hypervisor
+ * @param name the column that gives the VMs their host names
+ */
 function judgeHypervisor(
   columns: readonly Evidence[],
   hosts: readonly Evidence[],
@@ -117,10 +128,11 @@ function judgeHypervisor(
       readings,
       warning: `${heading} is read as the names of hypervisors. If it has their kinds, add ${mapFlag(best, IGNORE)}`,
     };
-  const count = new Set(best.values.filter((value) => value !== '')).size;
+  const countOf = ({ values }: Evidence) => new Set(values.filter((value) => value !== '')).size;
+  const count = countOf(best);
   const isOnePerVm = best.words === 'host' && !agree(best, vm) && signsOfHypervisors(best, vm).length === 0;
   if (!isOnePerVm || (name && (name !== vm || count < 2))) return { readings };
-  if (name || isOurs || count < 3)
+  if (name || isOurs || count < Math.max(countOf(vm), 3))
     return {
       readings,
       warning: `${heading} is read as the hypervisor of each VM. If it has the VMs' own names, add ${mapFlag(best, 'hostname')}`,

@@ -57,6 +57,7 @@ const REFUSED: [input: string, message: RegExp][] = [
   [`VM,Host,IP Address\ndebian,esx1,${A}\ndebian,esx2,10.6.0.9`, /line 3: "debian" is on esx2/],
   [`VM,Node,IP,MAC\na,kvm1.one.test,${A},${M1}\na,kvm1.two.test,${B},${M2}`, /line 3: "a" is on/],
   [`VM,UUID,IP,MAC\ndebian,${U1},${A},${M1}\ndebian,${U2},${B},${M2}`, /line 3: "debian" has another UUID in line 2/],
+  [`VM,Server,IP,MAC\ndebian,one,${A},${M1}\ndebian,two,${B},${M2}`, /line 3: "debian" is on two/],
   [`VM,Network,Node\nalder,lan,${A}\nbirch,lan,${B}`, /Node=ip/],
   [`vm_id,network,old_ip\nmaple,lan,${A}`, /old_ip=ip/],
   [`VM,Network,IP,ansible_host\nalder,lan,${A},${A}\nbirch,lan,,${B}`, /line 3: birch .* has one under "ansible_host"/],
