@@ -37,7 +37,7 @@ export function nodesPath({ state_dir }: Pick<Place, 'state_dir'>): string {
 }
 
 export function successorPath({ state_dir }: Pick<Place, 'state_dir'>): string {
-  return join(state_dir, 'successor.json');
+  return join(state_dir, STATE_FILES.successor);
 }
 
 /** Returns the URLs that the agent uses: those that it has learned from the service, or else those in its settings. */

@@ -18,6 +18,8 @@ export const STATE_FILES = {
   networks: 'networks.json',
   /** The nodes that the agent has learned from the service; see nodes.ts. */
   nodes: 'nodes.json',
+  /** The highest rank of a recovered service that the agent has seen; see successor.ts. */
+  successor: 'successor.json',
   /** A folder with ID.json for each VM, or ID.old; see {@link StateFolder.setOutdated}. */
   vms: 'vms',
   /** A folder in which the hook leaves an empty file, named by UUID, for each forced start that the agent has not served. */

@@ -53,6 +53,7 @@ export async function showStatus({ input, out, env, client }: Context): Promise<
   const isForPeople = out.stdout.isTTY === true && !out.isJson;
   const attention = summary
     ? [
+        ...replacedAttention(health),
         ...conflictAttention(summary),
         ...clusterAttention(summary),
         ...refusedHostAttention(summary, hosts),
@@ -109,6 +110,8 @@ async function healthOf(client: Client): Promise<Health> {
     return await client.health();
   } catch (error) {
     if (!(error instanceof ApiError) || error.status !== 503) throw error;
+    if (error.code === 'service_replaced')
+      return { status: 'unavailable', reason: `replaced by ${String(error.details.successor)}` };
     return { status: 'unavailable', reason: 'shutting down, or unavailable behind a proxy' };
   }
 }
@@ -217,6 +220,14 @@ function networkFacts(
       expiring === 0 ? undefined : `${expiring >= 1000 ? 'at least ' : ''}${plural(expiring, 'lease')} within 24 hours`,
     ],
   ];
+}
+
+function replacedAttention({ replaced_services = [] }: Health): Attention[] {
+  return replaced_services.map(({ url, has_stepped_down }) => ({
+    kind: 'replaced_service',
+    problem: `The replaced service at ${url} still answers, and ${has_stepped_down ? 'has stepped down' : 'may give out the same addresses'}. Turn it off`,
+    command: 'ippool doctor',
+  }));
 }
 
 function conflictAttention({ address_conflicts = [] }: Summary): Attention[] {

@@ -83,6 +83,7 @@ export async function startReplaceable(
   const dir = successionFolder(config);
   const authority = config.autoTls && (await openAuthority(config.autoTls.dir));
   const stopped = new AbortController();
+  let watch: SuccessorWatch | undefined;
 
   const serve = async (): Promise<Server> => {
     const file = readSuccession(dir);
@@ -90,7 +91,7 @@ export async function startReplaceable(
     if (!authority) return startService(undefined);
     const ended = new AbortController();
     const signal = AbortSignal.any([ended.signal, stopped.signal]);
-    const watch = new SuccessorWatch({
+    watch = new SuccessorWatch({
       dir,
       file,
       ca: authority.certificate,
@@ -149,6 +150,7 @@ export async function startReplaceable(
     stop: async () => {
       stopped.abort();
       await (await current).stop();
+      await watch?.idle();
     },
   };
 }

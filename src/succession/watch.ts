@@ -88,6 +88,11 @@ export class SuccessorWatch {
     return this.#write({});
   }
 
+  /** Resolves when no write of the file is under way. */
+  idle(): Promise<void> {
+    return this.#writing.waitForUnlock();
+  }
+
   #write(news: Partial<SuccessionFile>): Promise<void> {
     return this.#writing.runExclusive(async () => {
       const next = { ...this.#current(), ...news };

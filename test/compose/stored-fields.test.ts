@@ -18,6 +18,8 @@ describe('formatOfEvent', () => {
     [7, { type: 'ip_updated', epoch: 1 }],
     [8, { type: 'ip_updated', linked_uuid: 'u' }],
     [9, { type: 'guests_reported' }],
+    [11, { type: 'host_reported', connection: { from: '192.0.2.2', to: 'https://192.0.2.1:8080' } }],
+    [11, { type: 'service_recovered', rank: 1 }],
     [9, { type: 'network_updated', ...ROUTED }],
     [9, { type: 'networks_reshaped', parts: [{}, ROUTED] }],
     [9, { type: 'plan_set', blocks: [{ added: ROUTED }] }],

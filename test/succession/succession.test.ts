@@ -47,8 +47,8 @@ async function serveWithCertificate(
   return challenges;
 }
 
-function doctor(site: Site, host: number) {
-  return runCli(['doctor', '--memory', '--server', site.url(host), '--cacert', site.caFile]);
+function ask(command: string, site: Site, host: number) {
+  return runCli([...command.split(' '), '--server', site.url(host), '--cacert', site.caFile]);
 }
 
 describe('a service that a recovery has replaced', () => {
@@ -57,9 +57,10 @@ describe('a service that a recovery has replaced', () => {
     await site.start(1);
     const refusal = { code: 'service_replaced', status: 503, details: { successor: site.url(2) } };
     await assert.rejects(site.client(1).ip.allocate({ vm_id: 'new' }), refusal);
-    const { code, stdout } = await doctor(site, 1);
+    const { code, stdout } = await ask('doctor --memory', site, 1);
     assert.equal(code, 1);
     assert.match(stdout.replaceAll(/\s+/g, ' '), /has stepped down, because .*systemctl disable.*ippool reinstate/);
+    assert.match((await ask('status', site, 1)).stdout, /not ready \(replaced by https:/);
 
     const files = () => readdirSync(site.dir(1), { withFileTypes: true }).filter((entry) => entry.isFile());
     const contents = () => files().map(({ name }) => [name, readFileSync(join(site.dir(1), name))]);
@@ -113,8 +114,11 @@ describe('a service that a recovery has replaced', () => {
 
   it("ignores a host that has a certificate but not the CA's key, also if it repeats a real proof", async (t) => {
     const { site } = await recovered(t);
-    const ask = nodeFetch(undefined, { ca: readFileSync(site.caFile) });
-    const real = await ask(`${site.url(2)}/livez`, { method: 'GET', headers: { [CHALLENGE_HEADER]: '0'.repeat(32) } });
+    const fetch = nodeFetch(undefined, { ca: readFileSync(site.caFile) });
+    const real = await fetch(`${site.url(2)}/livez`, {
+      method: 'GET',
+      headers: { [CHALLENGE_HEADER]: '0'.repeat(32) },
+    });
     await real.text();
     const proof = real.headers.get(PROOF_HEADER);
     assert.ok(proof);
@@ -146,14 +150,15 @@ describe('a service that a recovery has replaced', () => {
     await site.start(1);
     await until('it is reported', reported);
     assert.deepEqual(await reported(), { url: site.url(1), has_stepped_down: true });
-    assert.match((await doctor(site, 2)).stdout, /Old service.*has stepped down, but still runs/);
+    assert.match((await ask('doctor --memory', site, 2)).stdout, /Old service.*has stepped down, but still runs/);
   });
 
   it('is reported as a danger if its release cannot step down', async (t) => {
     const { site } = await recovered(t);
     await serveWithCertificate(t, site, 1);
     await until('it is reported', async () => (await site.client(2).health()).replaced_services);
-    assert.match((await doctor(site, 2)).stdout, /Old service.*still answers, and may give out/);
+    assert.match((await ask('doctor --memory', site, 2)).stdout, /Old service.*still answers, and may give out/);
+    assert.match((await ask('status', site, 2)).stdout, /The replaced service at \S+ still answers, and may/);
   });
 
   it('does not start with a damaged file, which might have said that it has stepped down', async (t) => {

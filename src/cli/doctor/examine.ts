@@ -36,6 +36,7 @@ import { checkSecrets } from './secrets.ts';
 import { checkService } from './service.ts';
 import { withServiceSettings } from './settings-file.ts';
 import { checkSiteDns } from './site-dns.ts';
+import { STEPPED_DOWN } from './succession.ts';
 
 /** How long to wait for a response from the service. */
 const TIMEOUT_MS = 5000;
@@ -73,7 +74,8 @@ export async function examine(
     ...(config.memory || isShared || (isHypervisor && !hasOwnService) ? [] : await checkFolder(config.data)),
     ...(dir === undefined ? [] : await checkSpace(dir)),
     ...(dir === undefined ? [] : [await checkSync(dir, () => Number(process.hrtime.bigint()) / 1e6)]),
-    ...(isShared ? await checkDatabase(config, now) : []),
+    // A node that has stepped down runs no etcd member.
+    ...(isShared && service[0]?.about !== STEPPED_DOWN ? await checkDatabase(config, now) : []),
     ...(await checkSecrets(config, ownEnv)),
     ...checkCertificates(config, now()),
     ...checkServed(served, config, now()),

@@ -3,10 +3,12 @@ import { RETIRE_COMMAND } from '../../api/succession.ts';
 import { shellWord } from '../../shell-quote.ts';
 import { type Diagnosis, problem, warning } from './diagnosis.ts';
 
+export const STEPPED_DOWN = 'Replaced';
+
 export function steppedDownProblem(server: string, successor: string): Diagnosis {
   const url = shellWord(successor);
   return problem(
-    'Service',
+    STEPPED_DOWN,
     `${server} has stepped down, because the service at ${successor} has replaced it`,
     `on its machine, run ${RETIRE_COMMAND}, and then ippool setup libvirt (or proxmox) --server ${url}. ` +
       'If the recovery was a mistake, stop the new service instead, and run ippool reinstate',
