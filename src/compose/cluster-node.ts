@@ -3,12 +3,13 @@ import { noteApiUrl } from '../etcd-member/api-url.ts';
 import { endpointOf } from '../config/cluster-settings.ts';
 import type { MemberSettings } from '../config/member-settings.ts';
 import type { Tls } from '../config/tls.ts';
+import type { PoolError } from '../errors.ts';
 import { waitsForOthers } from '../etcd-member/bootstrap.ts';
 import { EtcdMembership } from '../etcd-member/membership.ts';
 import { Member } from '../etcd-member/process.ts';
 import { SpaceWatch } from '../etcd-member/space-watch.ts';
 import { thisProcess } from '../host/process-identity.ts';
-import { notify } from '../host/systemd.ts';
+import { notify, notifyBeforeExit } from '../host/systemd.ts';
 import { sleep } from '../retry.ts';
 import { Cluster } from '../service/cluster/cluster.ts';
 import { EtcdClient } from '../store/etcd/client.ts';
@@ -105,7 +106,11 @@ export async function withMembership<T>(
 
 /** Creates the shared store and the {@link ClusterNode}. */
 export async function clusterParts(given: ClusterOptions): Promise<{ cluster: ReplicatedStore; node: ClusterNode }> {
-  const options = { ...given, config: { ...given.config, etcdTls: await etcdTlsOf(given.config) } };
+  const fatal = (error: PoolError) => {
+    if (error.code === 'node_removed') notifyBeforeExit(given.config.notifySocket);
+    given.fatal(error);
+  };
+  const options = { ...given, fatal, config: { ...given.config, etcdTls: await etcdTlsOf(given.config) } };
   const { endpoints, config, now } = options;
   const engine = new EtcdEngine(new EtcdClient({ endpoints, tls: config.etcdTls, now }), config.etcdPrefix);
   return { cluster: sharedLog(engine, options), node: new ClusterNode(options) };

@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 
 interface Log {
   warn(facts: object, message: string): void;
@@ -17,4 +17,9 @@ export function notify(socket: string | undefined, log: Log, ...states: string[]
   child.on('exit', (code) => {
     if (code !== 0) log.warn({ code, states }, 'cannot notify systemd: systemd-notify failed');
   });
+}
+
+/** Reports readiness just before the process exits with success. Otherwise, systemd would count the start as failed, and repeat it. */
+export function notifyBeforeExit(socket: string | undefined): void {
+  if (socket !== undefined) spawnSync('systemd-notify', [`--pid=${process.pid}`, 'READY=1'], { stdio: 'ignore' });
 }
