@@ -41,6 +41,7 @@ Maintainer: ${MAINTAINER}
 Installed-Size: ${String(kibibytes)}
 Depends: ${[...DEPENDS, ...runtime.depends].sort().join(', ')}
 Recommends: dnsmasq-base, nftables
+Suggests: etcd-server
 Section: net
 Priority: optional
 Description: IP address manager for virtual machines

@@ -5,17 +5,23 @@ import { serviceUnit } from './local-service.ts';
 import { Programs } from './programs.ts';
 import { Progress } from './progress.ts';
 import { Admin } from './server/admin.ts';
+import { isNode } from './server/node/node.ts';
 import { ServiceSettings } from './server/settings.ts';
 import { planCopyBeforeStart } from './service-data.ts';
+import { refusal } from './steps.ts';
 
 const REMEDY = 'Undo the setup on those hosts first. To remove the package anyway, first run: systemctl stop ippool';
 
 /**
- * Refuses the removal of the running service while other hosts are online. If the service cannot be asked, it only warns.
+ * Refuses the removal of the running service while it is a node, or other hosts are online. If the service cannot be asked, it only warns.
  *
  * @throws PoolError
  */
 export async function checkRemoval({ env, out }: Context): Promise<number> {
+  if (isNode())
+    throw refusal(
+      'This machine is a node of a cluster. First run: ippool setup server --undo. To remove the package anyway, first run: systemctl stop ippool',
+    );
   let admin: Admin;
   try {
     admin = await Admin.connect(new ServiceSettings(new Programs(env)), env);

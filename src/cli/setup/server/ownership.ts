@@ -13,3 +13,9 @@ export function giveToService(folder: string): void {
   };
   give(folder);
 }
+
+/** Gives one entry of a data folder to the folder's owner. Unlike {@link giveToService}, it is safe while the service changes its files. */
+export function giveEntryToService(folder: string, name: string): void {
+  const { uid, gid } = statSync(folder);
+  lchownSync(join(folder, name), uid, gid);
+}

@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs';
 import { userInfo } from 'node:os';
-import { isSameServer, type Login, readLogin, saveLogin } from '../../connect/login.ts';
+import { isSameServer, type Login, readLogin, removeLogin, saveLogin } from '../../connect/login.ts';
 import type { Step } from '../steps.ts';
 import type { Endpoint } from './endpoint.ts';
 
@@ -24,6 +24,10 @@ export function loginStep({ url, ca }: Endpoint, token: string | undefined, env:
     text: `Log root in to ${url}${isSameServer(former, url) ? '' : ` instead of ${former}`}`,
     run: () => saveLogin({ server: url, token, ca: ca() }, rootEnvironment(env)),
   };
+}
+
+export function logoutStep(env: NodeJS.ProcessEnv): Step {
+  return { text: 'Log root out', run: () => removeLogin(rootEnvironment(env)) };
 }
 
 /** Returns an environment with root's HOME. Under `sudo -E`, HOME is another user's folder, and under cloud-init, it is not set. */

@@ -10,7 +10,7 @@ import type { Programs } from '../../programs.ts';
 import { hasJournal } from '../../service-data.ts';
 import { type Plan, planOf, refusal, type Step } from '../../steps.ts';
 import { readAgent } from '../local-agent.ts';
-import { giveToService } from '../ownership.ts';
+import { giveEntryToService } from '../ownership.ts';
 import type { Goal } from '../plan.ts';
 import { requireEtcd } from './etcd.ts';
 import { copyToMember } from './move.ts';
@@ -85,7 +85,7 @@ function journalStep(data: string): Step {
   const name = timedName('before-cluster');
   const run = async () => {
     await moveAside(data, name);
-    giveToService(data);
+    giveEntryToService(data, name);
   };
   return { text: `Move the old journal to ${join(data, name)}`, run };
 }

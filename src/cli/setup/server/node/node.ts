@@ -16,7 +16,7 @@ import { jsonText, removeSteps, SETTINGS_FOLDER, textOf, writeSteps } from '../.
 import { serviceUnit, SETTINGS } from '../../local-service.ts';
 import type { Programs } from '../../programs.ts';
 import { refusal, type Step } from '../../steps.ts';
-import { giveToService } from '../ownership.ts';
+import { giveEntryToService } from '../ownership.ts';
 import type { ServiceSettings } from '../settings.ts';
 import { writeOrRemove } from '../variables.ts';
 import { portOf } from './peer-address.ts';
@@ -123,12 +123,13 @@ export function settingsSteps(): Step[] {
 
 /** Returns the step that moves the data of a stopped member aside; see {@link retireNodeSteps}. */
 export function retirementSteps({ data_dir }: ClusterFile, withCa: boolean): Step[] {
-  const folder = join(data_dir, timedName('former-node'));
-  const names = ['etcd', ...(withCa ? [CA_FOLDER] : [])].filter((name) => existsSync(join(data_dir, name)));
+  const subfolder = timedName('former-node');
+  const folder = join(data_dir, subfolder);
+  const names = ['etcd', 'invitations', ...(withCa ? [CA_FOLDER] : [])].filter((name) => existsSync(join(data_dir, name)));
   const move = () => {
     mkdirSync(folder, { recursive: true, mode: 0o700 });
     for (const name of names) renameSync(join(data_dir, name), join(folder, name));
-    giveToService(data_dir);
+    giveEntryToService(data_dir, subfolder);
   };
   const text = `Move the node's data${withCa ? ' and the CA' : ''} to ${folder}`;
   return [...(names.length > 0 ? [{ text, run: move }] : []), ...removeSteps(join(data_dir, MEMBER_CERTIFICATE))];

@@ -1,4 +1,5 @@
 // `ippool setup server --undo` on a node. cluster.json is removed last, so that a repeated undo continues here.
+import { knownServers } from '../../../../agent/nodes.ts';
 import { serversOf } from '../../../../agent/settings.ts';
 import { Client, type ClusterStatus } from '../../../../client/client.ts';
 import { nodeFetch } from '../../../../client/node-fetch.ts';
@@ -14,7 +15,7 @@ import { Admin } from '../admin.ts';
 import { BACKUP_FOLDER, backupRemovalSteps } from '../backups.ts';
 import { type Endpoint, endpointOf, isThisService, PUBLIC_CA_PATH, TIMEOUT_MS, urlOf } from '../endpoint.ts';
 import { planRedirection, readAgent } from '../local-agent.ts';
-import { loginStep, rootLogin } from '../root-login.ts';
+import { loginStep, logoutStep, rootLogin } from '../root-login.ts';
 import { ServiceSettings } from '../settings.ts';
 import { journalSteps } from './first.ts';
 import { copyToJournal } from './move.ts';
@@ -129,11 +130,12 @@ async function planDeparture(departure: Departure, { env }: Context, programs: P
     `The former-node folder in ${node.data_dir} has the cluster's data and the key of its CA, and ${BACKUP_FOLDER} has backups. Delete both before you give this machine away.`,
   ];
   return joined(
+    planOf(cluster && remaining ? [removalStep(node, remaining, cluster.admin)] : []),
+    planOf(await unit.stopSteps()),
     await planAgent(urls, users.port, programs),
     planOf([
-      ...(cluster && remaining ? [removalStep(node, remaining, cluster.admin)] : []),
-      ...(await unit.stopSteps()),
-      ...(remaining && isLocal ? [loginStep(remaining, login.token, env)] : []),
+      // The cluster has revoked the token of a node that joined it.
+      ...(remaining && isLocal ? [node.join ? logoutStep(env) : loginStep(remaining, login.token, env)] : []),
       ...(await backupRemovalSteps(server?.has_timer === true, programs)),
       ...journalSteps(node.data_dir),
       ...settingsSteps(),
@@ -146,13 +148,15 @@ async function planDeparture(departure: Departure, { env }: Context, programs: P
   );
 }
 
-/** Gives this host's agent the URLs of the other nodes, if its settings name this one. */
+/** Gives this host's agent the URLs of the other nodes, if its settings name this one. Without `urls`, it keeps those that it has learned. */
 async function planAgent(urls: readonly string[], port: number, programs: Programs): Promise<Plan> {
+  const elsewhere = async (list: readonly string[]) => {
+    const isOwn = await Promise.all(list.map((url) => isThisService(url, port)));
+    return list.filter((_, index) => !isOwn[index]);
+  };
   const agent = readAgent();
-  const given = agent ? serversOf(agent) : [];
-  const isOwn = await Promise.all(given.map((url) => isThisService(url, port)));
-  if (!agent || !isOwn.includes(true)) return planOf([]);
-  const others = urls.length > 0 ? urls : given.filter((_, index) => !isOwn[index]);
+  if (!agent || (await elsewhere(serversOf(agent))).length === serversOf(agent).length) return planOf([]);
+  const others = urls.length > 0 ? urls : await elsewhere(knownServers(agent));
   if (others.length > 0) return planRedirection(others, programs);
   const command = `ippool setup ${agent.hypervisor ?? 'libvirt'} --server URL`;
   return { steps: [], notes: [`Give this host's agent the URL of another node: ${command}`] };
