@@ -146,7 +146,9 @@ export class Member {
       return;
     }
     if (this.#isRemoved) {
-      const remedy = `to add it again, delete ${folderOf(this.#options)} and follow the steps for a new node`;
+      const remedy = file.tls_auto
+        ? 'run ippool setup server --undo, or join again with the line from ippool cluster invite'
+        : `to add it again, delete ${folderOf(this.#options)} and follow the steps for a new node`;
       const facts = { node_id: file.node_id };
       fatal(new PoolError('node_removed', `this node was removed from the cluster: ${remedy}`, facts));
       return;

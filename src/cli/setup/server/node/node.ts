@@ -12,6 +12,7 @@ import { join } from 'node:path';
 import { CA_FOLDER, MEMBER_CERTIFICATE } from '../../../../config/auto-tls.ts';
 import { clusterBackend } from '../../../../config/cluster-backend.ts';
 import { checked, type ClusterFile, nodeIdOf, readClusterFile } from '../../../../config/cluster-file.ts';
+import { SUCCESSION_FILE } from '../../../../config/succession.ts';
 import { jsonText, removeSteps, SETTINGS_FOLDER, textOf, writeSteps } from '../../files.ts';
 import { serviceUnit, SETTINGS } from '../../local-service.ts';
 import type { Programs } from '../../programs.ts';
@@ -125,7 +126,9 @@ export function settingsSteps(): Step[] {
 export function retirementSteps({ data_dir }: ClusterFile, withCa: boolean): Step[] {
   const subfolder = timedName('former-node');
   const folder = join(data_dir, subfolder);
-  const names = ['etcd', 'invitations', ...(withCa ? [CA_FOLDER] : [])].filter((name) => existsSync(join(data_dir, name)));
+  const names = ['etcd', 'invitations', ...(withCa ? [CA_FOLDER, SUCCESSION_FILE] : [])].filter((name) =>
+    existsSync(join(data_dir, name)),
+  );
   const move = () => {
     mkdirSync(folder, { recursive: true, mode: 0o700 });
     for (const name of names) renameSync(join(data_dir, name), join(folder, name));

@@ -5,7 +5,7 @@ import { Client, type ClusterStatus } from '../../../../client/client.ts';
 import { nodeFetch } from '../../../../client/node-fetch.ts';
 import { type ClusterFile, parseHostPort } from '../../../../config/cluster-file.ts';
 import type { Context } from '../../../command.ts';
-import { removeSteps } from '../../files.ts';
+import { removeSteps, SETTINGS_FOLDER } from '../../files.ts';
 import type { Programs } from '../../programs.ts';
 import type { Progress } from '../../progress.ts';
 import { readRecord, RECORD_PATH, recordSteps } from '../../record.ts';
@@ -127,7 +127,7 @@ async function planDeparture(departure: Departure, { env }: Context, programs: P
       : [`If the cluster still lists this node, run on another one: ippool cluster remove-node ${node.node_id}`]),
     ...(cluster?.status.members.length === 3 ? ['Two nodes remain, which stop if either of them fails.'] : []),
     `You can close the ports ${users.port} and ${portOf(node.raft_addr)} in your firewall.`,
-    `The former-node folder in ${node.data_dir} has the cluster's data and the key of its CA, and ${BACKUP_FOLDER} has backups. Delete both before you give this machine away.`,
+    `This machine still has the cluster's data, the key of its CA, and tokens, in ${node.data_dir}, ${BACKUP_FOLDER}, and ${SETTINGS_FOLDER}. Delete them before you give it away.`,
   ];
   return joined(
     planOf(cluster && remaining ? [removalStep(node, remaining, cluster.admin)] : []),
@@ -135,7 +135,8 @@ async function planDeparture(departure: Departure, { env }: Context, programs: P
     await planAgent(urls, users.port, programs),
     planOf([
       // The cluster has revoked the token of a node that joined it.
-      ...(remaining && isLocal ? [node.join ? logoutStep(env) : loginStep(remaining, login.token, env)] : []),
+      ...(isLocal && node.join ? [logoutStep(env)] : []),
+      ...(isLocal && !node.join && remaining ? [loginStep(remaining, login.token, env)] : []),
       ...(await backupRemovalSteps(server?.has_timer === true, programs)),
       ...journalSteps(node.data_dir),
       ...settingsSteps(),
