@@ -64,5 +64,6 @@ export const EXTENDED: readonly string[] = [
   'test/store/journal/interrupted.',
   'test/store/journal/renew.',
   'test/store/replicated/',
+  'test/succession/succession.',
   'test/support/replay/',
 ];
