@@ -20,8 +20,8 @@ export interface NodeSecret extends JoinSecret {
 
 const PREFIX = 'ippjoin_';
 const NODE_PREFIX = 'ippnode_';
-export const NODE_NAME = /^[A-Za-z][\w.-]{0,62}$/;
-export const NODE_NAME_RULE = 'a letter and up to 62 letters, digits, and . _ -, such as hv2';
+export const NODE_NAME = /^(?!\d+$)[A-Za-z0-9][\w.-]{0,63}$/;
+export const NODE_NAME_RULE = '1 to 64 letters, digits, and . _ -, such as hv2, and not a number';
 export const MAX_JOIN_CA_LENGTH = 16_384;
 
 export function formatJoinSecret(secret: JoinSecret): string {

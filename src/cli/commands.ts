@@ -17,6 +17,7 @@ import { backup } from './commands/operate/backup.ts';
 import { check } from './commands/check.ts';
 import { clusterAddNode, clusterRemoveNode, clusterStatus } from './commands/operate/cluster.ts';
 import { clusterInit, clusterJoin } from './commands/operate/cluster-file.ts';
+import { clusterInvite } from './commands/operate/cluster-invite.ts';
 import { completeLine, completion } from './commands/completion.ts';
 import { dbCheck, dbMigrate, dbStamp, dbStatus } from './commands/operate/db.ts';
 import { demo } from './commands/operate/demo.ts';
@@ -205,6 +206,7 @@ export const COMMANDS: readonly Command[] = [
   restore,
   importing,
   exporting,
+  clusterInvite,
   clusterInit,
   clusterJoin,
   clusterStatus,

@@ -60,6 +60,7 @@ const MODULES: readonly CommandModule[] = [
   { nouns: ['agent', 'sweep'], load: () => import('./commands/operate/agent.ts') },
   { nouns: ['backup'], load: () => import('./commands/operate/backup.ts') },
   { nouns: ['cluster'], load: () => import('./commands/operate/cluster-file.ts') },
+  { nouns: ['cluster'], load: () => import('./commands/operate/cluster-invite.ts') },
   { nouns: ['cluster'], load: () => import('./commands/operate/cluster.ts') },
   { nouns: ['db'], load: () => import('./commands/operate/db.ts') },
   { nouns: ['demo'], load: () => import('./commands/operate/demo.ts') },

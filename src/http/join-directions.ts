@@ -63,6 +63,7 @@ export function bestUrls(urls: readonly string[], networks: readonly { readonly 
 export function directUrls({ socket }: Context, { tls }: Directions, memberAddress: string): string[] {
   const urls = coveredUrls(tls, String(socket.localPort));
   const near = urls.filter((url) => memberAddress.startsWith(`${new URL(url).hostname}:`));
+  if (near.some(isLoopbackUrl)) return near;
   return [...new Set([...near, ...urls.filter((url) => !isLoopbackUrl(url))])].slice(0, MAX_URLS);
 }
 

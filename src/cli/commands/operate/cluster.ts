@@ -1,3 +1,4 @@
+import type { Token } from '../../../api/schemas/tokens.ts';
 import type { ClusterStatus } from '../../../client/client.ts';
 import { DEFAULT_FILE } from '../../../config/cluster-file.ts';
 import type { ConnectedNode } from '../../connect/cluster-node.ts';
@@ -48,17 +49,39 @@ export const clusterRemoveNode: Command = {
   words: 'cluster remove-node',
   group: 'Cluster',
   operand: '<node>',
-  help: 'Remove a node from a cluster',
+  help: 'Remove a node from a cluster, and revoke the tokens that it got when it joined',
   flags: FLAGS,
-  examples: ['cluster remove-node 4'],
+  examples: ['cluster remove-node hv3', 'cluster remove-node 4'],
   run: async (context) => {
     const { operand: node = '' } = context.input;
-    const { client } = await connect(context);
+    const { out } = context;
+    const { client, status } = await connect(context);
+    if (status.role !== 'client' && !status.has_leader)
+      out.warn(
+        'The cluster has no quorum, so it cannot remove a node. Start the nodes that are down. If they are gone for good, see docs/guides/host-failure.md',
+      );
+    const member = status.members.find(({ member_id, raft_addr }) => [member_id, raft_addr].includes(node));
+    const tokens = status.has_leader ? await client.tokens.list() : [];
     await client.cluster.remove(node);
-    await context.out.value({ node_id: node }, `Node ${node} removed`);
+    await out.value({ node_id: node }, `Node ${node} removed`);
+    for (const name of tokensOf(String(member?.node_id ?? node), tokens))
+      await client.tokens.revoke(name).then(
+        () => out.note(`Revoked its token ${name}.`),
+        () => out.warn(`Its token ${name} may still be valid. Run: ippool token revoke ${name}`),
+      );
+    // Only a cluster whose nodes share the CA has such tokens.
+    if (tokens.some(({ name }) => name.startsWith('node:')))
+      out.warn("The machine still has the CA's key, which cannot be revoked. Erase its disk, or see SECURITY.md");
     return 0;
   },
 };
+
+/** The names of the tokens that `setup server --join` has made for a node. Its admin token comes last, because it may be the caller's. */
+function tokensOf(node: string, tokens: readonly Token[]): string[] {
+  const admin = `node:${node}`;
+  const backups = tokens.filter(({ name, created_by }) => created_by === admin && /^backup(?:-\d+)?$/.test(name));
+  return [...backups, ...tokens.filter(({ name }) => name === admin)].map(({ name }) => name);
+}
 
 /** Connects to a node. The module is imported on demand, because only these commands need it. */
 async function connect(context: Context): Promise<ConnectedNode> {

@@ -10,6 +10,8 @@ export const setupServer: Command = {
     { name: 'port', kind: 'text', help: 'Port of the service, if setup starts it (default: 8080)' },
     { name: 'cacert', kind: 'text', completes: 'file', help: 'PEM file with the private CA of your own certificate' },
     { name: 'cluster', kind: 'switch', help: 'Make the service the first node of a cluster, with all its data' },
+    { name: 'join', kind: 'text', help: 'Become a further node of a cluster, with this secret from cluster invite' },
+    { name: 'join-file', kind: 'text', completes: 'file', help: 'Read that secret from a file; - is standard input' },
     {
       name: 'peer-address',
       kind: 'text',
@@ -28,6 +30,7 @@ export const setupServer: Command = {
     'setup server',
     'setup server --name ippool.example.com --dry-run',
     'setup server --cluster',
+    'setup server --join SECRET',
     'setup server --undo',
   ],
   isLocal: true,
@@ -35,8 +38,11 @@ export const setupServer: Command = {
     const { input } = context;
     const flag = ['name', 'port', 'cacert', 'cluster', 'peer-address'].find((name) => input.flags[name] !== undefined);
     if (flag !== undefined && input.on('undo')) throw flagError(flag, 'cannot be combined with --undo');
-    if (input.text('peer-address') !== undefined && !input.on('cluster'))
-      throw flagError('peer-address', 'is only for a node of a cluster: add --cluster');
+    const [join, another] = ['join', 'join-file'].filter((name) => input.flags[name] !== undefined);
+    const rival = another ?? ['cluster', 'undo', 'cacert'].find((name) => input.flags[name] !== undefined);
+    if (join !== undefined && rival !== undefined) throw flagError(join, `cannot be combined with --${rival}`);
+    if (input.text('peer-address') !== undefined && !input.on('cluster') && join === undefined)
+      throw flagError('peer-address', 'is only for a node of a cluster: add --cluster or --join');
     return (await import('../../setup/server/run.ts')).runServerSetup(context);
   },
 };

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { readMachine } from '../../../agent/machine.ts';
 import { DEFAULT_SETTINGS_FILE, readSettings, splitServers } from '../../../agent/settings.ts';
-import { isJoinUrl, type JoinSecret, parseJoinSecret } from '../../../api/join-secret.ts';
+import { isJoinUrl, type JoinSecret, parseJoinSecret, parseNodeSecret } from '../../../api/join-secret.ts';
 import { setIn } from '../../../config/environment.ts';
 import { shellWord } from '../../../shell-quote.ts';
 import { clientTls } from '../../connect/client-tls.ts';
@@ -43,9 +43,12 @@ export function secretIn(input: Input): JoinSecret | undefined {
   const file = input.text('join-file');
   const text = file === undefined ? input.text('join') : readText(file, '--join-file');
   if (text === undefined) return undefined;
-  const [secret, another] = text.split(/\s+/).flatMap((word) => parseJoinSecret(word) ?? []);
+  const words = text.split(/\s+/);
+  const [secret, another] = words.flatMap((word) => parseJoinSecret(word) ?? []);
   if (!secret || another) {
-    const rule = 'needs one complete join secret: copy the word that begins with ippjoin_ from ippool host add';
+    const rule = words.some((word) => parseNodeSecret(word))
+      ? "has a node's secret, which is for ippool setup server. A hypervisor needs one from ippool host add"
+      : 'needs one complete join secret: copy the word that begins with ippjoin_ from ippool host add';
     throw flagError(file === undefined ? 'join' : 'join-file', rule);
   }
   if ((input.text('host') ?? secret.host) !== secret.host)

@@ -1,4 +1,3 @@
-import { createHmac, randomBytes } from 'node:crypto';
 import type { JoinSecret } from '../../../api/join-secret.ts';
 import type { OtherHosts } from '../../../api/schemas/joining.ts';
 import { ApiError, Client, type Network } from '../../../client/client.ts';
@@ -6,11 +5,11 @@ import { type ClientTls, nodeFetch } from '../../../client/node-fetch.ts';
 import { packageVersion } from '../../../host/version.ts';
 import { DEFAULT_VRF } from '../../../net/vrf.ts';
 import { shellWord } from '../../../shell-quote.ts';
-import { textOf, writeFile } from '../files.ts';
 import { findNetwork, STICKY_DAYS, withCurrentCidrs } from '../networks.ts';
 import { labelOf, type Segment } from '../record.ts';
 import { refusal, type Step } from '../steps.ts';
 import { locate, type Location } from './locate.ts';
+import { isAccepted, MachineKey } from './machine-key.ts';
 
 const TIMEOUT_MS = 30_000;
 
@@ -36,7 +35,7 @@ export class Join {
   readonly host: string;
   readonly location: Location;
   readonly #thisHost: ThisHost;
-  readonly #key: string;
+  readonly #key: MachineKey;
   /** The secret that is valid at each stage. */
   readonly #secrets: Readonly<Record<'created' | 'claimed' | 'finished', string>>;
   #stage: 'created' | 'claimed' | 'finished' = 'created';
@@ -46,12 +45,8 @@ export class Join {
     this.host = host;
     this.location = location;
     this.#thisHost = thisHost;
-    this.#key = textOf(thisHost.keyPath)?.trim() || randomBytes(32).toString('hex');
-    // Include the hardware identifiers, so that a clone of this disk, which has the same key, derives different secrets.
-    const derive = (purpose: string) =>
-      `ipp_${createHmac('sha256', this.#key)
-        .update([purpose, token, ...thisHost.machine].join(' '))
-        .digest('base64url')}`;
+    this.#key = new MachineKey(thisHost.keyPath, thisHost.machine);
+    const derive = (purpose: string) => this.#key.derive(purpose, token);
     this.#secrets = { created: token, claimed: derive('setup'), finished: derive('host') };
   }
 
@@ -95,7 +90,7 @@ export class Join {
   /** Returns the step that claims the join secret. It must run before any other change, and the caller must plan again afterwards. */
   firstSteps(): Step[] {
     const run = async () => {
-      this.#saveKey();
+      this.#key.save();
       await this.#claim({ dryRun: false });
       this.#stage = 'claimed';
     };
@@ -140,7 +135,7 @@ export class Join {
         // Repeat the claim without a dry run, because only then does the service record this machine for `host replace`. This claim also
         // fails, unless `host replace` has just been run.
         await this.#claim({ dryRun: false });
-        this.#saveKey();
+        this.#key.save();
       } else if (error.code !== 'unauthorized') throw error;
       if (await this.#isValid(this.#secrets.claimed)) this.#stage = 'claimed';
       else if (storedSecret === this.hostSecret && (await this.#isValid(storedSecret))) this.#stage = 'finished';
@@ -165,18 +160,8 @@ export class Join {
     return hosts.join(this.host, { host_secret: finished, setup_secret: claimed, is_set_up: isSetUp }, options);
   }
 
-  #saveKey(): void {
-    writeFile(this.#thisHost.keyPath, `${this.#key}\n`, 0o600);
-  }
-
-  async #isValid(secret: string): Promise<boolean> {
-    try {
-      await this.#clientWith(secret).networks.list();
-      return true;
-    } catch (error) {
-      if (error instanceof ApiError && error.code === 'unauthorized') return false;
-      throw error;
-    }
+  #isValid(secret: string): Promise<boolean> {
+    return isAccepted(this.#clientWith(secret));
   }
 
   #clientWith(token: string): Client {

@@ -20,10 +20,11 @@ export interface Location {
  * Finds the URLs at which this host reaches the service, and checks the service's certificate. It sends no secret.
  *
  * @param tls the TLS options; a CA in them replaces the CA in the join secret
+ * @param advice replaces the usual remedies, for a command without `--server` and `--cacert`
  *
  * @throws PoolError if no URL passes
  */
-export async function locate(secret: Omit<JoinSecret, 'token'>, tls: ClientTls): Promise<Location> {
+export async function locate(secret: Omit<JoinSecret, 'token'>, tls: ClientTls, advice?: string): Promise<Location> {
   const problems: Error[] = [];
   const firstOf = async (urls: readonly string[]) => {
     // All checks start at once, because each unreachable URL takes a timeout.
@@ -42,7 +43,7 @@ export async function locate(secret: Omit<JoinSecret, 'token'>, tls: ClientTls):
   const remedy = problems.some(({ cause }) => cause instanceof TlsError && cause.fault === 'untrusted')
     ? "If the service has a new CA, get a new secret. For a proxy or a private CA, pass that CA's certificate with --cacert"
     : 'Check that the service runs and that its port is open, or pass its URL with --server';
-  throw refusal(`Could not verify the service, so the join secret was not sent. ${reasons}. ${remedy}`);
+  throw refusal(`Could not verify the service, so the join secret was not sent. ${reasons}. ${advice ?? remedy}`);
 }
 
 async function check(

@@ -2,7 +2,8 @@
  * This folder implements `ippool setup server`, which opens this machine's service to other hosts with TLS, tokens, and nightly backups.
  * plan.ts derives a `Goal` from the flags and the user's settings. `planStart` then starts the service on loopback, and `planServer`
  * creates the tokens through `Admin`, restarts the service with its new `ServiceSettings`, and reconnects the local agent. `Endpoint` is
- * the URL and the CA that local programs use, and undo.ts reverses the setup. node/ makes the service a node of a cluster.
+ * the URL and the CA that local programs use, and undo.ts reverses the setup. node/ makes the service a node of a cluster, and
+ * join/ adds further nodes.
  */
 
 import { X509Certificate } from 'node:crypto';
@@ -15,6 +16,7 @@ import { refusal } from '../steps.ts';
 import { hasSystemd } from '../systemd.ts';
 import { BACKUP_FOLDER } from './backups.ts';
 import { PUBLIC_CA_PATH, urlOf } from './endpoint.ts';
+import { joinCluster } from './join/join.ts';
 import { planFirstNode } from './node/first.ts';
 import { isNode, readNode } from './node/node.ts';
 import { undoNode } from './node/undo.ts';
@@ -38,12 +40,17 @@ export async function runServerSetup(context: Context): Promise<number> {
     return progress.finish(plan.steps.length > 0 ? ['The setup has been undone.'] : []);
   }
 
+  const isJoining = (context.input.text('join') ?? context.input.text('join-file')) !== undefined;
+  const lastNotes = isJoining ? await joinCluster(context, programs, progress) : [];
+  if (!lastNotes) return progress.finish([]);
+
   const goal = await goalOf(context.input, programs);
   const conversion = context.input.on('cluster') ? await planFirstNode(goal, context.input, programs) : undefined;
   await progress.run(await planStart(goal, programs));
   const { steps, notes } = await planServer(goal, context, programs);
   await progress.run({ steps, notes: steps.length > 0 ? [...notes, ...adviceFor(goal)] : notes });
   if (conversion) await progress.run(conversion);
+  progress.note(lastNotes);
 
   const url = publicUrlOf(goal);
   const ca = goal.config.autoTls && goal.endpoint.ca();

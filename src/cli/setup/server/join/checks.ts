@@ -1,0 +1,66 @@
+// What a new node checks about the cluster before it uses its secret.
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import type { ClusterStatus } from '../../../../client/client.ts';
+import { parseHostPort } from '../../../../config/cluster-file.ts';
+import { refusal } from '../../steps.ts';
+
+type Member = ClusterStatus['members'][number];
+
+const CONNECT_MS = 10_000;
+
+/** Returns the members besides a learner with this name, which is left from an interrupted join. @throws PoolError unless one can join */
+export function membersToJoin({ members }: ClusterStatus, name: string): Member[] {
+  const others = members.filter(({ node_id, role }) => node_id !== name || role !== 'learner');
+  const remedy = (node: Member['node_id']) =>
+    `If it is gone for good, run this on another node: ippool cluster remove-node ${node}`;
+  if (others.some(({ node_id }) => node_id === name))
+    throw refusal(`The cluster already has a node ${name}. ${remedy(name)}`);
+  const down = others.find(({ responds }) => !responds)?.node_id;
+  if (down !== undefined)
+    throw refusal(`No node can join while node ${down} does not respond. Start it. ${remedy(down)}`);
+  return others;
+}
+
+/**
+ * etcd supports two consecutive minor versions in one cluster, and never a member that is older than all the others.
+ *
+ * @param own the version of this machine's etcd, such as 3.5.16
+ * @returns notes for the user
+ * @throws PoolError
+ */
+export function compareEtcd(own: string, members: readonly Pick<Member, 'node_id' | 'version'>[]): string[] {
+  const known = members.flatMap(({ node_id, version }) => (version === null ? [] : [{ node_id, version }]));
+  const [oldest] = known.sort((a, b) => minorOf(a.version) - minorOf(b.version));
+  if (!oldest) throw refusal("The nodes have not reported etcd's version yet. Try again in a few seconds");
+  const ahead = minorOf(own) - minorOf(oldest.version);
+  const facts = `This machine has etcd ${own}, and node ${oldest.node_id} has ${oldest.version}`;
+  if (ahead === 0) return [];
+  if (ahead === 1) return [`${facts}. That works, but upgrade the older one soon.`];
+  throw refusal(`${facts}, so they cannot form a cluster. Install etcd ${oldest.version.replace(/\.\d+$/, '')} here`);
+}
+
+/** Returns a number that grows by one with each minor version. */
+function minorOf(version: string): number {
+  const [major = 0, minor = 0] = version.split('.').map(Number);
+  return major * 1000 + minor;
+}
+
+/** Connects to each member's port. @returns this machine's address on the way to the first member @throws PoolError */
+export async function reachMembers(
+  members: readonly Pick<Member, 'node_id' | 'raft_addr'>[],
+): Promise<string | undefined> {
+  const addresses = members.map(async ({ node_id, raft_addr }) => {
+    const { host = '', port = 0 } = parseHostPort(raft_addr) ?? {};
+    const socket = connect(port, host);
+    try {
+      await once(socket, 'connect', { signal: AbortSignal.timeout(CONNECT_MS) });
+      return socket.localAddress;
+    } catch {
+      throw refusal(`Cannot reach node ${node_id} at ${raft_addr}. Open TCP port ${port} there for this machine`);
+    } finally {
+      socket.destroy();
+    }
+  });
+  return (await Promise.all(addresses))[0];
+}

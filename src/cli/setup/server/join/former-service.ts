@@ -1,0 +1,69 @@
+// What a joining machine may still have of an earlier service: a trial, a replaced server, a removed node, or a failed join.
+import { X509Certificate } from 'node:crypto';
+import { cpSync, existsSync, mkdirSync, readdirSync, renameSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import type { ClusterStatus } from '../../../../client/client.ts';
+import { certificatesIn } from '../../../../host/certificates.ts';
+import { removeSteps, textOf } from '../../files.ts';
+import type { Programs } from '../../programs.ts';
+import { refusal, type Step } from '../../steps.ts';
+import { ADMIN_TOKEN_PATH } from '../admin.ts';
+import { autoCaOf } from '../endpoint.ts';
+import { localAgent, planRedirection } from '../local-agent.ts';
+import { CLUSTER_PATH, readNode, settingsSteps, timedName } from '../node/node.ts';
+import { isReady } from '../node/ready.ts';
+import { giveToService } from '../ownership.ts';
+import type { Goal } from '../plan.ts';
+
+/** The folders to which setup has moved earlier data. */
+const SET_ASIDE = /^(?:before|former|unfinished)-/;
+
+/** Refuses a machine whose own service is still needed. @param ca the certificate of the cluster's CA @throws PoolError */
+export async function requireNoServiceInUse(goal: Goal, { members }: ClusterStatus, ca: string): Promise<void> {
+  const { settings, config, endpoint } = goal;
+  const { publicKey } = new X509Certificate(ca);
+  const isClusterCa = (pem: string | undefined) => certificatesIn(pem).some((each) => each.publicKey.equals(publicKey));
+  const hasClusterCa = isClusterCa(autoCaOf(config));
+  const node = readNode();
+  const member = node && members.find(({ node_id }) => node_id === node.node_id);
+  if (member && member.role !== 'learner' && member.raft_addr === node.raft_addr && hasClusterCa)
+    throw refusal(`This machine is already the node ${node.node_id}. To check or repair it, run: ippool setup server`);
+
+  const agent = await localAgent(settings.users.port);
+  if (agent && !isClusterCa(textOf(agent.ca_file ?? '')))
+    throw refusal(
+      "This host's VMs get their addresses from its own service, whose data the cluster does not have. First let it join the cluster as a hypervisor, with the line from ippool host add",
+    );
+  if ((await settings.unit.isActive()) && (!hasClusterCa || (await isReady(endpoint))))
+    throw refusal(
+      'This machine runs a service of its own, whose data the cluster would not get. If nothing needs that service, run: systemctl disable --now ippool',
+    );
+}
+
+/**
+ * Returns the steps that stop the service, and leave it without data, a CA, or the settings of a node. They delete no data.
+ *
+ * @param server the URL of a node, for an agent that has used the service of this machine
+ */
+export async function clearingSteps({ settings, config }: Goal, server: string, programs: Programs): Promise<Step[]> {
+  const { data, autoTls } = config;
+  const folder = join(data, timedName('before-join'));
+  const names = () => (existsSync(data) ? readdirSync(data).filter((name) => !SET_ASIDE.test(name)) : []);
+  const separateCa = autoTls && !autoTls.dir.startsWith(`${data}/`) && existsSync(autoTls.dir) ? [autoTls.dir] : [];
+  const move = () => {
+    mkdirSync(folder, { recursive: true, mode: 0o700 });
+    // The join overwrites these files, which may be on another file system.
+    for (const path of [ADMIN_TOKEN_PATH, ...separateCa].filter((each) => existsSync(each)))
+      cpSync(path, join(folder, basename(path)), { recursive: true });
+    for (const name of names()) renameSync(join(data, name), join(folder, name));
+    giveToService(data);
+  };
+  const hasData = names().length + separateCa.length > 0;
+  return [
+    ...((await localAgent(settings.users.port)) ? (await planRedirection([server], programs)).steps : []),
+    ...(await settings.unit.stopSteps()),
+    ...(hasData ? [{ text: `Move the earlier data in ${data} to ${folder}`, run: move }] : []),
+    ...settingsSteps(),
+    ...removeSteps(CLUSTER_PATH),
+  ];
+}

@@ -1,0 +1,60 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { formatJoinSecret, formatNodeSecret } from '../../../src/api/join-secret.ts';
+import { Input } from '../../../src/cli/parse/input.ts';
+import { secretIn } from '../../../src/cli/setup/join/flags.ts';
+import { compareEtcd } from '../../../src/cli/setup/server/join/checks.ts';
+import { nodeSecretIn } from '../../../src/cli/setup/server/join/flags.ts';
+import { ippool } from '../in-process.ts';
+
+const OF_HOST = { host: 'hv2', token: 'ipp_a', nodes: [['https://hv1:8080']], fingerprint: 'ab' };
+const OF_NODE = { ...OF_HOST, password: 'c' };
+const given = (join: string) => new Input({ join }, []);
+
+describe("a new node's secret on the command line", () => {
+  it('may be the whole command that cluster invite prints', () => {
+    assert.deepEqual(nodeSecretIn(given(`ippool setup server --join ${formatNodeSecret(OF_NODE)}\n`)), OF_NODE);
+  });
+
+  it('is refused if it is cut off, or names no valid node', () => {
+    const wrong = [{ ...OF_NODE, host: '../x' }, OF_HOST].map(formatNodeSecret);
+    for (const text of ['', formatNodeSecret(OF_NODE).slice(0, -9), ...wrong])
+      assert.throws(() => nodeSecretIn(given(text)), { code: 'usage', message: /--join needs one complete secret/ });
+  });
+
+  it("is told apart from a hypervisor's secret", () => {
+    assert.throws(() => nodeSecretIn(given(formatJoinSecret(OF_HOST))), /hypervisor's secret.*cluster invite/);
+    assert.throws(() => secretIn(given(formatNodeSecret(OF_NODE))), /node's secret.*host add/);
+  });
+
+  it('is not made for a name that no node can have', async () => {
+    for (const name of ['hv 2', '2', 'hv2;id']) {
+      const { code, stderr } = await ippool(['cluster', 'invite', name]);
+      assert.equal(code, 2);
+      assert.match(stderr, /is invalid: it must be 1 to 64 letters/);
+    }
+  });
+});
+
+describe("the version of a new node's etcd", () => {
+  const compare = (own: string, ...versions: (string | null)[]) =>
+    compareEtcd(
+      own,
+      versions.map((version, index) => ({ node_id: `hv${index + 1}`, version })),
+    );
+
+  it('may be that of the oldest member, or the next one', () => {
+    assert.deepEqual(compare('3.5.16', '3.5.21', null), []);
+    assert.deepEqual(compare('3.4.23', '3.5.16', '3.4.30'), []);
+    assert.match(compare('3.5.16', '3.5.16', '3.4.23').join(), /node hv2 has 3\.4\.23.*upgrade/);
+  });
+
+  it('is refused if it is older, further ahead, or cannot be compared', () => {
+    assert.throws(
+      () => compare('3.4.23', '3.5.16'),
+      /has etcd 3\.4\.23, and node hv1 has 3\.5\.16.*Install etcd 3\.5 here/,
+    );
+    assert.throws(() => compare('3.6.1', '3.5.16', '3.4.23'), /Install etcd 3\.4 here/);
+    assert.throws(() => compare('3.5.16', null), /Try again/);
+  });
+});
