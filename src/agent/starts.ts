@@ -187,7 +187,7 @@ export class Starts {
   }
 
   async #admit(stored: VmRecord, vm: LocalVm, intent: Intent): Promise<{ record: VmRecord; isCached: boolean }> {
-    const { book, records } = this.#options;
+    const { book, records, ownership, reporter } = this.#options;
     const { reason, resumes, force, isFromFile = false } = intent;
     if (reason === 'attach' && intent.startedAt === undefined && isLive(stored) && this.#covers(stored.dhcp, vm))
       return { record: stored, isCached: false };
@@ -195,6 +195,13 @@ export class Starts {
     const stopped = isRestart ? records.follow(stored, withoutPreviousGuest(stored)) : stored;
     const before = resumes ? withResumedImage(stopped) : stopped;
     if (force) return this.#force(stored, before, vm, intent);
+    // After `host replace`, only a report makes the cache usable again, and the next regular one may be seconds away.
+    if (ownership.isForeign)
+      await within(
+        PATIENCE_MS,
+        () => reporter.report().catch(() => undefined),
+        () => undefined,
+      );
     if (resumes)
       await refuseUnknownMemory(stopped, {
         macs: vm.nics.map(({ mac }) => mac),

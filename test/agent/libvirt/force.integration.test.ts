@@ -339,6 +339,21 @@ describe('the report of a forced start', () => {
 });
 
 describe('a host whose only network card was replaced', () => {
+  it('starts a known VM right after host replace, although a restore is waiting for it', async (t) => {
+    const { app, url, admin, tokenOf } = await startLan(t);
+    const token = await tokenOf('hv1');
+    const before = await new Hypervisor(t, 'hv1', url, { token, machine: ['mac:aaaaaaaa'] }).start();
+    await before.boot(1);
+    await before.stop();
+    const hv = new Hypervisor(t, 'hv1', url, { token, machine: ['mac:bbbbbbbb'] });
+    hv.copyState(before.settings.state_dir);
+    await hv.start();
+    await admin.hosts.replace('hv1', { force: true });
+    awaitHosts(app, 'hv1', 'hv2');
+    const { isCached } = await hv.agent.starts.start(hv.vm(1));
+    assert.equal(isCached, true);
+  });
+
   it('starts its known VMs once an operator has accepted it, but a clone of it does not', async (t) => {
     const { url, admin, tokenOf } = await startLan(t);
     const token = await tokenOf('hv1');
