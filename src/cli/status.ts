@@ -8,6 +8,7 @@ import {
   type Host,
   type Summary,
 } from '../client/client.ts';
+import { hostMeantBy } from '../net/host-name.ts';
 import { shellWord } from '../shell-quote.ts';
 import { AdvisedNames } from './advised-names.ts';
 import type { Context } from './command.ts';
@@ -143,16 +144,16 @@ async function deadHostAttention({ vms }: Client, hosts: readonly Host[]): Promi
 async function unknownHostAttention(client: Client, hosts: readonly Host[]): Promise<Attention[]> {
   const living = hosts.filter(({ status }) => status !== 'dead');
   const served = new Set(living.flatMap(({ networks }) => networks.map(({ id }) => id)));
-  const labelOf = (name: string) => name.toLowerCase().replace(/\..*/, '');
+  const names = living.map(({ name }) => name);
   const found: Attention[] = [];
   for (const name of served.size > 0 ? await hostsWithoutAgent(client) : []) {
     const { rows } = await client.vms.page({ host: name }, { limit: 100 });
     const addresses = rows.flatMap(({ nics }) => nics.flatMap((nic) => nic.addresses));
     if (!addresses.some(({ network_id }) => served.has(network_id))) continue;
-    const [meant, another] = living.filter((host) => labelOf(host.name) === labelOf(name));
+    const meant = hostMeantBy(name, names);
     const command =
-      meant && !another
-        ? `ippool vm move --from ${shellWord(name)} --to ${shellWord(meant.name)} --force`
+      meant !== undefined
+        ? `ippool vm move --from ${shellWord(name)} --to ${shellWord(meant)} --force`
         : `ippool vm list --host ${shellWord(name)}`;
     const problem = `VMs are assigned to the host ${name}, but no agent has registered under that name`;
     found.push({ kind: 'vms_on_unknown_host', problem, command });
