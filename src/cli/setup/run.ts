@@ -18,6 +18,7 @@ import { seLinuxCommands } from './confinement.ts';
 import type { Hypervisor } from './hypervisor.ts';
 import { joinOf } from './join/flags.ts';
 import { inheritsAllGuests } from './join/inherit.ts';
+import { movedLoginSteps } from './moved-login.ts';
 import { watchForOtherServers } from './other-dhcp.ts';
 import { planSetup, type Setup } from './plan.ts';
 import { Programs } from './programs.ts';
@@ -25,7 +26,7 @@ import { Progress } from './progress.ts';
 import { labelOf, readRecord, type Segment } from './record.ts';
 import { withOwnServer } from './server/defaults.ts';
 import { Service } from './service.ts';
-import { refusal } from './steps.ts';
+import { planOf, refusal } from './steps.ts';
 import { planUndo } from './undo.ts';
 import { planUpgrade } from './upgrade.ts';
 
@@ -93,6 +94,7 @@ async function carryOut(setup: Setup, context: Context): Promise<number> {
   // If nothing needs to change, skip even the notes of `plan.first`: scripts recognize that case by the first line of the output.
   if (plan.first.steps.length + plan.steps.length > 0) await progress.run(plan.first);
   if (plan.first.steps.length > 0 && !input.on('dry-run')) plan = await planSetup(setup);
+  await progress.run(planOf(movedLoginSteps(setup.service, context.env)));
   const changed = plan.steps.length > 0 ? plan.segments : [];
   const searches = changed.map((segment) => watchForOtherServers(segment, setup.hypervisor.name, setup.service.client));
   await progress.run(plan);

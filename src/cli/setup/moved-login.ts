@@ -1,0 +1,21 @@
+import { knownServers } from '../../agent/nodes.ts';
+import { serversOf } from '../../agent/settings.ts';
+import { isSameServer } from '../connect/login.ts';
+import { textOf } from './files.ts';
+import { readAgent } from './server/local-agent.ts';
+import { loginStep, rootLogin } from './server/root-login.ts';
+import type { Service } from './service.ts';
+import type { Step } from './steps.ts';
+
+/** If the agent gets a new URL of the same service, root's login follows it. The service is the same if it has the login's CA. */
+export function movedLoginSteps({ settings, ca, join }: Service, env: NodeJS.ProcessEnv): Step[] {
+  const [former, login, urls] = [readAgent(), rootLogin(env), serversOf(settings)];
+  const [url] = urls;
+  if (join || !former || login?.ca === undefined || login.cert_file !== undefined || !url?.startsWith('https:'))
+    return [];
+  const isLogin = (each: string) => isSameServer(each, login.server);
+  const isNewUrl = !serversOf(former).includes(url);
+  const isLeft = [...serversOf(former), ...knownServers(former)].some(isLogin) && !urls.some(isLogin);
+  const hasSameCa = login.ca.trim() === (ca ?? textOf(settings.ca_file ?? ''))?.trim();
+  return isNewUrl && isLeft && hasSameCa ? [loginStep({ url, ca: () => login.ca }, login.token, env)] : [];
+}
