@@ -29,6 +29,7 @@ const PACKAGES = {
   sync: 'coreutils',
   systemctl: 'systemd',
   'systemd-run': 'systemd',
+  tar: 'tar',
   virsh: 'libvirt-clients',
 } as const;
 type Program = keyof typeof PACKAGES;

@@ -17,12 +17,18 @@ export const setupServer: Command = {
       kind: 'text',
       help: 'Address, or address:port, at which other nodes reach this one (default port: 7380)',
     },
+    {
+      name: 'restore',
+      kind: 'text',
+      completes: 'folder',
+      help: 'Replace a failed service, from a folder with its backups, CA, and admin token',
+    },
     { name: 'dry-run', kind: 'switch', help: 'Print the steps, and change nothing' },
     { name: 'undo', kind: 'switch', help: 'Leave the cluster, or else return to 127.0.0.1; keep the data' },
     {
       name: 'force',
       kind: 'switch',
-      help: 'Continue although other hosts lose their connection, or the cluster does not answer',
+      help: 'Continue although other hosts lose their connection, the cluster does not answer, or --restore lacks a secret',
     },
     { name: 'json', kind: 'switch', help: 'Print results and errors as JSON' },
   ],
@@ -32,10 +38,14 @@ export const setupServer: Command = {
     'setup server --cluster',
     'setup server --join SECRET',
     'setup server --undo',
+    'setup server --restore ippool-copies',
   ],
   isLocal: true,
   run: async (context) => {
     const { input } = context;
+    const other = ['undo', 'cluster', 'join', 'join-file'].find((name) => input.flags[name] !== undefined);
+    if (other !== undefined && input.flags.restore !== undefined)
+      throw flagError('restore', `cannot be combined with --${other}: it recovers a single server`);
     const flag = ['name', 'port', 'cacert', 'cluster', 'peer-address'].find((name) => input.flags[name] !== undefined);
     if (flag !== undefined && input.on('undo')) throw flagError(flag, 'cannot be combined with --undo');
     const [join, another] = ['join', 'join-file'].filter((name) => input.flags[name] !== undefined);

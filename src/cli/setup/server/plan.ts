@@ -59,6 +59,12 @@ export async function goalOf(input: Input, programs: Programs): Promise<Goal> {
   return { settings, names, variables, config, endpoint, hasCa: !own || endpoint.ca() !== undefined };
 }
 
+/** The URL of the service for other machines. */
+export function publicUrlOf({ names, config: { autoTls, port }, endpoint }: Goal): string {
+  const name = names[0] ?? autoTls?.names[0] ?? autoTls?.machineNames[0];
+  return name === undefined ? endpoint.url : urlOf('https', name, port);
+}
+
 /** Starts a stopped service, but only on loopback, because it may have no token. */
 export async function planStart({ settings, names, config: { port } }: Goal, programs: Programs): Promise<Plan> {
   const { unit, users } = settings;
@@ -70,7 +76,7 @@ export async function planStart({ settings, names, config: { port } }: Goal, pro
   const agent = readAgent();
   if (agent && !server && !(await localAgent(users.port)))
     throw refusal(
-      `This host uses the service at ${serversOf(agent).join(' and ')}, and a second service would give out the same addresses. Run this command on that machine. If it has failed, see docs/guides/host-failure.md`,
+      `This host uses the service at ${serversOf(agent).join(' and ')}, and a second service would give out the same addresses. Run this command on that machine. If it has failed for good, recover the service with ippool setup server --restore FOLDER; see docs/guides/host-failure.md`,
     );
   const trial = await trialServerAt(urlOf('http', LOOPBACK, port), programs);
   if (trial !== undefined)

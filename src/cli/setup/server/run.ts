@@ -15,12 +15,13 @@ import { requireRoot } from '../run.ts';
 import { refusal } from '../steps.ts';
 import { hasSystemd } from '../systemd.ts';
 import { BACKUP_FOLDER } from './backups.ts';
-import { PUBLIC_CA_PATH, urlOf } from './endpoint.ts';
+import { PUBLIC_CA_PATH } from './endpoint.ts';
 import { joinCluster } from './join/join.ts';
 import { planFirstNode } from './node/first.ts';
 import { isNode, readNode } from './node/node.ts';
 import { undoNode } from './node/undo.ts';
-import { type Goal, goalOf, planServer, planStart } from './plan.ts';
+import { type Goal, goalOf, planServer, planStart, publicUrlOf } from './plan.ts';
+import { runRecovery } from './restore/run.ts';
 import { planServerUndo } from './undo.ts';
 
 /** Opens this machine's service to other hosts, or undoes that, and prints each step. Returns the exit code. */
@@ -32,6 +33,8 @@ export async function runServerSetup(context: Context): Promise<number> {
     );
   const programs = new Programs(context.env);
   const progress = new Progress(context);
+  const copies = context.input.text('restore');
+  if (copies !== undefined) return runRecovery(copies, context, programs, progress);
   if (context.input.on('undo')) {
     const node = readNode();
     if (node) return undoNode(node, context, programs, progress);
@@ -66,11 +69,6 @@ export async function runServerSetup(context: Context): Promise<number> {
     await context.out.line(`To log in elsewhere:  ippool login ${url}${trust}`);
   }
   return code;
-}
-
-function publicUrlOf({ names, config: { autoTls, port }, endpoint }: Goal): string {
-  const name = names[0] ?? autoTls?.names[0] ?? autoTls?.machineNames[0];
-  return name === undefined ? endpoint.url : urlOf('https', name, port);
 }
 
 function adviceFor({ config, endpoint, hasCa }: Goal): string[] {

@@ -1,0 +1,63 @@
+// Tells the operator what to do about the other hosts after a recovery.
+import { BlockList, isIP } from 'node:net';
+import { networkInterfaces } from 'node:os';
+import { reconnectCommand } from '../../../../api/reconnect-words.ts';
+import { machineAddresses } from '../../../../config/machine-names.ts';
+import { shellWord } from '../../../../shell-quote.ts';
+import type { Programs } from '../../programs.ts';
+import { Admin } from '../admin.ts';
+import { hostnameOf, urlOf } from '../endpoint.ts';
+import { readAgent } from '../local-agent.ts';
+import type { Goal } from '../plan.ts';
+import { ServiceSettings } from '../settings.ts';
+import type { Recovery } from './plan.ts';
+
+/** With more hosts than this, the command that declares one dead has a placeholder. */
+const MAX_NAMED = 3;
+
+/** Returns a URL with an address in the subnet of the other hosts, because DNS may be down too. A name that the user has chosen wins. */
+export function nearbyUrlOf({ backup, formerUrls }: Recovery, { names, config }: Goal): string | undefined {
+  if (names.length > 0 || !config.autoTls || !['0.0.0.0', '::'].includes(config.host)) return undefined;
+  const own = machineAddresses();
+  const interfaces = Object.values(networkInterfaces())
+    .flatMap((entries = []) => entries)
+    .filter(({ address }) => own.includes(address));
+  const others = [...formerUrls.map(hostnameOf), ...backup.hosts.flatMap(({ addresses = [] }) => addresses)];
+  for (const other of others.filter((each) => isIP(each) !== 0 && !own.includes(each))) {
+    const near = interfaces.find(({ address, family, cidr }) => {
+      const subnet = new BlockList();
+      subnet.addSubnet(address, Number(cidr?.split('/')[1] ?? 0), family === 'IPv4' ? 'ipv4' : 'ipv6');
+      return subnet.check(other, isIP(other) === 4 ? 'ipv4' : 'ipv6');
+    });
+    if (near) return urlOf('https', near.address, config.port);
+  }
+  return undefined;
+}
+
+/** Asks the running service which other hosts it still waits for. @returns their names, and the lines that say what to do */
+export async function adviceOnHosts(
+  url: string,
+  env: NodeJS.ProcessEnv,
+  programs: Programs,
+): Promise<{ readonly awaited: string[]; readonly lines: string[] }> {
+  const { client } = await Admin.connect(new ServiceSettings(programs), env);
+  const own = readAgent()?.host;
+  const hosts = (await client.hosts.list()).filter(({ name, restored_at }) => restored_at !== null && name !== own);
+  const awaited = hosts.map(({ name }) => name);
+  if (awaited.length === 0) return { awaited, lines: [] };
+  const reconnections = hosts.map(({ networks }) =>
+    reconnectCommand(
+      networks.map(({ settings }) => settings),
+      url,
+    ),
+  );
+  const lines = [
+    '',
+    `New VMs get addresses once these hosts have reconnected or are declared dead: ${awaited.join(', ')}`,
+    'On each host that is up, run:',
+    ...[...new Set(reconnections)].map((command) => `  ${command}`),
+    'Only for a host that is off with its guests, and stays off, run here:',
+    ...(awaited.length > MAX_NAMED ? ['NAME'] : awaited).map((name) => `  ippool host declare-dead ${shellWord(name)}`),
+  ];
+  return { awaited, lines };
+}

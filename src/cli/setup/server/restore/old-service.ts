@@ -1,0 +1,98 @@
+// Looks for the service that a recovery is about to replace.
+import { knownServers } from '../../../../agent/nodes.ts';
+import { type AgentSettings, serversOf } from '../../../../agent/settings.ts';
+import { RETIRE_COMMAND } from '../../../../api/succession.ts';
+import { type ClientTls, nodeFetch } from '../../../../client/node-fetch.ts';
+import { readSuccession } from '../../../../succession/file.ts';
+import { formerUrls } from '../../../../succession/recover.ts';
+import { textOf } from '../../files.ts';
+import { refusal } from '../../steps.ts';
+import { hostnameOf, isThisService, urlOf } from '../endpoint.ts';
+import { isNode, readNode } from '../node/node.ts';
+import type { Backup } from './backup.ts';
+import type { Secrets } from './secrets.ts';
+import type { Situation } from './situation.ts';
+
+const TIMEOUT_MS = 5000;
+
+/** `unready`: it runs but cannot serve, like a node without a quorum. `gone`: nothing answers, or the service has stepped down. */
+type Answer = 'ready' | 'unready' | 'gone';
+
+/** Returns the URLs at which the hosts reached the old service. The most reliable one is first. */
+export function knownUrls({ reducers }: Backup, agent: AgentSettings | undefined): string[] {
+  const urls = [...formerUrls(reducers), ...(agent ? [...knownServers(agent), ...serversOf(agent)] : [])];
+  return [...new Set(urls)].filter((url) => /^https?:/.test(url));
+}
+
+/** @param known from {@link knownUrls} @returns the URLs on other machines that were asked @throws PoolError */
+export async function requireOldServiceGone(
+  { backup, goal, agent }: Situation,
+  { authority }: Secrets,
+  known: readonly string[],
+): Promise<string[]> {
+  const { config, endpoint, names, settings } = goal;
+  const consequence = 'and two services would give out the same addresses';
+  if (await settings.unit.isActive()) {
+    // A node without a quorum is stopped by the recovery.
+    const isServing = isNode()
+      ? (await answerAt(endpoint.url, [])) === 'ready'
+      : !readSuccession(config.data).successor;
+    if (isServing)
+      throw refusal(
+        isNode()
+          ? 'The copies are sound, but this node still has a quorum, so the cluster needs no recovery. See ippool status'
+          : 'The copies are sound, but the service is running on this machine. To replace its data with the backup, first run: systemctl stop ippool',
+      );
+  }
+  const cas = [authority?.certificate, endpoint.ca(), agent?.ca_file && textOf(agent.ca_file)].flatMap(
+    (ca) => ca ?? [],
+  );
+  const ports = new Set([config.port, ...known.map((url) => Number(new URL(url).port)).filter(Boolean)]);
+  const guesses = [...ports].flatMap((port) => guessedUrls(backup, names, port));
+  const urls = await remoteUrls([...known, ...guesses], settings.users.port);
+  const answers = await Promise.all(urls.map((url) => answerAt(url, cas)));
+  const [ready, unready] = [urls[answers.indexOf('ready')], urls[answers.indexOf('unready')]];
+  if (ready !== undefined)
+    throw refusal(
+      `The copies are sound, but the old service still answers at ${ready}, ${consequence}. To move it here, first run this on its machine: ${RETIRE_COMMAND}`,
+    );
+  if (unready !== undefined)
+    throw refusal(
+      `The copies are sound, but the old service still runs at ${unready}. It is not ready now, but it may become so, ${consequence}. First run this on its machine: ${RETIRE_COMMAND}`,
+    );
+  return urls;
+}
+
+/** Returns the other URLs at which the old service may run: on the hosts, on the other nodes, and under the service's names. */
+function guessedUrls({ hosts }: Backup, names: readonly string[], port: number): string[] {
+  const members = Object.values(readNode()?.initial_members ?? {}).map((address) => hostnameOf(`https://${address}`));
+  const all = [...hosts.flatMap(({ addresses = [] }) => addresses), ...members, ...names];
+  return all.map((name) => urlOf('https', name, port));
+}
+
+/** Removes the URLs that lead to this machine's own service. */
+export async function remoteUrls(urls: readonly string[], port: number): Promise<string[]> {
+  const distinct = [...new Set(urls)];
+  const areOwn = await Promise.all(distinct.map((url) => isThisService(url, port)));
+  return distinct.filter((_, index) => !areOwn[index]);
+}
+
+/**
+ * Asks a URL whether the service is ready. No token is sent.
+ *
+ * @param cas the CAs of the old service, by which it differs from other servers. Without any, every ippool counts
+ */
+async function answerAt(url: string, cas: readonly string[]): Promise<Answer> {
+  const tls: ClientTls =
+    cas.length > 0 ? { ca: [...cas], checkServerIdentity: () => undefined } : { rejectUnauthorized: false };
+  const request = { method: 'GET', headers: {}, signal: AbortSignal.timeout(TIMEOUT_MS) };
+  try {
+    const response = await nodeFetch(undefined, tls)(`${url}/readyz`, request);
+    // The error page of a proxy is not JSON.
+    const { code } = JSON.parse(await response.text()) as { readonly code?: unknown };
+    if (response.ok) return 'ready';
+    return response.status === 503 && code !== 'service_replaced' ? 'unready' : 'gone';
+  } catch {
+    return 'gone';
+  }
+}

@@ -1,0 +1,179 @@
+/*
+ * This folder implements `ippool setup server --restore`. `planRecovery` checks the copies (backup.ts, secrets.ts) and makes sure that the
+ * old service is gone (old-service.ts). Its steps only put files in place, for a stopped single server. The ordinary setup then starts
+ * that server, and next-steps.ts says what to do about the other hosts.
+ */
+
+import { existsSync, readdirSync, rmSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { forgetNodes } from '../../../../agent/nodes.ts';
+import { DEFAULT_SETTINGS_FILE } from '../../../../agent/settings.ts';
+import { RETIRE_COMMAND } from '../../../../api/succession.ts';
+import { offline } from '../../../../compose/offline.ts';
+import { clusterBackend } from '../../../../config/cluster-backend.ts';
+import { disarm, restoreFolder } from '../../../../migration/restore.ts';
+import { readSuccession } from '../../../../succession/file.ts';
+import { makeSuccessor } from '../../../../succession/recover.ts';
+import type { Context } from '../../../command.ts';
+import { plural } from '../../../output/output.ts';
+import { Input } from '../../../parse/input.ts';
+import { jsonText, textOf, writeFile } from '../../files.ts';
+import { listenerOn } from '../../listener.ts';
+import { SETTINGS } from '../../local-service.ts';
+import type { Programs } from '../../programs.ts';
+import { readRecord, recordSteps } from '../../record.ts';
+import { type Plan, refusal, type Step } from '../../steps.ts';
+import { requireRunnable } from '../../unit-program.ts';
+import { localAgent, readAgent } from '../local-agent.ts';
+import { isNode, readNode, retireNodeSteps, timedName } from '../node/node.ts';
+import { giveToService } from '../ownership.ts';
+import { goalOf } from '../plan.ts';
+import { ServiceSettings } from '../settings.ts';
+import { type Backup, openBackup } from './backup.ts';
+import { knownUrls, remoteUrls, requireOldServiceGone } from './old-service.ts';
+import { type Secrets, secretsOf, secretSteps } from './secrets.ts';
+import type { Situation } from './situation.ts';
+
+/** A file in the data folder with the time of the restored backup. It keeps a repeated command from restoring over newer data. */
+const MARK = 'restored-backup';
+
+export interface Recovery extends Plan {
+  /** The flags for the rest of the setup. They include the port of the old service. */
+  readonly input: Input;
+  readonly backup: Backup;
+  /** The URLs at which the hosts reached the old service. */
+  readonly formerUrls: readonly string[];
+}
+
+/** @throws PoolError before anything has changed */
+export async function planRecovery(named: string, context: Context, programs: Programs): Promise<Recovery> {
+  const backup = await openBackup(named);
+  const agent = readAgent();
+  const formerUrls = knownUrls(backup, agent);
+  const input = withFormerPort(context.input, formerUrls, programs);
+  const goal = await goalOf(input, programs);
+  const backend = isNode() ? undefined : clusterBackend(goal.config);
+  if (backend)
+    throw refusal(
+      `The service keeps its data in ${backend.place}. Restore that with ippool restore, or remove the setting from ${SETTINGS} to recover a single server`,
+    );
+
+  const situation = { backup, goal, agent, context, programs };
+  const recovery = { input, backup, formerUrls };
+  if (await isRestored(situation)) return { ...recovery, steps: await handoverSteps(situation, 'resumed'), notes: [] };
+  const secrets = await secretsOf(situation);
+  const asked = await requireOldServiceGone(situation, secrets, formerUrls);
+  await requireStartable(situation);
+  const { steps, notes } = await planRestore(situation, secrets, await remoteUrls(formerUrls, goal.config.port));
+  return {
+    ...recovery,
+    steps: [...steps, ...(await handoverSteps(situation, 'new'))],
+    notes: [...notes, ...warningsOf(situation, secrets, asked)],
+  };
+}
+
+/** Keeps the port of the old service unless the user has chosen one, because that service looks for its successor only there. */
+function withFormerPort(input: Input, [url]: readonly string[], programs: Programs): Input {
+  const port = url === undefined ? 0 : Number(new URL(url).port);
+  const chosen = input.flags.port ?? new ServiceSettings(programs).environmentWith({}).IPPOOL_PORT;
+  // A port below 1024 belongs to a proxy, because the service cannot open one.
+  if (chosen !== undefined || readRecord().server || port < 1024) return input;
+  return new Input({ ...input.flags, port: String(port) }, input.operands);
+}
+
+/** Whether an earlier run has restored this backup, and its data is still in use. */
+async function isRestored({ backup, goal: { config, settings } }: Situation): Promise<boolean> {
+  const restored = textOf(join(config.data, MARK))?.trim();
+  const { own, successor } = readSuccession(config.data);
+  if (restored === undefined || !own || successor || readNode()) return false;
+  const { created } = backup.head;
+  // The recovered service makes backups too, possibly into the same folder.
+  if (await settings.unit.isActive()) return created === restored || Date.parse(created) >= own.recovered_at;
+  return (
+    created === restored &&
+    offline.look(config.data).then(
+      () => true,
+      () => false,
+    )
+  );
+}
+
+/** Makes the checks of the service's start in advance, so that they cannot fail after the data has been replaced. */
+async function requireStartable({ goal: { config, settings }, programs }: Situation): Promise<void> {
+  await requireRunnable(settings.unit, programs);
+  const isOwnPort = config.port === settings.users.port && (await settings.unit.shouldRun());
+  const listener = isOwnPort ? undefined : await listenerOn(config.port, programs);
+  if (listener)
+    throw refusal(
+      `Port ${config.port} belongs to ${listener.name} (process ${listener.pid}). Stop it, or choose another port with --port`,
+    );
+}
+
+async function planRestore(situation: Situation, secrets: Secrets, urls: readonly string[]): Promise<Plan> {
+  const { backup, goal, programs } = situation;
+  const { data } = goal.config;
+  const { unit } = goal.settings;
+  const keepIn = timedName('before-restore');
+  const retirement = retireNodeSteps(programs);
+  const stop = retirement.length === 0 && (await unit.shouldRun()) ? [unit.pauseStep()] : [];
+  const hasData = existsSync(data) && readdirSync(data).some((name) => name.startsWith('journal-'));
+  const restore = async () => {
+    const now = Date.now();
+    rmSync(join(data, MARK), { force: true });
+    disarm(backup, now);
+    await restoreFolder(backup, data, now, keepIn);
+  };
+  const succeed = async () => {
+    const { reducers, head } = backup;
+    await makeSuccessor(data, { reducers, created: Date.parse(head.created), urls, now: Date.now() });
+    writeFile(join(data, MARK), `${head.created}\n`);
+    giveToService(data);
+  };
+  const content = `${plural(backup.summary.allocations, 'allocation')} as of ${backup.head.created.replace(/\.\d+Z$/, 'Z')}`;
+  return {
+    steps: [
+      ...stop,
+      ...retirement,
+      { text: `Restore ${basename(backup.file)}, with ${content}, to ${data}`, run: restore },
+      ...secretSteps(situation, secrets, join(data, keepIn)),
+      { text: 'Mark the service as the successor of the old one', run: succeed },
+    ],
+    notes: [
+      ...(hasData ? [`The former data of this machine is kept in ${join(data, keepIn)}.`] : []),
+      ...(retirement.length > 0
+        ? ['The service is a single server now. To build a new cluster, run: ippool setup server --cluster']
+        : []),
+    ],
+  };
+}
+
+/** Makes this machine's service its own, as far as the ordinary setup is concerned. That setup restarts the agent. */
+async function handoverSteps(
+  { goal: { config, endpoint, names }, agent }: Situation,
+  run: 'new' | 'resumed',
+): Promise<Step[]> {
+  const record = readRecord();
+  const server = { url: endpoint.url, names, has_timer: record.server?.has_timer === true };
+  const steps = record.server ? [] : recordSteps({ ...record, server }, 'the server');
+  // An agent whose settings name this machine may have learned other nodes, or a successor, so a new recovery resets it too.
+  if (!agent || (run === 'resumed' && (await localAgent(config.port)))) return steps;
+  const point = () => {
+    forgetNodes(agent);
+    writeFile(DEFAULT_SETTINGS_FILE, jsonText({ ...agent, server: endpoint.url }));
+  };
+  return [...steps, { text: `Set the server ${endpoint.url} in ${DEFAULT_SETTINGS_FILE}`, run: point }];
+}
+
+function warningsOf({ backup, agent }: Situation, { authority }: Secrets, asked: readonly string[]): string[] {
+  const isKnownMachine = agent !== undefined || readRecord().server !== undefined;
+  const isFound = authority !== undefined && isKnownMachine;
+  return [
+    ...(asked.length === 0 && !isKnownMachine
+      ? ['The backup has no address of the old service, so setup could not check that it is off.']
+      : []),
+    ...(isFound
+      ? []
+      : [`The old service cannot find this one. Before its machine reconnects, run this there: ${RETIRE_COMMAND}`]),
+    `Addresses that were allocated after ${backup.head.created} are free again, except those that an agent registers. See "After a restore" in docs/operate/backup.md.`,
+  ];
+}

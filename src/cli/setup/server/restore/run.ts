@@ -1,0 +1,41 @@
+import type { Context } from '../../../command.ts';
+import { printable } from '../../../output/printable.ts';
+import type { Programs } from '../../programs.ts';
+import type { Progress } from '../../progress.ts';
+import { planOf } from '../../steps.ts';
+import { BACKUP_FOLDER } from '../backups.ts';
+import { goalOf, planServer, planStart, publicUrlOf } from '../plan.ts';
+import { adviceOnHosts, nearbyUrlOf } from './next-steps.ts';
+import { planRecovery } from './plan.ts';
+
+/** Recovers the service from the copies in a folder, and prints each step. Returns the exit code. */
+export async function runRecovery(
+  folder: string,
+  context: Context,
+  programs: Programs,
+  progress: Progress,
+): Promise<number> {
+  const recovery = await planRecovery(folder, context, programs);
+  const { input } = recovery;
+  await progress.run(recovery);
+  if (input.on('dry-run') && recovery.steps.length > 0) {
+    // The remaining steps depend on the answers of the restored service.
+    const text = "Start the service, connect this machine's agent and root's login, and set up the nightly backups";
+    await progress.run(planOf([{ text }]));
+    return progress.finish([]);
+  }
+
+  const goal = await goalOf(input, programs);
+  await progress.run(await planStart(goal, programs));
+  const { steps, notes } = await planServer(goal, { ...context, input }, programs);
+  const advice = `Open TCP port ${goal.config.port} in your firewall, and copy ${BACKUP_FOLDER}/* to another machine regularly.`;
+  await progress.run({ steps, notes: steps.length > 0 ? [...notes, advice] : notes });
+  if (input.on('dry-run')) return progress.finish([]);
+
+  const url = nearbyUrlOf(recovery, goal) ?? publicUrlOf(goal);
+  const { awaited, lines } = await adviceOnHosts(url, context.env, programs);
+  const code = await progress.finish([`The recovered service runs at ${url}.`], { url, awaited_hosts: awaited });
+  // These lines are not wrapped, so that they can be copied.
+  if (!context.out.isJson) for (const line of lines) await context.out.line(printable(line));
+  return code;
+}

@@ -1,0 +1,113 @@
+// The two copies that a backup does not contain: the CA, and the secret of the admin token.
+import { X509Certificate } from 'node:crypto';
+import { existsSync, mkdirSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { CA_CERTIFICATE, CA_KEY } from '../../../../config/auto-tls.ts';
+import { setIn } from '../../../../config/environment.ts';
+import { certificatesIn } from '../../../../host/certificates.ts';
+import { newSecret } from '../../../../http/secret.ts';
+import { connect } from '../../../connect/connection.ts';
+import { textOf, writeFile } from '../../files.ts';
+import { refusal, type Step } from '../../steps.ts';
+import { ADMIN_TOKEN_PATH, secretIn } from '../admin.ts';
+import { giveToService } from '../ownership.ts';
+import { rootLogin } from '../root-login.ts';
+import { type Authority, findAuthority } from './authority.ts';
+import type { Situation } from './situation.ts';
+
+/** The secrets that belong to a backup. One that is missing is created anew, except the CA of a service with the user's certificate. */
+export interface Secrets {
+  readonly authority: Authority | undefined;
+  readonly adminToken: string | undefined;
+}
+
+/** @throws PoolError if a secret is missing or wrong, unless the user has passed `--force` */
+export async function secretsOf({ backup, goal: { config }, agent, context, programs }: Situation): Promise<Secrets> {
+  const { input, env } = context;
+  const authority = config.autoTls && (await findAuthority(backup.folder, config.autoTls.dir, programs));
+  const tokenPath = join(backup.folder, basename(ADMIN_TOKEN_PATH));
+  const tokens = [secretIn(ADMIN_TOKEN_PATH), secretIn(tokenPath), setIn(env, 'IPPOOL_TOKEN'), rootLogin(env)?.token];
+  const adminToken = tokens.find((secret) => secret !== undefined && backup.isAdmin(secret));
+  const faults: (readonly [problem: string, withForce: string])[] = [];
+  if (config.autoTls && !authority)
+    faults.push([
+      `${backup.folder} lacks the CA: copy the folder /var/lib/ippool/tls of the old service there`,
+      'creates a new CA, after which every host must join again',
+    ]);
+  if (authority && agent?.ca_file !== undefined && !isTrusted(authority, agent.ca_file))
+    faults.push([
+      `The CA in ${authority.source} is not the one that this host trusts (${agent.ca_file}), so it may belong to another service`,
+      'uses that CA anyway',
+    ]);
+  if (adminToken === undefined)
+    faults.push([
+      existsSync(tokenPath)
+        ? `${tokenPath} is not an admin token of ${basename(backup.file)}`
+        : `${backup.folder} lacks the admin token: copy ${ADMIN_TOKEN_PATH} of the old service there`,
+      'creates a new admin token',
+    ]);
+  if (faults.length > 0 && !input.on('force'))
+    throw refusal(
+      `${faults.map(([problem]) => problem).join('. ')}. If you have no other copy, add --force, which ${faults.map(([, withForce]) => withForce).join(', and ')}`,
+    );
+  return { authority, adminToken };
+}
+
+function isTrusted({ certificate }: Authority, caFile: string): boolean {
+  const { raw } = new X509Certificate(certificate);
+  return certificatesIn(textOf(caFile)).some((each) => each.raw.equals(raw));
+}
+
+/** Returns the steps that put the secrets in place, once the data is restored. @param aside the folder for secrets that are replaced */
+export function secretSteps(situation: Situation, secrets: Secrets, aside: string): Step[] {
+  return [...authoritySteps(situation, secrets, aside), ...adminTokenSteps(situation, secrets, aside)];
+}
+
+function authoritySteps({ goal: { config } }: Situation, { authority }: Secrets, aside: string): Step[] {
+  if (!authority || !config.autoTls) return [];
+  const { dir } = config.autoTls;
+  const files = [
+    [CA_KEY, authority.key, 0o600],
+    [CA_CERTIFICATE, authority.certificate, 0o644],
+  ] as const;
+  if (files.every(([name, text]) => textOf(join(dir, name)) === text)) return [];
+  const run = () => {
+    mkdirSync(dir, { recursive: true, mode: 0o700 });
+    for (const [name, text, mode] of files) replace(join(dir, name), text, mode, aside);
+    giveToService(dir);
+  };
+  return [{ text: `Copy the CA from ${authority.source} to ${dir}`, run }];
+}
+
+function adminTokenSteps(
+  { backup, goal, context: { out, printError } }: Situation,
+  { adminToken }: Secrets,
+  aside: string,
+): Step[] {
+  const save = (secret: string) => replace(ADMIN_TOKEN_PATH, `${secret}\n`, 0o600, aside);
+  if (adminToken !== undefined)
+    return adminToken === secretIn(ADMIN_TOKEN_PATH)
+      ? []
+      : [{ text: `Copy the admin token to ${ADMIN_TOKEN_PATH}`, run: () => save(adminToken) }];
+  let name = 'admin';
+  for (let number = 2; backup.tokenNames.includes(name); number++) name = `admin-${number}`;
+  const run = async () => {
+    const secret = newSecret();
+    save(secret);
+    const options = { missingFolder: undefined, fatal: printError, onWarning: () => undefined };
+    const { client, close } = await connect(
+      { db: goal.config.data },
+      { stdout: out.stdout, stderr: out.stderr, env: {} },
+      options,
+    );
+    await client.tokens.create({ name, role: 'admin', secret }).finally(close);
+  };
+  return [{ text: `Create the token ${name} in ${ADMIN_TOKEN_PATH}`, run }];
+}
+
+/** Writes a secret, and keeps a different one that was there, because it belongs to the former data. */
+function replace(path: string, text: string, mode: number, aside: string): void {
+  const former = textOf(path);
+  if (former !== undefined && former !== text) writeFile(join(aside, basename(path)), former, 0o600);
+  writeFile(path, text, mode);
+}

@@ -1,0 +1,15 @@
+import type { AgentSettings } from '../../../../agent/settings.ts';
+import type { Context } from '../../../command.ts';
+import type { Programs } from '../../programs.ts';
+import type { Goal } from '../plan.ts';
+import type { Backup } from './backup.ts';
+
+/** What a recovery is planned from. */
+export interface Situation {
+  readonly backup: Backup;
+  readonly goal: Goal;
+  /** The settings of this machine's agent, if it has one. */
+  readonly agent: AgentSettings | undefined;
+  readonly context: Context;
+  readonly programs: Programs;
+}

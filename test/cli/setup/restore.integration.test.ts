@@ -1,0 +1,98 @@
+// `ippool setup server --restore` on a new machine. hv2 has joined the old service. Each test continues from the one before.
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { mac } from '../../libvirt/checks.ts';
+import { assertFails } from '../../proxmox/node.ts';
+import { Hypervisor, missingHypervisor, nicXml } from '../../support/programs/hypervisor.ts';
+
+const RESTORE = 'ippool setup server --restore';
+const STATE =
+  'find /etc/ippool /etc/default/ippool /var/lib/ippool* /etc/systemd/system/ippool* -maxdepth 1 -type f -exec cksum {} + || true';
+
+describe('ippool setup server --restore', { skip: missingHypervisor() }, () => {
+  let server: Hypervisor;
+  let hv2: Hypervisor;
+  const startNewVm = async (number: number) => {
+    await hv2.define({ name: `vm${number}`, nics: nicXml('bridge', 'br0', mac(number)) });
+    await hv2.machine.until(`virsh start --paused vm${number}`);
+    return hv2.lease('br0', mac(number));
+  };
+
+  before(async () => {
+    server = await Hypervisor.makeBare('hv1', () => Promise.resolve());
+    hv2 = await Hypervisor.make('hv2');
+    await Hypervisor.connect([server, hv2], ['10.1.0.11/24', '10.1.0.12/24']);
+    const secret = await server.run(`ippool setup server --port 9000 > /dev/null
+      ippool network add 10.1.0.0/24 --name lan --gateway 10.1.0.1 --range 10.1.0.100-10.1.0.199 --strategy lowest > /dev/null
+      ippool host add hv2 --network lan --quiet`);
+    await hv2.run(`ippool setup libvirt --bridge br0 --join ${secret.trim()}`);
+    assert.equal(await startNewVm(1), '10.1.0.100');
+    await server.run(`sleep 1; systemctl start ippool-backup
+      mkdir copies; cp -r /var/lib/ippool-backups/* /var/lib/ippool/tls /etc/ippool/admin.token copies`);
+    await hv2.run(`cp -r ${server.machine.folder}/copies .
+      ippool login https://10.1.0.11:9000 --cacert copies/tls/ca.pem < copies/admin.token`);
+    assert.equal(await startNewVm(2), '10.1.0.101');
+  });
+  after(() => Promise.all([server?.stop(), hv2?.stop()]));
+
+  it('refuses while the old service answers, even with --force', async () => {
+    const untouched = await hv2.run(STATE);
+    await assertFails(hv2, `${RESTORE} copies --force`, /still answers at https:\/\/10\.1\.0\.11:9000/);
+    await assertFails(server, `${RESTORE} copies`, /is running on this machine/);
+    assert.equal(await hv2.run(STATE), untouched);
+  });
+
+  it('changes nothing for bad or missing copies, or in a dry run', async () => {
+    // The server becomes a new machine with another address.
+    await server.run(`systemctl disable --now ippool
+      rm -r /etc/ippool /etc/default/ippool /etc/systemd/system/{,*/}ippool* /var/lib/{,private/}ippool* .config
+      ip address delete 10.1.0.11/24 dev br0; ip address add 10.1.0.13/24 dev br0`);
+    for (const [damage, error] of [
+      ['rm -r bad', /--restore "bad" does not exist/],
+      ['rm bad/*.gz; ln -s private/ippool-backups bad', /is only a symbolic link/],
+      ['truncate -s 300 bad/*.gz', /is damaged at line/],
+      ['rm -r bad/{tls,admin.token}', /lacks the CA.*lacks the admin token.*--force/],
+      ['echo > bad/tls/ca.key', /ca\.key is damaged/],
+      [`echo ${'x'.repeat(40)} > bad/admin.token`, /is not an admin token of ippool-/],
+    ] as const)
+      await assertFails(server, `rm -rf bad; cp -r copies bad; ${damage}; ${RESTORE} bad`, error);
+    await assertFails(server, `${RESTORE} copies --undo`, /cannot be combined/);
+    assert.match(await server.run(`${RESTORE} copies --dry-run`), /Restore ippool-.*with 1 allocation [^]*Dry run/);
+    assert.equal(await server.run(STATE), '');
+  });
+
+  it('continues after a failure, keeps the port, and declares no host dead', async () => {
+    await server.run('mkdir -p /etc/ippool/.backup.env.tmp');
+    await assertFails(server, `${RESTORE} copies`, /backup\.env/);
+    const output = await server.run(`rmdir /etc/ippool/.backup.env.tmp; ${RESTORE} copies`);
+    assert.doesNotMatch(output, /Restore ippool-/);
+    assert.match(output, /^ +ippool setup libvirt --server https:\/\/10\.1\.0\.13:9000$/m);
+    assert.match(output, /^ +ippool host declare-dead hv2$/m);
+    await assertFails(server, 'ippool allocate --network lan --vm a', /run this on hv2: ippool setup libvirt --server/);
+  });
+
+  it("lets another host reconnect with one command, which keeps its token and moves root's login", async () => {
+    const token = await hv2.run('cat /etc/ippool/agent.token');
+    await hv2.run('ippool setup libvirt --server https://10.1.0.13:9000');
+    assert.equal(await hv2.run('cat /etc/ippool/agent.token'), token);
+    // The backup lacks vm2, which has 10.1.0.101.
+    assert.equal(await startNewVm(3), '10.1.0.102');
+    await hv2.run('ippool token list');
+  });
+
+  it('never restores over the newer data when it is repeated', async () => {
+    for (const folder of ['copies', '/var/lib/ippool-backups']) {
+      const { steps, awaited_hosts } = JSON.parse(await server.run(`${RESTORE} ${folder} --json`));
+      assert.deepEqual([steps, awaited_hosts], [[], []], folder);
+    }
+    assert.doesNotMatch(await server.run(`systemctl stop ippool; ${RESTORE} copies`), /Restore ippool-/);
+    assert.match(await server.run('ippool list --network lan'), /10\.1\.0\.102/);
+  });
+
+  it('replaces damaged data, and creates a new admin token by force', async () => {
+    await server.run(`systemctl stop ippool; for file in /var/lib/ippool/journal-*; do echo damage > $file; done
+      rm -r copies/admin.token /etc/ippool/admin.token .config`);
+    assert.match(await server.run(`${RESTORE} copies --force`), /Create the token admin-2[^]*kept in/);
+    await server.machine.until('ippool list --network lan | grep 10.1.0.102');
+  });
+});
