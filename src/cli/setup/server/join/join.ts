@@ -58,6 +58,7 @@ export async function joinCluster(
   const status = await invitation.status();
   if (invitation.isClaimed && isVoter(name, status)) {
     await progress.run(await planRepetition(invitation, goal, programs));
+    if (!input.on('dry-run')) invitation.removeSealedKey();
     return sizeNotes(status.members.length);
   }
 
