@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict';
+import { EventEmitter } from 'node:events';
 import { describe, it } from 'node:test';
 import { formatJoinSecret, formatNodeSecret } from '../../../src/api/join-secret.ts';
 import { Input } from '../../../src/cli/parse/input.ts';
 import { secretIn } from '../../../src/cli/setup/join/flags.ts';
 import { compareEtcd } from '../../../src/cli/setup/server/join/checks.ts';
 import { nodeSecretIn } from '../../../src/cli/setup/server/join/flags.ts';
+import { runOrUndo } from '../../../src/cli/setup/server/join/run-or-undo.ts';
+import { runSteps } from '../../../src/cli/setup/steps.ts';
 import { ippool } from '../in-process.ts';
 
 const OF_HOST = { host: 'hv2', token: 'ipp_a', nodes: [['https://hv1:8080']], fingerprint: 'ab' };
@@ -56,5 +59,42 @@ describe("the version of a new node's etcd", () => {
     );
     assert.throws(() => compare('3.6.1', '3.5.16', '3.4.23'), /Install etcd 3\.4 here/);
     assert.throws(() => compare('3.5.16', null), /Try again/);
+  });
+});
+
+describe('the steps of a join', () => {
+  /** Runs a step and a last one, and returns what has happened. */
+  async function outcomeOf(run: (signals: EventEmitter) => unknown, undo = (): unknown => undefined) {
+    const events: string[] = [];
+    const signals = new EventEmitter();
+    const steps = [
+      { text: 'Start', run: () => run(signals) },
+      { text: 'Enable', run: () => events.push('enabled') },
+    ];
+    const progress = { run: async (plan) => void (await runSteps(plan.steps, async () => undefined)) };
+    const leave = async () => {
+      events.push('undone');
+      await undo();
+    };
+    await runOrUndo(steps, progress, leave, signals).catch(({ message }) => events.push(message));
+    assert.deepEqual(signals.eventNames(), []);
+    return events;
+  }
+  const UNDONE = 'The cluster has the same nodes as before. To try again, repeat the command';
+  const fail = (message: string) => () => Promise.reject(new Error(message));
+
+  it('are undone only after a failure', async () => {
+    assert.deepEqual(await outcomeOf(() => undefined), ['enabled']);
+    assert.deepEqual(await outcomeOf(fail('No start.')), ['undone', `No start. ${UNDONE}`]);
+    assert.deepEqual(await outcomeOf(fail('No start'), fail('Still listed')), ['undone', 'No start. Still listed']);
+  });
+
+  it('are undone after a signal, whether the current step ends or hangs', async () => {
+    for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'])
+      for (const rest of [() => undefined, fail('Killed'), () => new Promise(() => undefined)])
+        assert.deepEqual(await outcomeOf((signals) => signals.emit(signal) && rest()), [
+          'undone',
+          `The setup was interrupted. ${UNDONE}`,
+        ]);
   });
 });

@@ -4,7 +4,6 @@
  * and starts the node. If that fails, `Admission` removes the member again. The ordinary setup of a server then does the rest.
  */
 
-import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { readMachine } from '../../../../agent/machine.ts';
@@ -16,7 +15,7 @@ import { JOIN_KEY_PATH } from '../../join/flags.ts';
 import { SETTINGS } from '../../local-service.ts';
 import type { Programs } from '../../programs.ts';
 import type { Progress } from '../../progress.ts';
-import { type Plan, planOf, refusal, runSteps, type Step } from '../../steps.ts';
+import { type Plan, planOf, runSteps, type Step } from '../../steps.ts';
 import { ADMIN_TOKEN_PATH, secretIn } from '../admin.ts';
 import { BACKUP_FOLDER } from '../backups.ts';
 import { requireEtcd } from '../node/etcd.ts';
@@ -32,10 +31,9 @@ import { compareEtcd, membersToJoin, reachMembers } from './checks.ts';
 import { nodeSecretIn } from './flags.ts';
 import { clearingSteps, requireNoServiceInUse } from './former-service.ts';
 import { Invitation } from './invitation.ts';
+import { runOrUndo } from './run-or-undo.ts';
 
 const SEALED_PATH = join(SETTINGS_FOLDER, 'join.sealed');
-const INTERRUPTED = 'The setup was interrupted';
-const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 /**
  * Runs the steps of `--join` until this machine is a running node.
@@ -118,29 +116,6 @@ function tokenSteps({ name, adminSecret }: Invitation): Step[] {
   if (secretIn(ADMIN_TOKEN_PATH) === adminSecret) return [];
   const run = () => writeFile(ADMIN_TOKEN_PATH, `${adminSecret}\n`, 0o600);
   return [{ text: `Save the token node:${name} in ${ADMIN_TOKEN_PATH}`, run }];
-}
-
-/** Runs the steps. After a failure, and also after Ctrl-C or a lost terminal, it calls `undo` before it throws. */
-async function runOrUndo(steps: readonly Step[], progress: Progress, undo: () => Promise<void>): Promise<void> {
-  const stop = new AbortController();
-  const interrupt = () => stop.abort();
-  const interruption = once(stop.signal, 'abort').then(() => Promise.reject(new Error(INTERRUPTED)));
-  const guarded = steps.map(({ text, run }) => ({ text, run: () => (stop.signal.aborted ? interruption : run?.()) }));
-  for (const signal of SIGNALS) process.on(signal, interrupt);
-  try {
-    await Promise.race([progress.run(planOf(guarded)), interruption]);
-  } catch (error) {
-    const { message, cause } = error as Error;
-    // Ctrl-C also ends the program that a step runs, which is then not the cause.
-    const reason = stop.signal.aborted ? INTERRUPTED : cause instanceof Error ? cause.message : message;
-    const outcome = await undo().then(
-      () => 'The cluster has the same nodes as before. To try again, repeat the command',
-      (failure: unknown) => (failure as Error).message,
-    );
-    throw refusal(`${reason.trim().replace(/\.$/, '')}. ${outcome}`);
-  } finally {
-    for (const signal of SIGNALS) process.off(signal, interrupt);
-  }
 }
 
 /** Takes a failed node out of the cluster. If that fails, its data stays in place, because the cluster may need its vote. */

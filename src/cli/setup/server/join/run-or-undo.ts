@@ -1,0 +1,34 @@
+import { type EventEmitter, once } from 'node:events';
+import type { Progress } from '../../progress.ts';
+import { planOf, refusal, type Step } from '../../steps.ts';
+
+const INTERRUPTED = 'The setup was interrupted';
+const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+
+/** Runs the steps of a join. After a failure, and also after Ctrl-C or a lost terminal, it calls `undo` before it throws. */
+export async function runOrUndo(
+  steps: readonly Step[],
+  progress: Pick<Progress, 'run'>,
+  undo: () => Promise<void>,
+  signals: EventEmitter = process,
+): Promise<void> {
+  const stop = new AbortController();
+  const interrupt = () => stop.abort();
+  const interruption = once(stop.signal, 'abort').then(() => Promise.reject(new Error(INTERRUPTED)));
+  const guarded = steps.map(({ text, run }) => ({ text, run: () => (stop.signal.aborted ? interruption : run?.()) }));
+  for (const signal of SIGNALS) signals.on(signal, interrupt);
+  try {
+    await Promise.race([progress.run(planOf(guarded)), interruption]);
+  } catch (error) {
+    const { message, cause } = error as Error;
+    // Ctrl-C also ends the program that a step runs, which is then not the cause.
+    const reason = stop.signal.aborted ? INTERRUPTED : cause instanceof Error ? cause.message : message;
+    const outcome = await undo().then(
+      () => 'The cluster has the same nodes as before. To try again, repeat the command',
+      (failure: unknown) => (failure as Error).message,
+    );
+    throw refusal(`${reason.trim().replace(/\.$/, '')}. ${outcome}`);
+  } finally {
+    for (const signal of SIGNALS) signals.off(signal, interrupt);
+  }
+}
