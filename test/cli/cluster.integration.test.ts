@@ -14,7 +14,7 @@ describe('ippool serve --cluster', () => {
 
   it('refuses a file that is none, is missing, or contradicts a flag', async () => {
     mkdirSync(join(cwd, 'bad'));
-    writeFileSync(join(cwd, 'bad/cluster.json'), '{"node_id":"one"}');
+    writeFileSync(join(cwd, 'bad/cluster.json'), '{"node_id":"node one"}');
     const table: readonly [RegExp, readonly string[]][] = [
       [/"node_id"/, ['--config', 'bad/cluster.json']],
       [/cluster init/, ['--config', 'nowhere.json']],
