@@ -126,12 +126,14 @@ export class Cluster {
    */
   async remove(scope: Scope, named: string): Promise<void> {
     refuseLimited(scope);
-    const { membership } = this.#options;
+    const { membership, node: own, settleMs } = this.#options;
     const { members } = await this.#members();
     const member = members.find(({ id, node, address }) => [node, id, address].includes(named));
     if (member && !member.isLearner) refuseLoss(members, member);
-    if (member) await this.#change(() => membership.remove(member.id));
-    const wasKnown = await membership.fenceOff(member?.node ?? named);
+    // A node that removes itself loses its own member, so it has no election to wait for.
+    const limitMs = member && member.node !== own ? settleMs : 0;
+    if (member) await this.#change(() => outlastElection(() => membership.remove(member.id), limitMs));
+    const wasKnown = await outlastElection(() => membership.fenceOff(member?.node ?? named), limitMs);
     if (!member && !wasKnown) throw new PoolError('node_not_found', `Node ${named} not found`, { node_id: named });
   }
 
@@ -180,6 +182,15 @@ export class Cluster {
   async #allRespond(): Promise<boolean> {
     return (await this.#members()).members.every(({ responds }) => responds);
   }
+}
+
+/** Repeats an idempotent call while the store is unavailable, as it is during the election that follows the removal of its leader. */
+function outlastElection<T>(call: () => Promise<T>, limitMs: number): Promise<T> {
+  const late = AbortSignal.timeout(limitMs);
+  return retry(call, (error) => {
+    const isUnavailable = error instanceof PoolError && error.code === 'store_unavailable';
+    return isUnavailable && limitMs > 0 && !late.aborted ? RETRY_MS : undefined;
+  });
 }
 
 /** Node 2 comes before node 10. */

@@ -66,6 +66,19 @@ describe('a probe', () => {
   const live = (node: string): LiveNode => ({ node, url: 'http://a', version: '1', clock: 7, process: '' });
 });
 
+describe('the removal of the leader', () => {
+  for (const step of ['remove', 'fenceOff'] as const)
+    it(`outlasts an election that interrupts ${step}`, async () => {
+      const members = new FakeMembership([member('1'), member('2'), member('3')]);
+      const call = members[step].bind(members);
+      let attempts = 0;
+      members[step] = ((name: string) =>
+        ++attempts === 1 ? Promise.reject(new PoolError('store_unavailable', 'no leader')) : call(name)) as never;
+      await cluster(members, { node: '2', settleMs: 60_000 }).remove(SCOPE, '1');
+      assert.deepEqual([attempts, members.calls.length], [2, 2]);
+    });
+});
+
 describe('a change of the members that etcd refuses', () => {
   /** etcd refuses a number of attempts to add a node. */
   const refusing = (times: number, ...more: Member[]) => {
