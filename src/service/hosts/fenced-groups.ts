@@ -16,7 +16,7 @@ interface FencedGroup {
 
 type FencedGroupsOptions = IdentityOptions & { readonly finder: VmFinder; readonly transactions: Transactions };
 
-/** The use cases of fenced groups. fenced-takeovers.ts applies them to starts. */
+/** The use cases of fenced groups. takeovers.ts applies them to starts. */
 export class FencedGroups {
   readonly #options: FencedGroupsOptions;
 

@@ -16,7 +16,6 @@ import { requireHost, requireRegistered } from './access.ts';
 import { hasKeptAllAddresses } from './address-history.ts';
 import { domainOf, type LocalRequest } from './domain.ts';
 import { nextEpoch, staleRequestError } from './epoch.ts';
-import { FencedTakeovers } from './fenced-takeovers.ts';
 import type { GuestReports } from './guest-reports.ts';
 import { type Agent, type IdentityOptions, recordingConflicts } from './identity.ts';
 import { findLastStart } from './last-start.ts';
@@ -25,6 +24,7 @@ import { declarationFor } from './local-declaration.ts';
 import { type LocalVm, LocalVms, renewalOf } from './local-vm.ts';
 import { decideLostHolds, type RequestedAddress } from './lost-holds.ts';
 import type { LocalDeclarationOptions } from './situation.ts';
+import { Takeovers } from './takeovers.ts';
 
 /** Names the VM that an agent changes. */
 interface Subject {
@@ -57,11 +57,11 @@ export interface HostVmsOptions extends LocalDeclarationOptions, IdentityOptions
 export class HostVms {
   readonly #options: HostVmsOptions;
   readonly #reports: GuestReports;
-  readonly #takeovers: FencedTakeovers;
+  readonly #takeovers: Takeovers;
 
   constructor(options: HostVmsOptions, reports: GuestReports) {
     this.#reports = reports;
-    this.#takeovers = new FencedTakeovers(options);
+    this.#takeovers = new Takeovers(options);
     this.#options = options;
   }
 

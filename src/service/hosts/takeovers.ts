@@ -28,7 +28,7 @@ const POLL_MS = 100;
 
 type Address = Pick<HeldAddress, 'network' | 'offset'>;
 
-export class FencedTakeovers {
+export class Takeovers {
   readonly #options: LocalDeclarationOptions;
 
   constructor(options: LocalDeclarationOptions) {
