@@ -86,3 +86,20 @@ describe('the epoch of a VM', () => {
     await assert.rejects(hv1.declare(1, recovery, epoch - 6), staleFor(epoch - 5));
   });
 });
+
+describe('the claim of a running guest', () => {
+  it('is refused for a guest that is older than the last start, for a deleted VM, and with another reason', async (t) => {
+    const { app, admin, register } = await startSite(t);
+    const [hv1, hv2] = [await register(1), await register(2)];
+    const { epoch } = await hv1.declare(1);
+    app.pass(10_000);
+    const claim = { reason: 'attach', running_for: 5 } as const;
+    await assert.rejects(hv2.declare(1, { ...claim, running_for: 20 }, epoch), { code: 'host_mismatch' });
+    await assert.rejects(hv2.declare(1, claim, 0), { code: 'stale_request' });
+    for (const wrong of [{ reason: 'start' }, { force: true }, { running_for: -1 }] as const)
+      await assert.rejects(hv2.declare(1, { ...claim, ...wrong }, epoch), { code: 'invalid_request' });
+    assert.equal((await admin.vms.get('vm1')).host, 'hv1');
+    await admin.vms.delete('vm1');
+    await assert.rejects(hv2.declare(1, claim), { code: 'allocation_not_found' });
+  });
+});
