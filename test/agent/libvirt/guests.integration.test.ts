@@ -159,7 +159,11 @@ describe('a domain that libvirt lacks', () => {
   it('keeps its address if it was transient and has been saved to a file', async (t) => {
     const { hv1, ipsOf, missingVms } = await start(t);
     await hv1.stop(1, 'Saved', undefined);
-    assert.match((await missingVms())[0]?.remedy ?? '', new RegExp(`saved guest.*ippool forget ${uuidOf(1)}`));
+    // A pass may report the domain before the agent has recorded the save.
+    await eventually(async () => {
+      await hv1.reconciled();
+      assert.match((await missingVms())[0]?.remedy ?? '', new RegExp(`saved guest.*ippool forget ${uuidOf(1)}`));
+    });
     assert.deepEqual(await ipsOf(1), [IP]);
     await hv1.hook('restore', xmlOf(1));
     assert.equal(await hv1.start(1), IP);
