@@ -13,6 +13,8 @@ it(`keeps the rule in ${SEEDS} seeds of the simulation of agents, in which every
   assert.ok(counts.has('link: made') && counts.has('link: ended'));
   assert.ok(counts.has('evacuate: moved'));
   assert.ok(counts.has('exception: ended'));
+  assert.ok(counts.has('allocate a disputed address: address_reserved'));
+  assert.ok(counts.has('remedy: a new token'));
   const hasSucceeded = (name: string) => counts.has(`${name}: done`) || counts.has(`${name}: paused`);
   const names = STEPS.map(({ name }) => name);
   assert.deepEqual(

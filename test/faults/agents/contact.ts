@@ -60,6 +60,10 @@ export class Contact {
     return this.hasCaughtUp(machine, Math.max(moment, this.#fullAt.get(machine) ?? moment));
   }
 
+  hadFullDisk(machine: Machine): boolean {
+    return this.#fullAt.has(machine);
+  }
+
   update(): void {
     const { now } = this.#site.stage.time;
     for (const machine of this.#site.machines) {
@@ -74,7 +78,7 @@ export class Contact {
         this.#silentAt.set(machine, now);
       else if (now >= (this.#silentAt.get(machine) ?? 0) + CATCH_UP_MS) {
         this.#caughtUpAt.set(machine, now);
-        if (!this.#fullAt.has(machine)) this.#accepted.set(machine, machine.marks);
+        if (!this.hadFullDisk(machine)) this.#accepted.set(machine, machine.marks);
       }
     }
   }

@@ -4,9 +4,10 @@ import type { Site } from './site.ts';
 
 /**
  * Finds an address that a start has allocated, although its host has no trace of the domain and does not report it as missing. An
- * operator's allocations do not count, because they may be waiting for their domains.
+ * operator's allocations do not count, because they may be waiting for their domains. Nor do those of a host whose disk was full,
+ * because it could not note its starts.
  */
-export function findLeak({ service, spots }: Site): Grant | undefined {
+export function findLeak({ service, spots, contact }: Site): Grant | undefined {
   const { ledger, starts } = service;
   const isFromStart = ({ ip, host }: Grant) => {
     const events = ledger.log.filter((event) => event.ip === ip) as IpAllocated[];
@@ -15,6 +16,7 @@ export function findLeak({ service, spots }: Site): Grant | undefined {
   };
   for (const { machine, domain } of spots) {
     if (machine.isGone || domain.isListed || domain.hidden || domain.file) continue;
+    if (contact.hadFullDisk(machine)) continue;
     const { uuid } = domain.vm;
     const leak = ledger.grantsOf(uuid).find((grant) => grant.host === machine.host && isFromStart(grant));
     if (leak && !ledger.isReportedMissing(machine.host, uuid)) return leak;

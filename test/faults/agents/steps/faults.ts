@@ -167,7 +167,7 @@ export function replaceToken(machine: Machine, { admin }: Site): Action {
 }
 
 /** The service would accept a clone instead, if that was refused last. */
-function replaceHost(machine: Machine, site: Site): Action | undefined {
+export function replaceHost(machine: Machine, site: Site): Action | undefined {
   if (!site.contact.isStranger(machine) || hasClone(machine, site)) return undefined;
   return call(machine.name, () => site.admin.hosts.replace(machine.host, { force: true }), 'invalid_request');
 }
@@ -230,7 +230,7 @@ export const FAULTS: readonly Step[] = [
     powerCut(machine, site, () => machine.replaceHardware()),
   ),
   step('replace the network card', 0.5, originals, replaceNetworkCard),
-  step('host replace', 3, originals, replaceHost),
+  step('host replace', 8, originals, replaceHost),
   step(
     'replace a token',
     1.5,

@@ -26,8 +26,6 @@ const THEMES: readonly Readonly<Record<string, number>>[] = [
   },
   // After a restore, the backup and a host give one address to different VMs.
   { start: 25, stop: 15, undefine: 15, define: 8, 'back up': 5, 'restore a backup': 6 },
-  // A restore brings back the former hardware of a host, or its former token.
-  { start: 25, stop: 15, 'replace the hardware': 4, 'host replace': 15, 'replace a token': 3, 'restore a backup': 6 },
   // The answer to the start of a transient domain is lost.
   { 'create a transient domain': 25, stop: 15, undefine: 10, 'flaky network': 25, 'crash the agent soon': 5 },
   // A host cannot write what happens to its VMs, and then loses its memory or the service.

@@ -1,9 +1,10 @@
 // Cases that need so many steps in one order that chance alone would hardly ever reach them. The other steps go on meanwhile.
 import { describe } from '../checks.ts';
+import { CATCH_UP_MS } from '../contact.ts';
 import * as lifecycle from '../libvirt/lifecycle.ts';
 import { enteredIdOf } from '../profile.ts';
 import type { Site, Spot } from '../site.ts';
-import { restore } from './faults.ts';
+import { replaceHost, replaceToken, restore } from './faults.ts';
 import { force } from './force.ts';
 import { allocate, call, replaceAddress } from './operator.ts';
 import { type Action, perform, type Step, step } from './step.ts';
@@ -26,6 +27,14 @@ function start(site: Site, spot: Spot): Action | false {
   return isIdle(spot) && isStartable(spot.domain) && launch(site, spot, lifecycle.start);
 }
 
+function stop(spot: Spot): Action | false | undefined {
+  return isIdle(spot) && spot.domain.qemu && virsh(spot, lifecycle.stop);
+}
+
+function waitFor({ stage }: Site, text: string, isTrue: () => boolean): Action {
+  return { text, run: async () => ((await stage.until(isTrue, 2 * CATCH_UP_MS)) ? 'done' : 'in vain') };
+}
+
 /** A host fails, and its VM is forced to start elsewhere. The old address stays held for the silent host, but must block no start. */
 function failOverByForce(target: Spot, site: Site): Action | undefined {
   const { stage, service, exceptions, guests } = site;
@@ -39,7 +48,7 @@ function failOverByForce(target: Spot, site: Site): Action | undefined {
     const outcome = await inOrder(site, [
       ['force a start', () => force(site, target)],
       ['replace an address', () => service.ledger.grantsOf(vm.uuid).length > 0 && replaceAddress(vm, site)],
-      ['stop', () => isIdle(target) && target.domain.qemu && virsh(target, lifecycle.stop)],
+      ['stop', () => stop(target)],
       ['start', () => start(site, target)],
     ]);
     stage.note('fault', `${former.name} boots`);
@@ -56,11 +65,9 @@ function dispute(spot: Spot, site: Site): Action {
   const network = nics[0]!.network.name;
   const release = () => call('former', () => admin.vms.delete('former'));
   let ip: string | undefined;
-  const awaitDispute = async () => {
-    const find = () => service.ledger.disputes.find(({ vmId }) => vmId === uuid);
-    await stage.until(() => find() !== undefined && service.ledger.awaited.length === 0, 10_000);
-    ip = find()?.ip;
-    return ip === undefined ? 'none' : 'done';
+  const isDisputed = () => {
+    ip = service.ledger.disputes.find(({ vmId }) => vmId === uuid)?.ip;
+    return ip !== undefined && service.ledger.awaited.length === 0;
   };
   const allocateAny = async () => {
     const outcome = String(await allocate(network, site).run());
@@ -72,7 +79,7 @@ function dispute(spot: Spot, site: Site): Action {
     ['release', release],
     ['start', () => start(site, spot)],
     ['restore a backup', () => service.run && restore(site)],
-    ['wait for a dispute', () => ({ text: name, run: awaitDispute })],
+    ['wait', () => waitFor(site, `for a dispute of ${name}`, isDisputed)],
     ['release', release],
     ['allocate beside a dispute', () => ({ text: network, run: allocateAny })],
     ['allocate a disputed address', () => allocate(network, site, ip)],
@@ -83,6 +90,45 @@ function dispute(spot: Spot, site: Site): Action {
   };
 }
 
+/** A restore brings back the former token of a host. Its known VMs must still start. */
+function loseToken(spot: Spot, site: Site): Action | undefined {
+  if (spot.machine.token === undefined) return undefined;
+  const parts: Part[] = [['replace a token', () => replaceToken(spot.machine, site)], ...restoreAndRestart(spot, site)];
+  return { text: describe(spot), run: () => inOrder(site, parts) };
+}
+
+/** The same for its former hardware. Other faults would keep the agent from learning that its new hardware is accepted. */
+function loseReplacement(spot: Spot, site: Site): Action | undefined {
+  const { stage, exceptions, contact, service } = site;
+  const { machine } = spot;
+  if (contact.isCutOff(machine)) return undefined;
+  const replaceHardware = async () => {
+    exceptions.losesPower(machine);
+    machine.powerOff();
+    machine.replaceHardware();
+    machine.boot();
+    await stage.wait(1000);
+  };
+  const began = stage.time.now;
+  const parts: Part[] = [
+    ['replace the hardware', () => ({ text: machine.name, run: replaceHardware })],
+    ['host replace', () => service.run && replaceHost(machine, site)],
+    ['wait', () => waitFor(site, `for ${machine.name}`, () => contact.hasCaughtUp(machine, began))],
+    ['start', () => start(site, spot)],
+    ...restoreAndRestart(spot, site),
+  ];
+  return { text: describe(spot), run: () => stage.alone(() => inOrder(site, parts)) };
+}
+
+function restoreAndRestart(spot: Spot, site: Site): Part[] {
+  return [
+    ['restore a backup', () => site.service.run && restore(site)],
+    ['stop', () => stop(spot)],
+    ['start', () => start(site, spot)],
+  ];
+}
+
+const running = ({ guests }: Site) => guests.filter(({ machine, domain }) => !machine.isClone && domain.persistent);
 const stopped = ({ spots }: Site) =>
   spots.filter((spot) => !spot.machine.isClone && isIdle(spot) && !spot.domain.qemu && !spot.domain.managed);
 
@@ -94,5 +140,7 @@ function newVms(site: Site): Spot[] {
 
 export const SEQUENCES: readonly Step[] = [
   step('fail over by force', 1, stopped, failOverByForce),
-  step('dispute an address', 0.7, newVms, dispute),
+  step('dispute an address', 2, newVms, dispute),
+  step('restore an older token', 0.7, running, loseToken),
+  step('restore older hardware', 0.5, running, loseReplacement),
 ];
