@@ -76,19 +76,41 @@ describe('ippool force', { skip: missingUpgrade() }, () => {
     await site.until('audit?action=start_forced', 'length == 3');
   });
 
-  for (const [number, agent, hook] of [
-    [4, 'previous', 'new'],
-    [5, 'new', 'previous'],
-  ] as const) {
-    it(`overrides a full network with the ${agent} agent and the ${hook} hook`, async () => {
-      await site.ippool(`network update 10.50.0.0/24 --range ${FIRST}-${SECOND}`);
-      await switchTo(hv1, { agent, hook });
-      await hv1.define(domainOf(number));
-      await refused(number);
-      await hv1.run(`${HOOK} force vm${number}; virsh start --paused vm${number}; virsh destroy vm${number}`);
-      await refused(number);
-    });
-  }
+  it('gives a guest on another host its lease when the service returns, and refuses the former host', async () => {
+    const { hv2 } = site;
+    await hv2.run(`ippool setup libvirt --bridge br0 --server ${SERVER}`);
+    await hv2.define(domainOf(1));
+    await hv1.run('virsh start --paused vm1');
+    await site.stopService();
+    await hv1.run('systemctl stop ippool-agent; virsh destroy vm1');
+    assert.match(await hv2.run('ippool force vm1; virsh start --paused vm1'), /no address on record/);
+
+    await site.serve();
+    await site.settledOn(1, 'hv2');
+    await hv1.run('systemctl start ippool-agent');
+    assert.match(await refused(1), /belong to host hv2/);
+    // Once hv1 has confirmed its hold, only hv2 serves the address.
+    await site.until('hosts', 'all(.held_addresses == 0)');
+    assert.equal(await hv2.lease('br0', macOf(1)), FIRST);
+    await hv2.run('virsh destroy vm1; systemctl stop ippool-agent');
+  });
+
+  describe('in a full network', () => {
+    before(() => site.ippool(`network update 10.50.0.0/24 --range ${FIRST}-${SECOND} --keep-allocations`));
+
+    for (const [number, agent, hook] of [
+      [4, 'previous', 'new'],
+      [5, 'new', 'previous'],
+    ] as const) {
+      it(`overrides the refusal with the ${agent} agent and the ${hook} hook`, async () => {
+        await switchTo(hv1, { agent, hook });
+        await hv1.define(domainOf(number));
+        await refused(number);
+        await hv1.run(`${HOOK} force vm${number}; virsh start --paused vm${number}; virsh destroy vm${number}`);
+        await refused(number);
+      });
+    }
+  });
 
   it('leaves no report waiting with the previous service', async () => {
     await site.stopService();
