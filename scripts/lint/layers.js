@@ -61,7 +61,7 @@ export const LAYERS = {
     packages: ['@grpc/grpc-js', '@grpc/proto-loader', 'protobufjs', 'pg'],
     node: true,
   },
-  'plan/': { imports: ['net/', 'collections/', 'pool/', 'errors.ts', 'marks.ts', 'claim.ts'] },
+  'plan/': { imports: ['net/', 'collections/', 'pool/', 'errors.ts', 'marks.ts', 'claim.ts', 'shell-quote.ts'] },
   'provider/': {
     imports: [
       'net/',

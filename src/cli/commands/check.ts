@@ -43,12 +43,17 @@ export const check: Command = {
   examples: ['check', 'check --severity info', 'check -n default --json'],
   missingFolder: 'empty',
   run: async ({ input, out, client }) => {
-    const severity = input.oneOf('severity', SEVERITIES) ?? 'warning';
+    const chosen = input.oneOf('severity', SEVERITIES);
+    const severity = chosen ?? 'warning';
     const where = { network: input.text('network'), vrf: input.text('vrf') };
-    const { findings, counts } = await (await client()).check({ ...where, severity });
+    const { findings: all, counts } = await (await client()).check({ ...where, severity: chosen ?? 'info' });
+    const findings = chosen ? all : all.filter((finding) => finding.severity !== 'info');
     await out.list(findings, FINDINGS);
     if (out.isTable && severity === 'warning' && counts.info > 0)
       await out.line(`Use --severity info to see ${plural(counts.info, 'note')}.`);
+    // A misspelled host keeps its VMs from starting, so it is shown unasked. It is no failure, because hosts that use the hook have no agent.
+    for (const { rule, problem, remedy, command } of chosen ? [] : all)
+      if (rule === 'unknown_host') out.warn(`${problem}. ${remedy}: ${command}`);
     return findings.length === 0 ? 0 : 1;
   },
 };

@@ -21,7 +21,7 @@ export const RULE_SEVERITIES = {
   undersized: 'warning',
   long_drain: 'warning',
   former_address: 'warning',
-  unknown_host: 'warning',
+  unknown_host: 'info',
   guest_settings: 'info',
   overlap: 'info',
   fragmentation: 'info',

@@ -158,15 +158,16 @@ describe('the hypervisors of a sheet', () => {
     const hosts = (await site.held('host')).map((each) => each.split(' ')[1]);
     assert.deepEqual(hosts, ['kvm1', 'kvm1', 'kvm1', 'kvm2.one.test', 'kvm2.two.test', 'kvm3']);
 
-    await site.import(`VM,Node,IP\nother,rack9,${C}`);
-    const { findings } = await site.client.check({});
-    assert.deepEqual(
-      findings.filter(({ rule }) => rule === 'unknown_host').map(({ severity, command }) => `${severity} ${command}`),
-      [
-        'warning ippool vm list --host kvm2.two.test',
-        'warning ippool vm list --host kvm3',
-        'info ippool vm list --host rack9',
-      ],
-    );
+    await site.import(`vm_id,host,ip\nother,rack;9,${C}`);
+    await site.client.hosts.report('KVM3', { bindings: [] });
+    const { code, stderr } = await site.run('check');
+    assert.deepEqual(stderr.match(/ippool vm .*/g)?.sort(), [
+      "ippool vm list --host 'rack;9'",
+      'ippool vm list --host kvm2.two.test',
+      'ippool vm move --from kvm3 --to KVM3 --force',
+    ]);
+    // Hosts that use the hook have no agent, so the check must not fail.
+    assert.equal(code, 0);
+    assert.deepEqual((await site.client.check({ severity: 'warning' })).findings, []);
   });
 });
