@@ -149,7 +149,8 @@ export function hasVmNames({ columns, isNetBox }: Layout): boolean {
 export function possibleOwnerOf({ list, columns }: Layout): string | undefined {
   if (list === 'networks' || columns.some(({ field }) => field === 'vm_id')) return undefined;
   const isOwner = ({ heading }: Column) => suggestionFor(plainOf(heading), ['vm_id'], () => false) !== undefined;
-  return columns.find((column) => column.field === undefined && !column.isChosen && isOwner(column))?.heading;
+  return columns.find((column) => column.field === undefined && !column.isChosen && !column.isJudged && isOwner(column))
+    ?.heading;
 }
 
 /**

@@ -19,13 +19,14 @@ import {
   withField,
 } from './column-evidence.ts';
 import type { TableKind } from './table-kind.ts';
-import { HYPERVISOR_HEADINGS, NAME_HEADINGS, OF_NO_MACHINE, VAGUE_NAME_HEADINGS } from './vocabulary.ts';
+import { HYPERVISOR_HEADINGS, NAME_HEADINGS, VAGUE_NAME_HEADINGS } from './vocabulary.ts';
 
 // Decides which column names the machines of a table, and which names their hypervisors.
 
 /** The words of the headings that people use both for a machine and for its hypervisor. */
 const MACHINE_OR_HYPERVISOR = /^(?:host|host name|computer name|server name)$/;
-const PLACE_OF_VM = /(?<!ansible )\b(?:host(?: machine| system)?|hypervisor|node|server|parent|esxi?|proxmox|cluster)$/;
+const PLACE_OF_VM =
+  /^(?:(?:current|physical|parent|cluster|compute|vm|kvm|esxi?|vmware|xen|hyper v|pve|proxmox) )?(?:host(?: machine| system)?|hypervisor|node|server|parent|esxi?|proxmox|cluster)$/;
 const HYPERVISOR_NAME = /(?:^|[^a-z])(?:esxi?|hv|hyper-?v|pve|kvm|xen)(?![a-z])/i;
 const FOREIGN_HYPERVISOR = /(?<![a-z])(?:esx|vmware|ntnx|nutanix|xcp|(?:ahv|hyper-?v)(?![a-z]))/i;
 const PRODUCT = /^(?:KVM|QEMU|Proxmox|Xen|libvirt)(?:[ /].*)?$/;
@@ -79,9 +80,9 @@ function namesOfVms(columns: readonly Evidence[], vm: Evidence): Names {
   );
   const ofHosts = hypervisor ? judgeHypervisor(columns, hosts, hypervisor, vm, known ?? name) : AS_HEADINGS_SAY;
   // A heading such as `Server` is too vague to import, but its values still tell two VMs of one name apart.
-  const isPlace = (column: Evidence) =>
-    PLACE_OF_VM.test(column.words) && !OF_NO_MACHINE.test(column.words) && !hasAddresses(column) && !isEmpty(column);
-  const names = { machine: vm, hypervisor: hypervisor ?? unreadOf(columns).find(isPlace) };
+  const places = unreadOf(columns).filter((it) => PLACE_OF_VM.test(it.words) && !hasAddresses(it) && !isEmpty(it));
+  const [place] = preferring(places, ({ words }) => !words.endsWith('cluster'));
+  const names = { machine: vm, hypervisor: hypervisor ?? place };
   if (!known) return { ...names, verdicts: [{ readings: [named] }, ofHosts] };
 
   const signs = known.isChosen ? [] : signsOfHypervisors(known, vm);
@@ -128,17 +129,11 @@ function judgeHypervisor(
       readings,
       warning: `${heading} is read as the names of hypervisors. If it has their kinds, add ${mapFlag(best, IGNORE)}`,
     };
-  const countOf = ({ values }: Evidence) => new Set(values.filter((value) => value !== '')).size;
-  const count = countOf(best);
+  const count = new Set(best.values.filter((value) => value !== '')).size;
   const isOnePerVm = best.words === 'host' && !agree(best, vm) && signsOfHypervisors(best, vm).length === 0;
   if (!isOnePerVm || (name && (name !== vm || count < 2))) return { readings };
-  if (name || isOurs || count < Math.max(countOf(vm), 3))
-    return {
-      readings,
-      warning: `${heading} is read as the hypervisor of each VM. If it has the VMs' own names, add ${mapFlag(best, 'hostname')}`,
-    };
-  const warning = `${heading} is read as the host name, because each VM has another value. If it names hypervisors, add ${mapFlag(best, 'host')}`;
-  return { readings: [[[best, 'hostname']]], warning };
+  const warning = `${heading} is read as the hypervisor of each VM. If it has the VMs' own names, add ${mapFlag(best, 'hostname')}`;
+  return { readings, warning };
 }
 
 /** Chooses between a heading such as `Host`, which ranks first, and one such as `Name`. */

@@ -24,7 +24,7 @@ export interface Outcome {
 export function outcomeOf(totals: Totals, source: FileRows | undefined): Outcome {
   const refused = totals.refused.toSorted(byLine);
   const leftOut = [...(source?.leftOut ?? []), ...totals.leftOut].sort(byLine);
-  const gone = new Set(leftOut.map(({ list, line }) => `${list} ${line}`));
+  const gone = new Set([...leftOut, ...(source?.unsafe ?? [])].map(({ list, line }) => `${list} ${line}`));
   const changed = (source?.changed ?? []).filter(({ list, line }) => !gone.has(`${list} ${line}`)).sort(byLine);
   return { lists: linesOf(totals.counts, changed, leftOut, refused), changed, leftOut, refused };
 }

@@ -25,7 +25,8 @@ import type { Layout } from './layout.ts';
 import type { StoredAllocations } from './stored-allocations.ts';
 
 const NAMES = { vm_id: 'VM', hostname: 'host name', host: 'hypervisor', nic: 'NIC', mac: 'MAC' } as const;
-const UUID_HEADING = /^(?:vm|instance|domain|guest|smbios|bios)?(?:uu|gu)?id$/;
+const UUID_HEADING = /^(?:vm|instance|domain|guest|machine|system|smbios|bios)?(?:uu|gu)?id$/;
+const HOST_ADDRESS_HEADING = /^(?:host|hypervisor|node)(?:ip|address|ipaddress)$/;
 const UUID = /^\{?([\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12})\}?$/i;
 
 export type ListedNetwork = Pick<Network, 'id' | 'name' | 'cidr' | 'gateway'>;
@@ -75,7 +76,9 @@ export class Safeguards {
     const guessed = (this.#guessed = layout.isExport ? [] : layout.columns.filter((column) => !isMapped(column)));
     this.#names = Object.entries(NAMES).filter(([name]) => guessed.some(({ field }) => field === name));
     this.#vm = guessed.find(({ field }) => field === 'vm_id');
-    this.#host = guessed.find(({ index }) => index === hypervisor);
+    this.#host =
+      guessed.find(({ index }) => index === hypervisor) ??
+      guessed.find(({ field, heading }) => field === undefined && HOST_ADDRESS_HEADING.test(keyOf(heading)));
     // In Nautobot, the ID is that of the address.
     const isUuid = (key: string) => UUID_HEADING.test(key) && !(layout.isNetBox && key === 'id');
     this.#uuids = guessed.filter(({ heading }) => isUuid(keyOf(heading)));
@@ -106,13 +109,12 @@ export class Safeguards {
   #checkAddress(values: Fields, { cells }: Row, line: number): void {
     const { rows, networks } = this.#options;
     if (values.ip !== undefined || addressesWithin(values.prefix ?? '').length > 0) return;
-    const unread = this.#guessed.find(
-      ({ field, isChosen, isJudged, index }) =>
-        field === undefined &&
-        !isChosen &&
-        !isJudged &&
-        hasOwnAddress(cells[index] ?? '', networkOfRow(values), networks),
-    );
+    const unread = this.#guessed.find(({ field, isChosen, isJudged, index }) => {
+      const cell = cells[index] ?? '';
+      // Under Hostname, an inventory may have the address to connect to.
+      const isUnread = field === undefined ? !isChosen && !isJudged : field === 'hostname' && parseAddress(cell);
+      return isUnread && hasOwnAddress(cell, networkOfRow(values), networks);
+    });
     if (!unread) return;
     const name = values.vm_id ?? values.hostname ?? 'it';
     const problem = `${name} would get a new address, but has one under ${quoted(unread.heading || `#${unread.index + 1}`)}`;
@@ -123,15 +125,19 @@ export class Safeguards {
     const { rows } = this.#options;
     if (vm_id === undefined || !this.#vm) return;
     const cell = cells[this.#host?.index ?? -1] ?? '';
-    // Under the heading Host, some sheets have the names of the VM's NICs, such as web.example.com and web-backup.
-    const isOwnName = [`${vm_id}.`, `${vm_id}-`].some((it) => `${cell}.`.toLowerCase().startsWith(it.toLowerCase()));
+    // Some sheets have the names of the VM's NICs there, such as web.example.com and web-backup. Only the first is never imported as a host.
+    const prefixes = this.#host?.field === 'host' ? [`${vm_id}.`] : [`${vm_id}.`, `${vm_id}-`];
+    const isOwnName = prefixes.some((it) => `${cell}.`.toLowerCase().startsWith(it.toLowerCase()));
     const host = isPlaceholder(cell) || isOwnName ? undefined : cell;
     const uuid = this.#uuids.flatMap(({ index }) => UUID.exec(cells[index] ?? '')?.[1]?.toLowerCase() ?? [])[0];
     if (host === undefined && uuid === undefined) return;
     if (host !== undefined) rows.withGuessedVm.add(line);
     const key = `${vrf} ${vm_id}`;
     const first = rows.identities.get(key) ?? { line, host, uuid };
-    rows.identities.set(key, { line: first.line, host: first.host ?? host, uuid: first.uuid ?? uuid });
+    // A name without a domain matches any domain, so the full name is the one to compare with.
+    const isFuller =
+      host !== undefined && host.length > (first.host?.length ?? 0) && isSameHost(host, first.host ?? host);
+    rows.identities.set(key, { ...first, ...(isFuller && { line, host }), uuid: first.uuid ?? uuid });
     const place = () => describePlace(rows.placeOf(first.line));
     if (host !== undefined && first.host !== undefined && !isSameHost(host, first.host))
       refuseNamesake(rows, line, `${quoted(vm_id)} is on ${host} here, but on ${first.host} in ${place()}`);

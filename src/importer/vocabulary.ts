@@ -78,7 +78,7 @@ export const PLAIN_ADDRESS =
   /^(?:(?:vm|guest|primary|main) )*(?:ips?|ipv4|addr(?:ess(?:es)?)?)(?: (?:addr(?:ess(?:es)?)?|e?s|subnet|mask|cidr))*$/;
 /** Matches the words of a heading whose addresses belong to no listed machine. */
 export const OF_NO_MACHINE =
-  /\b(?:gateway|gw|router|dns|name ?servers?|resolvers?|ntp|wins|dhcp server|scope(?:id)?|subnet|broadcast|version|firmware)\b/;
+  /\b(?:gateway|gw|router|default route|next hop|dns|ns|name ?servers?|resolvers?|ntp|wins|dhcp server|scope(?:id)?|subnet|broadcast|version|firmware)\b/;
 
 export const NETWORK_FIELDS: Vocabulary = {
   ...Object.fromEntries(NETWORK_COLUMNS.map((name) => [name, []])),

@@ -13,7 +13,7 @@ const FREE = ['10.0.1.2 maple'];
 /** Each file or text, its allocations with their VM, NIC, host name, and hypervisor, and what the import must say. */
 const IMPORTED: [input: string, held: string[], output?: RegExp][] = [
   ['02-address-under-host.csv', VMS],
-  ['04-host-is-the-guest.csv', [`${A} 101 alder`, `${B} 102 birch`, `${C} 103 cedar`], /--map 'Host=host'/],
+  ['04-host-is-the-guest.csv', [`${A} 101 alder`, `${B} 102 birch`, `${C} 103 cedar`], /--map 'Host=hostname'/],
   ['05-vm-yes-or-no.csv', [...NAMED, `${C} cedar`], /"VM" is not imported/],
   ['06-no-vm.csv', [`${A} alder alder`, B, C], /line 3: without the VM "N\/A"/],
   ['07-list-of-hypervisors.csv', [`${A} pve1`, `${B} pve2`]],
@@ -48,6 +48,9 @@ const IMPORTED: [input: string, held: string[], output?: RegExp][] = [
   [`VM,Public IP\nalder,${A}\nbirch,${B}`, VMS],
   ['vm_id,network,backup_server\nmaple,lan,192.168.1.5', FREE, /"backup_server" contains addresses/],
   ['vm_id,network,mgmt_ip\nmaple,lan,192.168.1.5', FREE, /"mgmt_ip" contains addresses/],
+  ['vm_id,network,ns1,default_route\nmaple,lan,10.0.1.53,10.0.1.254', FREE],
+  [`VM,Web Server,DHCP Host,IP\nalder,nginx,www,${A}\nalder,apache,mail,10.6.0.9`, [VMS[0]!, '10.6.0.9 alder alder']],
+  [`Hostname,IP,VM\nalder,${A},yes\nbirch,${B},no`, NAMED, /^Warning: [^\n]*virtual[^\n]*\nImported/],
   ['vm_id,network,via,DNS\nmaple,lan,10.0.1.1,10.0.1.53', FREE],
   [`# VMs\n\nName | **IP** | Notes\n:-- | --- | -\n[alder](http://a) | **${A}** | a \\| b\n_birch_ | ${B} |`, NAMED],
 ];
@@ -58,6 +61,12 @@ const REFUSED: [input: string, message: RegExp][] = [
   [`VM,Node,IP,MAC\na,kvm1.one.test,${A},${M1}\na,kvm1.two.test,${B},${M2}`, /line 3: "a" is on/],
   [`VM,UUID,IP,MAC\ndebian,${U1},${A},${M1}\ndebian,${U2},${B},${M2}`, /line 3: "debian" has another UUID in line 2/],
   [`VM,Server,IP,MAC\ndebian,one,${A},${M1}\ndebian,two,${B},${M2}`, /line 3: "debian" is on two/],
+  [`VM,Cluster,Server,IP,MAC\ndebian,prod,one,${A},${M1}\ndebian,prod,two,${B},${M2}`, /line 3: "debian" is on two/],
+  [`VM,Host,IP,MAC\nweb,web-hv1,${A},${M1}\nweb,web-hv2,${B},${M2}`, /line 3: "web" is on web-hv2/],
+  [`VM,Host IP,IP,MAC\na,192.168.0.1,${A},${M1}\na,192.168.0.2,${B},${M2}`, /line 3: "a" is on 192.168.0.2/],
+  [`VM,Node,IP,MAC\na,hv,${A},${M1}\na,hv.one.test,${B},${M2}\na,hv.two.test,${C},${M3}`, /line 4: .* in line 3/],
+  [`VM,Machine UUID,IP,MAC\na,${U1},${A},${M1}\na,${U2},${B},${M2}`, /line 3: "a" has another UUID/],
+  [`VM,Network,Hostname\nalder,lan,${A}`, /alder would get a new address, .* --map 'Hostname=ip'/],
   [`VM,Network,Node\nalder,lan,${A}\nbirch,lan,${B}`, /Node=ip/],
   [`vm_id,network,old_ip\nmaple,lan,${A}`, /old_ip=ip/],
   [`VM,Network,IP,ansible_host\nalder,lan,${A},${A}\nbirch,lan,,${B}`, /line 3: birch .* has one under "ansible_host"/],
@@ -96,6 +105,15 @@ describe('ippool import of a list of machines', () => {
       assert.deepEqual([code, await site().all()], [1, []]);
     });
   }
+
+  it('does not call a refused row another NIC', async () => {
+    assert.equal((await site().tryImport(contentOf('01-same-name.csv'))).stdout, '');
+  });
+
+  it('keeps the hypervisors of VMs that have only numbers, and one host each', async () => {
+    await site().import(`VM,Host,IP\n101,zeus,${A}\n102,hera,${B}\n103,ares,${C}`);
+    assert.deepEqual(await site().held('host'), [`${A} zeus`, `${B} hera`, `${C} ares`]);
+  });
 
   it('reads a plan with a column of addresses as networks', async () => {
     assert.match(await site().import(contentOf('09-plan-with-an-address.csv')), /"Primary DC IP" contains addresses/);
