@@ -164,6 +164,10 @@ function assertFormat10({ pool, reducers }: State): void {
   assert.deepEqual([settings[0].keep_dhcp, inventory[0].skipped, filter[0].past], [true, 'template', true]);
   const [guest] = stored('guests_reported').flatMap(({ addresses = [] }) => addresses);
   assert.deepEqual([guest.external, guest.other_lease.server], [true, '10.1.0.1']);
+  assert.deepEqual(stored('host_reported')[1].connection, { from: '10.1.0.12', to: 'https://10.1.0.11:8080' });
+  const [{ replaced, is_copy }] = stored('service_recovered');
+  assert.deepEqual([replaced, is_copy], [['https://10.1.0.10:8080'], true]);
+  assert.deepEqual(stored('token_added')[0].join, { host: 'hv3', node: true });
 }
 
 describe('stored hosts and their held addresses', () => {

@@ -95,7 +95,7 @@ const EXPECTED: Readonly<Record<string, Readonly<Record<keyof typeof TYPES | 'hi
   'fixture-v10': {
     allocations: '5236a08295f9c0b7f55f0da3cd36bff134ea06750caf0889a70d8e7a5805721a',
     cooling: 'a7352dfb67a8590d7cfdcf8d5ad86d43907dbe51a2a8fd6f485aa183a8c62878',
-    history: '0fd366bbc8904716215978242c43276167cc86611a81b094b65fa27cfa9c42f9',
+    history: 'dc7602cea990aec2aad150bb7bf990d9cecfc1a30a4a26e898854276132511c5',
     networks: '1ec8f6ebc46975e0061995cc823893605beeec3f643c8b2813b4439818b953eb',
     reservations: NOTHING,
   },
