@@ -9,7 +9,7 @@
  */
 
 import { readFileSync } from 'node:fs';
-import { mkdir, open, rename } from 'node:fs/promises';
+import { mkdir, open, rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { SUCCESSION_FILE } from '../config/succession.ts';
 import { PoolError } from '../errors.ts';
@@ -72,10 +72,12 @@ export async function writeSuccession(dir: string, content: SuccessionFile): Pro
   const temporary = `${path}.${process.pid}.tmp`;
   try {
     await mkdir(dir, { recursive: true, mode: 0o700 });
-    const file = await open(temporary, 'w');
+    await rm(temporary, { force: true });
+    const file = await open(temporary, 'wx', 0o600);
     try {
-      // The service must be able to read a file that root has written. It holds no secret.
-      await file.chmod(0o644);
+      // The service must be able to read a file that root has written.
+      const { uid, gid } = await stat(dir);
+      if (process.geteuid?.() === 0 && uid !== 0) await file.chown(uid, gid);
       await file.writeFile(`${JSON.stringify({ version: VERSION, ...content }, undefined, 2)}\n`);
       await file.sync();
     } finally {

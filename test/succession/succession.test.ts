@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:https';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
@@ -94,6 +94,7 @@ describe('a service that a recovery has replaced', () => {
     await site.report(1, 1);
     await until('it has saved the addresses', () => readSuccession(site.dir(1)).candidates.length > 1);
     assert.deepEqual(readSuccession(site.dir(1)).candidates, [site.url(2), site.url(3)]);
+    assert.equal(statSync(join(site.dir(1), 'succession.json')).mode & 0o777, 0o600, 'doctor warns about other modes');
   });
 
   it('asks again only while a host is silent', async (t) => {
