@@ -3,7 +3,7 @@
  * plan.ts derives a `Goal` from the flags and the user's settings. `planStart` then starts the service on loopback, and `planServer`
  * creates the tokens through `Admin`, restarts the service with its new `ServiceSettings`, and reconnects the local agent. `Endpoint` is
  * the URL and the CA that local programs use, and undo.ts reverses the setup. node/ makes the service a node of a cluster, and
- * join/ adds further nodes.
+ * join/ adds further nodes. restore/ recovers a failed service from its copies.
  */
 
 import { X509Certificate } from 'node:crypto';

@@ -18,12 +18,16 @@ export interface Authority {
 }
 
 /**
- * Finds the CA among the copies, or else on this machine, which has it if it was a node.
+ * Finds the CA among the copies, or else on this machine.
  *
- * @param own the folder of this machine's CA
+ * @param own the folder of this machine's CA, if that may be used
  * @throws PoolError if the CA is incomplete or damaged
  */
-export async function findAuthority(folder: string, own: string, programs: Programs): Promise<Authority | undefined> {
+export async function findAuthority(
+  folder: string,
+  own: string | undefined,
+  programs: Programs,
+): Promise<Authority | undefined> {
   const hasCa = (each: string) => existsSync(join(each, CA_KEY));
   const archive = join(folder, CA_ARCHIVE);
   const found = [join(folder, CA_FOLDER), folder].find(hasCa);
@@ -34,7 +38,7 @@ export async function findAuthority(folder: string, own: string, programs: Progr
     };
     return checked(archive, await extract(CA_KEY), await extract(CA_CERTIFICATE));
   }
-  const source = found ?? (hasCa(own) ? own : undefined);
+  const source = found ?? (own !== undefined && hasCa(own) ? own : undefined);
   return source === undefined
     ? undefined
     : checked(source, textOf(join(source, CA_KEY)), textOf(join(source, CA_CERTIFICATE)));

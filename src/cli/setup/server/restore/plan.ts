@@ -164,7 +164,7 @@ async function handoverSteps(
   return [...steps, { text: `Set the server ${endpoint.url} in ${DEFAULT_SETTINGS_FILE}`, run: point }];
 }
 
-function warningsOf({ backup, agent }: Situation, { authority }: Secrets, asked: readonly string[]): string[] {
+function warningsOf({ agent }: Situation, { authority }: Secrets, asked: readonly string[]): string[] {
   const isKnownMachine = agent !== undefined || readRecord().server !== undefined;
   const isFound = authority !== undefined && isKnownMachine;
   return [
@@ -174,6 +174,6 @@ function warningsOf({ backup, agent }: Situation, { authority }: Secrets, asked:
     ...(isFound
       ? []
       : [`The old service cannot find this one. Before its machine reconnects, run this there: ${RETIRE_COMMAND}`]),
-    `Addresses that were allocated after ${backup.head.created} are free again, except those that an agent registers. See "After a restore" in docs/operate/backup.md.`,
+    'Addresses that were allocated after the backup are free again, except those that an agent registers. See "After a restore" in docs/operate/backup.md.',
   ];
 }

@@ -10,6 +10,7 @@ import { connect } from '../../../connect/connection.ts';
 import { textOf, writeFile } from '../../files.ts';
 import { refusal, type Step } from '../../steps.ts';
 import { ADMIN_TOKEN_PATH, secretIn } from '../admin.ts';
+import { readNode } from '../node/node.ts';
 import { giveToService } from '../ownership.ts';
 import { rootLogin } from '../root-login.ts';
 import { type Authority, findAuthority } from './authority.ts';
@@ -24,7 +25,10 @@ export interface Secrets {
 /** @throws PoolError if a secret is missing or wrong, unless the user has passed `--force` */
 export async function secretsOf({ backup, goal: { config }, agent, context, programs }: Situation): Promise<Secrets> {
   const { input, env } = context;
-  const authority = config.autoTls && (await findAuthority(backup.folder, config.autoTls.dir, programs));
+  // The CA of this machine counts only if the machine was part of the service. Otherwise, it is that of a trial.
+  const wasPart = readNode() !== undefined || backup.isAdmin(secretIn(ADMIN_TOKEN_PATH) ?? '');
+  const authority =
+    config.autoTls && (await findAuthority(backup.folder, wasPart ? config.autoTls.dir : undefined, programs));
   const tokenPath = join(backup.folder, basename(ADMIN_TOKEN_PATH));
   const tokens = [secretIn(ADMIN_TOKEN_PATH), secretIn(tokenPath), setIn(env, 'IPPOOL_TOKEN'), rootLogin(env)?.token];
   const adminToken = tokens.find((secret) => secret !== undefined && backup.isAdmin(secret));
