@@ -50,17 +50,16 @@ describe(PAGE, { skip: missingHypervisor() }, () => {
       'HOME=/none IPPOOL_TLS_AUTO=true IPPOOL_DATA=/var/lib/ippool IPPOOL_TOKEN=$(cat prometheus.token) ippool stats',
     );
 
-    const [keepCa, putCaBack] = blocksFrom('docs/operate/certificates.md', "Keep the CA's key");
+    // These copies have the CA as an archive, and the backups in a subfolder.
+    const [keepCa] = blocksFrom('docs/operate/certificates.md', "Keep the CA's key");
     await host.run(
       `${keepCa}; systemctl start ippool-backup; cp -rL /var/lib/ippool-backups /etc/ippool/admin.token .`,
     );
     const [other, from] = [await makeHost(t), host.machine.folder];
-    await other.run(
-      `cp ${from}/{ca.pem,hv-1.token,ippool-ca.tar} .; install -D -m 600 -t /etc/ippool ${from}/admin.token`,
-    );
-    await other.run(`cp -r ${from}/ippool-backups /var/lib; ${lines[0]}`);
+    await other.run(`cp -r ${from}/{ca.pem,hv-1.token,ippool-ca.tar,admin.token,ippool-backups} .`);
+    await other.run(`${lines[0]} --restore .`);
+    assert.equal(await statusOn(other, HOST_TOKEN), '200');
     await other.run(blocksFrom('docs/operate/backup.md', 'Restore under systemd')[0]!);
-    await other.run(putCaBack!);
     assert.equal(await statusOn(other, HOST_TOKEN), '200');
     await other.run('ippool stats; systemctl start ippool-backup');
   });
