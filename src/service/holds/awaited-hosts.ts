@@ -8,9 +8,15 @@ const MAX_NAMED = 5;
  * The error for a network whose hosts have not all registered their VMs again after a restore.
  *
  * @param consequence what follows from that, as a clause
+ * @param awaited the hosts to name, if only some of the awaited ones matter
  */
-export function awaitedError(hosts: HostTable, network: string, consequence: string): PoolError {
-  const names = hosts.namesAwaitedIn(network).toSorted();
+export function awaitedError(
+  hosts: HostTable,
+  network: string,
+  consequence: string,
+  awaited = hosts.namesAwaitedIn(network),
+): PoolError {
+  const names = awaited.toSorted();
   const [only] = names.length === 1 ? names : [];
   const more = names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more (see ippool host list)` : '';
   const fact =

@@ -37,12 +37,14 @@ export function disputesIn(hosts: HostTable, network: Network): Dispute[] {
  * MAC.
  *
  * @param macs the MACs of the VM's domain, through which the domain may be linked to a VM that is involved
+ * @param claimant a host whose own disputes for this VM do not count
  */
 export function findDisputeOf(
   hosts: HostTable,
   networks: readonly Network[],
   vmId: string,
   macs: readonly string[] = [],
+  claimant?: string,
 ): Dispute | undefined {
   if (!hosts.hasDisputes) return undefined;
   const takesPart = ({ vm_id, mac, network, offset }: Dispute) =>
@@ -50,7 +52,8 @@ export function findDisputeOf(
     [network.byOffset(offset), ...(mac === undefined ? [] : network.byMac(mac))].some(
       (allocation) => allocation && (isOfGuest(allocation, vmId) || macs.includes(allocation.attributes.mac ?? '')),
     );
-  return networks.flatMap((network) => disputesIn(hosts, network)).find(takesPart);
+  const isOwn = ({ host, vm_id }: Dispute) => host === claimant && isSameVm(vm_id, vmId);
+  return networks.flatMap((network) => disputesIn(hosts, network)).find((each) => takesPart(each) && !isOwn(each));
 }
 
 /** The error that refuses a start. With its code, an agent still starts the VM from its cache if the cached addresses are undisputed. */

@@ -9,7 +9,7 @@ import { type DomainVm, vmOf } from './domain-vm.ts';
 import { nameNics } from './nic-names.ts';
 import { termsOfRecovery } from './recovery-terms.ts';
 import { type LocalDeclarationOptions, type Situation, situationOf } from './situation.ts';
-import { refuseAwaited, termsOfAttachment, termsOfMigration, termsOfStart } from './start-terms.ts';
+import { refuseAwaited, refuseAwaitedClaim, termsOfAttachment, termsOfMigration, termsOfStart } from './start-terms.ts';
 
 const TERMS_BY_REASON = {
   start: termsOfStart,
@@ -32,9 +32,11 @@ export function declarationFor(
   const { hostname, reason } = request;
   const unserved = networksOfNics(domain.nics).find((network) => !isForDhcp(network));
   if (unserved) throw notForDhcpError(unserved);
-  if (reason !== 'recover' && !request.force && request.runningFor === undefined) refuseAwaited(options.hosts, domain);
+  const isClaim = request.runningFor !== undefined;
+  if (reason !== 'recover' && !request.force && !isClaim) refuseAwaited(options.hosts, domain);
   if (reason === 'link') return declarationOfLink(domain, vmOf(options, scope, domain));
   const situation = situationOf(options, scope, domain, request);
+  if (isClaim) refuseAwaitedClaim(options.hosts, domain, situation);
   const terms = TERMS_BY_REASON[reason](options, scope, situation);
   const replace = followsConfiguration(options, situation) || undefined;
   return { ...situation.vm.subject, hostname, nics: nameNics(domain, situation.vm, reason), replace, ...terms };

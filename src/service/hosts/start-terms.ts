@@ -72,6 +72,20 @@ export function refuseAwaited(hosts: HostTable, { id, local: { name, served }, n
 }
 
 /**
+ * As {@link refuseAwaited}, for a claim. It does not wait for the VM's former host, which is asked instead, and is usually dead. Any other
+ * host may have got the VM or its address after the backup.
+ */
+export function refuseAwaitedClaim(hosts: HostTable, { id, local, nics }: Domain, { holders }: Situation): void {
+  const macs = nics.map(({ mac }) => mac);
+  const dispute = findDisputeOf(hosts, local.served.all, id, macs, local.name);
+  if (dispute) throw disputedStartError(dispute);
+  for (const network of networksOfNics(nics)) {
+    const others = hosts.namesAwaitedIn(network.id).filter((host) => host !== local.name && !holders.includes(host));
+    if (others.length > 0) throw awaitedError(hosts, network.id, 'this VM may be running there', others);
+  }
+}
+
+/**
  * The guest may be running on a host that the pool does not name as its holder: at the other end of a migration whose outcome has
  * not been reported, or on a host for which a released address is still held.
  */

@@ -174,6 +174,25 @@ describe('a guest that was forced without the service', { concurrency: true }, (
     assert.deepEqual([(await admin.vms.get(uuidOf(1))).host, servedBy(hv2)], ['hv1', []]);
   });
 
+  it('waits after a restore while a third host may be using its address, but not for the former host', async (t) => {
+    const { app, admin, hv1, hv2 } = await start(t);
+    for (const host of [hv1, hv2]) await host.stopAgent();
+    app.pass(LATER_MS);
+    const nics = [{ mac: macOf(1), networks: ['lan'] }];
+    const claim = () => admin.hosts.declareVm('hv2', uuidOf(1), { reason: 'attach', running_for: 1, nics });
+    awaitHosts(app, 'hv1', 'hv3');
+    await assert.rejects(claim(), { code: 'agents_pending', message: /the agent on hv3 has not registered/ });
+
+    const bindings = [{ networks: ['lan'] }];
+    const restored_at = (await admin.hosts.get('hv3')).restored_at ?? assert.fail();
+    const addresses = [{ vm_id: uuidOf(3), vrf: 'default', ip: IP, mac: macOf(3) }];
+    await admin.hosts.report('hv3', { bindings, disputed: { restored_at, addresses } });
+    await assert.rejects(claim(), { code: 'agents_pending', message: /the host hv3 disagree about 10\.9\.0\.2/ });
+
+    await admin.hosts.report('hv3', { bindings, recovered_from: restored_at });
+    assert.equal((await claim()).vm.host, 'hv2');
+  });
+
   it('gets nothing if its host has lost power since', async (t) => {
     const { app, admin, hv2, audited } = await start(t);
     app.pass(LATER_MS);
