@@ -279,6 +279,8 @@ describe('after a restore, a guest that has started without the service', { conc
     await hv1.startAgent('unreachable');
     await forceStart(hv2, 1);
     await hv2.destroy(1);
+    // If this report failed during the outage, the service could not ask hv2 whether it runs the VM.
+    await hv2.hv.agent.guests.reportNow();
     app.pass(LATER_MS);
     // This agent must keep running, because only its process knows when the guest has started.
     const { handler } = app;
