@@ -3,6 +3,7 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
+import { fileURLToPath } from 'node:url';
 import { type KnownNode, mergeNodes, preferredUrls, readNodes, saveNodes } from '../../src/client/known-nodes.ts';
 
 const [A, B, C, PROXY, LOCAL] = ['a', 'b', 'c', 'proxy', '127.0.0.1'].map((name) => `https://${name}:8080`);
@@ -55,6 +56,14 @@ describe('the file with the nodes', () => {
     const path = pathFor(t);
     saveNodes(path, [A], THREE);
     assert.deepEqual([readNodes(path, [A]), readNodes(path, [PROXY])], [THREE, given(PROXY)]);
+  });
+
+  it('is read in version 1', () => {
+    assert.deepEqual(readNodes(fileURLToPath(new URL('fixture-v1/nodes.json', import.meta.url)), [PROXY, A]), [
+      { urls: [PROXY] },
+      { name: 'a', urls: [LOCAL, A] },
+      { name: 'b', urls: [B] },
+    ]);
   });
 
   it('is removed when only the given URL is left', (t) => {
