@@ -1,8 +1,8 @@
-import type { Token } from '../../../api/schemas/tokens.ts';
 import type { ClusterStatus } from '../../../client/client.ts';
 import { DEFAULT_FILE } from '../../../config/cluster-file.ts';
 import type { ConnectedNode } from '../../connect/cluster-node.ts';
 import type { Command, Context } from '../../command.ts';
+import { revokeOrWarn, tokensOfNode } from '../../node-tokens.ts';
 import type { Flag } from '../../parse/flag.ts';
 
 const FLAGS: readonly Flag[] = [
@@ -64,24 +64,14 @@ export const clusterRemoveNode: Command = {
     const tokens = status.has_leader ? await client.tokens.list() : [];
     await client.cluster.remove(node);
     await out.value({ node_id: node }, `Node ${node} removed`);
-    for (const name of tokensOf(String(member?.node_id ?? node), tokens))
-      await client.tokens.revoke(name).then(
-        () => out.note(`Revoked its token ${name}.`),
-        () => out.warn(`Its token ${name} may still be valid. Run: ippool token revoke ${name}`),
-      );
+    for (const name of tokensOfNode(String(member?.node_id ?? node), tokens))
+      if (await revokeOrWarn(client, name, out)) out.note(`Revoked its token ${name}.`);
     // Only a cluster whose nodes share the CA has such tokens.
     if (tokens.some(({ name }) => name.startsWith('node:')))
       out.warn("The machine still has the CA's key, which cannot be revoked. Erase its disk, or see SECURITY.md");
     return 0;
   },
 };
-
-/** The names of the tokens that `setup server --join` has made for a node. Its admin token comes last, because it may be the caller's. */
-function tokensOf(node: string, tokens: readonly Token[]): string[] {
-  const admin = `node:${node}`;
-  const backups = tokens.filter(({ name, created_by }) => created_by === admin && /^backup(?:-\d+)?$/.test(name));
-  return [...backups, ...tokens.filter(({ name }) => name === admin)].map(({ name }) => name);
-}
 
 /** Connects to a node. The module is imported on demand, because only these commands need it. */
 async function connect(context: Context): Promise<ConnectedNode> {

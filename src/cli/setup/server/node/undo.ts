@@ -10,7 +10,7 @@ import type { Programs } from '../../programs.ts';
 import type { Progress } from '../../progress.ts';
 import { readRecord, RECORD_PATH, recordSteps } from '../../record.ts';
 import { hasJournal } from '../../service-data.ts';
-import { joined, type Plan, planOf, refusal, type Step } from '../../steps.ts';
+import { joined, type Plan, planOf, refusal } from '../../steps.ts';
 import { Admin } from '../admin.ts';
 import { BACKUP_FOLDER, backupRemovalSteps } from '../backups.ts';
 import { type Endpoint, endpointOf, isThisService, PUBLIC_CA_PATH, TIMEOUT_MS, urlOf } from '../endpoint.ts';
@@ -22,6 +22,7 @@ import { copyToJournal } from './move.ts';
 import { CLUSTER_PATH, isNode, retirementSteps, setNode, settingsSteps, timedName } from './node.ts';
 import { portOf } from './peer-address.ts';
 import { becomesReady } from './ready.ts';
+import { removalSteps } from './removal.ts';
 
 /** How long a node that has just been started may take to find the others. */
 const START_MS = 15_000;
@@ -109,7 +110,7 @@ interface Departure {
   readonly endpoint: Endpoint;
 }
 
-async function planDeparture(departure: Departure, { env }: Context, programs: Programs): Promise<Plan> {
+async function planDeparture(departure: Departure, { env, out }: Context, programs: Programs): Promise<Plan> {
   const { node, cluster, settings, endpoint } = departure;
   const { unit, users } = settings;
   const { server, ...record } = readRecord();
@@ -130,11 +131,11 @@ async function planDeparture(departure: Departure, { env }: Context, programs: P
     `This machine still has the cluster's data, the key of its CA, and tokens, in ${node.data_dir}, ${BACKUP_FOLDER}, and ${SETTINGS_FOLDER}. Delete them before you give it away.`,
   ];
   return joined(
-    planOf(cluster && remaining ? [removalStep(node, remaining, cluster.admin)] : []),
+    planOf(cluster && remaining ? await removalSteps(node, clientAt(remaining, cluster.admin), out) : []),
     planOf(await unit.stopSteps()),
     await planAgent(urls, users.port, programs),
     planOf([
-      // The cluster has revoked the token of a node that joined it.
+      // The token of a node that has joined ends with its removal.
       ...(isLocal && node.join ? [logoutStep(env)] : []),
       ...(isLocal && !node.join && remaining ? [loginStep(remaining, login.token, env)] : []),
       ...(await backupRemovalSteps(server?.has_timer === true, programs)),
@@ -163,11 +164,9 @@ async function planAgent(urls: readonly string[], port: number, programs: Progra
   return { steps: [], notes: [`Give this host's agent the URL of another node: ${command}`] };
 }
 
-/** Another node removes this one, because a node whose member is gone could not finish the request. */
-function removalStep({ node_id }: ClusterFile, { url, ca }: Endpoint, { secret }: Admin): Step {
+function clientAt({ url, ca }: Endpoint, { secret }: Admin): Client {
   const fetch = nodeFetch(undefined, { ca: ca() });
-  const client = new Client({ server: url, token: secret, actor: 'root', fetch, timeout: TIMEOUT_MS, strict: true });
-  return { text: `Remove the node ${node_id} from the cluster`, run: () => client.cluster.remove(String(node_id)) };
+  return new Client({ server: url, token: secret, actor: 'root', fetch, timeout: TIMEOUT_MS, strict: true });
 }
 
 /** Returns the URL of each other node that answers. A node that listens on every address is reached at the address of its member. */

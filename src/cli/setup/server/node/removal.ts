@@ -1,0 +1,23 @@
+import type { Client } from '../../../../client/client.ts';
+import type { ClusterFile } from '../../../../config/cluster-file.ts';
+import type { Context } from '../../../command.ts';
+import { revokeOrWarn, tokensOfNode } from '../../../node-tokens.ts';
+import type { Step } from '../../steps.ts';
+
+/**
+ * Returns the steps that take this node out of its cluster, and revoke the tokens that it got when it joined.
+ *
+ * @param client an admin's client of another node, because a node whose member is gone could not finish the requests
+ */
+export async function removalSteps(
+  { node_id, join }: Pick<ClusterFile, 'node_id' | 'join'>,
+  client: Client,
+  out: Pick<Context['out'], 'warn'>,
+): Promise<Step[]> {
+  const node = String(node_id);
+  const tokens = join ? tokensOfNode(node, await client.tokens.list()) : [];
+  return [
+    { text: `Remove the node ${node} from the cluster`, run: () => client.cluster.remove(node) },
+    ...tokens.map((name) => ({ text: `Revoke its token ${name}`, run: () => revokeOrWarn(client, name, out) })),
+  ];
+}
