@@ -1,14 +1,16 @@
 // Nodes join with invitations, as `ippool setup server --join` does it, but without systemd. The etcd members are real.
 import assert from 'node:assert/strict';
-import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { parseNodeSecret } from '../../src/api/join-secret.ts';
 import { textOf } from '../../src/cli/setup/files.ts';
 import { Admission } from '../../src/cli/setup/server/join/admission.ts';
 import { membersToJoin, reachMembers } from '../../src/cli/setup/server/join/checks.ts';
+import { deleteJoinedData } from '../../src/cli/setup/server/join/former-service.ts';
 import { Invitation } from '../../src/cli/setup/server/join/invitation.ts';
 import { invite } from '../../src/cli/setup/server/join/invite.ts';
+import { removalSteps } from '../../src/cli/setup/server/node/removal.ts';
 import { runSteps } from '../../src/cli/setup/steps.ts';
 import { Client } from '../../src/client/client.ts';
 import { nodeFetch } from '../../src/client/node-fetch.ts';
@@ -115,7 +117,10 @@ describe('an invited node', { skip: missingEtcd() }, () => {
     await admission.withdraw(async () => config.member);
     assert.deepEqual(await roles(), ['hv1']);
     await admin.networks.add({ cidr: '10.8.0.0/24' });
-    rmSync(pathOf('hv2'), { recursive: true });
+
+    deleteJoinedData({ data: pathOf('hv2'), autoTls: config.autoTls });
+    // Setup keeps these files outside the data folder.
+    assert.deepEqual(readdirSync(pathOf('hv2')).sort(), ['cluster.json', 'key', 'sealed']);
   });
 
   it('replaces a dead node, whose tokens are revoked', async () => {
@@ -144,5 +149,17 @@ describe('an invited node', { skip: missingEtcd() }, () => {
     assert.equal(readdirSync(pathOf('hv1', 'invitations')).length, 1);
     await clientOf('hv2').tokens.revoke('invite:hv4');
     await until('the key is gone', () => readdirSync(pathOf('hv1', 'invitations')).length === 0);
+  });
+
+  it('revokes its own tokens when it leaves', async () => {
+    const { invitation, config } = await joinAs('hv4');
+    const leaving = clientOf('hv1', invitation.adminSecret);
+    await leaving.tokens.create({ name: 'backup-2', role: 'backup' });
+    const steps = await removalSteps(config.member.file, leaving, { warn: assert.fail });
+    await stop('hv4');
+    await runSteps(steps, async () => undefined);
+    assert.deepEqual(await roles(), ['hv1', 'hv2', 'hv3']);
+    const names = (await admin.tokens.list()).map(({ name }) => name);
+    assert.deepEqual(names.sort(), ['admin', 'node:hv2', 'node:hv3', 'offsite']);
   });
 });

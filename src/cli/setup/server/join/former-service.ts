@@ -1,8 +1,12 @@
 // What a joining machine may still have of an earlier service: a trial, a replaced server, a removed node, or a failed join.
 import { X509Certificate } from 'node:crypto';
-import { cpSync, existsSync, mkdirSync, readdirSync, renameSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { ClusterStatus } from '../../../../client/client.ts';
+import { CA_CERTIFICATE, CA_FOLDER, CA_KEY, MEMBER_CERTIFICATE } from '../../../../config/auto-tls.ts';
+import type { Config } from '../../../../config/config.ts';
+import { SUCCESSION_FILE } from '../../../../config/succession.ts';
+import { API_URL_FILE } from '../../../../etcd-member/api-url.ts';
 import { certificatesIn } from '../../../../host/certificates.ts';
 import { removeSteps, textOf } from '../../files.ts';
 import type { Programs } from '../../programs.ts';
@@ -66,4 +70,11 @@ export async function clearingSteps({ settings, config }: Goal, server: string, 
     ...settingsSteps(),
     ...removeSteps(CLUSTER_PATH),
   ];
+}
+
+/** Deletes what a failed join has got from the cluster. The service must be stopped, and {@link clearingSteps} must have run before the join. */
+export function deleteJoinedData({ data, autoTls }: Pick<Config, 'data' | 'autoTls'>): void {
+  const ca = autoTls ? [CA_KEY, CA_CERTIFICATE].map((name) => join(autoTls.dir, name)) : [];
+  const own = ['etcd', CA_FOLDER, MEMBER_CERTIFICATE, API_URL_FILE, SUCCESSION_FILE].map((name) => join(data, name));
+  for (const path of [...ca, ...own]) rmSync(path, { recursive: true, force: true });
 }

@@ -21,7 +21,7 @@ import { BACKUP_FOLDER } from '../backups.ts';
 import { requireEtcd } from '../node/etcd.ts';
 import { planJoinedNode } from '../node/joined.ts';
 import { isNode, nodeAdvice, readNode, requireClusterable } from '../node/node.ts';
-import { peerAddressOf } from '../node/peer-address.ts';
+import { givenPeerAddress, peerAddressOf } from '../node/peer-address.ts';
 import { isReady, readyStep } from '../node/ready.ts';
 import { giveToService } from '../ownership.ts';
 import { type Goal, goalOf } from '../plan.ts';
@@ -29,7 +29,7 @@ import { ServiceSettings } from '../settings.ts';
 import { Admission } from './admission.ts';
 import { compareEtcd, membersToJoin, reachMembers } from './checks.ts';
 import { nodeSecretIn } from './flags.ts';
-import { clearingSteps, requireNoServiceInUse } from './former-service.ts';
+import { clearingSteps, deleteJoinedData, requireNoServiceInUse } from './former-service.ts';
 import { Invitation } from './invitation.ts';
 import { runOrUndo } from './run-or-undo.ts';
 
@@ -47,6 +47,7 @@ export async function joinCluster(
   progress: Progress,
 ): Promise<string[] | undefined> {
   const secret = nodeSecretIn(input);
+  givenPeerAddress(input); // refuses a wrong address before anything has changed
   const goal = await goalOf(input, programs);
   requireClusterable(goal.settings);
   const etcd = await requireEtcd(goal.settings, programs);
@@ -137,12 +138,14 @@ async function leave(
   } finally {
     if (isNode() && existsSync(goal.config.data)) giveToService(goal.config.data);
   }
-  const steps = [
+  // Print nothing, because the terminal may be gone.
+  const runQuietly = (steps: readonly Step[]) => runSteps(steps, () => Promise.resolve());
+  await runQuietly(await goal.settings.unit.stopSteps());
+  deleteJoinedData(goal.config);
+  await runQuietly([
     ...(await clearingSteps(goal, server, programs)),
     ...goal.settings.writeSteps({}, 'Close the service'),
-  ];
-  // Print nothing, because the terminal may be gone.
-  await runSteps(steps, () => Promise.resolve());
+  ]);
 }
 
 function adviceFor(address: string): string[] {
