@@ -1,0 +1,175 @@
+// Hosts with real systemd follow "Run the service on three hosts". Booting them is expensive, so each test continues from the one before.
+import assert from 'node:assert/strict';
+import { basename } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { mac } from '../libvirt/checks.ts';
+import { sharedPackage } from '../package/shared.ts';
+import { LIMIT_MS } from '../support/limit.ts';
+import { pageText } from '../support/page.ts';
+import { cached } from '../support/programs/cache.ts';
+import { CHEAPER_STARTS } from '../support/programs/hypervisor.ts';
+import { missingRealHost, RealHost } from './host.ts';
+import { lanFiles, startGuest } from './lan.ts';
+import { commandsIn, complaints, define, failure, lease } from './libvirt.ts';
+import { Switch } from './switch.ts';
+
+const GUEST_IP = '10.1.0.100';
+/** Makes the guest's DHCP client renew its lease, and prints what it has logged about that. */
+const RENEW = `echo ': > /dhcp.log; killall -USR1 udhcpc; until grep event /dhcp.log; do sleep 1; done' | busybox nc ${GUEST_IP} 23`;
+const BLOCK_HV4 =
+  'table ip firewall { chain out { type filter hook output priority 0; ip daddr 10.1.0.14 tcp dport 8080 reject; }; }';
+/** The hosts have no mirror, so they get the unpacked etcd of their Debian release. */
+const STAND_INS: Readonly<Record<string, string>> = {
+  'apt install --yes etcd-server': 'cp /srv/etcd/usr/bin/etcd /usr/bin',
+  'systemctl disable --now etcd': 'true',
+  // Without this flag, apt would not install the same version again.
+  'apt install --yes ./ippool_*.deb': 'apt install --yes --reinstall ./ippool_*.deb',
+};
+
+describe('three hypervisors as a cluster', { skip: missingRealHost() }, () => {
+  const hosts: Record<string, RealHost> = {};
+  /** The address of each VM that has started, by its number. */
+  const addresses = new Map([[1, GUEST_IP]]);
+  let lan: Switch;
+  let hv1: RealHost;
+  let hv2: RealHost;
+  let hv3: RealHost;
+
+  async function addHost(number: number): Promise<RealHost> {
+    const deb = await sharedPackage();
+    const host = await RealHost.make(
+      { 'ippool.deb': deb, etcd: cached('real-host-etcd'), ...lanFiles() },
+      `hv${number}`,
+    );
+    hosts[host.name] = host;
+    await lan.add(host, number);
+    await host.run(`ln -s /srv/ippool.deb ${basename(deb)}; ${CHEAPER_STARTS}; systemctl try-restart libvirtd`);
+    return host;
+  }
+
+  /** Runs the commands from one heading of the guide to another, each in a new shell. */
+  async function followGuide(from: string, to: string): Promise<void> {
+    const page = pageText('docs/guides/cluster.md');
+    const commands = commandsIn(page.slice(page.indexOf(`## ${from}`), page.indexOf(`## ${to}`)), 'shell');
+    assert.notEqual(commands.length, 0, from);
+    let [names, secret] = [[] as string[], 'SECRET'];
+    for (const [command = '', ...expected] of commands) {
+      if (command.startsWith('# on')) names = command.match(/hv\d/g)!;
+      for (const name of command.startsWith('#') ? [] : names) {
+        const output = await hosts[name].run(STAND_INS[command] ?? command.replace('SECRET', secret));
+        if (command.startsWith('ippool cluster invite')) secret = /--join (\S+)/.exec(output)![1]!;
+        for (const line of expected)
+          assert.ok(output.replaceAll(/ +/g, ' ').includes(line.replace('SECRET', secret)), `${command}\n${output}`);
+      }
+    }
+  }
+
+  /** The first attempt must succeed, and give the VM an address of its own. @returns the VM's number */
+  async function startNewVm(host: RealHost): Promise<number> {
+    const number = addresses.size + 1;
+    await define(host, number, 'bridge', 'br0');
+    await host.run(`virsh start --paused vm${number}`);
+    const address = await lease(host, number, 'br0');
+    assert.ok(address.startsWith('10.1.0.1') && ![...addresses.values()].includes(address), address);
+    addresses.set(number, address);
+    await host.run(`virsh destroy vm${number}`);
+    return number;
+  }
+
+  /** Waits until an agent has learned exactly these nodes. */
+  async function knows(host: RealHost, names: string): Promise<void> {
+    await host.until(
+      `test "$(jq -r '[.nodes[].name] | sort | join(" ")' /var/lib/ippool-agent/nodes.json)" = '${names}'`,
+    );
+  }
+
+  async function isComplete(host: RealHost): Promise<void> {
+    await host.until('ippool status --json | jq -e .survives_node_loss || { sleep 3; false; }');
+  }
+
+  before(async () => {
+    lan = await Switch.make();
+    [hv1, hv2, hv3] = [await addHost(1), await addHost(2), await addHost(3)];
+    for (const host of [hv1, hv2, hv3]) await host.run('dpkg --no-triggers --install /srv/ippool.deb');
+    await hv1.run('ippool setup libvirt --bridge br0 --range 10.1.0.100-10.1.0.199; ippool setup server');
+    for (const host of [hv2, hv3]) await host.run(await hv1.run(`ippool host add ${host.name} --network 10.1.0.0/24`));
+    await hv3.run('cp /srv/guest/{vmlinuz,initrd.cpio} /opt');
+    await startGuest(hv3, 'db1', mac(1));
+    await hv2.until(`ping -c 1 ${GUEST_IP}`, 3 * LIMIT_MS);
+  });
+  after(async () => {
+    await Promise.all(Object.values(hosts).map((host) => host.stop()));
+    lan?.close();
+  });
+
+  it('follow the guide word for word, while a guest keeps its lease', async () => {
+    assert.match(await hv1.run('ippool status'), /Node loss: +would stop the service \(it is a single server/);
+    await followGuide('Before you begin', 'When a node fails');
+    assert.match(await hv2.run(RENEW), new RegExp(`event renew ip=${GUEST_IP} `));
+    for (const host of [hv1, hv2, hv3]) await knows(host, 'hv1 hv2 hv3');
+    assert.equal(await complaints(hv2), '');
+  });
+
+  for (const name of ['hv1', 'hv2', 'hv3'])
+    it(`start new VMs at the first attempt while ${name} is off, and take it back`, async () => {
+      const others = [hv1, hv2, hv3].filter((host) => host.name !== name);
+      await lan.cutPower(hosts[name]);
+      for (const host of others) await startNewVm(host);
+      assert.match(await others[0].run('ippool status'), new RegExp(`would stop the service \\(${name} is down`));
+      await lan.powerOn(hosts[name]);
+      await isComplete(others[0]);
+    });
+
+  it('boot alone after a power cut, and start their autostart VMs without the service', async () => {
+    const number = await startNewVm(hv2);
+    await hv2.run(`virsh autostart vm${number}`);
+    for (const host of [hv1, hv2, hv3]) await lan.cutPower(host);
+    await lan.powerOn(hv2);
+    await hv2.until(`virsh domstate vm${number} | grep running`);
+    assert.equal(await lease(hv2, number, 'br0'), addresses.get(number));
+    assert.equal(await hv2.run('systemctl list-jobs --no-legend; systemctl show -P NRestarts ippool'), '0\n');
+    assert.match(await failure(hv2, 'ippool status'), /^ippool is not ready/);
+    await hv2.run(`virsh destroy vm${number}; virsh autostart --disable vm${number}`);
+
+    await lan.powerOn(hv1);
+    for (const host of [hv1, hv2])
+      await host.until('curl -sf --cacert /etc/ippool/server-ca.pem https://localhost:8080/readyz');
+    await startNewVm(hv2);
+  });
+
+  it('replace a dead node with a machine that is no hypervisor', async () => {
+    await addHost(4);
+    await hv1.run(`nft '${BLOCK_HV4}'`);
+    await followGuide('Replace a dead node', 'Upgrade');
+    assert.match(await complaints(hv1), /let this host reach the service's port on hv4/);
+    await hv1.run('nft delete table ip firewall');
+    for (const host of [hv1, hv2]) await knows(host, 'hv1 hv2 hv4');
+  });
+
+  it('upgrade a node', () => followGuide('Upgrade', 'What differs'));
+
+  it('remove the first node, whose URL the other hosts were given', async () => {
+    await followGuide('Remove a node', 'Replace a dead node');
+    assert.match(await hv1.run('ippool status'), /a cluster of two nodes fails if either does/);
+    for (const host of [hv1, hv2]) await startNewVm(host);
+    await knows(hv2, 'hv2 hv4');
+    await hv2.run('ippool setup libvirt --filter report');
+    assert.equal(await complaints(hv2), '');
+  });
+
+  it('return to a single server with all addresses', async () => {
+    for (const host of [hosts.hv4, hv2]) await host.run('ippool setup server --undo');
+    for (const host of [hv1, hv2]) await startNewVm(host);
+    const listed = await hv1.run(`ippool list --network 10.1.0.0/24 --json | jq -r '.[] | select(.vm_id) | .ip'`);
+    assert.deepEqual(listed.trim().split('\n').sort(), [...addresses.values()].sort());
+  });
+
+  it('use the server that an operator names, whatever the agent has learned', async () => {
+    const setup = 'ippool setup libvirt --server https://10.1.0.12:8080';
+    await hv1.run(`${setup}; systemctl stop ippool-agent`);
+    const stale = { version: 1, given: ['https://10.1.0.12:8080'], nodes: [{ urls: ['https://10.1.0.13:8080'] }] };
+    await hv1.write('/var/lib/ippool-agent/nodes.json', JSON.stringify(stale));
+    assert.match(await hv1.run(setup), /Forget the nodes/);
+    await startNewVm(hv1);
+  });
+});
