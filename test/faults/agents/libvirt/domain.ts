@@ -37,6 +37,8 @@ export class Domain {
   reason: 'saved' | 'migrated' | 'ended' | 'unknown' = 'unknown';
   /** When its process last ended, other than by a power cut; virtual milliseconds. */
   stoppedAt = -Infinity;
+  /** When the hook `migrate` announced a guest for which `prepare` has not been called; virtual milliseconds. */
+  announcedAt = -Infinity;
   managed: Image | undefined;
   snapshots: Snapshot[] = [];
   /** The file of `virsh save`, about which libvirt knows nothing. */

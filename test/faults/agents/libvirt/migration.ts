@@ -24,8 +24,10 @@ export async function migrate(stage: Stage, migration: Migration, failsAt?: (typ
   const qemu = source.domain.qemu!;
   const { nics, guest } = qemu;
   const xml = await target.daemon.hook(target.domain, 'migrate', domainXml(source.domain.vm, nics, qemu.ticket));
+  target.domain.announcedAt = stage.time.now;
   await target.daemon.work(stage.chance(0.01) ? 40_000 : 200);
   if (failsAt === 'before prepare') return `failed ${failsAt}`;
+  target.domain.announcedAt = -Infinity;
   await prepare(target.daemon, target.domain, { phase: 'incoming', nics, ticket: ticketIn(xml) });
   target.daemon.emit(target.domain, 'Started', 'Migrated');
   for (const phase of PHASES.slice(1)) {

@@ -5,6 +5,9 @@ import { enteredIdOf, type Nic, type Vm } from '../profile.ts';
 import type { Ledger } from '../service/ledger.ts';
 import type { Site, Spot } from '../site.ts';
 
+/** As in src/agent/libvirt/hook-calls.ts; milliseconds. */
+const ANNOUNCEMENT_MS = 30_000;
+
 /** What a host was told when the service last let a VM start there. */
 interface Admission {
   readonly cache: Cache;
@@ -26,7 +29,7 @@ export class Past {
     this.#ledger = site.service.ledger;
   }
 
-  /** When a host last ran a VM or was assigned it. Undefined if it never did, or the VM has started elsewhere since. */
+  /** When a host last ran, expected, or was assigned a VM. Undefined if it never did, or the VM has started elsewhere since. */
   lastOn(vm: Vm, host: string): number | undefined {
     return this.#hosts.get(vm)?.get(host);
   }
@@ -68,10 +71,13 @@ export class Past {
     }
   }
 
-  #noteHost({ machine: { host }, domain: { vm, qemu } }: Spot): void {
+  #noteHost({ machine: { host }, domain: { vm, qemu, announcedAt } }: Spot): void {
+    const { now } = this.#site.stage.time;
+    // No hook tells the target that a migration has failed before `prepare`.
+    const isExpected = now < announcedAt + ANNOUNCEMENT_MS;
     const grants = [vm.uuid, enteredIdOf(vm)].flatMap((id) => this.#ledger.grantsOf(id));
-    if (!qemu && !grants.some((grant) => grant.host === host || grant.migratingTo === host)) return;
-    this.#hosts.set(vm, (this.#hosts.get(vm) ?? new Map<string, number>()).set(host, this.#site.stage.time.now));
+    if (!qemu && !isExpected && !grants.some((grant) => grant.host === host || grant.migratingTo === host)) return;
+    this.#hosts.set(vm, (this.#hosts.get(vm) ?? new Map<string, number>()).set(host, now));
   }
 
   #noteUnserved({ machine, domain }: Spot): void {
