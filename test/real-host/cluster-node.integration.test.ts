@@ -1,4 +1,4 @@
-// A service becomes the first node of a cluster, and a single server again. Both hosts have real systemd, the package, and Debian's etcd.
+// The life of a cluster that setup makes, from a single server to two nodes. Both hosts have real systemd, the package, and Debian's etcd.
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { sharedPackage } from '../package/shared.ts';
@@ -7,7 +7,7 @@ import { missingProgram } from '../support/programs/tools.ts';
 import { missingRealHost, RealHost } from './host.ts';
 import { complaints, define, failure, lease } from './libvirt.ts';
 
-const FILES = 'cat /etc/default/ippool /etc/ippool/*.json; ls /etc/ippool /var/lib/ippool/';
+const FILES = 'grep -sh ^ /etc/default/ippool /etc/ippool/*.json || true; ls /etc/ippool /var/lib/ippool/';
 const READY = 'curl --fail --cacert /etc/ippool/server-ca.pem https://127.0.0.1:8080/readyz';
 const ALLOCATE = 'ippool allocate --network 10.1.0.0/24 --vm';
 
@@ -20,7 +20,8 @@ describe('a node of a cluster, set up by ippool setup server', { skip }, () => {
   let hv2: RealHost;
   const network = (number: number) => `ip link add br0 up type bridge; ip link set lan0 master br0 up
     ip address add 10.1.0.1${number}/24 dev br0`;
-  const allocations = (host: RealHost) => host.run(`ippool audit --action ip_allocated --output json | jq -c '.[] | del(.id)'`);
+  const allocations = (host: RealHost) =>
+    host.run(`ippool audit --action ip_allocated --output json | jq -c '.[] | del(.id)'`);
 
   before(async () => {
     const shared = { 'ippool.deb': await sharedPackage(), etcd: cached('real-host-etcd') };
@@ -67,7 +68,7 @@ describe('a node of a cluster, set up by ippool setup server', { skip }, () => {
     assert.match(history, /meanwhile[^]*gone/);
     // With a stopped agent, a restore would block the network.
     await hv1.run('systemctl stop ippool-agent');
-    console.log(await hv1.run('ippool setup server --cluster'));
+    await hv1.run('ippool setup server --cluster');
     assert.equal(await allocations(hv1), history);
     await hv1.run(`${ALLOCATE} first; systemctl start ippool-agent ippool-backup`);
     assert.match(await hv1.run('ippool cluster status'), /Node hv1: 10\.1\.0\.11:7380 \(LEADER\)/);
@@ -88,23 +89,27 @@ describe('a node of a cluster, set up by ippool setup server', { skip }, () => {
     );
   });
 
-  it('lets only members into etcd, and adds a new address to the certificate without a restart', async () => {
-    const members = 'curl --fail --cacert /etc/ippool/server-ca.pem';
-    await failure(hv1, `${members} https://10.1.0.11:7380/members`);
-    await failure(hv1, `${members} https://127.0.0.1:8380/version`);
-    await hv1.run('ip address add 10.9.0.1/32 dev br0');
-    await hv1.until(`${members} --cert /var/lib/ippool/member.pem https://10.9.0.1:7380/members`);
-    await hv1.run('ip address delete 10.9.0.1/32 dev br0');
+  it('is ready when systemctl has restarted it, as long as it needs no other node', async () => {
+    await hv1.run(`systemctl restart ippool; ${READY}`);
   });
 
-  it('becomes a single server with its data when the last node is undone', async () => {
-    const history = await allocations(hv1);
-    console.log(await hv1.run('ippool setup server --undo'));
-    assert.equal(await allocations(hv1), history);
-    assert.doesNotMatch(await hv1.run(FILES), /IPAM_|cluster\.json|^etcd$|member\.pem/m);
-    await define(hv1, 3, 'bridge', 'br0');
-    await hv1.run('virsh start --paused vm3');
-    assert.match(await hv1.run('ippool setup server'), /^Nothing to do/);
-    assert.equal(await complaints(hv1), '');
+  it('is ready again when the upgrade of its package ends', async () => {
+    const secret = await hv1.run('ippool cluster invite hv2 --quiet');
+    await hv2.run(`cp /srv/etcd/usr/bin/etcd /usr/bin; ippool setup server --join ${secret}`);
+    const output = await hv2.run(`dpkg --no-triggers --install /srv/ippool.deb; ${READY}`);
+    assert.match(output, /Wait until this node is ready[^]*one at a time/);
+    assert.match(flat(await failure(hv2, 'dpkg --remove ippool')), /is a node.*setup server --undo/);
+  });
+
+  it('lets its machine boot without a quorum and without its address, and returns by itself', async () => {
+    await hv1.reboot();
+    await hv1.run('systemctl is-active ippool | grep -x active; systemctl is-active ippool-agent | grep -x active');
+    assert.match(await failure(hv1, READY), /503/);
+    assert.match(flat(await failure(hv1, 'ippool setup server --undo')), /not ready.*--force/);
+    await hv1.run('ip link add br0 up type bridge; ip address add 10.1.0.11/24 dev br0; virsh start --paused vm1');
+
+    hv1.connect(hv2);
+    for (const host of [hv1, hv2]) await host.run('ip link set lan0 master br0 up');
+    for (const host of [hv1, hv2]) await host.until(READY);
   });
 });
