@@ -350,7 +350,7 @@ export class AddressSpace {
     const replacement = prepared ?? this.#replacementFor(event);
     if (!prepared) finish(replacement.fill());
     const { before, parts } = replacement;
-    // Parts that were prepared in advance have an earlier time on their retired addresses, so take their settings from the event.
+    // If the parts were prepared in advance, their retired addresses carry an earlier time, so take the settings from the event.
     for (const [index, stated] of event.parts.entries()) {
       const part = parts[index];
       if (part && (stated.retired ?? part.settings.retired))

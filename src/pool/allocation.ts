@@ -61,7 +61,7 @@ export class Allocation implements Owner {
     return this.last - this.offset + 1n;
   }
 
-  /** A copy with other attributes, or for another owner. */
+  /** Returns a copy of this allocation with the given attributes and, optionally, a different owner. */
   with(attributes: Attributes, owner: Owner = this): Allocation {
     return new Allocation(owner, this.offset, this.last, this.allocated_at, attributes, this.storedId);
   }

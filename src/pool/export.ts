@@ -75,7 +75,7 @@ function* records<E>(
 
 function networkRecord(event: NetworkAdded): object {
   const { network: id, vrf, cidr, gateway, at, updated_at = at } = event;
-  const { flags: _, meta, expires_at, retired, ...settings } = settingsOf(event); // the flags belong to the installation
+  const { flags: _, meta, expires_at, retired, ...settings } = settingsOf(event); // `flags` is specific to this server
   return defined({
     id,
     vrf,

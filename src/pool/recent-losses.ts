@@ -1,7 +1,7 @@
 import { ownerKey } from './allocation.ts';
 import type { InNetwork, IpAdopted, IpReleased, IpUpdated, Owner } from './events.ts';
 
-/** Large enough for a bulk release to lie between two commits that were in flight together. */
+/** The size of the ring buffer. A loss must stay in it even if a bulk release lies between two commits that were in flight together. */
 export const REMEMBERED_LOSSES = 65_536;
 
 /** An address that an owner lost. That owner is `from` for a takeover, and the event's own owner for a release. */

@@ -38,7 +38,7 @@ export class Replacement {
     if (this.state === 'filling') this.state = 'filled';
   }
 
-  /** Call it when a network of the pool changes. */
+  /** Marks this replacement as stale if `network` is one of the old networks. Call it whenever any network changes. */
   noteChange(network: Network): void {
     if (this.state !== 'exchanged' && this.before.includes(network)) this.state = 'stale';
   }

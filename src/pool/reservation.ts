@@ -42,7 +42,7 @@ export function reservedSpansOf(reservations: Iterable<Reservation>): ReservedSp
   const all = [...reservations].sort(byAddressAndAge);
   if (all.every(({ first }, at) => first > (all[at - 1]?.last ?? first - 1n)))
     return all.map((reservation) => ({ first: reservation.first, last: reservation.last, reservation }));
-  // Several hosts may have one address.
+  // Several hosts may report the same address, so keep only one reservation for each address.
   const ofHosts = new Map(all.filter(({ kind }) => kind === 'host').map((each) => [each.first, each]));
   const holds = all.filter(({ kind, first }) => kind === 'hold' && !ofHosts.has(first));
   const singles = [...ofHosts.values(), ...holds].sort(byFirst);

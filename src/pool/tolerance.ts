@@ -8,7 +8,7 @@ import { RecentLosses } from './recent-losses.ts';
 import { violation } from './rules/invariants.ts';
 import { isUuid } from './uuid.ts';
 
-/** A change that was in flight together with a snapshot's last commit was decided at most this long after the snapshot's time. */
+/** How long after a snapshot's time a change may have been decided, if it was in flight together with the snapshot's last commit. */
 const IN_FLIGHT_MS = 10_000;
 
 /**
@@ -70,11 +70,14 @@ export class PoolTolerance {
     return (event.allocated_at ?? current?.allocated_at ?? time) <= time;
   }
 
-  /** The lowest address of a NIC keeps its name, so the result does not depend on whether a snapshot was read. */
+  /**
+   * Moves a VM's second addresses to other NIC names. The lowest address of a NIC keeps its name, so that the result does not depend on
+   * whether replay began with a snapshot.
+   */
   *#renameSecondAddresses(vm_id: string, origin: Origin): Generator<PoolEvent> {
     for (const network of new Set(this.#pool.ofVm(vm_id).map(({ network }) => network))) {
       const nics = new Set<string>();
-      // The index by owner finds only one of the two.
+      // Scan all allocations, because the index by owner finds only one of a NIC's two addresses.
       for (const allocation of network.allocations()) {
         if (allocation.vm_id !== vm_id) continue;
         if (nics.has(allocation.nic)) yield renamed(network, allocation, origin);

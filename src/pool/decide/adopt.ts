@@ -55,7 +55,7 @@ export function decideAdopt(
     const text = `${owner.vm_id} already has ${has} in network ${network.id}: release it first, or specify another nic`;
     throw new PoolError('address_mismatch', text, { field: 'vm_id', network: network.id, ip: has, vm_id: owner.vm_id });
   }
-  // An operator may force a handover, but a failover is automatic.
+  // An operator's `force` overrides another VM's reservation. A failover of a floating address is automatic, so it does not.
   if (!force || attributes.floating) refuseReserved(network, allocation, owner);
   // The declaration marks belong to the previous owner. Remove them, so that a declaration of the new owner does not release the address.
   const undeclared = merge(allocation.attributes, {
@@ -63,7 +63,7 @@ export function decideAdopt(
   });
   // The attachments, the epoch, and the link describe the previous VM.
   const detached = isSameVm(vm_id, owner.vm_id) ? {} : { epoch: null, linked_uuid: null, meta: { marks: DETACHED } };
-  // The new owner exists, even if the previous one was missing from a list of live VMs.
+  // Clear `missing_since`, because the new owner exists even if the previous one was missing from a list of live VMs.
   const change = { ...attributes, missing_since: null, host: report?.host ?? null, migrating_to: null, lifetime: null };
   const after = merge(merge(undeclared, detached), change);
   // If the previous VM still uses the MAC, a floating address drops it, so that `unique_mac` does not block the failover.

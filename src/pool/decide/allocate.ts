@@ -57,7 +57,7 @@ export interface AllocationSpec {
   readonly report?: HostReport | undefined;
   /** Whether the address is already in use and is only being recorded. This is allowed even if the network is not active. */
   readonly isInUse?: boolean;
-  /** A guest has `ip` already, so it may lie outside the ranges; see {@link ../ranges.ts}. */
+  /** Allows `ip` to lie outside the network's ranges, because a guest already uses it; see {@link ../ranges.ts}. */
   readonly outsideRanges?: boolean | undefined;
   /** Whether the same commit first releases the owner's current allocation. */
   readonly isReplacement?: boolean;
@@ -297,7 +297,7 @@ export function macFor(
   }
 }
 
-/** In a request for an address, null means the same as undefined. */
+/** Removes null and undefined attributes, which mean the same in an allocation request, and also removes `mac: 'auto'`. */
 export function withoutNulls(spec: AttributesSpec): AttributesSpec & Attributes {
   const set: Record<string, unknown> = {};
   for (const name in spec) {

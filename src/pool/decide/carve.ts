@@ -90,14 +90,14 @@ export interface Overhead extends Pick<NetworkSpec, 'gateway' | 'subnet_length' 
 /** How many addresses a new network has for VMs; negative if it cannot even hold its overhead. */
 function hostsIn(cidr: Cidr, { defaultGateway, provider, ...spec }: Overhead): bigint {
   if (spec.subnet_length && cidr.family === 4) {
-    // The excluded addresses begin after the network address, and end before the broadcast address.
+    // Count the subnets lost at each end. `reserve_first` begins after the network address, and `reserve_last` ends before the broadcast.
     const size = 2 ** (32 - spec.subnet_length);
     const lost = [spec.reserve_first, spec.reserve_last].map((count) => (count ? Math.floor(count / size) + 1 : 0));
     return lost.reduce((rest, count) => rest - BigInt(count), sizeOf(cidr) / BigInt(size));
   }
   const own = gatewayOrDefault(spec, sizeOf(cidr), defaultGateway);
-  const gateway = own ?? (provider && 'first'); // every subnet has a router
-  // All of these are counted from the same end, so they overlap.
+  const gateway = own ?? (provider && 'first'); // a cloud provider puts a router in every subnet
+  // The reserved addresses, the provider's addresses, and the gateway all count from the same end, so take the maximum.
   const first = Math.max(spec.reserve_first ?? 0, provider?.first ?? 0, gateway === 'first' ? 1 : 0);
   const last = Math.max(spec.reserve_last ?? 0, provider?.last ?? 0, gateway === 'last' ? 1 : 0);
   const between = typeof gateway === 'object' ? 1 : 0;
@@ -154,7 +154,7 @@ export function* decideCarve(
     const cidr = spec.cidr ?? free.choose(spec.prefixLength, spec.strategy, random);
     if (!cidr) throw noRoom(container, spec.prefixLength, children.length, nth, free);
     if (spec.cidr && !free.has(cidr)) {
-      add(child, cidr); // its errors are more specific
+      add(child, cidr); // called first because its errors are more specific
       throw takenError(pool, container, cidr);
     }
     pending.earmark(free, cidr);

@@ -65,7 +65,7 @@ export function macChoiceIn(
   if (!hasFixedMacs(network)) return undefined;
   const all = fixedIn(network);
   const mac = requested && requested !== 'auto' ? requested : macOfNic(pool, network.vrf, owner);
-  // A NIC without a MAC must not get one that another NIC already has.
+  // If the NIC has no MAC yet, it must not get an address whose fixed MAC another NIC in the VRF already uses.
   const suits = (fixed: string) =>
     size === 1n && (mac === undefined ? !pool.hasMac(fixed, network.vrf) : fixed === mac);
   const unsuitable = all.filter((each) => !suits(each.mac));

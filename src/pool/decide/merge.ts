@@ -122,7 +122,7 @@ function refuseDifference(network: Network, other: Network): void {
   const { id, cidrText } = other;
   const [a, b] = [network, other].map(({ settings: { meta, ...rest } }): Readonly<Record<string, unknown>> => {
     const isShared = ({ via }: Route) => !isInside(network.cidr, via) && !isInside(other.cidr, via);
-    // DotMac's name may differ, like our own.
+    // Ignore the mark with DotMac's network name: like the networks' own names, it may differ.
     const stored = Object.entries(changeLabels(meta, { marks: { dotmacName: null } }));
     const marks = Object.fromEntries(stored.filter(([label]) => isMarkLabel(label)));
     return { ...rest, ...meta, ...marks, labels: userLabelsOf(meta), routes: meta?.routes?.filter(isShared) ?? [] };

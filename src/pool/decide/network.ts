@@ -87,7 +87,7 @@ export function decideAddNetwork(
   refuseInvalidEnd(spec, settings, origin);
   if (!spec.special) refuseUnreachable(spec.cidr, settings);
   assertValidNetwork(pool, undefined, vrf, spec.cidr, settings);
-  if (!spec.special) refuseUnusable(spec.cidr, settings.meta); // a restore takes a network as it was
+  if (!spec.special) refuseUnusable(spec.cidr, settings.meta); // a restore sets `special`, to accept the network as it was
   return [
     {
       type: 'network_added',
@@ -239,7 +239,7 @@ function settingsOf(
   const flags = spec.flags ?? before.flags;
   const meta = changeMetadata(before.meta, spec.meta);
   refuseInvalidFixedMacs(cidr, meta);
-  // A CIDR this wide may include loopback and multicast addresses, which cannot be a gateway.
+  // A CIDR wider than /8 may include loopback or multicast addresses, so check that the gateway is not such an address.
   if (gateway !== undefined && meta?.point_to_point && cidr.prefixLength < 8)
     routerAt({ family: cidr.family, value: gateway });
   const excluded = spec.excluded ? rangeTexts(cidr, spec.excluded, 'excluded') : before.excluded;
@@ -284,7 +284,7 @@ function endsOf(cidr: Cidr, { reserve_first, reserve_last }: NetworkSpec): Range
   return ends.filter((end) => end.first <= end.last);
 }
 
-/** Ranges in canonical form, so that equal sets have equal text. */
+/** Formats ranges in canonical form, so that equal sets have equal text. Throws if a range is not inside the CIDR. */
 function rangeTexts(cidr: Cidr, ranges: readonly Range[], field: string): string[] {
   for (const range of ranges) {
     if (range.family !== cidr.family || range.first < cidr.base || range.last > lastAddress(cidr)) {
@@ -320,7 +320,7 @@ export function gatewayIn(cidr: Cidr, gateway: Gateway | undefined, meta?: Metad
   const what = `gateway ${formatAddress(family, value)} is not a host address of ${formatCidr(cidr)}`;
   const text = `${what}: use one from ${hosts}`;
   if (!isOutside) throw invalid('gateway', text);
-  // Many commands take a gateway, and few have a flag for this setting.
+  // The message spells out a command, because many commands take a gateway but few have a flag for `gateway_on_link`.
   const ip = formatAddress(family, value);
   const onLink = `If guests reach it directly, the network needs gateway_on_link. Where you cannot set both at once, omit the gateway, and then run ippool network update ${formatCidr(cidr)} --gateway ${ip} --gateway-on-link`;
   throw new PoolError('invalid_request', `${text}. ${onLink}`, { field: 'gateway', outside_gateway: ip });

@@ -59,7 +59,7 @@ export function findPlace(network: Network, need: Need, strategy: Strategy, now:
   const assignable = network.requestable.to(owner);
   const region = need.pool ?? network.pools?.usual;
   const previous = previousOf(network, assignable, need, now);
-  // A user has chosen the address of a replacement, so it may be in any pool.
+  // If a user has replaced the owner's address, the user chose the newer address, so it may be in any pool.
   const wasChosen = previous !== undefined && network.assignable.reservedFor(owner).some(isReplaced);
   const isNear =
     previous !== undefined && isIn(wasChosen ? need.pool : region, { first: previous, last: previous + size - 1n });
@@ -81,7 +81,7 @@ export function findPlace(network: Network, need: Need, strategy: Strategy, now:
 const isReplaced = ({ reservation }: ReservedSpan): boolean => reservation.kind === 'former_address';
 const isWanted = (span: ReservedSpan): boolean => !isReplaced(span);
 
-/** The address whose fixed MAC the NIC has, if it is available. Like a reserved one, it may be in any pool. */
+/** Returns the address whose fixed MAC is the NIC's MAC, if it is available. Like a reserved address, it may be in any pool. */
 function fixedFor(network: Network, assignable: AssignableTo, { owner, pool, macChoice }: Need): bigint | undefined {
   if (macChoice?.own === undefined) return undefined;
   const span = { first: macChoice.own, last: macChoice.own };
@@ -124,7 +124,10 @@ function previousOutsideRanges(network: Network, need: Need, now: number): bigin
   return obstacleOutsideRanges(network, span, need) === undefined ? offset : undefined;
 }
 
-/** An address with a doubtful sighting comes last, and one with a credible sighting is never chosen. */
+/**
+ * Chooses addresses while avoiding unknown devices. An address with a doubtful sighting is used only as a last resort, and an address with
+ * a credible sighting is never used.
+ */
 function chooseAround(
   strangers: Strangers,
   network: Network,
@@ -162,7 +165,7 @@ function choose(
   return first === undefined ? undefined : { offset: first, last: first + size - 1n, requested: true };
 }
 
-/** The choice of the strategy among free offsets; for a prefix, the first aligned run that fits. */
+/** Returns the free offset that the strategy chooses or, for a prefix, the start of the first aligned run that fits. */
 function pick(
   network: Network,
   free: Searchable,
@@ -224,7 +227,7 @@ function named(network: Network, ip: string, need: Need): Placement {
   const held = size === 1n ? heldForVm(network, first, owner) : undefined;
   for (const cooling of held ? [] : network.cooldown.from(first)) {
     if (cooling.offset > last) break;
-    // A failover must not wait because the hook of the stopped VM has released the address.
+    // A floating address skips the cool-down, so that a failover need not wait after the stopped VM's hook has released it.
     if (sameOwner(cooling, owner) || (isFloating && cooling.nic === owner.nic)) continue;
     const until = new Date(cooling.cooling_until).toISOString();
     throw takenError(network, cooling.offset > first ? cooling.offset : first, `cooling until ${until}`, {
@@ -360,7 +363,7 @@ function previousOf(network: Network, assignable: AssignableTo, need: Need, now:
   return isClaimed(network, span, need.owner) ? undefined : span.first;
 }
 
-/** The previous addresses of this owner, while they are cooling or sticky, and if they have the size that it needs. */
+/** Returns the owner's previous addresses if they are still cooling or sticky, and have the requested size. */
 function returnableTo(network: Network, { owner, size, isPrefix }: Need, now: number): CoolingSpan | undefined {
   const cooling = ownerKey(owner) === undefined ? undefined : network.cooldown.of(owner);
   if (!cooling || cooling.last - cooling.offset + 1n !== size) return undefined;

@@ -124,7 +124,7 @@ export function restoreReservation(
   const sameId = network.reservations.get(id);
   for (const other of sameId ? [sameId] : network.reservationIndex.overlapping({ first, last })) {
     if (other.id === id && other.first === first && other.last === last) return undefined;
-    // A hold may lie inside the reservation of a user, and the address of a host inside any reservation.
+    // A hold may lie inside a user's reservation, and a host's own address may lie inside any reservation.
     const mayOverlap = (kind === 'hold') !== (other.kind === 'hold') || kind === 'host' || other.kind === 'host';
     if (other.id !== id && mayOverlap) continue;
     throw new PoolError('reservation_overlap', `range ${text} overlaps reservation ${other.id} (${other.reason})`, {

@@ -26,7 +26,7 @@ export function decideUpdate(
   return [updateOf(network, allocation, after, origin)];
 }
 
-/** The event that gives an allocation these attributes. */
+/** Returns the `ip_updated` event that sets an allocation's attributes to `after`. */
 export function updateOf(network: Network, allocation: Allocation, after: Attributes, origin: Origin): IpUpdated {
   return {
     type: 'ip_updated',

@@ -120,7 +120,7 @@ export class NetworkOverlay implements NetworkView {
     }
   }
 
-  /** Whether an allocation of the stored network is still there. */
+  /** Whether an allocation of the stored network still exists in this overlay. */
   keeps({ offset }: Allocation): boolean {
     return this.#removed?.has(offset) !== true;
   }

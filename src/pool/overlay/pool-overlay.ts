@@ -72,10 +72,10 @@ export class PoolOverlay implements PoolView {
     return this.#storedIds.get(id);
   }
 
-  /** The rule that an event would break after the events that have been applied here. */
+  /** Returns the rule that an event would break after the events already applied to this overlay, or undefined if it breaks none. */
   violation(event: PoolEvent): string | undefined {
     if (this.#previous === undefined) return violation(this.#base, event);
-    // Neither this overlay nor the claims can combine such an event with others, and no use case needs that.
+    // Neither this overlay nor the claims can combine a split, merge, or move with other events, and no use case needs that.
     if (event.type === 'networks_reshaped' || this.#previous === 'networks_reshaped')
       return 'a split, merge, or move must be the only change of the pool in its commit';
     return violationIn(this, event);

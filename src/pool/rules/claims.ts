@@ -95,7 +95,7 @@ class Draft {
     if (isDeclared(event)) this.#change(`vm/${foldVm(event.vm_id)}`);
     // Two VMs must not be linked to one domain at the same time.
     if ('linked_uuid' in event) this.#change(`vm/${event.linked_uuid}`);
-    // Nor may two domains take the same new VM ID from the host names of their addresses.
+    // Two domains must not take the same new VM ID, which comes from the host names of their addresses, at the same time.
     if (event.type === 'ip_adopted' && 'linked_uuid' in event) this.#change(`vm/${foldVm(event.vm_id)}`);
     switch (event.type) {
       case 'ip_allocated':
@@ -171,7 +171,7 @@ class Draft {
     const [first, last] = span;
     const stored = this.#pool.find(network);
     const { max_addresses, max_prefixes } = stored?.settings ?? {};
-    // An allocation affects the next one only if their number is limited.
+    // If the network has a quota, concurrent allocations must conflict, so each counts as a change of the network's shape.
     if ((max_addresses ?? max_prefixes) === undefined) this.#keep(shapeOf(network));
     else this.#change(shapeOf(network));
     const offset = stored?.pools && stored.offsetOf(event.ip);
@@ -240,7 +240,7 @@ class Draft {
     const gateway = event.gateway === undefined ? network.gatewayText : (event.gateway ?? undefined);
     const isMoved = event.cidr !== undefined && event.cidr !== network.cidrText;
     const isReshaped = isMoved || gateway !== network.gatewayText || String(event.ranges) !== String(settings.ranges);
-    // Another network may rely on this one to withhold its on-link gateway.
+    // Removing an exclusion affects the whole VRF, because the exclusion may protect another network's on-link gateway.
     const losesExclusion = settings.excluded.some((range) => !event.excluded.includes(range));
     if (isReshaped || losesExclusion || event.name !== settings.name) this.#change(networksOf(vrf));
     if (event.subnet_length !== settings.subnet_length)

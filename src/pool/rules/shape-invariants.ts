@@ -8,7 +8,7 @@ import type { PoolView } from './pool-view.ts';
 import { findPoolConflict } from '../pool-settings.ts';
 import { STRATEGY_NAMES } from '../space/strategy.ts';
 
-/** The rule that the CIDR, the gateway, or the settings of a network break. */
+/** Returns the rule that a network's CIDR, gateway, or settings break, or undefined if they are valid. */
 export function badShape(
   pool: PoolView,
   id: string,

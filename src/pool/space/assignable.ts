@@ -44,7 +44,7 @@ const MAX_REPLACED = 10_000;
 /** A copy for long-term storage: a list that was built with `push` has room for 16 more entries. */
 const trimmed = <T>(list: readonly T[]): readonly T[] => (list.length === 0 ? NONE : list.slice());
 
-/** The assignable addresses as one owner sees them. */
+/** The addresses that are assignable to one particular owner, including those that are reserved for it. */
 export type AssignableTo = Pick<Assignable, 'space' | 'firstUnassignable' | 'nextAssignable' | 'unassignableAt'>;
 
 /**
@@ -227,7 +227,7 @@ export class Assignable {
   including(own: readonly ReservedSpan[]): AssignableTo {
     if (own.length === 0) return this;
     const { first } = this.space;
-    // Rare: a reservation that includes the network address, for a prefix, and reservations that overlap.
+    // Use the general method in two rare cases: reservations overlap, or a prefix's reservation includes the network address.
     if (!this.#isDisjoint || own.some((one) => one.first <= first)) return this.#omitting(own);
     const gateway = this.#gateway === undefined ? [] : [{ first: this.#gateway, last: this.#gateway }];
     const opened = own.flatMap((one) => {
@@ -268,7 +268,7 @@ export class Assignable {
     return span.last < last ? span.last + 1n : undefined;
   }
 
-  /** The first assignable offset from `from` on. */
+  /** Returns the first assignable offset at or after `from`. */
   nextAssignable(from: bigint): bigint | undefined {
     return this.#nextIn(this.spans, from);
   }
@@ -341,7 +341,7 @@ export class Assignable {
     return this.#ranges;
   }
 
-  /** Whether the first offset is not assignable only because it is the network address. */
+  /** Whether the network address would be assignable if it were a host address. A delegated prefix may then begin with it. */
   get isSpareNetworkAddress(): boolean {
     const { first } = this.space;
     if (first === this.#hosts.first || first === this.#gateway) return false;

@@ -66,19 +66,19 @@ export class Cooldown {
     return this.#cooling.get(offset);
   }
 
-  /** The cooling spans from an offset on, in order. */
+  /** Iterates in order over the cooling spans that end at or after an offset. */
   from(offset: bigint): Iterable<CoolingSpan> {
     return this.#cooling.from(offset);
   }
 
-  /** The released addresses that an owner may get again. */
+  /** Returns the released span that would be given back to this owner, if there is one. */
   of(owner: Owner): CoolingSpan | undefined {
     const key = this.#byOwner.size === 0 ? undefined : ownerKey(owner);
     const number = key === undefined ? undefined : this.#byOwner.get(key);
     return number === undefined ? undefined : this.#returnable.get(number);
   }
 
-  /** All spans that their owners may get again. */
+  /** Returns all released spans that would be given back to their previous owners. */
   returnable(): CoolingSpan[] {
     const returnable: CoolingSpan[] = [];
     for (const cooling of this.#returnable.values()) {
@@ -118,7 +118,7 @@ export class Cooldown {
     this.#coolingEnds.push(cooling, cooling_until);
   }
 
-  /** Removes everything that is not within a span. */
+  /** Forgets all cooling and sticky addresses whose span does not lie entirely within `span`. */
   keepWithin(span: Span): void {
     for (const cooling of this.#cooling.values()) if (!isWithin(cooling, span)) this.#stopCooling(cooling);
     for (const cooling of this.#returnable.values()) if (!isWithin(cooling, span)) this.#forget(cooling);

@@ -56,7 +56,7 @@ export class FreeSpace {
     for (const { offset, last } of this.#earmarks.sorted().values()) {
       // An earmarked offset may already be allocated, or may have been cooling before; it then does not count as free.
       if (offset === last) {
-        // An import earmarks tens of thousands of single addresses.
+        // Single addresses get a fast path, because an import earmarks tens of thousands of them.
         const claim = this.#allocations.spanAt(offset) ?? this.#released()?.at(offset);
         if (!claim && spanAt(this.#assignable.spans, offset)) available++;
         continue;
@@ -94,7 +94,7 @@ export class FreeSpace {
   clearEarmark(offset: bigint): void {
     const earmark = this.#earmarks?.remove(offset);
     if (!earmark) return;
-    // This is usually the allocation that the earmark was for, and then nothing becomes free.
+    // Usually the earmarked offsets have been allocated by now, in which case nothing becomes free.
     const claim = this.#allocations.spanAt(offset) ?? this.#released()?.at(offset);
     if (claim === undefined || claim.last < earmark.last) this.release(earmark);
   }

@@ -38,7 +38,7 @@ export function randomStrategy(random: () => number): Strategy {
   };
 }
 
-/** The strategy of a name; see {@link randomStrategy} for the parameter. */
+/** Returns the strategy with this name. For `random`, see {@link randomStrategy}. */
 export function strategyNamed(name: StrategyName, random: () => number): Strategy {
   switch (name) {
     case 'round-robin':
@@ -50,7 +50,7 @@ export function strategyNamed(name: StrategyName, random: () => number): Strateg
   }
 }
 
-/** The first free offset from a start on, wrapping around once. */
+/** Returns the first free offset at or after `start`, wrapping around once. */
 export function pickOne(free: Searchable, space: Span, start: bigint): bigint | undefined {
   return free.next(start) ?? free.next(space.first);
 }
@@ -72,7 +72,7 @@ export function pickRun(
 }
 
 /**
- * The first run of free offsets that lies in one of several spans, from a start on, wrapping around once.
+ * Returns the first run of free offsets that lies inside one of the spans. The search begins at `start`, and wraps around once.
  *
  * @param spans sorted and merged, and not empty
  * @param fit as for {@link pickRun}
@@ -103,7 +103,10 @@ function fitWithin(
   return undefined;
 }
 
-/** The start of a run that fits. Runs are searched from `begin` to `end`, before alignment. */
+/**
+ * Returns the start of the first aligned run of `count` free offsets, searching from `begin` to `end`. Alignment may move the result past
+ * `end`.
+ */
 function runWithin(
   free: Searchable,
   begin: bigint,
@@ -123,7 +126,7 @@ function runWithin(
 
 const CHUNK = 2 ** 32;
 
-/** Uniform in 0 to n - 1, from 32 random bits at a time. */
+/** Returns a uniform random number from 0 to n - 1, built from 32 random bits at a time. */
 export function randomBelow(n: bigint, random: () => number): bigint {
   if (n <= BigInt(CHUNK)) return BigInt(Math.floor(random() * Number(n)));
   let value = 0n;

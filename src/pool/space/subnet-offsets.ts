@@ -3,7 +3,7 @@ import type { Offsets } from '../../collections/offsets.ts';
 import type { Span } from '../../collections/span.ts';
 import type { Subnets } from '../../net/subnets.ts';
 
-/** An empty set for the addresses of a span that can be allocated. @param subnets undefined for an ordinary network */
+/** Creates an empty set for the allocatable addresses of a span. @param subnets undefined for an ordinary network */
 export function makeAddressSet(subnets: Subnets | undefined, span: Span): Offsets {
   return subnets
     ? new SubnetOffsets(subnets, subnets.around(span))
@@ -34,7 +34,7 @@ export class SubnetOffsets implements Offsets {
     return new SubnetOffsets(this.#subnets, this.#space, this.#indexes.copy());
   }
 
-  /** A set for another space, with the members that are within it. */
+  /** Returns a copy of this set for another space, without the members that lie outside that space. */
   resized(space: Span): SubnetOffsets {
     const indexes = resizeOffsets(this.#indexes, this.#indexAt(space.first), this.#subnets.countIn(space));
     return new SubnetOffsets(this.#subnets, space, indexes);
@@ -64,12 +64,12 @@ export class SubnetOffsets implements Offsets {
     return index === undefined ? undefined : this.#firstVm + index * this.#subnets.size;
   }
 
-  /** The addresses of two VMs are never adjacent. */
+  /** Finds only runs of one offset, because the addresses of two VMs are never adjacent. */
   nextRun(from: bigint, count: bigint): bigint | undefined {
     return count === 1n ? this.next(from) : undefined;
   }
 
-  /** The first offset from `from` on whose subnet has no member. */
+  /** Returns the first offset at or after `from` whose subnet is not in the set. */
   gap(from: bigint, until = this.#space.last + 1n): bigint {
     const index = this.#indexes.gap(this.#indexAt(from), this.#indexAt(until - 1n) + 1n);
     const start = this.#subnets.startAt(this.#firstVm + index * this.#subnets.size);
@@ -82,7 +82,7 @@ export class SubnetOffsets implements Offsets {
     return (this.#subnets.vmAt(offset) - this.#firstVm) / this.#subnets.size;
   }
 
-  /** The index of the first VM from an offset on. */
+  /** Returns the subnet index of the first VM address at or after an offset. */
   #indexFrom(offset: bigint): bigint {
     return (this.#subnets.nextVm(offset) - this.#firstVm) / this.#subnets.size;
   }

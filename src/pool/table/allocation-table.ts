@@ -54,7 +54,7 @@ export class AllocationTable {
   // Each index is created on first use, because many networks stay empty.
   #byAddress: Intervals<number> | undefined;
   #byOwner: HashIndex | undefined;
-  /** The allocations for a named NIC, by VM. `#byOwner` finds the others. */
+  /** Indexes by VM ID the allocations that have a NIC name. Allocations without a NIC name are found through `#byOwner`. */
   #byVm: HashIndex | undefined;
   #byLink: HashIndex | undefined;
   #macs: MacIndex | undefined;
@@ -102,7 +102,7 @@ export class AllocationTable {
     return this.#byAddress?.size ?? 0;
   }
 
-  /** Whether its indexes exist: they are created for the first allocation, and then stay. */
+  /** Whether the table has ever had an allocation. Its indexes are created for the first allocation, and are never freed. */
   get hasBeenUsed(): boolean {
     return this.#byAddress !== undefined;
   }

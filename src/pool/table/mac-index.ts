@@ -29,7 +29,7 @@ export class MacIndex {
   }
 
   add(mac: string, vmId: string, record: number): void {
-    // Unless the MAC is shared already, all its records are of one VM.
+    // Comparing with one record is enough: until a MAC is marked as shared, all its records belong to the same VM.
     const other = this.#index.get(mac);
     if (other !== undefined && !this.#records.isOfVm(other, vmId)) (this.#shared ??= new Set()).add(mac);
     this.#index.add(mac, record);

@@ -59,7 +59,7 @@ export function* scan(
   if (work > 0) yield work;
 }
 
-/** The records of a batch that begin at an offset or before it. */
+/** Returns the records of a batch that begin at or before the offset `last`. */
 function until(last: bigint, batch: readonly number[], records: AllocationRecords): readonly number[] {
   let [low, high] = [0, batch.length];
   // Start the binary search at the end, because a long span usually includes the whole batch.

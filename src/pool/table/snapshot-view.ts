@@ -3,12 +3,12 @@ import { ownBounds } from '../../collections/own-bounds.ts';
 import { SortedIntervals } from '../../collections/sorted-intervals.ts';
 import { SparseOffsets } from '../../collections/sparse-offsets.ts';
 
-/** Wider than any network, on both sides of its origin. */
+/** A bound for offsets: every offset of every network lies between -FAR and FAR. */
 const FAR = 1n << 128n;
 const START = -FAR;
 
 /**
- * The allocations of one moment, in the order of their addresses, while the table changes.
+ * A point-in-time view of a table's allocations, in address order, which can be read while the table changes.
  *
  *     already read              still to read
  *     |-----------------------> . . . * . . . . * . .      * changed since: this view has the previous allocation

@@ -26,7 +26,7 @@ export type CarveStrategy = (typeof CARVE_STRATEGIES)[number];
  */
 export class FreeBlocks {
   readonly #whole: Cidr;
-  /** Where the free blocks of each prefix length begin. */
+  /** The first addresses of the free blocks, indexed by prefix length. */
   readonly #starts: (SortedIntervals<bigint> | undefined)[] = [];
 
   /** The first address that {@link learn} has not reached yet. No address from here on counts as free. */
@@ -167,7 +167,7 @@ export class FreeBlocks {
     return this.#block(this.#align(first, prefixLength), prefixLength);
   }
 
-  /** The first free block of a prefix length that begins at an address or later. */
+  /** Returns the first free block with this prefix length that begins at or after an address. */
   next(prefixLength: number, address: bigint): Cidr | undefined {
     const start = this.#align(address, prefixLength);
     if (this.#at(start, prefixLength)) return this.#block(start, prefixLength);

@@ -109,12 +109,12 @@ export class NetworkIndex {
     return found.flatMap((rows) => rows?.[family].get(value) ?? []);
   }
 
-  /** The first network of a VRF that ends at an address or later. */
+  /** Returns the first network of a VRF that ends at or after an address. */
   next(vrf: string, family: 4 | 6, address: bigint): Network | undefined {
     return this.#rows.get(vrf)?.[family].next(address);
   }
 
-  /** The network that {@link next} returns and some that follow, in order: at most 512. */
+  /** Returns the result of {@link next} and some of the following networks, in address order and at most 512 in all. */
   batch(vrf: string, family: 4 | 6, address: bigint): Network[] {
     return this.#rows.get(vrf)?.[family].batch(address) ?? [];
   }

@@ -98,7 +98,7 @@ export class Tree {
     for (let at = from; at <= end;) {
       const next = this.#next(vrf, cidr.family, at, cidr.prefixLength + 1);
       if (!next || next.cidr.base > end) return;
-      at = lastAddress(next.cidr) + 1n; // it may be removed before the next step
+      at = lastAddress(next.cidr) + 1n; // read now, as the child may be removed before the next step
       yield next;
     }
   }
@@ -114,18 +114,18 @@ export class Tree {
       const run = this.#run(vrf, family, next);
       const last = run.at(-1);
       if (!last) return;
-      next = placeAfter(last); // it may be removed before the next step
+      next = placeAfter(last); // read now, as the block may be removed before the next step
       yield run;
     }
   }
 
-  /** The first container that lies within a CIDR and is smaller. */
+  /** Returns the first container that lies inside a CIDR and is smaller than that CIDR. */
   within(cidr: Cidr, vrf: string): Container | undefined {
     const [first] = this.allWithin(cidr, vrf);
     return first;
   }
 
-  /** The containers that lie within a CIDR and are smaller, each before those that it contains. */
+  /** Yields the containers that lie inside a CIDR and are smaller than that CIDR, parents before their children. */
   *allWithin(cidr: Cidr, vrf: string): Generator<Container, void, void> {
     const after = ({ family, base, prefixLength }: Cidr) => this.#containers.next(vrf, family, base, prefixLength + 1);
     for (let next = after(cidr); next && next.cidr.base <= lastAddress(cidr); next = after(next.cidr)) yield next;
