@@ -7,7 +7,7 @@ const SIZES = [1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 1024] as const;
 /** Called when a store starts to write a batch, with the number of commits in it and a promise that settles when the write ends. */
 export type OnBatch = (commits: number, written: Promise<unknown>) => void;
 
-/** How long it takes to make batches durable, and how many commits share one. */
+/** Collects metrics about a store's writes: how long each batch takes to become durable, and how many commits it contains. */
 export class Batches {
   readonly times = new Histogram(TIMES);
   readonly sizes = new Histogram(SIZES);

@@ -150,7 +150,7 @@ export function matches(query: HistoryQuery, event: DomainEvent): boolean {
   return query.ip === undefined || isAt(query.ip, event);
 }
 
-/** Whether one of the networks of an event matches the fields of a query that select networks. */
+/** Whether any of an event's networks matches the query's `network`, `vrf`, `within`, and `about` fields. */
 export function isLocated(query: HistoryQuery, event: DomainEvent): boolean {
   return isIn(query, event) || otherNetworksOf(event).some((other) => isIn(query, { ...event, cidr: '', ...other }));
 }
@@ -170,7 +170,7 @@ function isOfVm(wanted: string, vm_id: string | undefined): boolean {
   return vm_id !== undefined && isSameVm(wanted, vm_id);
 }
 
-/** Whether an event of a range, one with `end_ip`, includes an address. False for an event of one address. */
+/** Whether the range from an event's `ip` to its `end_ip` includes an address. False if the event has no `end_ip`. */
 export function includesAddress({ ip = '', end_ip }: DomainEvent, address: string): boolean {
   if (end_ip === undefined) return false;
   const [first, last, value] = [parseAddress(ip), parseAddress(end_ip), parseAddress(address)];

@@ -47,9 +47,9 @@ export class LegacyKeys {
     this.#revision = revision;
   }
 
-  /** The shortest history that leads to the state, a page at a time. */
+  /** Yields the events that rebuild the stored state, a page at a time. */
   async *state(): AsyncIterable<DomainEvent[]> {
-    // Lists show networks and reservations in the order in which they were added.
+    // Sort by time, because lists show networks and reservations in the order in which they were added.
     for (const folder of ['net', 'res']) yield (await this.#all(folder)).map(eventOf).sort(byTime);
     // Sort by revision, because the last of an owner's released addresses wins.
     yield (await this.#all('mem')).sort((a, b) => Number(a.mod_revision) - Number(b.mod_revision)).map(eventOf);

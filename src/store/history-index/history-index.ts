@@ -11,11 +11,11 @@ export interface HistoryIndex {
   /** Times of its oldest and its newest event; milliseconds since 1970. */
   readonly from: number;
   readonly to: number;
-  /** The addresses of the events with an `end_ip`, which are not in the filter. */
+  /** The address ranges of the events that have an `end_ip`. The Bloom filter has only the first address of each range. */
   readonly spans: readonly Span[];
   /** True if there are too many ranges to list in `spans`, so that any address may match. */
   readonly ranges: boolean;
-  /** Every `id`, `ip`, `vm_id`, `linked_uuid`, `type`, `network`, `range` and `cidr`. */
+  /** A Bloom filter over every `id`, `ip`, `vm_id`, `linked_uuid`, `type`, `network`, `range`, and `cidr` in the events. */
   readonly filter: Bloom;
 }
 

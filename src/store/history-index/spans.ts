@@ -4,7 +4,7 @@ import { normalizeRanges, parseRange, type Range } from '../../net/range.ts';
 /** Family, first and last address; the addresses as hexadecimal digits. */
 export type Span = readonly [family: Family, first: string, last: string];
 
-/** More spans would cost more space than they save time. */
+/** The maximum number of spans in an index. A longer list would take more space than the faster searches are worth. */
 const MAX_SPANS = 1000;
 /** The number of ranges to collect before merging them. */
 const PENDING = 4 * MAX_SPANS;

@@ -130,7 +130,7 @@ const REMEDIES: Readonly<Record<string, string>> = {
   ENOTDIR: NO_FOLDER,
 };
 
-/** A failure of the operating system on a data folder, in one line with the path. */
+/** Converts an operating system error in a data folder to a `data_io` error with a one-line message. */
 export function ioError(what: string, cause: unknown): PoolError {
   const { code = '', message } = cause as NodeJS.ErrnoException;
   const remedy = REMEDIES[code];

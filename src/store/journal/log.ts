@@ -208,7 +208,7 @@ export class Log {
     }
   }
 
-  /** The lines of a batch, in pieces. */
+  /** Encodes a batch as journal lines, and yields them in pieces. */
   *#encode(commits: readonly LogCommit[]): Generator<Lines> {
     const g = this.#file.position;
     let lines = '';

@@ -14,7 +14,7 @@ export interface Recovered {
   readonly contents: Contents;
   /** The journal to append to; undefined when the folder is empty. */
   readonly last: Tail | undefined;
-  /** Bytes of all journals after the newest snapshot, and of that snapshot; compaction compares them. */
+  /** The size of all journals after the newest snapshot, and the size of that snapshot, in bytes. Compaction compares the two. */
   readonly journalBytes: number;
   readonly snapshotBytes: number;
 }
@@ -30,7 +30,7 @@ export interface Tail {
   /** The length of the intact part, in bytes. The file's `length` is greater if it has a torn tail. */
   readonly end: number;
   readonly length: number;
-  /** Where each network has events. */
+  /** The index of the blocks of this file in which each network has events. */
   readonly places: BlockIndex;
 }
 

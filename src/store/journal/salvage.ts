@@ -35,7 +35,7 @@ export class Salvage {
   /** The records of the current commit, and whether some of them may be missing. */
   #commit: JournalRecord[] = [];
   #isBroken = false;
-  /** Whether a missing record can explain a contradiction. */
+  /** True once records have been found missing, which may explain why a later event contradicts the state. */
   #hasGap = false;
   readonly #keep: Keep;
 

@@ -149,7 +149,7 @@ class Scan {
     return { ...this.#sound, length: this.#length };
   }
 
-  /** A damaged header loses nothing: the name of the file and its first record have the same information. */
+  /** Reads the header line. A damaged header loses no data, because the file's name and first record have the same information. */
   #readHeader(line: Line): void {
     const sealed = unseal(line.bytes);
     const header = sealed && line.terminated && isHeader(sealed.value, this.#file) ? sealed.value : undefined;

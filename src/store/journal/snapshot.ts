@@ -41,7 +41,7 @@ interface FullHead extends SnapshotHead {
 const NEWLINE = 0x0a;
 /** Characters per write. */
 const WRITE_CHARACTERS = 64 * 1024;
-/** Bytes between two syncs. On ext4, a commit waits for the sync of any file, which takes 0.4 s for 200 MB. */
+/** How many bytes are written between two syncs. On ext4, a commit waits while any file is synced, which takes 0.4 s for 200 MB. */
 const SYNC_BYTES = 4 * 1024 * 1024;
 /** Events between two checks of the clock. */
 const CLOCK_INTERVAL = 8;

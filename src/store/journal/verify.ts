@@ -101,7 +101,7 @@ class Verifier {
     }
   }
 
-  /** Reads one file; corruption that is thrown becomes a finding. */
+  /** Runs `work` on one file. If it throws `data_corrupt`, records the error as a finding and returns false. */
   async #guard(file: string, work: () => Promise<void>): Promise<boolean> {
     try {
       await work();
@@ -193,7 +193,7 @@ function asSeenByStart(findings: readonly JournalProblem[], { snapshots }: Conte
   });
 }
 
-/** Compares event by event: the text of a large state does not fit into one string. */
+/** Compares two states event by event, because the text of a large state does not fit into one string. */
 function sameState(a: Reducers, b: Reducers): boolean {
   const right = linesOf(b);
   for (const left of linesOf(a)) {
@@ -202,7 +202,7 @@ function sameState(a: Reducers, b: Reducers): boolean {
   return right.next().done === true;
 }
 
-/** A state as lines that are the same after every replay of the same history. */
+/** Serializes a state as lines of JSON, leaving out whatever may differ between two replays of the same history. */
 function* linesOf(reducers: Reducers): Generator<string> {
   for (const event of reducers.snapshot().events) {
     const part = reducers.afterReplay(event);

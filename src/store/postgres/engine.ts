@@ -23,7 +23,7 @@ const PAGE_TIMEOUT_MS = 10_000;
 const PAGE = 32;
 /** How often the log is read without a notification, which is a hint and may be lost. */
 const POLL_MS = 1000;
-/** A document of {@link Engine.announce} disappears after this. */
+/** How long a document written by {@link Engine.announce} lasts unless it is renewed. */
 const LIFETIME = `'15 s'`;
 /** How long replaced versions of documents are kept for nodes that are still reading them. */
 const PAST = `'5 min'`;
@@ -320,7 +320,7 @@ export class PostgresEngine implements Engine {
   }
 }
 
-/** The condition for the documents that a watch delivers after a position, with their order. */
+/** Returns the SQL condition and ORDER BY clause that select the watched documents after a position. */
 function loggedAfter(position: number): string {
   return `name >= '${WATCHED}' AND name < 'log0' AND revision > ${position} ORDER BY revision`;
 }

@@ -27,7 +27,7 @@ export function unitsText(units: readonly Unit[]): string {
   return jsonText(all);
 }
 
-/** The rows that the events of a snapshot lead to, by type, as JSON. */
+/** Encodes snapshot events as table rows in JSON, grouped by event type. */
 export function rowsText(events: readonly DomainEvent[]): string {
   if (events.length === 0) return '{}';
   const ids = new AllocationIds();
@@ -57,7 +57,7 @@ function jsonText(value: unknown): string {
     .replaceAll(/\\(?:u(0000|d[89a-f]..)|.)/g, (text, digits?: string) => (digits ? `\ufffd${digits}` : text));
 }
 
-/** Whether each unit allocates one address to a VM and changes nothing else, and no two have the address or the VM in common. */
+/** Whether the units are independent: each only allocates one address to a VM, and no two share an address or a VM. */
 export function areApart(units: readonly Unit[]): boolean {
   const seen = new Set<string>();
   for (const { claims, changes, events } of units) {
@@ -100,10 +100,10 @@ function ownOf(space: string, key: string, ids: AllocationIds): readonly string[
   return first === '' ? ['own key', network, second] : ['own vm', network, second, ...spellingsOf(first)];
 }
 
-/** An event with the columns of the row that it leads to. */
+/** Returns an event's fields together with the computed columns of its table row. */
 function rowOf(event: PoolEvent, ids: AllocationIds): object {
   const at = timeOf(event.at);
-  // Several times faster than a spread that adds members.
+  // Object.assign is several times faster here than a spread with additional members.
   return Object.assign({ vrf: DEFAULT_VRF }, event, columnsOf(event, ids, at), { at });
 }
 

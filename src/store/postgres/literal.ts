@@ -1,6 +1,6 @@
 import { escapeIdentifier } from 'pg';
 
-// Values in the text of a statement: see Session.query.
+// These helpers escape values for SQL text, because `Session.query` uses the simple protocol, which has no parameters.
 
 export const identifier = escapeIdentifier;
 

@@ -27,9 +27,9 @@ const MIGRATIONS: readonly Migration[] = [
 
 /** The version of the schema that this build makes. */
 export const NEWEST = MIGRATIONS.length;
-/** The functions that nodes call. They run with the rights of the role that made them. */
+/** The functions that nodes call. They run with the privileges of the role that created them. */
 const ENTRIES: readonly string[] = ['verify', 'require_versions', 'change_documents', 'append', 'announce', 'purge'];
-/** The tables that nodes read. The schema may contain those of other programs. */
+/** The tables that nodes read. They are listed by name, because the schema may also contain the tables of other programs. */
 const READ: readonly string[] = ['schema_info', 'change', 'document'];
 
 /** The installed version of ippool's schema in a database. */
@@ -52,7 +52,7 @@ const EMPTY: SchemaState = {
 
 export async function stateOf(session: Session, schema: string): Promise<SchemaState> {
   const info = `${identifier(schema)}.schema_info`;
-  // A lookup by name may miss what another session has created since this transaction began; a scan does not.
+  // Scan pg_tables, because a lookup by name may miss a table that another session has created since this transaction began.
   const found = `SELECT FROM pg_tables WHERE schemaname = ${literal(schema)} AND tablename = 'schema_info'`;
   if ((await session.query(found, TIMEOUT_MS))[0]?.rowCount !== 1) return EMPTY;
   const [steps] = await session.query(

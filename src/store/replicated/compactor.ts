@@ -25,7 +25,7 @@ export const SNAPSHOT_BYTES = 16 * 1024 * 1024;
 const HISTORY_BYTES = 1024 * 1024 * 1024;
 /** How long the other nodes leave the archiving of a segment to the node that ended it, in milliseconds. It is also the retry delay. */
 const DELAY_MS = 5000;
-/** A segment ends after a day in any case: only the history of ended segments can be deleted. */
+/** The maximum age of a segment that has records, however small it is. History can be deleted only after its segment has ended. */
 const DAY_MS = 24 * 60 * 60 * 1000;
 
 export interface CompactorOptions extends LogStoreOptions {
@@ -206,7 +206,7 @@ export class Compactor {
   async #writeSnapshot(segment: Segment, position: number, events: Iterable<DomainEvent>): Promise<void> {
     const { number, isStored, digest = '' } = segment;
     await this.#measure();
-    if (this.#logged < this.#limit) return; // another node has written one
+    if (this.#logged < this.#limit) return; // another node has written a snapshot
     const written = await this.#writeChunks(isStored, `${numbered(STATE, number)}/`, events);
     const head: SnapshotHead = { position, digest, ...written };
     await this.#change({

@@ -77,7 +77,7 @@ export class Fence {
       put: [[this.name, after]],
     });
     const [there] = found;
-    // An earlier attempt of unknown outcome may have put it.
+    // A refused change is fine if the new word is already there: an earlier attempt with an unknown outcome has written it.
     if (!isDone && there?.value.toString() !== after) throw new FenceLost(there);
     this.#word = after;
     return isDone ? position : (there?.position ?? position);

@@ -13,7 +13,7 @@ import { ARCHIVE, FILTER, INDEX, numbered, numberIn } from './names.ts';
 import type { Replica } from './replica.ts';
 import type { Admitted } from './tail.ts';
 
-/** The index of an archive, without the times that its head has. */
+/** The stored search index of an archive. Its time range is stored separately, in the {@link ArchiveHead}. */
 export interface ArchiveFilter extends Pick<HistoryIndex, 'ranges' | 'spans'> {
   readonly bloom: string;
   /** The hourly counts of each network. Absent in archives that an earlier version wrote. */
@@ -99,7 +99,7 @@ export class LogHistory implements History {
     }
   }
 
-  /** The chunks of an archive that may have what a search wants, oldest first. */
+  /** Returns the numbers of an archive's chunks that may contain events matching the query, oldest first. */
   async #chunks(view: View, number: number, head: ArchiveHead, query: HistoryQuery): Promise<number[]> {
     const { from, to } = head;
     const all = Array.from({ length: head.chunks }, (_, chunk) => chunk);

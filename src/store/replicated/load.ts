@@ -19,9 +19,9 @@ export interface SnapshotHead {
   readonly bytes: number;
 }
 
-/** Describes the archive of a segment. It is written when a second node, if there is one, has come to the same digest. */
+/** Describes the archive of a segment. It is written once a second node, if there is one, has computed the same digest. */
 export interface ArchiveHead {
-  /** The positions at which the segment began, and of its last unit. */
+  /** `since` is the position at which the segment began, and `until` is the position of its last unit that took effect. */
   readonly since: number;
   readonly until: number;
   /** Times of its first and its last event; milliseconds since 1970. */
@@ -29,7 +29,7 @@ export interface ArchiveHead {
   readonly to: number;
   readonly digest: string;
   readonly chunks: number;
-  /** Bytes of its records. */
+  /** The total size of the segment's original records, in bytes. */
   readonly bytes: number;
 }
 
@@ -83,7 +83,7 @@ export async function snapshotsIn(view: View): Promise<Pick<Snapshot, 'number' |
     const number = numberIn(SNAPSHOT, document.name);
     const head = snapshotHeadOf(document);
     const archive = await view.get(numbered(INDEX, number));
-    // The archive is gone after the retention, together with the document that began the segment.
+    // Retention deletes an archive together with its segment's start document. If both are gone, the segment was once archived.
     const isTrusted = archive
       ? archiveHeadOf(archive).digest === head.digest
       : (await view.get(numbered(SEGMENT, number))) === undefined;
@@ -172,7 +172,7 @@ async function isContinued(part: Part | undefined, replica: Replica): Promise<bo
   return false;
 }
 
-/** What a chunk of an archive contains. */
+/** Decodes the commits in a chunk of an archive. */
 export async function admittedIn(chunk: Buffer): Promise<Admitted[]> {
   return (await unpacked<ArchivedUnit>(chunk)).map(admittedOf);
 }

@@ -13,7 +13,7 @@ export interface Unit {
   readonly events: readonly DomainEvent[];
 }
 
-/** The unit of events that were decided on the current state. @param on the position of that state */
+/** Builds a unit from events that were decided on the current state. @param on the position of that state */
 export function unitOf(
   events: readonly DomainEvent[],
   state: Pick<Reducers, 'requirementsOf' | 'allocatedIn'>,

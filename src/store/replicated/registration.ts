@@ -9,7 +9,7 @@ const RENEW_MS = 5000;
 const POLL_INTERVAL_MS = 500;
 const RAISE_MS = 60_000;
 
-/** The end of a segment: all nodes come to the same digest there. */
+/** A finished segment and the digest at its end, which must be the same on all nodes. */
 export interface Ending {
   readonly segment: number;
   readonly digest: string;
@@ -40,7 +40,7 @@ interface Seen extends Facts {
   readonly at: number;
 }
 
-/** Publishes this node to the others for as long as it runs, and reads what they publish. A failure stops nothing. */
+/** Publishes this node's facts while it runs, and reads those of the other nodes. A failed renewal does not stop the node. */
 export class Registration {
   readonly #options: RegistrationOptions;
   #others: ReadonlyMap<string, Seen> = new Map();
@@ -48,7 +48,7 @@ export class Registration {
   /** The majority time and the slowest clock's time at the last poll, and the monotonic time of that poll. */
   #looked = { at: 0, most: 0, slowest: 0 };
   #commonFormat = 1;
-  /** When a node last supported nothing newer than `#commonFormat`, or else when this node started. */
+  /** When a poll last found a node that supports nothing newer than `#commonFormat`. Initially, when this node started. */
   #limited: number;
   #timer: NodeJS.Timeout | undefined;
 
@@ -75,7 +75,7 @@ export class Registration {
     return this.#commonFormat;
   }
 
-  /** The endings that the other nodes have published last. */
+  /** The last finished segment, with its digest, that each other node has published. */
   get endings(): readonly (Ending | undefined)[] {
     return [...this.#others.values()].map(({ ending }) => ending);
   }
@@ -114,7 +114,7 @@ export class Registration {
     const format = Math.min(this.#options.format, ...[...others.values()].map((other) => other.format ?? 1));
     if (format <= this.#commonFormat) this.#limited = clock();
     if (format < this.#commonFormat || clock() - this.#limited > RAISE_MS) this.#commonFormat = format;
-    const [own, at] = [now(), clock()]; // read in this order, or a pause in between would put the time ahead
+    const [own, at] = [now(), clock()]; // in this order, or a pause in between would make `time` run ahead
     const theirs = [...others.values()].map((other) => (other.clock ?? Number.NaN) + at - other.at);
     const clocks = theirs.filter(Number.isFinite);
     const skew = skewOf(own, clocks);

@@ -61,7 +61,7 @@ export class Replica {
     return this.#format;
   }
 
-  /** Begins with the state at the end of a segment, which has been delivered. */
+  /** Starts from the snapshot at the end of segment `number`. The caller must already have delivered the snapshot's events. */
   restore(number: number, position: number, digest: string): void {
     this.#position = position;
     this.endArchived(number, digest);
@@ -84,7 +84,7 @@ export class Replica {
   }
 
   endArchived(number: number, digest: string): void {
-    this.#segments = []; // those before it are archived, too
+    this.#segments = []; // all earlier segments are archived, too
     this.#digest = digest;
     this.#options.ended({ segment: number, digest });
   }
@@ -135,7 +135,7 @@ export class Replica {
     return own !== undefined;
   }
 
-  /** Forgets the segments up to a number: they are archived. */
+  /** Forgets the finished segments up to and including `number`, which have been archived. */
   forget(number: number): void {
     this.#segments = this.#segments.filter((segment) => segment.number > number || segment.digest === undefined);
   }

@@ -8,8 +8,8 @@ interface Changed extends PlaceSpan {
 }
 
 /**
- * What the units of the current segment have changed, and at which position. A unit may only build on a state of the
- * segment that it lands in, so older changes need not be known: a new segment begins with none.
+ * Records what the units of the current segment have changed, and at which position. A unit takes effect only in the segment during which
+ * it was decided, so older changes do not matter and each new segment starts with no changes.
  */
 export class Changes {
   /** The position at which the segment began. */

@@ -1,9 +1,9 @@
-/** Nodes publish their clocks every few seconds: a smaller difference may be the age of what they published. */
+/** Smaller clock differences are ignored: nodes publish their clocks only every few seconds, so a published time may be that old. */
 const TOLERANCE_MS = 15_000;
 
 /**
- * What to add to this machine's clock to get the median of all nodes, in milliseconds. 0 when it agrees, and when there are
- * too few nodes to know which is wrong.
+ * Returns the milliseconds to add to this machine's clock to get the median of all nodes' clocks. Returns 0 if the difference is within the
+ * tolerance, or if there are too few nodes to tell which clock is wrong.
  *
  * @param own    milliseconds since 1970
  * @param others the clocks of the other nodes

@@ -19,14 +19,14 @@ interface Entry {
 /** A segment of the log as this node has seen it. */
 export class Segment {
   readonly number: number;
-  /** The document that began it. */
+  /** The document that began this segment. */
   readonly begins: Document;
-  /** The position at which it began. */
+  /** The position at which this segment began. */
   readonly since: number;
-  /** The document that was delivered last: the beginning, or a record. */
+  /** The last document delivered in this segment: its start document, or a record. */
   newest: Document;
   readonly #entries: Entry[] = [];
-  /** The entries with events of each network. */
+  /** Maps each network to the `#entries` that contain its events. */
   readonly #places = new BlockIndex();
   bytes = 0;
   /** The digest of the outcomes of all records up to the segment's end. Undefined while the segment is open. */

@@ -37,7 +37,7 @@ export interface WriterOptions extends Pick<LogStoreOptions, 'engine' | 'fatal' 
 export class Writer {
   readonly #options: WriterOptions;
   #queue: Commit[] = [];
-  /** Changes in records that were sent and not delivered yet, by the name of the record. */
+  /** The commits of the records that have been sent but not delivered yet, by record name. */
   readonly #sent = new Map<string, readonly Commit[]>();
   #running: Promise<void> | undefined;
   #timer: NodeJS.Timeout | undefined;
@@ -88,7 +88,7 @@ export class Writer {
     }
   }
 
-  /** Resolves when everything is settled. */
+  /** Sends the queued commits, and resolves when all pending commits have succeeded or failed. */
   async close(): Promise<void> {
     if (this.#queue.length > 0) this.#run();
     await Promise.allSettled(this.#open().map(({ settled }) => settled));
@@ -96,7 +96,7 @@ export class Writer {
     clearInterval(this.#timer);
   }
 
-  /** Writes nothing more. */
+  /** Stops writing, and rejects all pending commits. */
   stop(): void {
     this.#isClosed = true;
     this.#trouble = 'this node is shutting down';

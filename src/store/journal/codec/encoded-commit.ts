@@ -9,10 +9,10 @@ const PIECE = 1000;
 /** The cost of encoding an event; see {@link Steps}. */
 const ENCODE = 20;
 
-/** Some events as JSON, one after the other. */
+/** Consecutive events of a commit, encoded as JSON and concatenated. */
 interface Piece {
   readonly bytes: Buffer;
-  /** Where each event ends. */
+  /** The offset in `bytes` at which each event ends. */
   readonly ends: readonly number[];
 }
 
@@ -72,7 +72,7 @@ export function* sealCommit(commit: EncodedCommit, before: Omit<Lines, 'bytes'>,
   }
 }
 
-/** Faster than `Buffer.write` for short texts. @returns the offset after it */
+/** Writes ASCII text, faster than `Buffer.write` does for short texts. @returns the offset after the text */
 function writeAscii(bytes: Buffer, at: number, text: string): number {
   for (let i = 0; i < text.length; i++) bytes[at + i] = text.charCodeAt(i);
   return at + text.length;

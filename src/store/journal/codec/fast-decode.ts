@@ -40,7 +40,7 @@ const CLOSING_BRACE = 0x7d;
 const MAX_DIGITS = 15;
 const CRC_DIGITS = 8;
 
-/** A record, and the crc that its line states. */
+/** A decoded record, with the CRC that is written in its line. */
 export interface FastRecord {
   readonly record: JournalRecord;
   readonly crc: number;

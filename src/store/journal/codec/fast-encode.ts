@@ -55,7 +55,7 @@ export class FastEncoder {
   }
 }
 
-/** Whether an event has the required members of the fast form and no other than its optional ones. */
+/** Whether an event can take the fast path: it has all required members, and no others except `hostname` and `requested`. */
 function isAllocationEvent(event: DomainEvent): event is AllocationEvent {
   if (event.type !== 'ip_allocated') return false;
   let required = 0;

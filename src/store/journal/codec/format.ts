@@ -91,12 +91,12 @@ export function encodeRecord(
   return seal(recordHead(seq) + encoder.encode(event) + recordTail(more, g), chain);
 }
 
-/** What precedes the event of a record. */
+/** Returns the text of a record's line before the event. */
 export function recordHead(seq: number): string {
   return `{"seq":${seq},"event":`;
 }
 
-/** What lies between the event of a record and its seal. */
+/** Returns the text of a record's line between the event and the `crc` member. */
 export function recordTail(more: boolean, g: number): string {
   return `${more ? ',"more":true' : ''},"g":${g}`;
 }
@@ -115,7 +115,7 @@ export function unseal(line: Buffer): { value: Record<string, unknown>; body: Bu
   }
 }
 
-/** Whether the body of a line has the crc that the line states, continued from the crc of the line before. */
+/** Whether the CRC written in a line matches the CRC of its body, chained to the CRC of the previous line. */
 export function crcMatches({ body, crc }: { body: Buffer; crc: number }, chain: number): boolean {
   return crc32(body, chain) === crc;
 }
@@ -151,7 +151,7 @@ export function newerVersionError(file: string, version: number): PoolError {
   );
 }
 
-/** Damage that a crash cannot explain. Nothing is changed; repair is a separate command. */
+/** Builds the error for damage that a crash cannot explain. The file stays unchanged, because repair is a separate command. */
 export function corruptError(file: string, offset: number, rule: string, what: string): PoolError {
   return new PoolError(
     'data_corrupt',

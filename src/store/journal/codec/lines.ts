@@ -7,9 +7,9 @@ const CHUNK = 64 * 1024;
 
 /** Consecutive lines of a file. All are complete, except for a last line of the file without a newline. */
 export class Block {
-  /** Where in the file it begins. */
+  /** The byte offset of the block in the file. */
   readonly offset: number;
-  /** With all newlines. The buffer is reused once the next block is requested. */
+  /** The block's bytes, including newlines. The buffer is reused once the next block is requested. */
   readonly bytes: Buffer;
   /** The cached result of `text`, or null if it has not been decoded yet. */
   #text: string | undefined | null = null;
@@ -38,7 +38,7 @@ export class Block {
 /** A line of a file, kept as bytes. Decoding it would hide invalid UTF-8, and text readers accept line endings other than 0x0a. */
 export class Line {
   readonly block: Block;
-  /** Where in the block it begins and ends; its newline is at `end`. */
+  /** The line's start and end offsets in the block. Its newline is at `end`. */
   readonly start: number;
   readonly end: number;
 
@@ -48,7 +48,7 @@ export class Line {
     this.end = end;
   }
 
-  /** Where in the file it begins. */
+  /** The byte offset of the line in the file. */
   get offset(): number {
     return this.block.offset + this.start;
   }
@@ -63,7 +63,7 @@ export class Line {
     return this.end < this.block.bytes.length;
   }
 
-  /** Bytes in the file, the newline included. */
+  /** The line's length in bytes, including its newline. */
   get size(): number {
     return this.end - this.start + (this.terminated ? 1 : 0);
   }

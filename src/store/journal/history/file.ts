@@ -67,8 +67,8 @@ export async function* recordsBackwards(
 }
 
 /**
- * Where the first record begins whose number is at least `seq`, by binary search; `end` when there is none. The result may
- * be up to `chunk` bytes too large.
+ * Finds by binary search the byte offset of the first record whose number is at least `seq`, or returns `end` if there is none. The result
+ * may be up to `chunk` bytes too large.
  */
 export async function offsetOf(handle: FileHandle, seq: number, end: number, chunk: number): Promise<number> {
   let low = 0;

@@ -90,7 +90,7 @@ export class JournalHistory implements History {
     for (const [index, base] of bases.entries()) {
       if (index < first) continue;
       if (base > seq) {
-        // The previous file may also have ended early, at damage. That is never skipped.
+        // The gap may instead come from damage that ended the previous file early. A gap caused by damage is never skipped.
         const previous = await this.#indexes.of(bases[index - 1] ?? 0);
         if (gaps === 'refuse' || (previous?.last_seq ?? seq) > seq) throw positionGoneError();
         seq = base;

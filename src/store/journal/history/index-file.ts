@@ -51,7 +51,7 @@ export interface SegmentIndex extends CountedIndex {
   readonly bytes: number;
 }
 
-/** What the first line of an index says. */
+/** The fields of an index that can be read from its first line alone. `use` and `places` may continue on later lines. */
 export type IndexHead = Omit<SegmentIndex, 'use' | 'places'>;
 
 interface StoredLine {
@@ -126,14 +126,14 @@ function take<T>(items: Iterator<T>): T[] {
   return taken;
 }
 
-/** Makes the index of a segment from its file, durably. @throws when the signal is aborted; it leaves no file then */
+/** Builds a segment's index and writes it durably. @throws if the signal is aborted, in which case no file is left behind */
 export async function makeIndex(dir: string, segment: Numbered, signal: AbortSignal): Promise<SegmentIndex> {
   const index = await indexOf(segment, signal);
   await writeIndex(dir, index);
   return index;
 }
 
-/** Writes an index durably. Its segment may still have the name of a journal. */
+/** Writes an index durably. The file that it describes may not have been renamed from journal to segment yet. */
 export async function writeIndex(dir: string, index: SegmentIndex): Promise<void> {
   const { filter, use: _, places: __, ...facts } = index;
   let head: StoredHead | undefined = { v: VERSION, ...facts, parts: true, bloom: await filter.text() };

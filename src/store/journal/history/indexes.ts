@@ -58,7 +58,7 @@ export class Indexes {
     const isForFew = (query.network ?? query.within) !== undefined;
     let known = isForFew ? this.#known.get(base) : undefined;
     if (!known && base !== newest) {
-      const isUnknown = !places.has(base); // an earlier process began it
+      const isUnknown = !places.has(base); // an earlier process began this journal
       const whole = isForFew
         ? ((await this.of(base)) ?? (isUnknown ? await this.make(base).catch(() => undefined) : undefined))
         : undefined;

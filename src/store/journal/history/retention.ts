@@ -57,7 +57,7 @@ export class HistoryRetention {
     return this.#next(() => this.#index());
   }
 
-  /** Aborts an index that is being made: the next start makes it. */
+  /** Aborts the building of an index. The next start builds it again. */
   async abort(): Promise<void> {
     this.#abort.abort();
     await this.#running;
@@ -101,8 +101,8 @@ export class HistoryRetention {
 }
 
 /**
- * Renames journals that neither the newest generation nor the one before it needs, and deletes their snapshots. The journals
- * come first, durably: a journal without its snapshot would count as damage.
+ * Turns the journals before the two newest generations into history segments, and deletes their snapshots. The renames are made
+ * durable first, because a journal without its snapshot would count as damage.
  */
 async function archiveOldGenerations(dir: string): Promise<void> {
   const { journals, snapshots } = await listFolder(dir);

@@ -18,7 +18,7 @@ export class HistoryWriter {
   #seq: number;
   #chain: number;
 
-  /** @param before the record before the first one, as far as it is known @param created RFC 3339 */
+  /** @param before the number and CRC of the record before the first, if known @param created the creation time, in RFC 3339 format */
   constructor(dir: string, before: { readonly seq: number; readonly chain: number }, created: string) {
     this.#dir = dir;
     this.#seq = before.seq;

@@ -5,7 +5,7 @@ import { type Header, missingRecords, unseal } from '../codec/format.ts';
 import { linesOf } from '../codec/lines.ts';
 import { scanJournal } from '../scan.ts';
 
-/** Notes where and why a segment of the history is not as it was written. */
+/** Reports the place and the kind of damage in a history segment. */
 type Note = (file: string, offset: number, rule: string, what: string) => void;
 
 /**
@@ -16,7 +16,7 @@ export async function verifyHistory({ segments, journals }: Contents, note: Note
   let records = 0;
   let before: { seq: number; crc: number } | undefined;
   const continues = (file: string, { base, prev }: Header) => {
-    // A repair that accepts a loss skips numbers, and continues the chain.
+    // Only the CRC chain must match: a repair that accepts a loss skips record numbers, but continues the chain.
     if (!before || prev === hex32(before.crc)) return;
     if (base > before.seq) note(file, 0, 'history', missingRecords(before.seq + 1, base, ' of the history'));
     else note(file, 0, 'history', 'it does not continue the history before it');
@@ -48,7 +48,7 @@ export async function verifyHistory({ segments, journals }: Contents, note: Note
   return records;
 }
 
-/** The header of a journal as far as it can be read; it is verified elsewhere. */
+/** Reads a journal's header without checking it, because it is verified elsewhere. Returns undefined if it cannot be parsed. */
 export async function headerOf({ path }: Numbered): Promise<Header | undefined> {
   for await (const { bytes } of linesOf(path)) return unseal(bytes)?.value as unknown as Header | undefined;
   return undefined;
