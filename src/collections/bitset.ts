@@ -141,8 +141,8 @@ export class Bitset {
   }
 
   /**
-   * The first offset from `from` on that begins a run of `count` members (1 or more); undefined when there is none. It examines
-   * all runs of a word at once, so a fragmented set costs a step per word, not per run.
+   * Returns the first offset at or after `from` that begins a run of `count` members (1 or more), or undefined if there is none. It
+   * examines all runs in a word at once, so a fragmented set costs one step per word instead of one per run.
    */
   nextRun(from: number, count: number): number | undefined {
     let at = this.next(from);
@@ -165,7 +165,7 @@ export class Bitset {
     const index = from >>> 5;
     let low = this.#word(0, index) & (-1 << (from & 31));
     let high = this.#word(0, index + 1);
-    // The bits that remain in `low` begin runs of `length` members in the two words.
+    // Loop invariant: each bit still set in `low` is the start of a run of `length` members, which may continue into `high`.
     for (let length = 1; length < count && low !== 0;) {
       const more = Math.min(length, count - length);
       low &= (low >>> more) | (high << (32 - more));

@@ -2,10 +2,10 @@ import type { BytePattern } from './byte-pattern.ts';
 import { GramFilter } from './gram-filter.ts';
 
 const UNIT = 8;
-/** A block has 64 KiB, so that growing never delays a request. */
+/** A block has 2^13 units, or 64 KiB, which is so small that allocating another block never delays a request. */
 const BLOCK_BITS = 13;
 const BLOCK_UNITS = 1 << BLOCK_BITS;
-/** Up to this many units, slots have the exact size; above, there are eight sizes between two powers of two. */
+/** A slot of up to this many units has exactly the size needed. Larger slots are rounded up to one of eight sizes per power of two. */
 const EXACT = 16;
 /** A search yields after skipping this many blocks, which takes about as long as reading one block. */
 const SKIPPED = 256;
@@ -53,7 +53,7 @@ export class SlabAllocator {
     return this.#block(slot).bytes;
   }
 
-  /** The first eight bytes of a slot, as a number. */
+  /** Reads the first eight bytes of a slot as a double. */
   doubleOf(slot: number): number {
     return this.#block(slot).doubles[slot % BLOCK_UNITS] ?? 0;
   }

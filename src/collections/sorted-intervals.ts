@@ -1,6 +1,9 @@
 import type { Bounds, Intervals } from './intervals.ts';
 
-/** An insertion moves half a chunk on average: 2 KB. One million values need 2,000 to 4,000 chunks. */
+/**
+ * The maximum number of values in a chunk. An insertion moves half a chunk on average, or 2 KB, and one million values need 2,000 to 4,000
+ * chunks.
+ */
 const CHUNK_SIZE = 512;
 const HALF = CHUNK_SIZE / 2;
 /** A chunk with fewer values is merged with a neighbor, if the result has room to grow. */

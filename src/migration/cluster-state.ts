@@ -202,7 +202,7 @@ export class ClusterState implements ClusterSource {
         ...change,
         when: [...(change.when ?? []), [FIRST.snapshot, undefined]],
       });
-      // An earlier attempt of unknown outcome may have done it.
+      // A refusal is fine if this migration's word is there: an earlier attempt with an unknown outcome may have made the change.
       if (isDone || found[0]?.value.toString() === this.#word) return;
       throw this.#occupied();
     };

@@ -79,7 +79,7 @@ export class LegacyEtcd implements ClusterSource {
   }
 }
 
-/** The nodes whose document below a name was put after a position. */
+/** Returns the IDs of the nodes whose document under `prefix` was written after the position `since`. */
 async function namesIn(view: View, prefix: string, since: number): Promise<string[]> {
   return (await view.list(prefix)).filter(({ position }) => position > since).map(({ name }) => textIn(prefix, name));
 }

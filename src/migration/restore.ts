@@ -21,7 +21,7 @@ export interface LoadedBackup extends BackupFacts {
 }
 
 const REMEDY = 'Select a new folder, or use --replace, which moves the existing files to a subfolder';
-/** Events of the history that are written at once. */
+/** The number of history events to collect before writing them as one batch. */
 const BATCH = 5000;
 
 /**

@@ -45,7 +45,7 @@ function rangesOf(uses: readonly SpecialUse[]): readonly (Cidr | undefined)[] {
   return uses.map(({ cidr }) => parseCidr(cidr));
 }
 
-/** The range with a special use that a network overlaps; undefined for an ordinary network. */
+/** Returns the special-purpose range that a network overlaps, or undefined for an ordinary network. */
 export function findSpecialUse(network: Cidr): SpecialUse | undefined {
   return USES[RANGES.findIndex((range) => range !== undefined && overlaps(range, network))];
 }
