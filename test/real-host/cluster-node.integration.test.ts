@@ -1,11 +1,11 @@
-// The life of a cluster that setup makes, from a single server to two nodes. Both hosts have real systemd, the package, and Debian's etcd.
+// The life of a cluster that setup makes, from a single server to two nodes and back. Both hosts have real systemd, the package, and Debian's etcd.
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { sharedPackage } from '../package/shared.ts';
 import { cached } from '../support/programs/cache.ts';
 import { missingProgram } from '../support/programs/tools.ts';
 import { missingRealHost, RealHost } from './host.ts';
-import { complaints, define, failure, lease } from './libvirt.ts';
+import { complaints, define, failure, lease, unitsInUse } from './libvirt.ts';
 
 const FILES = 'grep -sh ^ /etc/default/ippool /etc/ippool/*.json || true; ls /etc/ippool /var/lib/ippool/';
 const READY = 'curl --fail --cacert /etc/ippool/server-ca.pem https://127.0.0.1:8080/readyz';
@@ -89,6 +89,15 @@ describe('a node of a cluster, set up by ippool setup server', { skip }, () => {
     );
   });
 
+  it('lets only members into etcd, and adds a new address to the certificate without a restart', async () => {
+    const members = 'curl --http1.1 --fail --cacert /etc/ippool/server-ca.pem';
+    await failure(hv1, `${members} https://10.1.0.11:7380/members`);
+    await failure(hv1, `${members} https://127.0.0.1:8380/version`);
+    await hv1.run('ip address add 10.9.0.1/32 dev br0');
+    await hv1.until(`${members} --cert /var/lib/ippool/member.pem https://10.9.0.1:7380/members`);
+    await hv1.run('ip address delete 10.9.0.1/32 dev br0');
+  });
+
   it('is ready when systemctl has restarted it, as long as it needs no other node', async () => {
     await hv1.run(`systemctl restart ippool; ${READY}`);
   });
@@ -111,5 +120,27 @@ describe('a node of a cluster, set up by ippool setup server', { skip }, () => {
     hv1.connect(hv2);
     for (const host of [hv1, hv2]) await host.run('ip link set lan0 master br0 up');
     for (const host of [hv1, hv2]) await host.until(READY);
+  });
+
+  it('leaves its cluster, and hands its agent and its login to the other node', async () => {
+    await hv1.until('ippool cluster status | grep "hv2: https"');
+    await hv1.run('ippool setup server --undo');
+    assert.doesNotMatch(await hv1.run('ippool cluster status'), /Node hv1/);
+    assert.doesNotMatch(await hv1.run(FILES), /IPAM_|IPPOOL_|127\.0\.0\.1|cluster\.json|^(?:etcd|tls|member\.pem)$/m);
+    assert.doesNotMatch(await unitsInUse(hv1), /ippool\.service|ippool-backup/);
+    await define(hv1, 3, 'bridge', 'br0');
+    await hv1.run('virsh start --paused vm3');
+    assert.match(flat(await failure(hv1, 'ippool setup server')), /second service/);
+  });
+
+  it('becomes a single server with its data if it is the last node', async () => {
+    const history = await allocations(hv2);
+    await hv2.run('ippool setup server --undo');
+    assert.equal(await allocations(hv2), history);
+    assert.doesNotMatch(await hv2.run(FILES), /IPAM_|cluster\.json|^(?:etcd|member\.pem)$/m);
+    await define(hv1, 4, 'bridge', 'br0');
+    await hv1.run('virsh start --paused vm4');
+    assert.match(await hv2.run('systemctl start ippool-backup; ippool setup server'), /^Nothing to do/);
+    assert.doesNotMatch(await complaints(hv2), /another user|etcd/);
   });
 });
