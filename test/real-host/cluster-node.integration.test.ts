@@ -10,6 +10,9 @@ import { complaints, define, failure, lease, unitsInUse } from './libvirt.ts';
 const FILES = 'grep -sh ^ /etc/default/ippool /etc/ippool/*.json || true; ls /etc/ippool /var/lib/ippool/';
 const READY = 'curl --fail --cacert /etc/ippool/server-ca.pem https://127.0.0.1:8080/readyz';
 const ALLOCATE = 'ippool allocate --network 10.1.0.0/24 --vm';
+const HIDE_ETCD = `mkdir /run/systemd/system/ippool.service.d
+  printf '[Service]\\nInaccessiblePaths=/usr/bin/etcd\\n' > /run/systemd/system/ippool.service.d/fault.conf; systemctl daemon-reload`;
+const SHOW_ETCD = 'rm -r /run/systemd/system/ippool.service.d; systemctl daemon-reload';
 
 /** Joins the wrapped lines of a command's output. */
 const flat = (text: string) => text.replaceAll(/\s+/g, ' ');
@@ -57,10 +60,9 @@ describe('a node of a cluster, set up by ippool setup server', { skip }, () => {
   });
 
   it('stays a single server if the node does not start', async () => {
-    await hv1.run(`mkdir /run/systemd/system/ippool.service.d
-      printf '[Service]\\nInaccessiblePaths=/usr/bin/etcd\\n' > /run/systemd/system/ippool.service.d/fault.conf; systemctl daemon-reload`);
+    await hv1.run(HIDE_ETCD);
     assert.match(flat(await failure(hv1, 'ippool setup server --cluster')), /etcd cannot be run.*repeat the command/);
-    await hv1.run(`${ALLOCATE} meanwhile; rm -r /run/systemd/system/ippool.service.d; systemctl daemon-reload`);
+    await hv1.run(`${ALLOCATE} meanwhile; ${SHOW_ETCD}`);
   });
 
   it('keeps the data, the history, and the tokens, and hosts see no restore', async () => {
@@ -102,9 +104,15 @@ describe('a node of a cluster, set up by ippool setup server', { skip }, () => {
     await hv1.run(`systemctl restart ippool; ${READY}`);
   });
 
+  it("keeps no copy of the CA's key after a failed join, which can be repeated", async () => {
+    const join = `ippool setup server --join ${await hv1.run('ippool cluster invite hv2 --quiet')}`.trim();
+    await hv2.run(`cp /srv/etcd/usr/bin/etcd /usr/bin; ${HIDE_ETCD}`);
+    assert.match(flat(await failure(hv2, join)), /etcd cannot be run.*same nodes as before/);
+    assert.equal(await hv2.run('ls -A /var/lib/ippool/'), '');
+    await hv2.run(`${SHOW_ETCD}; ${join}`);
+  });
+
   it('is ready again when the upgrade of its package ends', async () => {
-    const secret = await hv1.run('ippool cluster invite hv2 --quiet');
-    await hv2.run(`cp /srv/etcd/usr/bin/etcd /usr/bin; ippool setup server --join ${secret}`);
     const output = await hv2.run(`dpkg --no-triggers --install /srv/ippool.deb; ${READY}`);
     assert.match(output, /Wait until this node is ready[^]*one at a time/);
     assert.match(flat(await failure(hv2, 'dpkg --remove ippool')), /is a node.*setup server --undo/);
