@@ -39,7 +39,7 @@ const ADDED: Readonly<Partial<Record<OperationId, (value: never, now: number, tt
   'GET /api/v1/allocations/{id}': ofAllocation,
 };
 
-/** Adds names to a response, or to each object of a list. */
+/** Adds DotMac's field names to a response, or to each object of a list. */
 export type AddNames = (value: object) => object;
 
 export interface RequestedNames {

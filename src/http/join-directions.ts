@@ -59,7 +59,7 @@ export function bestUrls(urls: readonly string[], networks: readonly { readonly 
   return [...new Set([...near, ...urls])].slice(0, MAX_URLS);
 }
 
-/** Returns the URLs that lead to this node and not to a proxy. Those on the host of its member's address come first. */
+/** Returns the URLs that lead directly to this node and not to a proxy. URLs with the same host as `memberAddress` come first. */
 export function directUrls({ socket }: Context, { tls }: Directions, memberAddress: string): string[] {
   const urls = coveredUrls(tls, String(socket.localPort));
   const near = urls.filter((url) => memberAddress.startsWith(`${new URL(url).hostname}:`));
@@ -101,7 +101,7 @@ function clusterUrls(members: readonly LiveNode[]): string[][] {
   return [...new Map(nodes.map((urls) => [urls.join(), urls])).values()];
 }
 
-/** The service cannot know which of its names the new host can reach, so the host tries them all. */
+/** Returns this node's candidate URLs. The service cannot know which of its names the new host can reach, so the host tries them all. */
 function ownUrls({ host, socket }: Context, { advertiseUrl, tls }: Directions): string[] {
   if (advertiseUrl !== undefined) return distinct([advertiseUrl]);
   if (!tls) return [];

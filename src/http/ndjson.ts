@@ -44,7 +44,8 @@ export async function respondStream<T>(
     return;
   }
   const body = Readable.from(prepend(first.value, chunks));
-  // The body is closed without being read after HEAD, and if the client has disconnected.
+  // Stop the generator when the stream closes. The stream is closed without being read after a HEAD request, and if the client has
+  // disconnected.
   body.once('close', () => void chunks.return('').catch(() => undefined));
   ctx.body = body;
 }

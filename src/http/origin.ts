@@ -5,7 +5,7 @@ import { PoolError } from '../errors.ts';
 const SAFE: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS']);
 /** Docker's and Podman's names for a container's host. Nobody can register a name below .internal. */
 const CONTAINER_HOSTS = ['host.docker.internal', 'host.containers.internal'] as const;
-/** The paths of probes. */
+/** Matches the paths of the health checks. */
 export const PROBE = /^\/(?:livez|readyz|healthz|api\/v1\/health)(?:\?|$)/;
 
 /**

@@ -3,7 +3,7 @@ import type { Identify } from './access.ts';
 
 /** An agent that is refused tries again within seconds. Its name is listed for this long afterwards; milliseconds. */
 const FORGET_MS = 90_000;
-/** Anybody can make up such names, so only the latest are kept. */
+/** The maximum number of names in the list. Anybody can send a made-up name, so only the latest names are kept. */
 const MAX_NAMES = 20;
 
 /**
@@ -24,7 +24,7 @@ export class RefusedAgents {
     return [...this.#refusedAt].flatMap(([name, at]) => (this.#now() - at < FORGET_MS ? name : [])).sort();
   }
 
-  /** Wraps `identify`, so that it notes the outcome for the reports of agents. */
+  /** Wraps `identify`, so that a host's name is recorded when its agent's report fails authentication, and forgotten when it passes. */
   watching(identify: Identify): Identify {
     return (request, requestId, operation) => {
       const name = operation === 'PUT /api/v1/hosts/{host}' ? hostIn(request.url) : undefined;

@@ -7,7 +7,10 @@ const REPORT = /^\/api\/v1\/hosts\/[^/]+$/;
 const FEED_OR_DETAILS = /^\/api\/v1\/hosts\/[^/]+\/(?:feed|sightings|guests)$/;
 /** Maximum number of waiting requests. Further requests skip the pacing, and are subject only to the general load limits. */
 export const MAX_WAITING = 4096;
-/** On a busy node, slices are rare, so each admits one more request for every 10 ms since the last, and at most 32. */
+/**
+ * A time slice admits one extra request for every 10 ms since the previous slice, because slices are rare on a busy node. It admits at most
+ * 32 requests.
+ */
 const [ADMIT_EVERY_MS, MAX_PER_SLICE] = [10, 32] as const;
 /** How long newly arriving requests may postpone the next time slice of long-running work, in milliseconds. */
 const MAX_DEFERRAL_MS = 50;
@@ -40,7 +43,8 @@ export function paceAgents(handler: Handler, now = (): number => performance.now
     if (!isPaced || waiting.size >= MAX_WAITING) return handler(request, response);
     const admitted = new Promise<void>((resolve) => waiting.set(response, resolve));
     if (waiting.size === 1) void admitAll();
-    // Node accepts one connection in each turn of the event loop, so turns must be short while more may be waiting.
+    // Postpone long-running work, because Node accepts only one connection in each turn of the event loop, and more connections may be
+    // waiting.
     if (now() - lastSliceAt < MAX_DEFERRAL_MS) deferSlices();
     return admitted.then(() => (response.destroyed ? undefined : handler(request, response)));
   };

@@ -29,7 +29,7 @@ export const ENDLESS = 'endless';
 export const BODY_UNIT = 64 * 1024;
 const MAX_UNITS = 128;
 
-/** The ranks of requests: a higher one is served first, and shed last. */
+/** The priorities of requests. A request with a higher rank is served first, and is shed last. */
 const [OTHER, ALLOCATE, RELEASE] = [0, 1, 2] as const;
 type Rank = typeof OTHER | typeof ALLOCATE | typeof RELEASE;
 /** Matches the path of a VM, in the API for users or for agents. */

@@ -19,7 +19,7 @@ const AGENT_PATH = /^\/api\/v1\/hosts\/[^/]+(?:$|\/(?:feed|forced-starts|guests|
 export class WaitingRoom {
   readonly #handler: Handler;
   readonly #probes: ReadonlySet<string>;
-  /** The function that passes each request on, in the order of arrival. */
+  /** The waiting requests in their order of arrival, each as the function that passes it on to the handler. */
   readonly #waiting = new Set<() => void>();
   #slots = 0;
   #state: 'holding' | 'releasing' | 'open' = 'holding';
@@ -41,7 +41,8 @@ export class WaitingRoom {
     this.#state = 'releasing';
     // Loading blocks the event loop, so Node may not yet have noticed that a client has disconnected.
     await nextTurn();
-    // One request in each turn: routes differ in the number of steps before their decision, and could overtake each other.
+    // Pass on one request in each turn of the event loop. Routes differ in the number of steps before their decision, so requests that
+    // started together could overtake each other.
     for (const pass of [...this.#waiting]) {
       await nextTurn();
       if (this.#waiting.has(pass)) pass();

@@ -96,7 +96,7 @@ export function bulkRequestOf(item: BulkItem, key: string | undefined): Allocati
 
 /** Converts a row of an import. The network may be omitted if the row has an address. */
 export function importRowOf(item: AllocationRowBody): AllocationRow {
-  // The id comes last: it belongs to the installation that the row was exported from.
+  // `network_id` has the lowest precedence, because that ID belongs to the installation that the row was exported from.
   const network = (item.network ?? item.cidr) || item.network_id || undefined;
   if (network === undefined && !item.ip && !item.ip_address) {
     throw new PoolError('invalid_request', 'ip is missing: specify an address, or a network to allocate from', {
@@ -158,8 +158,8 @@ function requestOf(
     ttl: ttlOf(item),
     expires_at: expires_at ? timeField('expires_at', expires_at) : undefined,
     ...block,
-    // A body with `migrating_to` is a response from during a live migration that was sent back. Treating its `host` as a report would end
-    // the migration.
+    // A body with `migrating_to` is an earlier response, read during a live migration, that the client has sent back. Treating its `host`
+    // as the hypervisor's report would end the migration.
     report: item.migrating_to ? undefined : hostReportOf(item),
   };
 }
@@ -217,7 +217,7 @@ interface Durations {
 /** The duration of a lease in seconds. go-ipam sends 0 for an absent value. */
 export function ttlOf({ ttl: ownTtl, ttl_hours, lease_time }: Durations): number | undefined {
   const ttl = ownTtl ?? lease_time;
-  // 1.1 * 3600 is 3960.0000000000005 in binary.
+  // Round before `Math.ceil`, because in floating point, 1.1 * 3600 is 3960.0000000000005.
   const fromHours = ttl_hours ? Math.ceil(Number((ttl_hours * 3600).toFixed(6))) : undefined;
   const seconds = ttl === 0 ? undefined : (ttl ?? undefined);
   if (seconds !== undefined && fromHours !== undefined && seconds !== fromHours) {

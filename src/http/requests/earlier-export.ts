@@ -8,7 +8,10 @@ type Row = Readonly<Record<string, unknown>>;
 
 const fieldsOf = (row: unknown): Row => (typeof row === 'object' && row !== null ? (row as Row) : {});
 
-/** Lets an exported network have any CIDR, such as 127.0.0.0/8. Only an export spells out these fields in every row. */
+/**
+ * Sets `special` on a network from an export, so that it may have a special-use CIDR such as 127.0.0.0/8. An export is recognized by the
+ * fields below, which only an export includes in every row.
+ */
 export function acceptExported(network: unknown): unknown {
   const { strategy, cooldown_policy, id } = fieldsOf(network);
   return strategy !== undefined && (cooldown_policy ?? id) !== undefined

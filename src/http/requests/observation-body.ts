@@ -11,7 +11,7 @@ type Member = keyof ResourceBody;
 /** The cost of checking a resource; see {@link Steps}. */
 const RESOURCE = 10;
 const OF_ALL: readonly Member[] = ['kind', 'id', 'name', 'tags'];
-/** The members that each kind must have, and those that it may have. */
+/** The required and the optional fields of each kind of resource. */
 const MEMBERS: Readonly<Record<ResourceKind, readonly [required: readonly Member[], optional: readonly Member[]]>> = {
   network: [['cidrs'], ['is_default', 'is_pool']],
   subnet: [

@@ -18,7 +18,8 @@ export function smallBodyReader(): (ctx: Context) => Promise<Body> {
   return async (ctx) => {
     const { req, request } = ctx;
     if (req.destroyed) throw aborted();
-    // The parser replaces invalid bytes with U+FFFD, which is also a valid character, so only the bytes can tell.
+    // Keep the raw bytes to check that they are UTF-8. The parser replaces invalid bytes with U+FFFD, which is also a valid character, so
+    // its text does not reveal them.
     const chunks: Buffer[] = [];
     req.on('data', (chunk: Buffer) => chunks.push(chunk));
     try {

@@ -60,7 +60,7 @@ export function allocationHandlers(
 ): Handlers<typeof ALLOCATION_OPERATIONS> {
   const { allocations, dryAllocations, bulk, listing, history, networkPicker, waitQueue, strangers } = services;
   const view = new Views(services.sightings);
-  /** A view without `last_seen`, for join secrets, because a sighting reveals the MAC of the address's owner. */
+  /** The view for callers with a join secret. It omits `last_seen`, because a sighting reveals the MAC of the address's owner. */
   const viewForJoining = new Views();
   const allocationsFor = ({ dry_run }: { readonly dry_run?: boolean | undefined }) =>
     dry_run ? dryAllocations : allocations;

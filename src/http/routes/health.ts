@@ -27,7 +27,10 @@ export function healthHandlers(
   version: string,
   identify: Identify,
 ): Handlers<HealthEndpoints> {
-  /** Only unlimited callers may see the ignored names, which come from the requests of all tenants, and the addresses of replaced services. */
+  /**
+   * Whether the caller is unlimited. Only such a caller may see the ignored field names, which come from the requests of all tenants, and
+   * the addresses of replaced services.
+   */
   const seesEverything = async (ctx: Context) => {
     try {
       return !isLimited(await identify(ctx.req, ctx.state.requestId as string, 'GET /api/v1/health'));

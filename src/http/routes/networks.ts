@@ -57,7 +57,10 @@ export function networkHandlers(
     const body = realizedViews(view, realizations, scopeOf(ctx), realized)(realized.result);
     respondTagged(ctx, realized.isDryRun ? 200 : status, body);
   };
-  /** The `vrf` in the body of a change must be the current one, so it can also settle an ambiguous name. */
+  /**
+   * Finds the network that a request changes. If its name exists in several VRFs, the body's `vrf` selects one, because that field must be
+   * the network's current VRF.
+   */
   const resolveChanged = async (ctx: Context, text: string, inQuery?: string, inBody?: string) => {
     try {
       return await containers.resolve(scopeOf(ctx), text, inQuery);
@@ -75,7 +78,7 @@ export function networkHandlers(
       if ((!tree || query.deleted) && (sort ?? collapsed) !== undefined) {
         throw invalid(sort === undefined ? 'collapsed' : 'sort', 'it works only with tree=true, and without deleted');
       }
-      // Both reveal how full networks are, which not every caller may know.
+      // `has_room` and sorting by usage reveal how full networks are, which not every caller may know.
       if (!stats && (has_room || /_(?:ips|percent)$/.test(sort ?? ''))) {
         throw invalid(has_room ? 'has_room' : 'sort', 'it depends on address counts, so add stats=true');
       }
@@ -97,7 +100,7 @@ export function networkHandlers(
         count && block.kind === 'network' ? { stats: viewStats(count(block)) } : undefined;
       const after = () => parseCursor(cursor, (text) => (parseTreePosition(text) ? text : undefined));
       if (!tree && (limit ?? cursor) !== undefined) {
-        // Pages are in the order of addresses, in which a position stays valid when networks come and go.
+        // Pages are ordered by address, so that a cursor stays valid when networks are added or removed.
         const listed = only(
           containers.tree(scope, { vrf, after: after() }),
           ({ block }) => block.kind === 'network' && isWanted(block),

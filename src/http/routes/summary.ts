@@ -59,7 +59,7 @@ export function summaryHandlers(
 ): Handlers<typeof SUMMARY_OPERATIONS> {
   const { summaries, forecasts, reservations, search, drifts, reviews } = services;
   const view = new Views();
-  // The summary says what is wrong with the store, so it must not fail together with the cluster.
+  // Ignore a failure to read the cluster's status. The summary reports problems of the store, so it must work while the cluster is failing.
   const clusterFor = (scope: Scope) =>
     cluster?.status(scope).then(
       (state) => ({ cluster: viewCluster(state) }),

@@ -3,7 +3,10 @@ import type { Socket } from 'node:net';
 
 type Handler = (request: IncomingMessage, response: ServerResponse) => unknown;
 
-/** Requests that may wait on one connection. Node keeps reading them as long as no response is buffered. */
+/**
+ * The maximum number of pipelined requests on one connection. The limit is needed because Node keeps reading requests as long as no
+ * response is buffered.
+ */
 export const MAX_PIPELINED = 256;
 
 /**

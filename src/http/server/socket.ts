@@ -5,7 +5,7 @@ import { dirname } from 'node:path';
 import { PoolError } from '../../errors.ts';
 import { flock } from '../../host/flock.ts';
 
-/** Leaves mode 0660: read and write for user and group. */
+/** This umask gives the socket the mode 0660: read and write for its user and group. */
 const UMASK = 0o117;
 
 /** How long other processes may take to bind their sockets in the same folder. */

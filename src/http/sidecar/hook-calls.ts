@@ -22,7 +22,7 @@ export interface HookServices {
 export interface Reply {
   readonly status: number;
   readonly body: object;
-  /** Why valid fields of the request had no effect. */
+  /** Warnings that explain why valid fields of the request had no effect. */
   readonly warnings?: readonly string[] | undefined;
 }
 

@@ -71,7 +71,7 @@ export function ipHandlers(services: Services): Handlers<typeof IP_OPERATIONS> {
     'GET /api/v1/ip/stats': async (ctx, { query }) => {
       const stats = await networks.stats(scopeOf(ctx), query.network ?? DEFAULT_NETWORK_ID, query.vrf);
       const { network, allocated } = stats;
-      // What is free in the other pools is of no use to a hook.
+      // Count only the free addresses of the default pool, if there is one, because the other pools are of no use to a hook.
       const { available, cooling } = stats.pools.find(({ isDefault }) => isDefault) ?? stats;
       const total = allocated + available + cooling;
       respondJson(ctx, 200, {

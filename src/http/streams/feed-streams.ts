@@ -35,7 +35,7 @@ export class FeedStreams {
         fail: (error) => stream.destroy(error as Error),
       },
     );
-    // A shutdown ends only the feeds that are open when it begins, and would wait for this one.
+    // Close the feed at once during a shutdown. The shutdown ends only the feeds that were open when it began, and would wait for this one.
     if (this.#health.phase === 'draining') closed.abort();
     ctx.type = LINES_TYPE;
     ctx.set('X-Accel-Buffering', 'no'); // nginx would collect 8 KiB first

@@ -14,7 +14,7 @@ export class BulkBody {
   readonly #view: Views;
   readonly #requestId: string;
   readonly #results: Buffer[] = [];
-  /** The first request that each full network refused. */
+  /** For each network that has run out of addresses, the error of the first request that it refused. */
   readonly #exhausted = new Map<unknown, PoolError>();
   #created = 0;
   #existing = 0;

@@ -141,7 +141,7 @@ function hasId(event: { readonly type: string }): boolean {
   return event.type === 'ip_allocated' || event.type === 'ip_adopted' || event.type === 'ip_released';
 }
 
-/** The old values of what an update changes, under the names that the new values have in `data`. */
+/** Returns the previous values of the fields that an update changes, under the same names as the new values in `data`. */
 function viewBefore({ before = {}, meta = {} }: IpUpdated): object {
   const old: Record<string, unknown> = {};
   for (const name of ALLOCATION) {

@@ -62,7 +62,10 @@ export class VmViews {
   }
 }
 
-/** The description of a floating address is about a service, not about the VM. */
+/**
+ * Returns the first description among a VM's addresses. Floating addresses are skipped, because their description is about a service and
+ * not about the VM.
+ */
 function descriptionOf(nics: Vm['nics']): Pick<VmResponse, 'description'> {
   for (const { allocation } of nics.flatMap(({ addresses }) => addresses)) {
     const { description, floating } = allocation.attributes;
