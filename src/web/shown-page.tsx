@@ -5,7 +5,10 @@ import type { PageProps } from './page.ts';
 import type { Route } from './route.ts';
 
 const loadOthers = () => import('./other-pages.tsx');
-/** The first script contains only the pages that people keep open, because the others would delay them on a slow machine. */
+/**
+ * Whether a page is in the script that loads first. That script contains only the pages that people keep open, because the other pages
+ * would delay them on a slow machine.
+ */
 const isInFirstScript = ({ page, id }: Route) => page === '' || (page === 'networks' && id !== undefined);
 const keyOf = ({ page, id = '' }: Route) => `${page}/${id}`;
 

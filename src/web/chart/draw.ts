@@ -18,7 +18,7 @@ export type Colors = Readonly<Record<'accent' | 'band' | 'quiet' | 'line' | 'bad
 const SHORT = { notation: 'compact', maximumFractionDigits: 1 } as const;
 /** In seconds. */
 const DAY = 86_400;
-/** The distances between two ticks that an axis can choose from. Counts have no fractions, and daily values no hours. */
+/** The intervals between ticks that an axis may use. They are whole numbers for counts, and whole days for daily values. */
 const COUNT_STEPS: readonly number[] = Array.from({ length: 20 }, (_, power) =>
   [1, 2, 5].map((digit) => digit * 10 ** power),
 ).flat();

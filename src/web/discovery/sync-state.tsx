@@ -9,7 +9,7 @@ const LOOKS = {
   cancelled: '',
 } as const satisfies Record<Sync['status'], string>;
 
-/** What a sync has changed, in words. */
+/** Describes the changes of a sync, such as `2 new, 1 stale`. */
 export function changesOf({ counts: { created, updated, stale, reclaimed } }: Sync): string {
   const parts = Object.entries({ new: created, changed: updated, stale, reclaimed }).filter(([, count]) => count > 0);
   return parts.map(([name, count]) => `${amount(count)} ${name}`).join(', ') || 'no changes';

@@ -16,7 +16,10 @@ interface Side {
   readonly facts: Readonly<Partial<Record<Fact, string | null | undefined>>>;
 }
 
-/** The facts that each kind of drift highlights. Others may differ by design; for example, the plan allows fewer characters in names. */
+/**
+ * The rows that are highlighted for each kind of drift. Other rows may differ by design; for example, ippool allows fewer characters in
+ * names.
+ */
 const ABOUT: Readonly<Partial<Record<Drift['kind'], readonly Fact[]>>> = {
   overlap: ['Addresses'],
   cidr_mismatch: ['Addresses'],
@@ -66,7 +69,7 @@ function observedSide(observed: Drift['observed']): Side {
   };
 }
 
-/** The plan next to what is observed; or two observed resources that overlap. */
+/** A table that compares ippool's plan with the observed resource, or two observed resources that overlap. */
 function Sides({ drift }: { readonly drift: Drift }) {
   const { kind, observed, overlaps } = drift;
   const sides = overlaps

@@ -50,7 +50,7 @@ function actionsFor({ remedies, action, proposal, ignored }: Drift): Action[] {
   return [...remedies, ...(action !== null && proposal === null ? [action] : []), ignored ? 'unignore' : 'ignore'];
 }
 
-/** How the real network differs from the plan, the most severe first, and what one can do about it. */
+/** The page that lists how the real network differs from ippool's plan, most severe first, with the actions that resolve each drift. */
 export function DriftPage(props: PageProps) {
   const { client, live, route, can } = props;
   const [form, setForm] = useState<{ readonly action: Action; readonly drifts: readonly Drift[] }>();

@@ -39,7 +39,7 @@ const COLUMNS: readonly Column<Conflict>[] = [
   { name: 'object', value: ({ object }) => object?.at },
 ];
 
-/** Whether allocations, free space, history, and replicas agree. */
+/** The tab that verifies that allocations, free space, history, and replicas are consistent. */
 export function Integrity({ client, route }: PageProps) {
   const [run, setRun] = useState(0);
   const { value, error } = useLoaded(undefined, () => client.verify(), [client, run]);

@@ -37,7 +37,7 @@ const FILTERS = [
   { name: 'kind', title: 'Kind', options: ['resize', 'allocate', 'reclaim', 'consolidate', 'defragment'] },
 ] as const;
 
-/** How to make better use of the addresses, the most urgent first. */
+/** The tab with recommendations for using the addresses better, most urgent first. */
 export function Recommendations({ client, route, can }: PageProps) {
   const [run, setRun] = useState(0);
   const [dismissed, setDismissed] = useState<string>();

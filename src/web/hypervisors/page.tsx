@@ -142,7 +142,8 @@ function HowToConnect() {
 }
 
 function actionsFor({ status, vms }: Row, can: PageProps['can']): Action[] {
-  // Removing a dead hypervisor would end the warning about its VMs, and each would need force to move.
+  // Offer to move a dead hypervisor's VMs before it can be removed. Removing it would end the warning about its VMs, and each of them could
+  // then be moved only with `force`.
   if (status === 'dead' && vms !== 0) return ['Move VMs'];
   if (status === 'online' || !can('operate')) return [];
   return [status === 'dead' ? 'Remove' : 'Declare dead'];

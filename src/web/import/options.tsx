@@ -17,7 +17,7 @@ interface OptionsProps {
   readonly onChange: (change: Partial<ImportChoices>) => void;
 }
 
-/** The choices that most files do not need. */
+/** The advanced import options, which most files do not need. */
 export function Options({ choices, tables, onChange }: OptionsProps) {
   const sheets = tables.flatMap(({ sheet }) => sheet ?? []);
   const { dates, skipsUnnamed, isStrict } = choices;
@@ -95,7 +95,7 @@ export function Options({ choices, tables, onChange }: OptionsProps) {
   );
 }
 
-/** The same import on the command line. */
+/** Returns the `ippool import` command that performs the same import. */
 export function commandOf(
   file: string,
   { columns, sheets, dates, vrfs, networks = [], skipsUnnamed, isStrict }: ImportChoices,

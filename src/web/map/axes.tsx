@@ -19,7 +19,7 @@ interface AxesProps {
  */
 export function Axes({ part, side, children }: AxesProps) {
   const { columns, rows } = part.grid;
-  // The map keeps its place among the children, and so its focus, when zooming changes the layout.
+  // Both layouts render the map at the same position among the children, so that it keeps the focus when zooming changes the layout.
   return (
     <div
       class={part.isCurve ? 'map-curve' : 'map-rows'}

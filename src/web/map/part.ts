@@ -3,7 +3,7 @@ import { formatAddress } from '../../net/address.ts';
 import { parseRange, type Range } from '../../net/range.ts';
 import { type Grid, gridOf, turnIn } from './grid.ts';
 
-/** Up to this many addresses, rows are easier to read than a curve: a /22. */
+/** The maximum number of addresses (a /22) that are drawn in rows. Up to this size, rows are easier to read than a Hilbert curve. */
 const MAX_IN_ROWS = 1024n;
 /** The number of prefix bits that one zoom step adds or removes: one hexadecimal digit. */
 const STEP = 4;
@@ -61,7 +61,7 @@ export class Part {
     return `${formatAddress(family, start)}-${formatAddress(family, end)}`;
   }
 
-  /** The end of the first address in a row: `.2.32`, or `:ab20`. */
+  /** Returns the label of a row: the last part of its first address, such as `.2.32` or `:ab20`. */
   rowLabel(row: number): string {
     const address = formatAddress(this.#range.family, this.addressOf(row * this.grid.columns));
     return this.#range.family === 6
@@ -69,7 +69,7 @@ export class Part {
       : address.replace(/^\d+\.\d+/, '');
   }
 
-  /** What a column adds to the first address in a row: `+28`, or `+2.0` for 512 addresses of IPv4. */
+  /** Returns the label of a column: its offset from the first address of the row, such as `+28`, or `+2.0` for 512 IPv4 addresses. */
   columnLabel(column: number): string {
     const offset = BigInt(column) * this.#size;
     if (this.#range.family === 6) return `+${offset.toString(16)}`;

@@ -37,7 +37,7 @@ function draw(context: CanvasRenderingContext2D, mark: string, side: number, col
   };
   square(colors.free);
   if (mark >= '1' && mark <= '9') {
-    // The area grows with the use, as in a halftone.
+    // The area of the square is proportional to the cell's utilization.
     square(colors.accent, Math.max(2, Math.round(side * Math.sqrt(Number(mark) / 9))));
   } else if (mark === 'c') {
     context.strokeStyle = colors.cooling;

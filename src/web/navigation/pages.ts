@@ -5,7 +5,7 @@ import type { Session } from '../session.ts';
 import type { IconName } from './icon.tsx';
 
 export interface Page {
-  /** The first segment of its URL. */
+  /** The first segment of the page's URL. */
   readonly page: string;
   readonly title: string;
   readonly icon: IconName;

@@ -125,7 +125,7 @@ function Exclude({ client, network, range: selected, onClose }: FormProps) {
   const [range, setRange] = useState(selected);
   const body = { excluded: [...network.excluded, range] };
   const exclude = async () => {
-    // Others may have changed the list since the page was loaded.
+    // Read the exclusions again, because other users may have changed them since the page was loaded.
     const { value, etag } = await client.networks.getTagged(network.id);
     await client.networks.update(network.id, { excluded: [...value.excluded, range] }, { ifMatch: etag });
   };
@@ -156,7 +156,7 @@ function Allocate({ client, network, range: selected, onClose }: FormProps) {
   };
   const allocate = async () => {
     const { ip } = await client.allocations.create(body);
-    // The address that ippool has chosen may be far down the list.
+    // Filter the list by the address that ippool has chosen, because it may be far down the list.
     if (range === '') location.hash = linkTo('networks', network.id, { text: ip });
   };
   return (

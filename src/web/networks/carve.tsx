@@ -53,7 +53,7 @@ export function Carve({ client, network: container, onClose }: FormProps) {
   const [cidr, setCidr] = useState('');
   const [isContainer, setContainer] = useState(false);
   const [chosenGateway, setGateway] = useState<Gateway>();
-  // A network of one or two addresses has none to spare.
+  // A network of one or two addresses gets no gateway by default, because it has no address to spare.
   const gateway = chosenGateway ?? (length < (isSix ? 127 : 31) ? 'first' : 'none');
   const [subnet, subnetFields] = useSubnet(client);
   const body = {

@@ -1,7 +1,7 @@
 import type { ListedNetwork } from '../../client/client.ts';
 import { parseRange } from '../../net/range.ts';
 
-/** How much of a container is taken, and where; all in percent. */
+/** The occupied share of a container, and the start and end of each occupied part. All values are percentages of the container. */
 export interface Space {
   readonly share: number;
   readonly parts: readonly { readonly from: number; readonly to: number }[];

@@ -10,7 +10,7 @@ import { takenIn } from './space.ts';
 interface TreeProps {
   /** The rows in tree order: each container comes before its children. */
   readonly networks: readonly ListedNetwork[];
-  /** The ids of collapsed containers. Undefined: the rows are a flat list. */
+  /** The IDs of the collapsed containers, or undefined if the rows are shown as a flat list. */
   readonly closed: readonly string[] | undefined;
   readonly selection: NetworkFilters;
   readonly onToggle: (id: string) => void;

@@ -1,7 +1,7 @@
 import type { AuditEntry } from '../../client/client.ts';
 import { sentenceOf } from '../audit/sentence.ts';
 
-/** What one request has changed. */
+/** A summary of the changes that one request has made. */
 export interface Change {
   readonly id: string;
   readonly at: string;

@@ -47,7 +47,7 @@ function roundUp(value: number): number {
 export interface Slice {
   readonly name: string;
   readonly value: number;
-  /** Absent: a click does nothing. */
+  /** Called on a click. If it is absent, a click does nothing. */
   readonly onClick?: () => void;
 }
 

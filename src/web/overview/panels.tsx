@@ -110,7 +110,7 @@ export function Created({ days }: Pick<SummaryForecast, 'days'>) {
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 
-/** How much of each container its networks take, and how much of that is allocated. */
+/** The panel that shows, for each container, the share that its networks occupy and the share that is allocated. */
 export function Containers({ containers }: Pick<Summary, 'containers'>) {
   if (containers.length === 0) return null;
   return (
@@ -152,7 +152,7 @@ export function Nodes({ cluster: { members, clients } }: { readonly cluster: Clu
   );
 }
 
-/** What has just changed. */
+/** The panel that lists the latest changes. */
 export function Changes({ changes }: { readonly changes: readonly Change[] }) {
   return (
     <Panel title="Latest changes" look="latest">

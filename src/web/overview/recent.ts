@@ -6,7 +6,7 @@ import type { PageProps } from '../page.ts';
 import { type Change, changesOf } from './changes.ts';
 
 export interface Recent {
-  /** The newest first. */
+  /** The latest changes, newest first. */
   readonly changes: readonly Change[];
   /** The number of changes in each recent minute. The current minute comes last. */
   readonly perMinute: readonly number[];

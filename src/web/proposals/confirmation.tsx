@@ -3,7 +3,7 @@ import { counted } from '../parts.tsx';
 
 /** The description of a proposal that every dry run returns. */
 export type Confirmation = Pick<Proposal, 'description' | 'calls' | 'required'> & {
-  /** Why nobody can approve it, and what to do about that. */
+  /** Explains why nobody can approve the proposal, and how to fix that. */
   readonly warning?: string;
 };
 

@@ -70,7 +70,7 @@ export function ReasonField(props: { readonly value: string; readonly onInput: (
   return <Field name="reason" label="Reason" {...props} placeholder="for those who approve" />;
 }
 
-/** What has been typed into a {@link ReasonField}, as a part of a request. */
+/** Converts the text of a {@link ReasonField} to the `reason` field of a request, which is omitted if the text is blank. */
 export function reasonOf(text: string): Pick<Terms, 'reason'> {
   return text.trim() === '' ? {} : { reason: text.trim() };
 }

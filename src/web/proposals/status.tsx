@@ -13,6 +13,6 @@ export function Status({ status }: Pick<Proposal, 'status'>) {
   return <small class={`tag status ${LOOKS[status] ?? ''}`}>{status.replace('_', ' ')}</small>;
 }
 
-/** Whether a change may alter a proposal, or the reason for which it waits. */
+/** Whether an event may change a proposal, or the reason why a proposal is waiting. */
 export const concernsProposals: Concerns = ({ type }) =>
   /^(?:proposal|call_|policy_|freeze_|provider_limits)/.test(type);

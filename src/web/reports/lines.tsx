@@ -9,7 +9,7 @@ import { amount } from '../parts.tsx';
 /** The networks that one line stands for. */
 export interface Group {
   readonly name: string;
-  /** The page that lists them. */
+  /** The link to the page that lists these networks. */
   readonly href: string | undefined;
   /** Steps with the same time are added up. */
   readonly steps: UseOfGroup['steps'];
@@ -24,7 +24,10 @@ interface LinesProps {
   readonly count: 'allocated' | 'added' | 'created';
 }
 
-/** One count over time, with a line for each group. The legend has the values of the day under the pointer, or of the last one. */
+/**
+ * Charts one count over time, with a line for each group. The legend shows the values of the day under the pointer, or else of the last
+ * day.
+ */
 export function Lines({ title, groups, count }: LinesProps) {
   const [point, setPoint] = useState<number>();
   const days = [...new Set(groups.flatMap(({ steps }) => steps.map(({ time }) => time)))].sort();

@@ -7,7 +7,7 @@ const CHOICES = { first: 'First address', last: 'Last address', other: 'This add
 interface GatewayProps {
   /** The network's CIDR, or undefined while the typed CIDR is incomplete. */
   readonly cidr: Cidr | undefined;
-  /** `first`, `last`, `none`, or an address; undefined: a template decides. */
+  /** `first`, `last`, `none`, or an address. If it is undefined, the template determines the gateway. */
   readonly text: string | undefined;
   readonly onInput: (text: string) => void;
 }

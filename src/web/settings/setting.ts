@@ -16,7 +16,7 @@ export interface Setting {
   readonly isAlwaysSet?: true;
 }
 
-/** What the fields hold, by the names of their settings. A flag is `true` or `false`. */
+/** The text of each form field, keyed by the setting's name. A flag's text is `true` or `false`. */
 export type Texts = Readonly<Partial<Record<string, string>>>;
 
 const UNITS = [

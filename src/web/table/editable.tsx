@@ -2,7 +2,7 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { Problem } from '../parts.tsx';
 
 interface EditableProps {
-  /** What the value is, such as `host name of 10.1.0.7`. */
+  /** A description of the value, such as `host name of 10.1.0.7`. */
   readonly name: string;
   readonly value: string;
   /** Saves the value. If it throws, the error is shown and the field stays open. */

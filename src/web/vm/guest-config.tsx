@@ -27,7 +27,7 @@ interface ConfigProps extends Pick<PageProps, 'route'> {
 
 /** The network configuration of a VM's guest, in the format that the URL selects. */
 export function GuestConfig({ route, vm, vrf }: ConfigProps) {
-  // cloud-init finds a NIC by its MAC or its name.
+  // The default format is cloud-init only if every NIC has a MAC or a name, because cloud-init needs one of them to find the NIC.
   const usual = vm.nics.every(({ name, mac }) => name !== '' || mac !== null) ? 'cloud-init' : 'env';
   const format = CONFIG_FORMATS.find((each) => each === route.query.get('format')) ?? usual;
   const search = new URLSearchParams({ format, ...(vrf !== undefined && { vrf }) }).toString();

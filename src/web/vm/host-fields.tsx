@@ -4,7 +4,7 @@ import type { Risks } from './move-risks.ts';
 
 interface HostProps {
   readonly hosts: readonly Host[];
-  /** Where the VM is now. */
+  /** The hypervisor that the VM is on now. */
   readonly from: string | null;
 }
 
@@ -28,7 +28,10 @@ export function HostField(
   );
 }
 
-/** The form cannot be sent until the user has confirmed each risk. The keys clear a checkbox when its host changes. */
+/**
+ * Shows a checkbox for each risk, which the user must tick before the form can be sent. Each checkbox has its host as its `key`, so it is
+ * cleared when the host changes.
+ */
 export function ConfirmRisks({ rivals, unknown }: Risks) {
   return (
     <>

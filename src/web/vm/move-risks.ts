@@ -6,7 +6,7 @@ type Place = Pick<Vm, 'host' | 'migrating_to'>;
 export interface Risks {
   /** The hypervisors that may still run the VM. */
   readonly rivals: readonly string[];
-  /** The target, if the VM would leave a hypervisor with an agent for one without. */
+  /** The target hypervisor, if it has no agent while the VM's current hypervisor has one. */
   readonly unknown?: string | undefined;
 }
 

@@ -108,7 +108,10 @@ interface VrfProps {
   readonly vrf: string | undefined;
 }
 
-/** Two tenants may each have a VM with this ID, so the service changes it only in one VRF at a time. */
+/**
+ * Lets the user limit the page to one VRF. Two tenants may each have a VM with this ID, so the service changes a VM in only one VRF at a
+ * time.
+ */
 function VrfChoice({ id, vm, vrf }: VrfProps) {
   if (vrf !== undefined) {
     return (

@@ -24,7 +24,7 @@ import {
 import { NicFields } from './nic-fields.tsx';
 import { dryRun, requestsOf } from './requests.ts';
 
-/** With more networks, the user types one instead of choosing it. */
+/** The maximum number of networks in the drop-down list. If there are more, the user types the network instead. */
 const MAX_CHOICES = 200;
 
 interface VmDialogProps {

@@ -79,7 +79,10 @@ export function draftOf(vm: Vm | undefined): VmDraft {
   };
 }
 
-/** The addresses whose gateways a user has chosen. If all declared addresses of a NIC are primary, none is preferred. */
+/**
+ * Returns the addresses of a NIC whose gateways a user has marked as preferred. If all declared addresses of the NIC are primary, none
+ * counts as preferred.
+ */
 export function preferredOf(nic: Nic | undefined): Address[] {
   const all = nic?.addresses.filter(({ declared }) => declared) ?? [];
   const marked = all.filter(({ primary, gateway }) => primary === true && gateway !== null);
@@ -117,7 +120,10 @@ export function removedIn(draft: VmDraft, vm: Vm | undefined): Address[] {
   return currentIn(draftOf(vm)).filter((each) => !kept.includes(each));
 }
 
-/** A NIC has one address in each network, so a new row in the network of a removed one replaces that address. */
+/**
+ * Pairs each new row with a removed address in the same network. A NIC has one address in each network, so the new row replaces that
+ * address.
+ */
 export function withPairedRows(nic: NicDraft): NicDraft {
   const removed = new Set(nic.current?.addresses.filter(({ declared }) => declared));
   for (const { current } of nic.addresses) if (current) removed.delete(current);
