@@ -114,7 +114,7 @@ type BodyOf<Of> = Of extends { readonly body: infer Schema extends TSchema }
 
 export interface Endpoint {
   readonly id: string;
-  /** Lower case. */
+  /** The HTTP method, in lower case. */
   readonly method: string;
   readonly path: string;
   readonly operation: Operation;

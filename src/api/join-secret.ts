@@ -1,4 +1,4 @@
-/** What a new host needs to find the service, check it, and identify itself. Users copy it as one word. */
+/** The data with which a new host finds the service, verifies its certificate, and authenticates. Users copy it as one encoded word. */
 export interface JoinSecret {
   readonly host: string;
   /** The secret of the join token. */

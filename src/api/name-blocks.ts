@@ -1,9 +1,9 @@
 import { KeyedHash } from '../collections/keyed-hash.ts';
 import { hex32 } from '../net/hex.ts';
 
-/** 64 neighbors share a block, because VMs that start together usually get adjacent addresses. */
+/** Each run of 64 adjacent addresses shares a block, because VMs that start together usually get adjacent addresses. */
 const NEIGHBOR_BITS = 6n;
-/** The limit of blocks in a network. It is prime, so that addresses with a regular stride are spread too. */
+/** The maximum number of blocks in a network. It is prime, so that addresses at regular intervals are also spread over the blocks. */
 const BLOCKS = 509n;
 
 /** The host name and the aliases of an address, as a feed sends them. An address with neither has no entry in a block. */
@@ -24,7 +24,7 @@ export class NameBlock {
     this.vrf = vrf;
   }
 
-  /** By address. */
+  /** The names in this block, keyed by address. */
   get names(): ReadonlyMap<string, NamedAddress> {
     return this.#names;
   }

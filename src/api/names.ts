@@ -93,7 +93,7 @@ export function stepwiseMemberRule(
   const { addedMembers = [], refusedMembers = [] } = operation;
   const all = body ? membersOf(body, establishedTest(id, operation)) : undefined;
   const membersFor = all && memberChooser(all, addedMembers);
-  // What the API returns may be sent back, for example after a change of one member.
+  // Collect the field names of the responses, because a client may send a response back, for example after changing one field.
   const returned = new Set(Object.values(responses).flatMap((schema) => (schema ? [...resourceNames(schema)] : [])));
   const declared = { parameters, ...(body && { body }) };
   return function* (value, handling) {

@@ -10,7 +10,8 @@ export function reconnectCommand(settings: readonly (HostSettings | undefined)[]
 }
 
 /**
- * Reconnecting comes first, because a host that only has the old URL still runs its guests. Declaring it dead would free their addresses.
+ * Returns the advice for a host that has not registered its VMs again. It suggests reconnecting first, because a host that merely has the
+ * old URL still runs its guests, and declaring it dead would free their addresses.
  *
  * @param host undefined if the advice is for several hosts
  */

@@ -4,7 +4,7 @@ import { path, VM_ID } from './parameter.ts';
 
 const vmId = path('vm_id', 'the ID of the VM, or the UUID of its guest', VM_ID);
 
-/** The VMs that the port filter leaves alone. */
+/** The VMs that are exempt from the port filter. */
 export const FILTER_OPERATIONS = {
   '/api/v1/filter-exemptions': {
     get: {

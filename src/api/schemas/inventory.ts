@@ -25,7 +25,7 @@ export const ConfiguredGuest = Type.Object(
     name: Type.String({ maxLength: INVENTORY_LIMITS.name, description: 'its name in Proxmox' }),
     host: Type.String({ maxLength: 255, description: 'the host that has its configuration' }),
     addresses: Type.Optional(
-      // An inventory reaches its limit in bytes first, so an agent need not check this one.
+      // An agent need not check `maxItems`, because an inventory reaches its size limit in bytes first.
       Type.Array(StaticAddress, {
         maxItems: 20_000,
         description: 'a list of at most 20,000 static addresses, which no other guest gets',

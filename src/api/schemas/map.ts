@@ -10,7 +10,7 @@ export const MAX_CELLS = 4096;
 
 const SUBJECTS = ['use', 'age', 'role', 'purpose', 'environment'] as const;
 
-/** What the letters of a map stand for. */
+/** The property by which the cells of a map are classified, such as `age` or `label:team`. */
 export const SUBJECT: ParameterType<(typeof SUBJECTS)[number] | `label:${string}`> = {
   schema: { type: 'string', pattern: `^(?:${SUBJECTS.join('|')}|label:.+)$` },
   parse(name, text) {

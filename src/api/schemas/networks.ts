@@ -56,7 +56,7 @@ export const NetworkStatus = Type.Union(
   { description: 'one of planned, active, reserved, blocked, deprecated; only active allows new allocations' },
 );
 
-/** A quota in a request. */
+/** The schema of an optional quota in a request. */
 export const Most = (description: string) =>
   Type.Optional(nullable(Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER }), description));
 export const PREFIXES_RULE = 'unlimited, or 0 if the number of addresses is limited';
