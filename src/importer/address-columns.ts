@@ -60,7 +60,8 @@ export function judgeAddresses(question: AddressQuestion): Verdict[] {
   const { columns, hypervisor } = question;
   const main = judgeMain(question);
   const [[[winner = withField(columns, 'ip')] = []] = []] = main.readings;
-  // The addresses of gateways, hypervisors, and the like are ruled out, so that they do not keep a row from getting a free address.
+  // Ignore the columns with addresses of gateways, hypervisors, and the like. Otherwise they would look like the row's own address, and
+  // keep the row from getting a free one.
   const others = columns.filter(
     (column) =>
       (column.field ?? 'ip') === 'ip' &&
@@ -92,7 +93,8 @@ function judgeMain(question: AddressQuestion): Verdict {
     hasIpv4,
     isUnique,
   );
-  // In `Host, IP, VM, VM IP`, the headings themselves leave open whose address `IP` is.
+  // The column that the headings have chosen wins a tie, unless it directly follows the hypervisor's column and the tied columns disagree.
+  // In `Host, IP, VM, VM IP`, the column `IP` may belong to the host or to the VM.
   const isSettled = (column: Evidence) =>
     column === known && (hypervisor?.index !== known.index - 1 || tied.every((other) => agree(known, other)));
   const best = tied.some(isSettled)
@@ -102,7 +104,8 @@ function judgeMain(question: AddressQuestion): Verdict {
   if (!first) return AS_HEADINGS_SAY;
   if (second) return { readings: best.map(asAddress) };
 
-  // A duplicate may be a mistake in the right column, so it must not make another column win.
+  // If the best column has duplicate addresses, ask the user instead of choosing another column, because the duplicate may only be a
+  // mistake in the right column.
   const rivals = fitting((fit) => fit > bestFit && fit <= FIT.unnamed).filter((it) => hasIpv4(it) && isUnique(it));
   if (!isUnique(first) && rivals.length > 0) return { readings: [...rivals, first].map(asAddress) };
   const isClear =
@@ -133,7 +136,7 @@ function fitOf(column: Evidence, question: AddressQuestion): number | undefined 
     if (isShared(column, question)) return undefined;
     return question.kind === 'vms' || !namesAddresses(words) ? FIT.doubtful : FIT.lesser;
   }
-  // With `Old IP` and `New IP`, either may be in use.
+  // If a table has both `Old IP` and `New IP`, either address may be the one in use.
   const isPlanned = /\bnew\b/.test(words) && question.columns.some((other) => /\bold\b/.test(other.words));
   if (ADDITIONAL.test(words) || isPlanned) return FIT.doubtful;
   return namesAddresses(words) && !/\b(?:public|external)\b/.test(words) ? FIT.qualified : FIT.unnamed;
@@ -148,7 +151,7 @@ function isSetting(column: Evidence, { columns, machine }: AddressQuestion): boo
   const { words, field } = column;
   if (field === 'ip' || PLAIN_ADDRESS.test(words)) return false;
   if (OF_NO_MACHINE.test(words)) return true;
-  // Under a heading such as `LAN IP`, the repetition may be a mistake.
+  // Repeated values under a heading such as `LAN IP` may be a mistake, so they do not make the column a shared setting.
   if (!hasNetworks(columns) || (namesAddresses(words) && !/\b(?:server|proxy)\b/.test(words))) return false;
   return alwaysRepeats(column, machine, withField(columns, 'vrf'));
 }

@@ -14,9 +14,9 @@ export interface Evidence extends Column {
 /** One interpretation of a table: the field of each of some columns. */
 export type Reading = readonly (readonly [column: Column, field: string])[];
 
-/** The answer to one question about a table. */
+/** The result of one decision about a table, such as which column has the addresses. */
 export interface Verdict {
-  /** No reading means that the headings stand, and several mean that the user must choose. */
+  /** The possible interpretations. If there is none, the headings decide; if there are several, the user must choose. */
   readonly readings: readonly Reading[];
   readonly warning?: string | undefined;
 }

@@ -18,7 +18,7 @@ export interface ImpliedNetwork {
   readonly gateway?: string | undefined;
 }
 
-/** Where a row is. */
+/** The position of a row in the file. */
 export interface Place {
   readonly sheet?: string;
   readonly line: number;
@@ -44,7 +44,7 @@ export class FileRows {
   isForeign = false;
   /** Fields that come from columns whose meaning is a guess. */
   readonly guessed = new Set<string>();
-  /** The indexes of the allocations that are the second address of their row. A row is still useful without one. */
+  /** The indexes of the allocations that are the second address of their row. A row is still useful without its second address. */
   readonly seconds = new Set<number>();
   /**
    * The lines with a range that has no owner, and so may merely describe a network. Each records whether the row says that it is in
@@ -65,7 +65,7 @@ export class FileRows {
   readonly withoutHostname = new Set<number>();
   /** The lines of a sheet that name a hypervisor. */
   readonly withHypervisor = new Set<number>();
-  /** The lines that name a hypervisor, and whose VM may be the namesake of another. */
+  /** The lines that name a hypervisor, and whose VM may have the same name as a different VM. */
   readonly withGuessedVm = new Set<number>();
   /** The hypervisor and the UUID of each VM, with its first line. */
   readonly identities = new Map<string, { line: number; host: string | undefined; uuid: string | undefined }>();
@@ -110,7 +110,7 @@ export class FileRows {
       this.changed.push({ list: 'allocations', line, reason: `without its second address: ${row.invalid}` });
   }
 
-  /** Adds the second addresses after all first ones, so that an address goes to its own row if it has one. */
+  /** Adds the second addresses after all first addresses, so that an address that is also another row's first address goes to that row. */
   appendSeconds(): void {
     const waiting = this.#waitingSeconds;
     for (const index of waiting.indexes()) {

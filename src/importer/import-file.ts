@@ -53,7 +53,7 @@ async function readContent(found: Content, options: ReadOptions): Promise<Export
       throw fileError(file, 'is a lease file: report it with ippool observe');
     if (format !== 'table' && choices.vrfs.size > 0)
       throw choiceError('rename-vrf', `needs a table, which ${file} is not`);
-    // The syntax of BIND resembles that of dhcpd, and a list of tables in TOML begins like JSON.
+    // Detect files that only resemble the format: BIND's syntax looks like dhcpd's, and a TOML list of tables begins like JSON.
     const isLookalike = format === 'dhcpd' ? !/\b(?:host|subnet6?)\s/i.test(text) : /^\s*\[\[\w/.test(text);
     const problem = isLookalike ? textProblemOf(text) : undefined;
     if (problem !== undefined) throw fileError(file, problem);
@@ -95,7 +95,7 @@ function overridden(content: Content, { file, choices }: ReadOptions): Content {
   const count = counterOf(choices.columns);
   const headingsIn = (line: string) => count(line.split(/[,;\t]/, 100));
   const hasHeader = headingsIn(first) > 0;
-  // A header such as `#,IP,Name` is a comment in the other formats, whose lines the rows may resemble.
+  // A table with a header such as `#,IP,Name` can be mistaken for another format, in which that line would be a comment.
   if (hasHeader && /^#[^ #]/.test(first)) return { format: 'table', text };
   if (format === 'hostsfile' && lines.some((line) => /^(?:#|\/\/)/.test(line) && headingsIn(line) > 0))
     return { format: 'table', text };

@@ -20,8 +20,9 @@ import { hasOwnAddress, type ListedNetwork, networkOfRow } from './safeguards.ts
 import { kindOf } from './table-kind.ts';
 import { ADDRESS_FIELDS, NETWORK_FIELDS, RANGE_HEADINGS } from './vocabulary.ts';
 
-// Headings choose, and values check. table-kind.ts decides what a table lists, and name-columns.ts and address-columns.ts then choose
-// its columns. The first rows may settle a choice between two headings that fit. Otherwise they only cause a warning or a question.
+// This file infers the meaning of a table's columns. The headings decide, and the values are used to check that decision. table-kind.ts
+// decides what a table lists, and name-columns.ts and address-columns.ts then choose its columns. The values in the first rows may break a
+// tie between two headings that fit. Otherwise they only cause a warning, or a question to the user.
 
 /** The number of rows that are examined. */
 export const SAMPLE_ROWS = 100;
@@ -161,7 +162,7 @@ function inferFurther(
   const isChosen = choices.some(({ field }) => field === 'second_ip');
   if (!second || isChosen) return ends;
   const mac = columns.find(({ heading }) => SECOND_MAC.test(keyOf(heading)));
-  // A column such as `IPv6` belongs to the first NIC.
+  // Pair the second MAC only with a heading that says "2" or "second". A column such as `IPv6` belongs to the first NIC.
   const hasMac = mac && /2|second/i.test(second.heading) && !choices.some(({ field }) => field === 'second_mac');
   return [...ends, choose(second.index, 'second_ip'), ...(hasMac ? [choose(mac.index, 'second_mac')] : [])];
 }
@@ -178,7 +179,8 @@ function isSubnetPlan(rows: readonly Row[], reader: ColumnReader, isInUse: IsInU
     const range = cidr && rangeIn(rangeTextOf(values.ip, values.end_ip) ?? '', cidr);
     if (!cidr || !range) return [];
     const size = lastAddress(cidr) - cidr.base + 1n;
-    // In a small network, the first address, the gateway, and the broadcast address alone are more than an eighth.
+    // A range may leave out an eighth of the network, plus 3 addresses: in a small network, the first address, the gateway, and the
+    // broadcast address alone are more than an eighth.
     const isNearlyAll = size - (range.last - range.first + 1n) <= size / 8n + 3n;
     return { key: `${values.vrf ?? ''} ${formatCidr(cidr)}`, isUsable: isNearlyAll && !isInUse(row) };
   });

@@ -65,7 +65,7 @@ export class KnownNetworks {
     const { allocations, withAddressList, seconds } = this.#rows;
     if (withAddressList.size === 0) return;
     const known = await this.#all();
-    /** The main rows that are in no network, by their lines and families. */
+    /** The rows whose main address is in no known network, keyed by line and address family. */
     const outside = new Map<string, { index: number; row: Readonly<Record<string, unknown>> }>();
     for (const index of allocations.indexes()) {
       const line = allocations.lineOf(index);

@@ -91,7 +91,7 @@ export function layoutOf(header: Row, choices: readonly ColumnChoice[], purpose:
     hasHeading('kind', 'gateway', 'vlan', 'vlanid', 'name', 'networkaddress', 'subnetaddress') ||
     hasField('netmask') ||
     (hasField('prefix') ? isForeign : hasField('cidr', 'subnet') && !hasField('prefix_length'));
-  // A request may have a name or a VLAN too.
+  // A table for `allocate --from` is usually not a list of networks, although its requests may also have a name or a VLAN.
   const mayListNetworks = purpose === 'import' || isForeign || hasHeading('kind');
   const isPlan = choices.some(
     (choice) => choice.field === 'ranges' && header.cells.some((heading, index) => isChoiceOf(choice, heading, index)),
@@ -116,7 +116,7 @@ export function layoutOf(header: Row, choices: readonly ColumnChoice[], purpose:
   const vocabulary = {
     ...(isForeign && hasField('ip') ? foreignAddressFields(choices) : ADDRESS_FIELDS),
     ...(isForeign ? FOREIGN_FIELDS : { id: [], allocated_at: [] }),
-    // Nautobot's parent is a prefix, and its host is the address.
+    // Only in NetBox does `parent` name the VM. In Nautobot, `parent` is a prefix, and `host` is the address.
     ...(isNetBox && !isNautobot && { vm_id: [...(ADDRESS_FIELDS.vm_id ?? []), 'parent', 'device/vm'] }),
     ...(purpose === 'import' && { second_ip: [], second_mac: [] }),
     // In other programs, `Primary` marks the address by which a device is managed.
@@ -125,8 +125,8 @@ export function layoutOf(header: Row, choices: readonly ColumnChoice[], purpose:
     ...labelFieldsOf(choices),
   };
   const columns = matchColumns(header, vocabulary, choices, file);
-  // A row with an address needs no VM. In an inventory, headings such as `Roles` and `Network 1` are not misspellings either, so only a
-  // field that changes which addresses are in use is worth stopping for.
+  // Choose the fields whose misspelled headings stop the import. A row with an address needs no `vm_id`. In an inventory, headings such as
+  // `Roles` and `Network 1` are not misspellings, so only the fields that change which addresses are in use are checked.
   const isInventory = !header.cells.includes('ip') && !header.cells.includes('vm_id');
   const isNeeded = (name: string) => (isInventory ? ['vrf', 'end_ip', 'count'].includes(name) : name !== 'vm_id');
   const known = Object.keys(ADDRESS_FIELDS).filter((name) => !hasField('ip') || isNeeded(name));
@@ -139,7 +139,10 @@ export function isExportHeader({ cells }: Row): boolean {
   return ['ip', 'vm_id', 'allocated_at'].every((heading) => cells.includes(heading));
 }
 
-/** Whether the column of VMs has their names. Under the heading `vm_id`, and in NetBox, a missing host name is intended. */
+/**
+ * Whether the column of VMs contains their names rather than IDs. It does not under a heading such as `vm_id` or in a NetBox export, where
+ * a missing host name is intended.
+ */
 export function hasVmNames({ columns, isNetBox }: Layout): boolean {
   const isExport = isNetBox && columns.some(({ heading }) => keyOf(heading) === 'dnsname');
   return !isExport && columns.some(({ field, heading }) => field === 'vm_id' && !keyOf(heading).endsWith('id'));
@@ -197,7 +200,8 @@ function refuseTypos(
     const name = plainOf(heading);
     const suggestion =
       field === undefined && !isChosen && !isJudged ? suggestionFor(name, known, isPresent) : undefined;
-    // A row is complete without these, so a similar heading, such as subnet_id, is no reason to stop.
+    // A row is complete without `gateway`, `floating`, and the fields that are not established, so a heading that resembles one of them,
+    // such as subnet_id, does not stop the import.
     if (suggestion === undefined || !established.has(suggestion) || /^(?:gateway|floating)$/.test(suggestion)) continue;
     const remedy = `add --map '${heading}=${suggestion}' or --map '${heading}=${IGNORE}'`;
     problems.push(`has the unknown column ${name} (did you mean ${suggestion}?): ${remedy}`);

@@ -45,12 +45,12 @@ export interface Names {
   readonly hypervisor?: Evidence | undefined;
 }
 
-/** Under the heading `VM`, a list of machines may say whether each is virtual. */
+/** Ignores a column with the heading `VM` if it only says whether each machine is virtual. */
 export function judgeVmColumn(columns: readonly Evidence[], sample: readonly Row[]): Verdict {
   const vm = withField(columns, 'vm_id');
   if (!vm || vm.isChosen || !/^(?:vm|virtual machine)$/.test(vm.words)) return AS_HEADINGS_SAY;
   const cells = sample.map((row) => row.cells[vm.index] ?? '');
-  // A single 1 is more likely the number of a VM.
+  // A lone `1` does not count as a yes-or-no value, because it is more likely the number of a VM.
   const isFlag = (cell: string) => FLAG.test(cell) || (cell === '0' && cells.length > 1);
   const hasOnlyFlags = vm.values.every((value) => value === '' || value === '1' || isFlag(value));
   const name = withField(columns, 'hostname') ?? unreadUnder(columns, [...NAME_HEADINGS, 'host'])[0];
@@ -67,7 +67,7 @@ export function judgeNames(columns: readonly Evidence[], kind: TableKind): Names
 function namesOfVms(columns: readonly Evidence[], vm: Evidence): Names {
   const known = withField(columns, 'hostname');
   const isId = keyOf(vm.heading).endsWith('id') || mostly(vm, (value) => typeof wholeOf(value) === 'number');
-  // Beside ippool's own heading, a name that several VMs share is more likely that of their network.
+  // If the table has ippool's own heading `vm_id`, a name that several VMs share is more likely the name of their network.
   const isOfVms = (column: Evidence) => !namesPorts(column) && (vm.heading !== 'vm_id' || !repeats(column, vm));
   const name = isId ? unreadUnder(columns, NAME_HEADINGS).find(isOfVms) : vm;
   const named: Reading = name && name !== vm ? [[name, 'hostname']] : [];
@@ -166,7 +166,8 @@ function namesOfMachines(columns: readonly Evidence[], kind: TableKind): Names {
   const isHost = known.words === 'host' || known.heading === 'ComputerName';
   const isFirst = name.index < known.index;
   const isName = !mostly(name, (value) => DESCRIPTIVE.test(value)) && !repeats(name, known);
-  // A table that has each hypervisor once may be a list of hypervisors. One that repeats a name may list the ports of machines.
+  // Decide whether the rows are guests. A table that names each hypervisor only once may be a list of hypervisors, and a table that repeats
+  // a machine's name may list the ports of machines.
   const listsGuests = signs.includes('shared')
     ? signs.length > 1 || isName || (isFirst && !repeats(name, known))
     : isName && (isFirst || name.words === 'name');
@@ -187,7 +188,7 @@ function namesPorts(column: Evidence): boolean {
 
 type Sign = 'shared' | 'named';
 
-/** What suggests that a column names the hypervisors of machines: several machines share a value, or the values are named like `esx1`. */
+/** Returns the signs that a column names hypervisors: several machines share a value, or the values look like `esx1`. */
 function signsOfHypervisors(column: Evidence, machine: Evidence | undefined): Sign[] {
   if (machine && agree(column, machine)) return [];
   const isNamedSo = (each: Evidence) => mostly(each, (value) => HYPERVISOR_NAME.test(value));
@@ -197,7 +198,10 @@ function signsOfHypervisors(column: Evidence, machine: Evidence | undefined): Si
   ];
 }
 
-/** A heading that fits a hypervisor yields to one sign, any other heading to both, and ippool's own heading to none. */
+/**
+ * Whether the signs suffice to treat a column of host names as the hypervisor. One sign is enough for a heading that also fits a
+ * hypervisor, and other headings need both. ippool's own heading `hostname` is never overruled.
+ */
 function isOverruled({ heading, words }: Evidence, signs: readonly Sign[]): boolean {
   return heading !== 'hostname' && signs.length >= (MACHINE_OR_HYPERVISOR.test(words) ? 1 : 2);
 }

@@ -46,7 +46,8 @@ export function describeNothing(
   { counts, unchanged, refused }: Totals,
   source: FileRows | undefined,
 ): string | undefined {
-  // An export may be empty. An implied network that exists is not sent, so the service has not counted it.
+  // Do not warn for an export, which may be empty. Do not warn if the file implies a network either: an implied network that already exists
+  // is not sent, so the service has not counted it.
   if (!source || source.implied.length > 0 || unchanged + refused.length > 0) return undefined;
   if (Object.values(counts).some((count) => count > 0)) return undefined;
   const remedy = source.leftOut.length > 0 ? 'See why each row is left out' : 'Check that this is the right file';

@@ -4,7 +4,7 @@ import { parseRange, type Range } from '../net/range.ts';
 import type { Batch } from './batches.ts';
 import type { RowList } from './row-list.ts';
 
-/** Ranges that overlap, merged into one, with the rows that lie in it. */
+/** The union of overlapping ranges, with the rows that lie in it. */
 interface Span extends Omit<Range, 'last'> {
   last: bigint;
   readonly rows: number[];

@@ -46,12 +46,12 @@ export async function checkBatch(
   options: RowCheckOptions,
   whole: Batch,
 ): Promise<{ part: ImportPart; result: ImportResult }> {
-  // Each round removes a field or a row, so the rounds end.
+  // The loop ends, because each iteration that does not return removes a field or a row.
   for (;;) {
     const batch = remainingOf(options.rows, whole);
     const part = partOfBatch(options.rows, batch);
     const result = await send(options.client, part.request, true);
-    // An allocation may be refused only because its network was.
+    // Repair the networks first, because an allocation may have been refused only because its network was refused.
     const ofNetworks = options.isLenient ? result.refused.filter(({ list }) => list === 'networks') : [];
     let isChanged = false;
     for (const refusal of ofNetworks.length > 0 ? ofNetworks : result.refused) {
@@ -73,7 +73,7 @@ async function repair(
   const { rows, networks, expendable } = options;
   const isSecond = list === 'allocations' && rows.seconds.has(index);
   if (code === 'address_taken' && !isSecond && rows.conflicting.has(rows[list].lineOf(index))) return false;
-  // A column of second addresses may repeat those of other rows, but the main column may not.
+  // A column of second addresses may repeat the addresses of other rows. A duplicate in the main column's list of addresses is an error.
   const isDuplicate = code === 'address_taken' && rows.withAddressList.has(rows[list].lineOf(index));
   const isLenient = options.isLenient || (isSecond && !options.isStrict && !isDuplicate);
   const row = rows[list].at(index);
@@ -111,12 +111,12 @@ async function repair(
   if (role) leaveOut(`${String(row.ip)} is the ${role}, which ippool never allocates`);
   else if (OPTIONAL.has(field) && row[field] !== undefined && (isLenient || isExpendable))
     change(`without ${field}`, { [field]: undefined, ...(field === 'vm_id' && { nic: undefined }) });
-  // The address is in use, even if its VM has another one here.
+  // The VM already has another address in this network. Import this address without its owner, because it is still in use.
   else if (code === 'address_mismatch' && row.vm_id !== undefined && (isLenient || merged.includes('vm_id')))
     change('without vm_id', { vm_id: undefined, nic: undefined });
   else if (!isLenient) return false;
   else if (list === 'allocations' && code === 'network_not_found' && typeof row.vrf === 'string') {
-    // A site may have imported the addresses of all VRFs into the one network that contains them.
+    // Retry without the VRF, because a site may have imported the addresses of all VRFs into the one network that contains them.
     const tag = `vrf:${row.vrf}`;
     if (row.vrf === DEFAULT_VRF) rows[list].replace(index, { ...row, vrf: undefined });
     else

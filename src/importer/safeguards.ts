@@ -34,7 +34,10 @@ export type ListedNetwork = Pick<Network, 'id' | 'name' | 'cidr' | 'gateway'>;
 /** Whether a cell of a sampled row has an address that may be the row's own. */
 export type HasOwnAddress = (cell: string, row: number) => boolean;
 
-/** Whether a cell has an address of a row's network, other than that of the network or its gateway. An unknown network may have any. */
+/**
+ * Whether a cell contains an address in the row's network, other than the network address and the gateway. If the network is unknown, any
+ * address counts.
+ */
 export function hasOwnAddress(cell: string, network: string | undefined, networks: readonly ListedNetwork[]): boolean {
   const named = networks.filter(({ id, name, cidr }) => [id, name, cidr].some((each) => each === network));
   const cidrs = [networkIn(network ?? '') ?? named.flatMap(({ cidr }) => parseCidr(cidr) ?? [])].flat();
@@ -79,7 +82,7 @@ export class Safeguards {
     this.#host =
       guessed.find(({ index }) => index === hypervisor) ??
       guessed.find(({ field, heading }) => field === undefined && HOST_ADDRESS_HEADING.test(keyOf(heading)));
-    // In Nautobot, the ID is that of the address.
+    // In Nautobot, the column `id` has the UUID of the address, not of the VM.
     const isUuid = (key: string) => UUID_HEADING.test(key) && !(layout.isNetBox && key === 'id');
     this.#uuids = guessed.filter(({ heading }) => isUuid(keyOf(heading)));
   }
@@ -89,7 +92,7 @@ export class Safeguards {
     let left = values;
     for (const [field, noun] of this.#names) {
       const cell = values[field];
-      // A hypervisor that nobody has named registers as localhost.
+      // Keep `localhost` as the name of a hypervisor, because a hypervisor without a host name registers under it.
       if (cell === undefined || !isPlaceholder(cell) || (field === 'host' && cell.startsWith('localhost'))) continue;
       const reason = `without the ${noun} ${quoted(cell)}, which is a placeholder`;
       this.#options.rows.changed.push({ list: 'allocations', line, reason });
@@ -111,7 +114,7 @@ export class Safeguards {
     if (values.ip !== undefined || addressesWithin(values.prefix ?? '').length > 0) return;
     const unread = this.#guessed.find(({ field, isChosen, isJudged, index }) => {
       const cell = cells[index] ?? '';
-      // Under Hostname, an inventory may have the address to connect to.
+      // Also check the column of host names, because an inventory may put the address to connect to there.
       const isUnread = field === undefined ? !isChosen && !isJudged : field === 'hostname' && parseAddress(cell);
       return isUnread && hasOwnAddress(cell, networkOfRow(values), networks);
     });
@@ -125,7 +128,8 @@ export class Safeguards {
     const { rows } = this.#options;
     if (vm_id === undefined || !this.#vm) return;
     const cell = cells[this.#host?.index ?? -1] ?? '';
-    // Some sheets have the names of the VM's NICs there, such as web.example.com and web-backup. Only the first is never imported as a host.
+    // The hypervisor's column may instead hold the VM's own names, such as web.example.com or web-backup for the VM `web`. A name like
+    // web-backup counts as the VM's own only if the column is not imported as `host`.
     const prefixes = this.#host?.field === 'host' ? [`${vm_id}.`] : [`${vm_id}.`, `${vm_id}-`];
     const isOwnName = prefixes.some((it) => `${cell}.`.toLowerCase().startsWith(it.toLowerCase()));
     const host = isPlaceholder(cell) || isOwnName ? undefined : cell;
@@ -134,7 +138,7 @@ export class Safeguards {
     if (host !== undefined) rows.withGuessedVm.add(line);
     const key = `${vrf} ${vm_id}`;
     const first = rows.identities.get(key) ?? { line, host, uuid };
-    // A name without a domain matches any domain, so the full name is the one to compare with.
+    // Remember the hypervisor's longest name for later comparisons, because a name without a domain matches any domain.
     const isFuller =
       host !== undefined && host.length > (first.host?.length ?? 0) && isSameHost(host, first.host ?? host);
     rows.identities.set(key, { ...first, ...(isFuller && { line, host }), uuid: first.uuid ?? uuid });

@@ -1,7 +1,7 @@
 import { addressesIn, isLinkLocal, macsIn, saysNoAddress } from '../input/address-list.ts';
 import type { Fields } from '../input/columns.ts';
 
-/** Makes a row for each address of a row. They share their owner and description, but not their network. */
+/** Splits a row with several addresses into one row for each address. The rows share their owner and description, but not their network. */
 export function splitByAddress(values: Fields): Fields[] {
   if (values.second_ip === undefined && /^[\w.:/-]*$/.test(values.ip ?? '')) return [values];
   const { second_ip, second_mac, ...first } = values;
@@ -25,7 +25,10 @@ function listOf(cell: string | undefined): string[] {
   return usable.length > 0 ? usable : [all[0] ?? cell];
 }
 
-/** DHCP gives a MAC one address of each family. Further ones are additional addresses of the NIC, unless each has its own MAC. */
+/**
+ * Returns a row for each address. If a family has as many addresses as the row has MACs, they are paired. Otherwise, only the first address
+ * of the family keeps the MAC, because DHCP gives a MAC one address of each family. The others become additional addresses of the NIC.
+ */
 function withNics(row: Fields, ips: readonly string[]): Fields[] {
   const macs = macsIn(row.mac ?? '');
   return [false, true].flatMap((isIpv6) => {

@@ -5,7 +5,7 @@ import type { ImportClient } from './import-run.ts';
 
 export type Stored = Pick<NetworkAllocation, 'ip' | 'vrf' | 'vm_id' | 'nic' | 'mac' | 'hostname' | 'host' | 'labels'>;
 
-/** The allocations in the service that have an address or a VM of a file. */
+/** The existing allocations in the service whose address or VM appears in the imported file. */
 export class StoredAllocations {
   readonly #byKey = new Map<string, Stored[]>();
 

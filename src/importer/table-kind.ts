@@ -34,7 +34,8 @@ function listsNetworks(columns: readonly Evidence[]): boolean {
   const networks = columns.find((column) => isOfNetworks(column) && mostly(column, hasAddress));
   if (!networks) return false;
   const hasSettings = columns.some(({ field, words }) => field === 'gateway' || /^vlan\b/.test(words));
-  // A list of machines repeats its networks, with another address in each row. A short list may not, but then its headings tell.
+  // A list of machines repeats its networks, with a different address in each row. A short list may repeat no network, and is then
+  // recognized by its headings.
   return !unreadOf(columns).some(
     (column) =>
       namesAddresses(column.words) &&

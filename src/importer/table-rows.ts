@@ -152,7 +152,7 @@ interface Reading extends Beginning {
 interface Section {
   readonly titled: () => TitledNetwork | undefined;
   readonly add: (row: Row) => void;
-  /** Adds the networks, which depend on each other, and prints the warnings. */
+  /** Call this after the last row. It adds the networks, which depend on each other, and prints the warnings. */
   readonly finish: () => void;
 }
 
@@ -176,7 +176,7 @@ function startSection(
       : inferColumns({ header, sample }, { file, choices: choices.columns, isInUse, networks: known, describeReading });
   const isPlan = inferred.choices.some(({ field }) => field === 'ranges');
   const meanings = [...choices.columns, ...inferred.choices];
-  // In a CSV file with a known header, the missing column is more likely misspelled, which has a better message.
+  // Do not skip a CSV file that has known headings. Its address column is more likely misspelled, and that error has a better message.
   const mayBeSkipped = table.sheet !== undefined || counterOf(choices.columns)(header.cells) === 0;
   if (isImport && mayBeSkipped && header === table.header && !hasPlaces(header, meanings, file)) return undefined;
   const layout = { ...layoutOf(header, meanings, purpose, file), ...(preset && { isForeign: true, isNetBox: false }) };
@@ -199,7 +199,8 @@ function startSection(
   const networks: { line: number; values: Fields }[] = [];
   const isVmList = isImport && hasVmNames(layout);
   rows.hasVmNames ||= isVmList;
-  // Other hypervisors have names such as `Network adapter 1`. Without them, the MACs tell the NICs apart.
+  // In a list of VMs, `nic` is only a guess, because other hypervisors use NIC names such as `Network adapter 1`. If such a name is
+  // dropped, the MACs still tell the NICs apart.
   if (isVmList && !header.cells.includes('nic')) rows.guessed.add('nic');
   const hasIps = layout.columns.some(({ field }) => field === 'ip');
   const mayNameBridges = hasIps || (isVmList && table.sheet !== undefined);

@@ -24,7 +24,7 @@ export function contentOf(bytes: Uint8Array, file: string, warn: Warn): Content 
   });
 }
 
-/** A text that is copied from Markdown may have its code fence. The lines keep their numbers. */
+/** Removes the code fence from a text that was copied from Markdown. The lines keep their numbers. */
 function withoutFence(text: string): string {
   return /^\s*```\w*\n/.test(text) ? text.replaceAll(/^ *```\w* *$/gm, '') : text;
 }
@@ -40,7 +40,7 @@ export async function tablesOf(content: Content, file: string, count: HeadingCou
 function textTableOf(text: string, file: string, count: HeadingCounter): Table {
   const table = readPrintedTable(text, file, count) ?? readCsv(text, file, count);
   const { cells } = table.header;
-  // In other kinds of text, a line such as `network:` or `[Network]` is a known heading by chance.
+  // A line such as `network:` or `[Network]` is not a header: it belongs to another kind of text, and matches a known heading by chance.
   const hasHeader = count(cells) > 1 || (count(cells) === 1 && !cells.some((cell) => /^[[-]|[:{=]$/.test(cell)));
   const problem = hasHeader ? undefined : textProblemOf(text);
   if (problem !== undefined) throw fileError(file, problem);
@@ -84,7 +84,7 @@ export function headingsOf(table: Table | undefined): string {
   return `found: ${headings.join(', ').slice(0, 200) || 'nothing'}`;
 }
 
-/** Names the columns and the rows above the header that have no effect. */
+/** Warns of the columns that were ignored, and of the rows above the header that were taken for titles. */
 export function warnOfUnused({ sheet, titles, remarks = [] }: Table, ignored: readonly string[], warn: Warn): void {
   const where = sheet === undefined ? '' : ` in sheet ${quoted(sheet)}`;
   const lines = titles.map(({ line }) => line).join(', ');

@@ -33,7 +33,7 @@ export async function completeVms(rows: FileRows, client: ImportClient): Promise
     if (known && row.ip !== undefined) {
       if (hasLabelColumns && isObject(row.labels))
         change.labels = { ...(resendsMarks ? known.labels : userLabelsOf(known)), ...row.labels };
-      // The NIC gets a name when the VM first starts.
+      // Keep the stored NIC name if the row has none, because the NIC gets a name when the VM first starts.
       if (row.nic === undefined && known.vm_id === name && known.nic !== '') change.nic = known.nic;
     }
     allocations.replace(index, { ...row, ...change });
