@@ -118,7 +118,7 @@ export function matchColumns(
 /** Reads rows by their columns, and notices which columns are left out. */
 export class ColumnReader {
   readonly #columns: readonly Column[];
-  /** The unused columns that have content. A column without a heading deserves a warning only then. */
+  /** The indexes of the unused columns that have content. A column without a heading causes a warning only if it has content. */
   readonly #filled = new Set<number>();
   readonly #withAddresses = new Set<number>();
 
@@ -150,7 +150,7 @@ export class ColumnReader {
       .map(({ heading, index }) => heading.toLowerCase().replaceAll(/[\s-]+/g, '_') || `#${index + 1}`);
   }
 
-  /** The columns with addresses that were left out, unless the user chose so. */
+  /** The columns that contain addresses but were left out, except those that the user chose to ignore. */
   get ignoredAddresses(): Column[] {
     return this.#columns.filter(({ index, isChosen }) => this.#withAddresses.has(index) && !isChosen);
   }

@@ -87,7 +87,7 @@ const OPEN_QUOTE = 'has a quote that is not closed: remove it, or write it as ""
 
 /** Whether a stray quote at the start of a cell was closed by another one in a later row. */
 function hasSwallowedRows(cell: string, separator: string): boolean {
-  // The parser keeps the quotes of a cell that continues after the second one.
+  // The opening quote is still there if the cell continues after its closing quote, because the parser then keeps both quotes.
   if (/^"[^"\n]*\n/.test(cell)) return true;
   return cell
     .split('\n')

@@ -5,7 +5,7 @@ export const DATE_ORDERS = ['dmy', 'mdy', 'ymd'] as const;
 /** The user's settings for reading the dates of a file. */
 export interface DateStyle {
   readonly order?: (typeof DATE_ORDERS)[number] | undefined;
-  /** The offset of times that have none: `Z`, or one such as `+01:00`. */
+  /** The time zone offset for times that do not state one: `Z`, or an offset such as `+01:00`. */
   readonly offset?: string | undefined;
 }
 

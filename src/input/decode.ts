@@ -55,7 +55,7 @@ function decodeAny(bytes: Uint8Array, file: string): Decoded {
   } catch {
     const damaged = new TextDecoder(encoding, { ignoreBOM: true }).decode(bytes);
     if (damaged.includes('\0')) throw fileError(file, BINARY);
-    // Windows-1252 would garble the characters that are valid Unicode.
+    // Fall back to Windows-1252 only if the file has no valid non-ASCII Unicode characters, because it would garble them.
     if (encoding !== 'utf-8' || /[\u0080-\uFFFC]/.test(damaged)) {
       const line = damaged.slice(0, damaged.indexOf('\uFFFD')).split(/\r\n?|\n/).length;
       const problem = `is not valid ${encoding.toUpperCase()}, so the file mixes encodings or is damaged: ${SAVE_AS_UTF8}`;

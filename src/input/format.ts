@@ -33,7 +33,7 @@ const DHCPD = new RegExp(
     '(?:not )?authoritative;)',
 );
 
-/** `EXPIRY MAC ADDRESS …`, or the server's own ID. */
+/** Matches a line of dnsmasq's lease file: `EXPIRY MAC ADDRESS …`, or the `duid` line with the server's own ID. */
 const DNSMASQ_LEASE = /^(?:\d+\s+\S+\s+[\da-f]*[.:][\da-f.:]+\s|duid\s)/i;
 /** Matches the header of Kea's lease file, as Kea writes it or as a spreadsheet saves it. */
 const KEA_HEADER = /^address,(?:hwaddr|duid),|valid[ _]lifetime.*\bexpire\b|\bexpire\b.*valid[ _]lifetime/i;
@@ -67,9 +67,9 @@ export function formatOf(text: string): TextFormat {
   if (isHostsfile(lines.slice(0, 50))) return 'hostsfile';
   if (isInventory(lines)) return 'ansible';
   if (ETHERS_LINE.test(first) && ETHERS_LINE.test(second)) return 'ethers';
-  // the output of ip neighbor, which is refused later with a specific message
+  // The output of `ip neighbor` counts as a table here, and is refused later with a specific message.
   if (/^\S+ dev \S+ /.test(first)) return 'table';
-  // A title may begin with an address too, but then the header follows.
+  // Check two lines, because a table's title may also begin with an address, but is followed by a header.
   return HOSTS_LINE.test(first) && HOSTS_LINE.test(second) ? 'hosts' : 'table';
 }
 

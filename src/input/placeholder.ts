@@ -3,6 +3,6 @@ const PLACEHOLDER =
 
 /** Whether a cell stands in for a name that is missing, as `N/A`, `(none)`, `?`, and `localhost` do. */
 export function isPlaceholder(cell: string): boolean {
-  // In lower case, todo is the name of an application.
+  // Only `TODO` in capitals is a placeholder, because `todo` may be the name of an application.
   return cell === 'TODO' || PLACEHOLDER.test(cell.replace(/^[(<[](.*)[)>\]]$/, '$1'));
 }

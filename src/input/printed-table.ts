@@ -43,7 +43,7 @@ function readMarkdown(text: string, file: string, count: HeadingCounter): Table 
   return { ...table, header: plain(table.header), rows: { [Symbol.iterator]: rows } };
 }
 
-/** Removes the marks of code, emphasis, and links from a cell. */
+/** Removes the Markdown syntax for code, emphasis, and links from a cell. */
 function withoutMarks(cell: string): string {
   return cell
     .replaceAll(/\[([^[\]]*)\]\([^()]*\)/g, '$1')

@@ -6,7 +6,7 @@ export interface StaticHost {
   readonly line: number;
   readonly ip: string;
   readonly mac?: string | undefined;
-  /** The name of the entry, which is often that of the VM. */
+  /** The name of the entry, which is often also the name of the VM. */
   readonly name?: string | undefined;
   /** The host name; if undefined, `name` is used. */
   readonly hostname?: string | undefined;
