@@ -7,7 +7,7 @@ import { Refusal } from './sender.ts';
 /** A message that is being sent, or that waits for earlier messages of its network. */
 interface Waiting {
   readonly event: Recorded;
-  /** How far the progress advances once this message is done: to this event, or to the last skipped event after it. */
+  /** The event to which the progress advances once this message is done: its own event, or the last skipped event after it. */
   reaches: Recorded;
   isDone: boolean;
 }
@@ -56,7 +56,7 @@ export class Delivery {
   readonly #abort = new AbortController();
   readonly #slots = new Semaphore(MAX_AT_ONCE);
   #hasRoom: (() => void) | undefined;
-  /** Pending while the receiver has asked, with Retry-After, for no messages. */
+  /** While the receiver's Retry-After is in effect, a promise that resolves when sending may continue. */
   #pause: Promise<void> | undefined;
   /** The last event up to which all events have been delivered, skipped, or given up. Undefined until there is one. */
   after: Recorded | undefined;
