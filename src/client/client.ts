@@ -177,7 +177,7 @@ export class Client {
     return this.#transport.json('GET /api/v1/health');
   }
 
-  /** How far the zones of the site's DNS server are behind the pool. */
+  /** Reports how far the zones on the site's DNS server lag behind ippool's allocations. */
   dns(): Promise<DnsStatus> {
     return this.#transport.json('GET /api/v1/dns');
   }

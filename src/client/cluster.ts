@@ -24,7 +24,7 @@ export class ClusterClient {
     await this.#transport.json('POST /api/v1/cluster/nodes', { body: { node_id: node, addr } });
   }
 
-  /** For `ippool cluster invite`, which alone can make the request's signature. */
+  /** Creates the invitation for a new node. It is meant for `ippool cluster invite`, because only that command can sign the request. */
   invite(request: InvitationRequest): Promise<NewInvitation> {
     return this.#transport.json('POST /api/v1/cluster/invitations', { body: request });
   }

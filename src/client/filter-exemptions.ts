@@ -1,7 +1,7 @@
 import type { FilterExemption } from '../api/schemas/filter.ts';
 import type { Transport } from './transport.ts';
 
-/** The VMs that the port filter leaves alone, such as routers. */
+/** The VMs that are exempt from the port filter, such as routers. */
 export class FilterExemptionsClient {
   readonly #transport: Transport;
 

@@ -101,7 +101,10 @@ export class HostsClient {
     await this.#transport.json('DELETE /api/v1/hosts/{host}', { params: { host } });
   }
 
-  /** A host that was declared dead returns only with a second request, which shows that the first one was not merely delayed. */
+  /**
+   * Sends a host's report. If the service refuses it as stale, it is sent again with the epoch from that refusal. A host that was declared
+   * dead is accepted again only with this second request, which proves that the first one was not merely delayed.
+   */
   async report(host: string, report: HostReport, { listHolds = true }: ReportOptions = {}): Promise<RegisteredHost> {
     const send = (order?: Ordered): Promise<RegisteredHost> =>
       this.#checked(
@@ -168,7 +171,7 @@ export class HostsClient {
     try {
       for await (const lines of this.#transport.lines('POST /api/v1/hosts/{host}/feed', call)) yield* lines;
     } catch (error) {
-      // A proxy may refuse the method or the size too.
+      // Fall back to the plain feed if the POST is refused, either by an older service, or by a proxy because of its method or size.
       if (!(error instanceof ApiError) || ![403, 405, 413].includes(error.status)) throw error;
       yield* this.feed(host, signal);
     }
@@ -211,7 +214,10 @@ export class HostsClient {
     return this.#checked('vm', response);
   }
 
-  /** Another server may answer with success too. An agent must not take that for an empty VM, or for the service's consent. */
+  /**
+   * Throws `Unreachable` if a response lacks the expected field. Another program at the URL may also respond with success, and an agent
+   * must not mistake that for a VM without addresses, or for the service's consent.
+   */
   async #checked<T extends object>(field: keyof T, response: Promise<T | undefined>): Promise<T> {
     const value = await response;
     if (typeof value?.[field] === 'object') return value;

@@ -10,10 +10,13 @@ export interface KnownNode {
 }
 
 const VERSION = 1;
-/** Limits the list where nodes come and go under new names, and the service cannot tell which ones will return. */
+/**
+ * The maximum number of known nodes that are kept although the service no longer lists them. It bounds the list if nodes come and go under
+ * new names, and the service cannot tell which ones will return.
+ */
 const MAX_ABSENT = 16;
 
-/** Only a server that has proved its identity may name other servers, which then receive the token. */
+/** Whether to accept a server's list of nodes. Those nodes will receive the token, so the server must have proved its identity with TLS. */
 export function canLearnFrom(server: string): boolean {
   return server.startsWith('https://');
 }
@@ -34,7 +37,7 @@ export function mergeNodes(known: readonly KnownNode[], answer: ServiceNodes, us
     const former = known.find((node) => node.name === name);
     const offered = [...(is_self ? [used] : []), ...urls.filter(canLearnFrom)];
     if (offered.length === 0) return former ? [former] : [];
-    // Other nodes do not list the loopback URL at which a machine reaches its own node.
+    // Keep a known loopback URL, because other nodes do not list the loopback URL at which a machine reaches its own node.
     const loopback = offered.some(isLoopback) ? [] : (former?.urls.filter(isLoopback) ?? []);
     const proven = preferredUrls(known).filter((url) => offered.includes(url) || loopback.includes(url));
     const [first = used, ...rest] = new Set([...(is_self ? [used] : []), ...proven, ...offered]);
@@ -61,7 +64,7 @@ export function readNodes(path: string, given: readonly string[]): readonly Know
     const isCurrent = file.version === VERSION && JSON.stringify(file.given) === JSON.stringify(given);
     if (isCurrent && file.nodes.length > 0 && file.nodes.every(hasUrls)) return file.nodes;
   } catch {
-    // The service will name its nodes again.
+    // Ignore an unreadable file, because the service will list its nodes again.
   }
   return given.map((url) => ({ urls: [url] }));
 }

@@ -43,7 +43,10 @@ export class NodeChoice {
     return this.#fetch(`${this.#server}${path}`, init);
   }
 
-  /** Moves to a node that is ready. Without such a node, it begins with one that answers at all, and stays after a failure. */
+  /**
+   * Switches to a node that is ready. If none is ready, the first choice takes any node that answers, and a choice after a failure keeps
+   * the current node.
+   */
   async #choose(failed?: string): Promise<void> {
     const others = this.#urls.filter((url) => url !== failed);
     const { ready, answering } = await probeUrls(others, this.#fetch);

@@ -157,7 +157,8 @@ export class Transport {
       yield page.value as RowOf<Id>[];
       const url = nextOf(page.link);
       if (!url) return;
-      // Only the path: behind a proxy, the server may not know the host under which the client reaches it.
+      // Use only the link's path and query, because behind a proxy, the server may not know the host name under which the client reaches
+      // it.
       page = await this.#request({ method: 'GET', path: `${url.pathname}${url.search}` });
     }
   }
@@ -254,7 +255,7 @@ export class Transport {
       const fetch = this.#fetch; // browsers refuse to call it as a method of another object
       const send = () => fetch(`${this.#base}${path}${searchOf(query)}`, init);
       response = await send().catch((error: unknown) => {
-        // The server may close an idle connection just when it is used again.
+        // Retry a GET once, because the server may close an idle connection just when the client reuses it.
         if (method === 'GET' && isClosed(error)) return send();
         throw error;
       });
