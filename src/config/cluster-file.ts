@@ -41,7 +41,7 @@ const NODE_NUMBER = /^[1-9]\d{0,14}$/;
 const NODE_NAME = /^(?!\d+$)[\w.-]{1,64}$/;
 const NODE_RULE = 'must be a whole number of at least 1, or a name of up to 64 letters, digits, -, _ and .';
 
-/** The URL of a member's address. */
+/** Converts a member's `host:port` to a URL. */
 export function urlOf({ tls }: { readonly tls: unknown }, address: string): string {
   return `${tls ? 'https' : 'http'}://${address}`;
 }

@@ -32,7 +32,7 @@ export interface Config extends SharedSettings, CallerSettings, MonitoringSettin
   readonly gateway: Address | undefined;
   /** See `subnet_length` of a network. */
   readonly subnetLength: number | undefined;
-  /** The gateway of networks that are added without one. */
+  /** The gateway for new networks whose request does not specify one. */
   readonly defaultGateway: DefaultGateway;
   readonly exclude: readonly Range[] | undefined;
   readonly strategy: StrategyName | undefined;
@@ -53,7 +53,7 @@ export interface Config extends SharedSettings, CallerSettings, MonitoringSettin
   readonly data: string;
   readonly memory: boolean;
   readonly requireExisting: boolean;
-  /** How long to wait while another process uses the data folder. Not a setting: a command waits, a server does not. */
+  /** How long to wait while another process uses the data folder. Users cannot set it: a CLI command waits, and a server does not. */
   readonly lockWaitMs: number;
   /** The sizes at which the service works in slices and batches. Not a setting: only tests change them. */
   readonly thresholds?: { readonly largeCommit: number; readonly batch: number };

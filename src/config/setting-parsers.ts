@@ -25,7 +25,10 @@ export function networkRule(value: unknown): string {
   return 'must be three octets such as 172.16.0, or a CIDR from /8 to /30 such as 10.1.0.0/16, or from /8 to /126 such as fd00:1::/64';
 }
 
-/** The empty text does not clear the list, because `--exclude "$LIST"` passes it when the variable is not set. */
+/**
+ * Parses the excluded ranges; `none` clears the list. An empty text is invalid, because `--exclude "$LIST"` passes one when the variable is
+ * not set.
+ */
 export function parseExclusions(text: string): Range[] | undefined {
   if (text === 'none') return [];
   const ranges = text.split(',').map((part) => parseRange(part.trim()));

@@ -10,7 +10,7 @@ export interface SiteDnsSettings {
   readonly keyFile: string;
   /** The zone names, in lower case and without a final dot. */
   readonly zones: readonly string[];
-  /** Marks the records of this installation. */
+  /** The name that marks DNS records as belonging to this installation. */
   readonly owner: string;
   /** Only one VRF is published, because different VRFs may use the same addresses. */
   readonly vrf: string;
