@@ -66,7 +66,7 @@ export function backgroundWorkers({ cases, system, store, cluster, config, log, 
     watch(cases.sightingReports.expire(isLeader()), 'debug', 'could not remove old sightings; will retry');
   };
   const renumber = () => {
-    // Any node could do this, but several nodes would only conflict with each other.
+    // Only the leader does this work. Any node could, but several nodes would only conflict with each other.
     if (!isLeader()) return;
     watch(renumberingJob.run(), 'warn', 'could not advance a renumbering; will retry');
     watch(follower.run(), 'warn', 'could not update a network from the state of its subnet; will retry');

@@ -6,12 +6,12 @@ import type { HostReported } from '../system/hosts/events.ts';
 import { isHostEvent } from '../system/hosts/reducer.ts';
 import { HostTable } from '../system/hosts/table.ts';
 
-/** What a recovery must know about a backup before any service runs. */
+/** The facts that a recovery reads from a backup before any service runs. */
 export interface SiteFacts {
   /** The last report of each host that was not declared dead. */
   readonly hosts: readonly HostReported[];
   readonly tokenNames: readonly string[];
-  /** Whether a secret is that of a valid admin token without limits. */
+  /** Whether a secret belongs to a valid admin token without limits. */
   readonly isAdmin: (secret: string) => boolean;
 }
 

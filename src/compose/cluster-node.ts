@@ -184,7 +184,10 @@ export class ClusterNode {
     this.#hasLeader = true;
   }
 
-  /** Tells systemd that the node has started as soon as it waits for other machines, because the agent and the VMs start after it. */
+  /**
+   * Tells systemd that the node has started as soon as it is waiting for other nodes. Otherwise it would block the agent and the VMs, which
+   * systemd starts after it.
+   */
   async #releaseBoot(member: MemberSettings): Promise<void> {
     const { config, log, clock } = this.#options;
     const lateAt = clock() + ELECTION_MS;

@@ -59,7 +59,10 @@ import type { Succession } from './succession.ts';
 import { sweepExpired } from './sweep.ts';
 import { backgroundWorkers } from './background-workers.ts';
 
-/** Interval for releasing expired leases and reservations; milliseconds. A request that needs one of them does not wait for it. */
+/**
+ * How often expired leases and reservations are released, in milliseconds. A request that needs an expired address does not have to wait
+ * for this timer.
+ */
 const SWEEP_MS = 1000;
 
 export interface Running {

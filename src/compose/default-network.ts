@@ -96,7 +96,7 @@ export class DefaultNetwork {
    */
   bringUp(gate: Gate, origin: () => Origin, isEmpty: () => boolean): Promise<void> {
     return retryConflicts(async () => {
-      // A journal has already checked this, before it changed its folder.
+      // Only a cluster checks the settings here. A single server has already checked them, before the journal changed the data folder.
       if (clusterBackend(this.#config)) this.accept(origin(), isEmpty());
       const events = this.settle(origin(), isEmpty());
       if (events.length > 0) await gate.commit(events);

@@ -70,7 +70,7 @@ function callMetrics(calls: () => readonly Measured[]): Metric[] {
 }
 
 function syncMetrics({ sources }: Observed, now: () => number): Metric[] {
-  // Agents never sync, so their lag would grow for ever.
+  // Leave out the source for the agents' reports. It never syncs, so its lag would grow forever.
   const ofEach = (read: (source: Source) => number) => () =>
     [...sources]
       .filter(([provider]) => provider !== AGENTS)

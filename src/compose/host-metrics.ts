@@ -41,7 +41,7 @@ export function hostMetrics(hosts: Hosts): Metric[] {
             owner,
             blocked: String(blocked),
           }));
-          // A guest can use one address with several MACs.
+          // Remove samples with identical labels, which occur if a guest uses one address with several MACs.
           return [...new Map(all.map((labels) => [JSON.stringify(labels), { labels, value: 1 }])).values()];
         }),
     },

@@ -55,7 +55,7 @@ interface Parts {
   readonly hosts: HostTable;
 }
 
-/** What the start of a service has to call, in this order. */
+/** The hooks that a starting service must call, in this order. */
 export interface Succession {
   /** Adds the service's rank to the responses. */
   wrap(handler: Handler): Handler;
@@ -67,7 +67,10 @@ export interface Succession {
 
 const TICK_MS = 1000;
 const ROUND_TICKS = 60;
-/** After a power cut, the successor may boot a little later than this machine, so the first rounds come sooner. */
+/**
+ * The ticks at which the service makes additional checks for a successor. After a power cut, the successor may boot a little later than
+ * this machine, so the first checks come sooner.
+ */
 const EARLY_ROUNDS: readonly number[] = [2, 5, 10, 20, 40];
 const SELF: Scope = { actor: 'ippool', requestId: 'succession' };
 
@@ -110,7 +113,7 @@ export async function startReplaceable(
 
   const stepDown = async (first: Successor): Promise<Server> => {
     const { recovered_at, rank } = readSuccession(dir).own ?? ORIGINAL;
-    // Read for each request, so that no agent is sent away once `ippool reinstate` has returned.
+    // Read the file for each request, so that no agent is refused once `ippool reinstate` has returned.
     const successorOf = () => {
       try {
         return readSuccession(dir).successor;
@@ -172,7 +175,7 @@ function successionOf(watch: SuccessorWatch, key: KeyObject, options: Options, s
     wrap: (handler) => announcing(handler, () => watch.statement, key),
     beforeOpen: async () => {
       await watch.check();
-      // The rounds begin now, because a node without a quorum never opens its store.
+      // Start the periodic checks for a successor now, because a node without a quorum never opens its store.
       everyTick(signal, fatal, async (tick) => {
         await save();
         if (!isRound(tick)) return;
@@ -192,7 +195,7 @@ function successionOf(watch: SuccessorWatch, key: KeyObject, options: Options, s
 function siteOf({ cases, store, system, hosts }: Parts, port: string, { config, now }: Options): Site {
   const startedAt = now();
   const remoteHosts = () => [...hosts.all.values()].filter(({ report }) => report.connection);
-  // The members of an etcd that ippool does not run are not nodes.
+  // List the members only if ippool runs etcd itself, because the members of an external etcd are not ippool nodes.
   const otherNodes = () =>
     (config.member ? [...system.members.values()] : []).filter(({ name }) => name !== config.nodeId);
   let cached: { readonly key: string; readonly urls: string[] } | undefined;
@@ -219,12 +222,12 @@ function siteOf({ cases, store, system, hosts }: Parts, port: string, { config, 
   };
 }
 
-/** Stores a recovery that only this machine's file knows. */
+/** Commits a recovery to the store, if so far it is recorded only in this machine's succession file. */
 async function record(recovery: Recovery, { cases, reducers, system }: Parts): Promise<void> {
   if (!isLaterRecovery(recovery, system.recovery)) return;
   await cases.changes.run(SELF, (origin) => {
     if (!isLaterRecovery(recovery, system.recovery)) return [];
-    // A reinstated service lacks what its successor has allocated, just like a restored backup.
+    // A reinstated service lacks the allocations that its successor has made, so it takes the same precautions as after a restore.
     const precautions = recovery.rank === recovery.recovered_at ? [] : reducers.afterRestore(origin.at);
     return [...precautions, { type: 'service_recovered', ...recovery, ...origin } as const];
   });
@@ -240,7 +243,7 @@ function announcing(handler: Handler, statementOf: () => Statement, key: KeyObje
   };
 }
 
-/** Only the liveness probe succeeds, because a restart would not help. */
+/** Returns a handler that refuses every request except the liveness probe. That probe succeeds, because a restart would not help. */
 function refuseAll(successorOf: () => Successor | undefined): Handler {
   const refuse = refusal(new RequestIds());
   return (request, response) => {
