@@ -60,7 +60,8 @@ async function plainInvocationOf(argv: readonly string[]): Promise<Invocation | 
   const line = parseLine(words, await commandsFor(words[0] ?? ''));
   const { command, tokens } = line;
   const isPlain = tokens.every(({ kind }) => kind === 'flag' || (kind === 'operand' && !isDefault));
-  // In `-a list`, the word after the flag is a command and not the address of the service.
+  // Leave a line with a command's name to the full parser: in `-a list`, `list` is the command, and not the value of `serve`'s address
+  // flag.
   if (!command || !isPlain || (isDefault && argv.some(isNoun))) return undefined;
   return { command, input: inputOf(command, canonicalArguments(line, command)) };
 }

@@ -15,7 +15,10 @@ const STATES = {
   unknown: 'Not reported by the hypervisor',
 } as const;
 
-/** Prints nothing unless the agent at this socket answers and knows the VM. A pipe gets no chain, so the lines go to standard error. */
+/**
+ * Prints what this host's agent knows about a VM, or nothing if the agent does not answer or does not know the VM. In a pipe, the lines go
+ * to standard error, because they are not the chain of checks that a script expects on standard output.
+ */
 export async function printLocalFacts(out: Output, socket: string, text: string): Promise<void> {
   for (const vm of await askAgent(socket, text)) {
     const title = vm.hostname === null ? vm.vm_id : `${vm.hostname} (${vm.vm_id})`;

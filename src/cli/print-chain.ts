@@ -52,7 +52,7 @@ export async function printChain(out: Output, client: Client, { chain, vm, probe
   await out.line(fit(name ? `VM ${name} (${vm_id}):` : `VM ${vm_id}:`));
   for (const row of links) await printRow(LINK_TITLES[row.link], row);
   const shown = probes?.filter(({ result }) => result !== 'taken') ?? [];
-  // Scripts may search the links for a status, so in a pipe the answers go to standard error.
+  // In a pipe, the results of the probes go to standard error, because scripts may search standard output for a status.
   const printAnswer = isForPeople ? printLine : (text: string) => out.note(text);
   if (shown.length > 0) await printAnswer('\nAsked from this host:');
   for (const each of shown)

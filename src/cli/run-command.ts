@@ -47,7 +47,7 @@ export async function runCommand(
       return await watch((frame) => command.run({ ...context, out: frame }), context, view);
     }
     const code = await command.run(context);
-    // If a command that takes only IDs has failed, its error has already named the VM with that host name.
+    // Skip the warning if a command that takes only IDs has failed, because its error already names the VM with that host name.
     if (connection && (code === 0 || !command.takesOnlyVmIds))
       await warnOfNamesakes(command, context, connection.client);
     return code;

@@ -70,7 +70,8 @@ export async function showStatus({ input, out, env, client }: Context): Promise<
   const place = db === undefined ? { server: service.server } : { folder: db };
   // The settings of hosts may differ on purpose, so differences are shown but not listed under "Needs attention".
   const host_differences = differencesOf(hosts);
-  // A site with one host loses its VMs together with the service, so the question does not arise.
+  // Mention that a single server cannot survive a failure only if it has several hosts. A site with one host loses its VMs together with
+  // the service.
   const isSingleForMany = health.cluster_mode === false && hosts.filter(({ status }) => status !== 'dead').length > 1;
   const survival = summary?.cluster ? survivalOf(summary.cluster) : isSingleForMany ? SINGLE_SERVER : undefined;
   const report = {

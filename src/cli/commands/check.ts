@@ -51,7 +51,8 @@ export const check: Command = {
     await out.list(findings, FINDINGS);
     if (out.isTable && severity === 'warning' && counts.info > 0)
       await out.line(`Use --severity info to see ${plural(counts.info, 'note')}.`);
-    // A misspelled host keeps its VMs from starting, so it is shown unasked. It is no failure, because hosts that use the hook have no agent.
+    // Warn of unknown hosts even at the default severity, because a misspelled host keeps its VMs from starting. The warning does not
+    // change the exit code, because hosts that use the hook have no agent.
     for (const { rule, problem, remedy, command } of chosen ? [] : all)
       if (rule === 'unknown_host') out.warn(`${problem}. ${remedy}: ${command}`);
     return findings.length === 0 ? 0 : 1;

@@ -38,6 +38,6 @@ export async function learnNodes(login: SavedLogin, { server, token, fetch }: Op
     const answer = await new Client({ server, token, fetch, timeout: LEARN_MS }).cluster.nodes(server);
     saveLoginNodes(login, mergeNodes(loginNodes(login), answer, server));
   } catch {
-    // The next command tries again.
+    // Ignore the failure; the next command tries again.
   }
 }

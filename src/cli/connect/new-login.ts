@@ -95,7 +95,7 @@ async function tokenFor(server: string, tls: ClientTls, { out }: Context): Promi
     throw new PoolError('usage', 'Enter only the secret of a token, as ippool token create --quiet prints it');
 
   const refusal = await refusalOf(clientOf(server, tls, token).networks.list());
-  // A refusal names the role only if the token is valid.
+  // If the refusal names the caller's role, the token is valid and merely lacks the permission.
   if (!refusal || refusal.details.role !== undefined) return token;
   if (refusal.details.reason === 'missing')
     throw new PoolError('usage', `${server} requires a token: enter it at the prompt, or pass it on standard input`);

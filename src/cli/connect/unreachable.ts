@@ -55,7 +55,7 @@ export async function unreachableRemedy(
   return deadHost === undefined ? advice : withRecovery(advice);
 }
 
-/** Whether all URLs lead to a host, judging by its name and by what that name resolves to. */
+/** Whether all URLs point to the given host, judging by its name and by the addresses that the name resolves to. */
 async function areOn(host: string, urls: readonly string[]): Promise<boolean> {
   const shortOf = (name: string) => (isIP(name) === 0 ? name.toLowerCase().replace(/\..*/, '') : name);
   const names = urls.map((url) => (URL.canParse(url) ? new URL(url).hostname.replace(/^\[|\]$/g, '') : ''));

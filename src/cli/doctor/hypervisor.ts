@@ -130,7 +130,7 @@ async function checkNodes(settings: AgentSettings): Promise<Diagnosis[]> {
   ];
 }
 
-/** Warns of running nodes that the agent cannot learn, because this host does not reach them. */
+/** Warns of running nodes that the agent cannot add to its list of servers, because this host cannot reach them. */
 async function checkFurtherNodes(settings: AgentSettings, server: string | undefined): Promise<Diagnosis[]> {
   if (server === undefined || !canLearnFrom(server)) return [];
   const known = knownServers(settings);

@@ -22,7 +22,7 @@ interface HostFindings {
   readonly probes?: readonly Probe[];
 }
 
-/** Finds nothing unless this process is root on the host of the VM. */
+/** Checks the agent, the firewall, and the guest on a VM's host. It returns no findings unless this process runs as root on that host. */
 export async function checkHostOfVm(chain: Chain, vm: Vm | undefined, env: NodeJS.ProcessEnv): Promise<HostFindings> {
   const firewall: Diagnosis[] = [];
   const settings = process.getuid?.() === 0 ? localAgent() : undefined;

@@ -31,7 +31,7 @@ export async function* recordsOf(file: string): AsyncGenerator<ExportRecord> {
   let list: ListName | undefined;
   for await (const text of createInterface({ input: createReadStream(file), crlfDelay: Infinity })) {
     line++;
-    // Bytes that are not UTF-8 arrive as U+FFFD, which a description may also contain.
+    // Invalid UTF-8 is decoded as U+FFFD, but a description may also contain that character, so check the file's bytes.
     if (text.includes('\uFFFD') && !isChecked) isChecked = await checkUtf8(file);
     if (text.trim() === '') continue;
     const name = LIST.exec(text)?.[1];

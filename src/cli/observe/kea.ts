@@ -27,8 +27,8 @@ export function olderKeaFiles(file: string): string[] {
 
 /** Parses a lease file of Kea, for IPv4 or IPv6. @throws PoolError `import_refused` that names the line */
 export function parseKea(text: string, file: string): Lease[] {
-  // Kea never quotes a cell: it writes a comma as &#x2c, and leaves quotes unescaped. Another header means that a spreadsheet saved the
-  // file.
+  // Remove the quotes from a file that Kea wrote, because Kea never quotes a cell: it writes a comma as &#x2c, and leaves quotes unescaped.
+  // A different header means that a spreadsheet has saved the file.
   const csv = text.startsWith('address,') ? text.replaceAll('"', '') : text;
   const { header, rows } = readCsv(csv, file, headingCounter(FIELDS, ['address'], []));
   const reader = new ColumnReader(matchColumns(header, FIELDS, [], file));

@@ -1,4 +1,4 @@
-/** More addresses than this never run out, as in an IPv6 /64. */
+/** A network with more addresses than this, such as an IPv6 /64, never runs out. */
 const PLENTY = 1e12;
 
 /** A number of addresses, for a terminal. */

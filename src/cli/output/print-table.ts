@@ -4,10 +4,10 @@ import { cellOf, type Color, type Column, fit, layOut, type Listed } from './tab
 
 /** The number of rows that determine the column widths. A wider cell in a later row is shortened in a terminal, and overflows in a pipe. */
 const MEASURED = 1000;
-/** For a terminal that does not report its width. */
+/** The width to assume if a terminal does not report its own. */
 const DEFAULT_WIDTH = 80;
 
-/** Where the table goes; a pipe has no width. */
+/** The destination of a table. A pipe has no `columns`. */
 interface Terminal {
   readonly isTTY?: boolean;
   readonly columns?: number | undefined;

@@ -1,6 +1,6 @@
 import { parseAddress } from '../../net/address.ts';
 
-/** While the rows arrive, the excess is dropped whenever there are this many times more rows than the limit. */
+/** While rows arrive, the buffer is cut back to the limit once it holds this multiple of the limit (or of 1,000, if that is more). */
 const PRUNE = 4;
 
 /**

@@ -33,7 +33,7 @@ export async function checksumMoveSteps(segments: readonly Segment[], programs: 
   const steps: Step[] = [];
   for (const { bridge } of segments.filter(needsChecksums)) {
     const unit = checksumUnit(bridge, programs);
-    // If the unit is off, such a rule is the user's own.
+    // Skip an inactive unit, because a checksum rule in nftables was then added by the user.
     if (!unit.text('planned').includes(`=-${LEGACY} `) || !(await unit.isActive())) continue;
     const rule = ['POSTROUTING', '-o', bridge, '-p', 'udp', '--dport', '68', '-j', 'CHECKSUM', '--checksum-fill'];
     const isIn = async (program: 'iptables-nft' | typeof LEGACY) =>
@@ -41,7 +41,7 @@ export async function checksumMoveSteps(segments: readonly Segment[], programs: 
     if (!(await isIn('iptables-nft'))) continue;
     const run = async () => {
       await unit.launchStep('Restart').run();
-      // A kernel may lack the legacy tables.
+      // Delete the nftables rule only if the restart has added the legacy rule, because a kernel may lack the legacy tables.
       if (await isIn(LEGACY)) await programs.run('iptables-nft', ...MANGLE, '--delete', ...rule);
     };
     steps.push({ text: `Move the checksum rule of ${bridge} out of nftables, so that a saved ruleset loads`, run });

@@ -58,7 +58,7 @@ async function holderOf({ protocol, address, number }: Port, bridge: string, pro
   return undefined;
 }
 
-/** Tries to bind the port. Only that shows whether the other socket shares it, as several dnsmasqs with `bind-dynamic` do. */
+/** Tests a port by binding it. Only this shows whether the other socket allows sharing the port, as dnsmasqs with `bind-dynamic` do. */
 async function isInUse({ protocol, address, number }: Port): Promise<boolean> {
   const socket =
     protocol === 'tcp'

@@ -7,7 +7,10 @@ import { loginStep, rootLogin } from './server/root-login.ts';
 import type { Service } from './service.ts';
 import type { Step } from './steps.ts';
 
-/** If the agent gets a new URL of the same service, root's login follows it. The service is the same if it has the login's CA. */
+/**
+ * Returns the steps that move root's login to the agent's new URL, if that URL leads to the same service. The service counts as the same if
+ * it has the login's CA.
+ */
 export function movedLoginSteps({ settings, ca, join }: Service, env: NodeJS.ProcessEnv): Step[] {
   const [former, login, urls] = [readAgent(), rootLogin(env), serversOf(settings)];
   const [url] = urls;

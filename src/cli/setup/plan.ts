@@ -143,7 +143,7 @@ export async function planSegments(
     const isAdopted = service.join?.isFinished && served.some((each) => labelOf(each) === labelOf(segment));
     const adopted = isAdopted ? planOf([]) : await adoption.plan(current, site, served);
     adoptions.push(...adopted.steps);
-    // The guests that an upgrade has left alone are served once setup has looked for their addresses.
+    // An upgrade sets `exact_name` to leave some guests unserved. Drop it once setup has looked for those guests' addresses.
     const isSurveyed = !isAdopted && setup.input.text('bridge') === segment.bridge;
     const { exact_name } = served.find((each) => labelOf(each) === labelOf(segment)) ?? {};
     own.push({

@@ -66,7 +66,7 @@ export const clusterRemoveNode: Command = {
     await out.value({ node_id: node }, `Node ${node} removed`);
     for (const name of tokensOfNode(String(member?.node_id ?? node), tokens))
       if (await revokeOrWarn(client, name, out)) out.note(`Revoked its token ${name}.`);
-    // Only a cluster whose nodes share the CA has such tokens.
+    // `node:` tokens exist only in a cluster whose nodes share the CA's key.
     if (tokens.some(({ name }) => name.startsWith('node:')))
       out.warn("The machine still has the CA's key, which cannot be revoked. Erase its disk, or see SECURITY.md");
     return 0;

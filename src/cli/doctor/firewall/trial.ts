@@ -16,7 +16,10 @@ import type { Dump } from './rules.ts';
 const [UPLINK_IP, OUTSIDE_IP] = ['203.0.113.1', '203.0.113.2'] as const;
 /** All packets go to the port of DNS, which a firewall is most likely to leave open for guests. */
 const PORT = 53;
-/** The maximum attempts to send a packet: before the rules are loaded, while the new links come up, and after that. */
+/**
+ * How many times a test packet is sent at most: `FIRST_ATTEMPTS` before the rules are loaded, while the new links come up, and `ATTEMPTS`
+ * afterwards.
+ */
 const [FIRST_ATTEMPTS, ATTEMPTS] = [100, 5] as const;
 const ANSWER_MS = 150;
 const POLL_MS = 5;

@@ -32,7 +32,7 @@ export function findAddresses(vms: readonly ExistingVm[], subnet: Subnet, all: r
   return vms.flatMap((vm) => {
     const namedRows = fixed.filter((each) => each.mac === null && isNamedAfter(vm, each.vm_id, each.hostname));
     const namedClues = clues.filter(({ mac, name }) => mac === undefined && isNamedAfter(vm, name));
-    // A name does not tell which of several NICs has the address.
+    // Match by name only if the VM has one NIC, because a name does not tell which of several NICs has the address.
     const isOnlyNic = vm.macs.length === 1;
     return vm.macs.map((mac): Finding => {
       const ownClues = clues.filter((clue) => clue.mac === mac);
@@ -69,7 +69,10 @@ export function isNamedAfter(
   });
 }
 
-/** Returns the addresses of the first list that is not empty. Each later list narrows them down, if it has any of them. */
+/**
+ * Returns the addresses of the first non-empty list. Each later list narrows the result to the addresses that both contain, unless they
+ * have none in common.
+ */
 function agreed(lists: readonly (readonly { readonly ip: string }[])[]): string[] {
   let candidates: string[] = [];
   for (const list of lists) {

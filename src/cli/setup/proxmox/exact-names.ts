@@ -20,7 +20,7 @@ async function plan(): Promise<Plan> {
   const status = await readAgentStatus(withDefaults(settings).socket);
   if (!status || !/^0\.[0-3]\./.test(status.agent.version ?? '0.1.0')) return planOf([]);
 
-  // The guests of all nodes count, because they may migrate to this one.
+  // Check the guests of all Proxmox nodes, because they may migrate to this node.
   const files = new ProxmoxFiles();
   const exact = settings.bindings.map((binding) => ({ ...binding, exact_name: true }));
   const newlyServed = (await files.cluster()).vms.flatMap((config) => {

@@ -99,7 +99,7 @@ export class ServiceSettings {
         await unit.launchStep('Start').run();
       } catch (error) {
         if ((textOf(SETTINGS) ?? '') !== former) writeOrRemove(SETTINGS, former);
-        // The first failure is the one to report.
+        // Ignore a failure of this start, so that the original error is reported.
         await Promise.allSettled([unit.launchStep('Start').run()]);
         throw error;
       }

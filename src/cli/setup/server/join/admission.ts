@@ -8,7 +8,7 @@ import { portOf } from '../node/peer-address.ts';
 const RETRY_MS = 1000;
 const ATTEMPTS = 5;
 
-/** The place of a new node's etcd member in the cluster. */
+/** Adds a new node's etcd member to the cluster, and removes it again if the join fails. */
 export class Admission {
   readonly #cluster: Client['cluster'];
   readonly #name: string;

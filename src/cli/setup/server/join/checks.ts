@@ -9,7 +9,10 @@ type Member = ClusterStatus['members'][number];
 
 const CONNECT_MS = 10_000;
 
-/** Returns the members besides a learner with this name, which is left from an interrupted join. @throws PoolError unless one can join */
+/**
+ * Returns the cluster's members, except a learner with this name, which an interrupted join has left. @throws PoolError if a node with this
+ * name cannot join now
+ */
 export function membersToJoin({ members }: ClusterStatus, name: string): Member[] {
   const others = members.filter(({ node_id, role }) => node_id !== name || role !== 'learner');
   const remedy = (node: Member['node_id']) =>

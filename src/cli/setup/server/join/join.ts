@@ -71,7 +71,7 @@ export async function joinCluster(
     return undefined;
   };
   await progress.run(planOf(await clearingSteps(goal, invitation.server, programs)));
-  // The service still has the ports that the next steps would check.
+  // A dry run must end here if the service is still running, because it holds the ports that the next steps would check.
   if (await goal.settings.unit.isActive()) return finishDryRun(`Join the cluster as ${name}`);
 
   const address = await peerAddressOf(input, programs, local);
@@ -94,13 +94,13 @@ export async function joinCluster(
   const steps = await plan(invitation.authorityKey(), admission);
   await runOrUndo(steps, progress, () => leave(admission, invitation, goal, programs));
   invitation.removeSealedKey();
-  // The agent learns the new node's URL when it starts.
+  // Restart the agent, because it learns the new node's URL when it starts.
   const agent = agentUnit(programs);
   if (await agent.isActive()) await progress.run(planOf([agent.launchStep('Restart')]));
   return notes;
 }
 
-/** Whether the cluster counts on this machine's member. */
+/** Whether this machine's etcd member is a voting member of the cluster. */
 function isVoter(name: string, { members }: ClusterStatus): boolean {
   const address = isNode() ? readNode()?.raft_addr : undefined;
   return members.some(

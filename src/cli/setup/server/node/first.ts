@@ -68,7 +68,7 @@ function conversionStep({ settings, variables, config: { data } }: Goal, name: s
     } catch (error) {
       setNode(false);
       rmSync(folder, { recursive: true, force: true });
-      // The first failure is the one to report.
+      // Ignore a failure of this start, so that the original error is reported.
       await Promise.allSettled([unit.launchStep('Start').run()]);
       throw error;
     }

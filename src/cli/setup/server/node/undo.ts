@@ -67,7 +67,7 @@ async function clusterOf(
   if (!(await unit.isActive())) {
     if (await wasRemoved()) return undefined;
     if (input.on('dry-run')) throw refusal('Only a running node knows its cluster. First run: systemctl start ippool');
-    // The checks below explain a failure.
+    // Ignore a failure to start, because the checks below explain it.
     const { text, run } = unit.launchStep('Start');
     await progress.run(planOf([{ text, run: () => Promise.allSettled([run()]) }]));
   }
@@ -88,7 +88,7 @@ function planSingleServer(node: ClusterFile, { unit, users }: ServiceSettings): 
     try {
       if (member) await copyToJournal(users, member, timedName('unfinished-undo'));
     } catch (error) {
-      // The first failure is the one to report.
+      // Ignore a failure of this start, so that the original error is reported.
       await Promise.allSettled([unit.launchStep('Start').run()]);
       throw error;
     }
@@ -135,7 +135,7 @@ async function planDeparture(departure: Departure, { env, out }: Context, progra
     planOf(await unit.stopSteps()),
     await planAgent(urls, users.port, programs),
     planOf([
-      // The token of a node that has joined ends with its removal.
+      // Log out on a node that has joined, because its token is revoked when the node is removed.
       ...(isLocal && node.join ? [logoutStep(env)] : []),
       ...(isLocal && !node.join && remaining ? [loginStep(remaining, login.token, env)] : []),
       ...(await backupRemovalSteps(server?.has_timer === true, programs)),
@@ -150,7 +150,10 @@ async function planDeparture(departure: Departure, { env, out }: Context, progra
   );
 }
 
-/** Gives this host's agent the URLs of the other nodes, if its settings name this one. Without `urls`, it keeps those that it has learned. */
+/**
+ * Gives this host's agent the URLs of the other nodes, if its settings name this node. If `urls` is empty, the URLs that the agent has
+ * learned are used.
+ */
 async function planAgent(urls: readonly string[], port: number, programs: Programs): Promise<Plan> {
   const elsewhere = async (list: readonly string[]) => {
     const isOwn = await Promise.all(list.map((url) => isThisService(url, port)));

@@ -11,7 +11,7 @@ export async function planNodeUpgrade(programs: Programs): Promise<Plan> {
   const unit = serviceUnit(programs);
   if (!isNode() || !(await unit.shouldRun())) return planOf([]);
   const endpoint = await endpointOf(configOf(unit, environmentOf(unit)));
-  // Waiting for a cluster that is already down would only leave the package half installed.
+  // Do not wait for a node that was not ready before the upgrade, because that would only leave the package half installed.
   if (!(await isReady(endpoint)))
     return {
       steps: [],

@@ -10,10 +10,10 @@ import { refusal } from '../../steps.ts';
 const CA_ARCHIVE = 'ippool-ca.tar';
 
 export interface Authority {
-  /** In PEM format. */
+  /** The CA's private key, in PEM format. */
   readonly key: string;
   readonly certificate: string;
-  /** The folder or archive that they were read from. */
+  /** The folder or archive that the CA was read from. */
   readonly source: string;
 }
 

@@ -16,7 +16,9 @@ import { rootLogin } from '../root-login.ts';
 import { type Authority, findAuthority } from './authority.ts';
 import type { Situation } from './situation.ts';
 
-/** The secrets that belong to a backup. One that is missing is created anew, except the CA of a service with the user's certificate. */
+/**
+ * The secrets that belong to a backup. A missing secret is created anew, except that a service with the user's own certificate gets no CA.
+ */
 export interface Secrets {
   readonly authority: Authority | undefined;
   readonly adminToken: string | undefined;
@@ -25,7 +27,7 @@ export interface Secrets {
 /** @throws PoolError if a secret is missing or wrong, unless the user has passed `--force` */
 export async function secretsOf({ backup, goal: { config }, agent, context, programs }: Situation): Promise<Secrets> {
   const { input, env } = context;
-  // The CA of this machine counts only if the machine was part of the service. Otherwise, it is that of a trial.
+  // Use this machine's CA only if the machine was part of the old service. Otherwise, the CA belongs to a trial installation.
   const wasPart = readNode() !== undefined || backup.isAdmin(secretIn(ADMIN_TOKEN_PATH) ?? '');
   const authority =
     config.autoTls && (await findAuthority(backup.folder, wasPart ? config.autoTls.dir : undefined, programs));

@@ -4,7 +4,7 @@ import type { Programs } from '../../programs.ts';
 import type { Goal } from '../plan.ts';
 import type { Backup } from './backup.ts';
 
-/** What a recovery is planned from. */
+/** The inputs from which a recovery is planned. */
 export interface Situation {
   readonly backup: Backup;
   readonly goal: Goal;
