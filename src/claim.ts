@@ -35,7 +35,7 @@ export interface Requirements {
   readonly changes: readonly string[];
 }
 
-/** The first and the last address. */
+/** A span of addresses, given by its first and its last address. */
 export interface PlaceSpan {
   readonly first: bigint;
   readonly last: bigint;

@@ -8,7 +8,7 @@ if (!process.traceDeprecation) process.noDeprecation ??= true;
 
 useCompileCache(fileURLToPath(new URL('.cache', import.meta.url)));
 
-// Static imports would be compiled before the cache is in use.
+// Import these modules dynamically, because static imports would be compiled before the compile cache is enabled.
 if (process.pid === 1) (await import('./cli/stop.ts')).endAtUnhandledSignals();
 const { run } = await import('./cli/cli.ts');
 

@@ -115,7 +115,7 @@ function firstPartOf(label: string): string {
 }
 
 const ATTACHMENT = 'ippool/cni.';
-/** A VM has one reference on each side of a live migration. */
+/** There are two labels for references, because a VM has one reference on each side of a live migration. */
 const REFERENCES: readonly Codec<string>[] = [longText('ovn/reference-1'), longText('ovn/reference-2')];
 export const MAX_OVN_REFERENCES = REFERENCES.length;
 
@@ -218,7 +218,7 @@ export function ovnSearchText(reference: OvnReference): string {
   return partsOf(referenceText(reference))[0] ?? '';
 }
 
-// The clusters that have registered an OVN network are the only mark that is stored in tags.
+// One mark is stored in tags instead of labels: the list of clusters that have registered an OVN network.
 
 /** Each OVN network has a VRF of its own, because their subnets may overlap. In other VRFs, all tags belong to users. */
 export const OVN_VRF_PREFIX = 'ovn-';
