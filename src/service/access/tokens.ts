@@ -12,7 +12,7 @@ import type { Visibility } from '../core/visibility.ts';
 
 export type { TenantSet, Token };
 
-/** As {@link TokenSpec}, with networks by id, name, or CIDR. */
+/** Like {@link TokenSpec}, but each network may be given by its ID, name, or CIDR. */
 export type TokenRequest = Omit<TokenSpec, 'people'>;
 
 export interface TokensOptions {
@@ -52,7 +52,7 @@ export class Tokens {
   /**
    * Gives a token, found by its id or name, a new secret.
    *
-   * @param graceMs for how long the old one is still accepted
+   * @param graceMs how long the old secret is still accepted
    * @throws PoolError `token_not_found`
    */
   async rotate(scope: Scope, text: string, digest: string, graceMs: number): Promise<Token> {
@@ -102,7 +102,7 @@ export class Tokens {
   /**
    * Ends the session of a person on all nodes.
    *
-   * @param session digest of its ID token
+   * @param session the digest of the session's ID token
    * @param until when the ID token is refused anyway; milliseconds since 1970
    */
   async signOut(scope: Scope, session: string, until: number): Promise<void> {

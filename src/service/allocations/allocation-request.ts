@@ -35,7 +35,10 @@ export function partOf(forwarding: Forwarding, scope: Scope, request: Allocation
   return { network, request: own, index, subject: ownerLockKey(network, owner), host, isForwarded };
 }
 
-/** Resolves the owner of a request. A request for any single address may come from a hook, so its owner is looked up as for a hook. */
+/**
+ * Resolves the owner of a request. A request that names no address, count, or prefix length may come from a hypervisor's hook, so its owner
+ * is looked up with {@link ownerForHook}, unless the address is floating.
+ */
 function ownerIn(network: Network, { owner, attributes, ip, count, prefixLength }: AllocationRequest): Owner {
   if ((ip ?? count ?? prefixLength) !== undefined || attributes.floating) return linkedOwner(network, owner);
   return ownerForHook(network, owner, attributes.mac === 'auto' ? undefined : (attributes.mac ?? undefined));
@@ -63,7 +66,7 @@ function refuseOtherHost({ network, request, host }: RequestPart): void {
   throw new PoolError('host_mismatch', text, { field: 'vm_id' });
 }
 
-/** @throws PoolError `host_mismatch` if the VM may be running on another host than that of the request */
+/** @throws PoolError `host_mismatch` if the VM may be running on a host other than the one that the request reports */
 function refuseTakeOver({ network, request: { owner, report } }: RequestPart): void {
   const { host, migrating_to } = network.byOwner(owner)?.attributes ?? {};
   const other = migrating_to ?? host;

@@ -110,7 +110,8 @@ export class Allocations {
       const result = await this.#transactions.commit(scope, affected, (origin, _earmark, { part }) =>
         decidePart(this.#pool, part, undefined, this.#random, origin),
       );
-      // The policies do not run for a request that changes nothing, so the join secret is checked here.
+      // A join secret must not learn the address of another host's VM. This is checked here, because the policies do not run for a request
+      // that changes nothing.
       if (!result.created && this.#visibility.hidesOwner(scope, result.allocation))
         throw new PoolError('forbidden', 'A join secret cannot ask for the address of a VM of another host');
       if (result.created) this.counters.created++;
@@ -198,7 +199,7 @@ export class Allocations {
   ): Promise<LocatedAllocation> {
     const { owner } = request;
     const affected = (): Affected => {
-      // Does not require an allocation, so that the release waits for one that is under way.
+      // Lock the owner even if it has no allocation yet, so that the release waits for an allocation that is still in flight.
       const { network } = this.#forwarding.resolve(scope, request);
       const subject = ownerLockKey(network, storedOwner(network, owner));
       return { networks: [network], owners: subject === undefined ? [] : [subject] };

@@ -12,7 +12,7 @@ import { decidePart, type Outcome, partOf } from './allocation-request.ts';
 import type { AllocationRequest, AllocationResult, RequestPart } from './request-types.ts';
 import { lockKeysOf } from './request-parts.ts';
 
-/** How often a slice waits for changes of its owners to end, before its requests are handled one by one. */
+/** The maximum number of attempts to commit a slice of requests together. After that, the requests are handled one by one. */
 const ATTEMPTS = 8;
 
 export interface BulkOptions extends AllocationsOptions {
@@ -78,7 +78,7 @@ export class Bulk {
     return this.#allocations.allocate(scope, request).catch(asOutcome);
   }
 
-  /** Allocates in one commit for those requests for which this is possible. Returns the results at their index. */
+  /** Allocates in one commit for all requests that can share it. Each result is at the index of its request, so the array may have gaps. */
   async #allocateTogether(
     scope: Scope,
     requests: readonly (AllocationRequest | PoolError)[],
@@ -87,7 +87,8 @@ export class Bulk {
     const affected = () => {
       const subjects = new Set<LockKey>();
       const parts: RequestPart[] = [];
-      // With many owners, some change may always be under way; then each request waits on its own.
+      // With many owners, one of them may always be locked by another change. After too many attempts, leave every request to be handled on
+      // its own.
       const isBusy = ++attempts > ATTEMPTS;
       for (const [index, request] of isBusy ? [] : requests.entries()) {
         if (request instanceof PoolError) continue;

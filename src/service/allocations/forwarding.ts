@@ -40,8 +40,8 @@ export class Forwarding {
   }
 
   /**
-   * Returns the network in which the owner has an address, among the named network and its successors, or else the first that is not
-   * draining.
+   * Searches the named network and the networks into which it is renumbered. Returns the network in which the owner has an address, or else
+   * the first network that is not draining.
    */
   #follow(scope: Scope, named: Network, owner: Owner): Network {
     const chain = [named];

@@ -1,4 +1,4 @@
-// What a join secret sees of the addresses of other hosts' VMs: that they are taken, but not by whom. See Visibility.hidesOwner.
+// A caller with a join secret sees that the addresses of other hosts' VMs are taken, but not by which VM. See Visibility.hidesOwner.
 import { HIDDEN_VM } from '../../api/hidden-vm.ts';
 import { Allocation } from '../../pool/allocation.ts';
 import type { Reservation } from '../../pool/reservation.ts';
@@ -13,9 +13,9 @@ const BY_ADDRESS: readonly string[] = ['network', 'vrf', 'after', 'ip', 'cidr', 
 const HIDDEN_OWNER = { vm_id: HIDDEN_VM, nic: '' } as const;
 
 /**
- * Returns a matching allocation with its owner hidden, or undefined if it must not be listed. A filter could reveal the owner too, so only
- * filters by address find the allocation. The exception is a caller that already knows both the ID and the MAC, as setup does for the
- * leftover of a migration.
+ * Returns a matching allocation with its owner hidden, or undefined if it must not be listed. Most filters could reveal the owner too, so
+ * only filters by address find the allocation. The exception is a caller that already knows both the VM's ID and its MAC, as `ippool setup`
+ * does for a domain that a migration has left behind.
  */
 export function listedWithoutOwner(allocation: Allocation, filter: Filter): Allocation | undefined {
   const { offset, last, allocated_at, attributes } = allocation;

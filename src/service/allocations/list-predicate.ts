@@ -51,7 +51,8 @@ export function predicateOf(scope: Scope, filter: ContentFilter, now: number): R
     (tag === undefined ? 0 : factsOf('tags')) |
     (filter.lifetime === undefined ? 0 : factsOf('lifetime')) |
     (metadata.every((each) => each === undefined) ? 0 : factsOf('meta'));
-  // Skipping ahead depends on nearby records. These may belong to others, and a limited caller must learn nothing about them.
+  // Do not skip ahead for a limited caller. Skipping depends on nearby records, and these may be records that the caller must learn nothing
+  // about.
   const nearby = isLimited(scope) ? 0 : facts;
   const indexed = isLimited(scope) ? undefined : patterns.find(({ bytes }) => bytes.length > 1);
   const until = expiresWithin === undefined ? undefined : now + expiresWithin * 1000;

@@ -135,7 +135,7 @@ export class Listing {
     for (let network = open.pop(); network; network = open.pop()) {
       if (slicer.isDue(VISIT)) yield* pause();
       const position = last ? listPositionOf(last) : after;
-      // The only network of a list may be in another VRF by now.
+      // If the filter names one network, that network may have moved to another VRF since the cursor was made, so use its current VRF.
       const from = position && filter.network !== undefined ? { ...position, vrf: network.vrf } : position;
       const isSearched = !this.#isGone(scope, network) && isWanted(network) && this.#mayMatch(network, filter);
       const span = isSearched && spanOf(network, from, only, filter);
@@ -195,7 +195,7 @@ export class Listing {
     return !this.#isOver(allocation);
   }
 
-  /** Whether its lease has ended; the release may not be committed yet. */
+  /** Whether an allocation's lease has expired, even if its release is not committed yet. */
   #isOver({ attributes: { expires_at } }: Allocation): boolean {
     return expires_at !== undefined && expires_at <= this.#transactions.now();
   }

@@ -53,11 +53,11 @@ export interface ReclaimResult {
   /** The number of allocations that were compared. */
   readonly checked: number;
   readonly missing: readonly Missing[];
-  /** With `hosts`: how many allocations were skipped because they name no host. The token of a host does not learn that. */
+  /** If `hosts` is set, the number of allocations that were skipped because they name no host. It is hidden from a host's token. */
   readonly withoutHost?: number | undefined;
   /** Without `hosts`, the hosts that have missing VMs and no VM in the list. The caller probably did not mean to include them. */
   readonly unlistedHosts: readonly string[];
-  /** Why this list may not be applied without `force`; nothing is recorded then. */
+  /** The reason why the list of live VMs looks incomplete, and needs `force`. If this is set, nothing was recorded. */
   readonly unsafe?: string | undefined;
 }
 
@@ -188,7 +188,7 @@ export class Reclaim {
         if (isLive && host !== undefined) hostsOfLive.add(host);
         if (!vm_id.startsWith(vmIdPrefix) || (tag !== undefined && !attributes.tags?.includes(tag))) continue;
         if (host === undefined) withoutHost++;
-        // The token of a host may not change what a user has entered; see holds/vm-ownership.ts.
+        // A host's token may not change an address that a user has entered for a linked VM; see holds/vm-ownership.ts.
         if (!isOnHosts(allocation, hosts) || (scope.host !== undefined && outlivesDomain(attributes))) continue;
         checked++;
         if (!isLive && host !== undefined) hostsOfMissing.add(host);
@@ -251,7 +251,10 @@ function hostsOf({ host }: Scope, { hosts }: ReclaimRequest): ReclaimRequest['ho
   throw new PoolError('forbidden', text, { field: 'host' });
 }
 
-/** Describes a request as a destruction that may need approval. Only requests with the same selection share its subject. */
+/**
+ * Describes a request as a destruction that may need approval. The subject contains the request's selection, so requests with different
+ * selections have different subjects.
+ */
 function releaseOf({ network, vrf, vmIdPrefix, tag, hosts, graceSeconds }: ReclaimRequest) {
   const selection = {
     network,
@@ -295,7 +298,7 @@ function whyUnsafe({ hosts, allowsEmpty }: ReclaimRequest, compared: Comparison)
   return `${why}: check that the list of VMs is complete, then repeat with force (--force, or "force":true)`;
 }
 
-/** Since when an allocation is missing, and whether it may be released. @param now milliseconds since 1970 */
+/** Determines since when an allocation has been missing, and whether it may be released. @param now milliseconds since 1970 */
 function judge({ network, allocation }: LocatedAllocation, { graceSeconds, listedAt }: ReclaimRequest, now: number) {
   const { attributes, allocated_at } = allocation;
   const before = attributes.missing_since;

@@ -92,7 +92,10 @@ export function lockKeysOfPart({ subject, network, request }: RequestPart): Lock
   return keys;
 }
 
-/** Requests that wish for the same MAC wait for each other, so that only one gets it even where MACs need not be unique. */
+/**
+ * Returns the lock keys for a MAC. Requests that wish for the same MAC wait for each other, so that only one of them gets it, even in a
+ * network where MACs need not be unique.
+ */
 function macKeysOf({ id }: Network, mac: string): LockKey[] {
   return mac === 'auto' ? [] : [`\0mac/${id}/${mac}`];
 }
@@ -106,7 +109,7 @@ function duplicateError(field: string, what: string, index: number): PoolError {
   return new PoolError('invalid_request', `Request ${index} is ${what} as an earlier one`, { field, index });
 }
 
-/** Whether all requests are for one NIC in different networks: then its addresses share a MAC. */
+/** Whether all requests are for the same NIC, each in a different network. The addresses of such requests share a MAC. */
 export function isDual(parts: readonly RequestPart[]): boolean {
   const owners = new Set(parts.map(({ request: { owner } }) => `${owner.vm_id}\0${owner.nic}`));
   return owners.size === 1 && new Set(parts.map(({ network }) => network)).size === parts.length;

@@ -65,7 +65,10 @@ export class Reservations {
     }));
   }
 
-  /** Whether a join secret must not see a reservation's owner. A hold or a dispute may be the pool's only trace of a VM on another host. */
+  /**
+   * Whether a reservation's owner must be hidden from a caller with a join secret. The reservation itself is checked too, because a hold or
+   * a dispute may be the pool's only record of a VM on another host.
+   */
   #hidesOwner(scope: Scope, { kind, owner, held_for }: Reservation): boolean {
     if (!scope.join || !owner) return false;
     const isElsewhere = kind === 'dispute' || held_for?.includes(scope.join.host) === false;
@@ -121,7 +124,8 @@ export class Reservations {
 }
 
 /**
- * Drops the `kind`, which older nodes of a cluster infer from the wording. Refuses a reason that they would take for one of ippool's own.
+ * Removes the `kind` from the event, because older nodes of a cluster infer the kind from the text of the reason. Refuses a reason that
+ * those nodes would mistake for the reason of a reservation that ippool itself has made.
  *
  * @throws PoolError `invalid_request`
  */

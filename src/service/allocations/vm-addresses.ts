@@ -83,15 +83,15 @@ export class VmAddresses {
   }
 
   /**
-   * Tenants choose IDs independently, so the allocations of one ID may belong to several VMs. The address and the host of a release
-   * say which one it means.
+   * Selects the allocations of the VM that a release refers to. Tenants choose IDs independently, so allocations with the same ID may
+   * belong to several VMs. The address and the host in the request identify the VM.
    *
-   * @throws PoolError `ambiguous_vrf` if they do not
+   * @throws PoolError `ambiguous_vrf` if the request still matches several VMs
    */
   #ofOneVm(all: LocatedAllocation[], { vmId, ip, host }: VmRelease): LocatedAllocation[] {
     const tenantOf = ({ network }: LocatedAllocation) => this.#tenants.nameOf(network);
     const tenants = [...new Set(all.map(tenantOf))];
-    // An outdated address makes the release fail, whichever VM it means.
+    // If no allocation has the requested address, the release fails with `address_mismatch` anyway, so no VM has to be chosen.
     if (tenants.length < 2 || (ip !== undefined && !hasAddress(all, ip))) return all;
     const of = (tenant: string | undefined) => all.filter((located) => tenantOf(located) === tenant);
     const addressed = tenants.filter((tenant) => ip === undefined || hasAddress(of(tenant), ip));
@@ -103,7 +103,7 @@ export class VmAddresses {
     if (matching.length > 0 && local.length === 2 && local.includes(undefined)) return local.flatMap(of);
     const candidates = matching.length > 0 ? matching : addressed;
     const found = candidates.flatMap(of);
-    // If no candidate is on the host and one is on another, the release fails, too.
+    // If no candidate is on the requested host and one is on another host, the release fails anyway, so no VM has to be chosen.
     const isElsewhere =
       host !== undefined &&
       matching.length === 0 &&

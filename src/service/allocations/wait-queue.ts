@@ -78,7 +78,8 @@ export class AllocationWaitQueue {
   ): Promise<T> {
     const caller = scope.role && (scope.tenant ?? scope.actor);
     const networks = select ? undefined : this.#networksOf(scope, requests);
-    // An address with a fixed MAC may suit a later request although it does not suit the first.
+    // In a network with fixed MACs, requests with different MACs wait in separate queues, because a free address may suit a later request
+    // although it does not suit the first.
     const macOf = ({ network, vrf, attributes }: AllocationRequest) => {
       if (!attributes.mac) return undefined;
       const candidates = select

@@ -34,7 +34,10 @@ export function decideWishes(pool: AddressSpace, part: RequestPart, decide: Deci
   return warnings.length === 0 ? decision : { ...decision, result: { ...decision.result, warnings } };
 }
 
-/** Returns the attempt with the MAC, or why it cannot be used; undefined if the allocation already has it. */
+/**
+ * Tries the request with the preferred MAC. Returns the attempt, or the reason why the MAC cannot be used. Returns undefined if the
+ * allocation already has that MAC, or has any MAC and the wish is `auto`.
+ */
 function tryMac({ network, request, host }: RequestPart, mac: string, decide: Decide): Attempt | string | undefined {
   const { owner } = request;
   const current = network.byOwner(owner)?.attributes.mac;
@@ -49,7 +52,10 @@ function tryMac({ network, request, host }: RequestPart, mac: string, decide: De
   return attempt.code === 'pool_exhausted' ? 'the free addresses have other fixed MACs' : attempt.message;
 }
 
-/** Returns the attempt with the address, or why it cannot be used; undefined if there is nothing to change or to report. */
+/**
+ * Tries the request with the preferred address. Returns the attempt, or the reason why the address cannot be used. Returns undefined if
+ * there is nothing to change or to report.
+ */
 function tryIp(
   pool: AddressSpace,
   { network, host }: RequestPart,
@@ -77,7 +83,10 @@ function tryIp(
   return reason === undefined ? attempt : `${ip} ${reason}`;
 }
 
-/** Returns why ippool would not choose an address by itself, although a request could demand it. Undefined if ippool could choose it. */
+/**
+ * Returns the reason why automatic allocation would skip an address, even if a request could ask for it explicitly. Returns undefined if
+ * ippool could choose the address.
+ */
 function whyNotChosen(
   { strangers }: AddressSpace,
   network: Network,

@@ -10,7 +10,7 @@ export interface ClusterOptions {
   readonly node: string;
   /** The name of the cluster. If undefined, the store's ID for the cluster is used. */
   readonly name: string | undefined;
-  /** Whether each node runs a member, so that every learner belongs to one of our nodes. */
+  /** Whether each node runs its own etcd member. If so, every learner (a member that cannot vote yet) belongs to one of our nodes. */
   readonly ownsMembers: boolean;
   readonly probe: Probe;
   /** How long a change of the members is retried while the members are still connecting to each other, in milliseconds. */
@@ -28,7 +28,7 @@ export interface Probe {
 /** A member, and whether it responds. A member that does not respond has no `state`. */
 export interface ProbedMember extends Member {
   readonly responds: boolean;
-  /** Whether its database will soon refuse changes. */
+  /** Whether the member's database is so full that it will soon refuse changes. */
   readonly isNearlyFull: boolean;
 }
 
@@ -204,7 +204,7 @@ function refuseLimited(scope: Scope): void {
   throw new PoolError('node_not_found', 'No node is visible to this caller: its scope is limited to networks');
 }
 
-/** The leader of the newest term. */
+/** Returns the leader that the members report for the newest Raft term, provided that it responds. */
 function leaderOf<M extends Member & { readonly responds: boolean }>(members: readonly M[]): M | undefined {
   const states = members.flatMap(({ state }) => (state?.leader === undefined ? [] : [state]));
   const newest = states.sort((a, b) => b.term - a.term)[0];

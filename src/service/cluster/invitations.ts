@@ -15,7 +15,7 @@ interface SealedKey {
 
 /** Keeps the encrypted copies of the CA's key on this node, outside the store, by the ID of the invitation's token. */
 interface KeyFiles {
-  /** Whether somebody who has the CA's key has sealed it for this node. */
+  /** Whether the encrypted key was sealed for this node by a caller that holds the CA's key. */
   isAuthentic(node: string, key: SealedKey): Promise<boolean>;
   ids(): Promise<string[]>;
   save(id: string, sealedKey: string): Promise<void>;

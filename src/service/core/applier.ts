@@ -9,7 +9,7 @@ import type { SearchOrigin } from './search-origin.ts';
 /** The cost of applying an event; see {@link Steps}. */
 const APPLY = 40;
 
-/** The callbacks that are told of each delivery. */
+/** The callbacks that are called for each delivery, which is a batch of committed events from the store. */
 export interface Receivers {
   /** Called as soon as the delivery has been applied. */
   readonly applied?: Deliver;
@@ -31,7 +31,10 @@ export class Applier {
     this.#searchOrigin = searchOrigin;
   }
 
-  /** Whether there has never been a network. A new data folder may already have tokens. */
+  /**
+   * Whether no event of the pool has been applied, so that there has never been a network. Tokens do not count, because a new data folder
+   * may already have some.
+   */
   get isEmpty(): boolean {
     return this.#isEmpty;
   }

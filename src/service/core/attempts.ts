@@ -1,6 +1,6 @@
 import { PoolError } from '../../errors.ts';
 
-/** The maximum number of decisions for one change while other nodes keep overtaking it. */
+/** The maximum number of times that one change is decided while its commits keep losing races against other nodes. */
 const MAX_ATTEMPTS = 16;
 
 /** Means that a commit touched data that another commit of this process was changing. The other commit has ended when this is thrown. */

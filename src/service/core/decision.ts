@@ -5,7 +5,7 @@ import { type Affected, ownerLockKey } from './inflight.ts';
 
 export type { Affected };
 
-/** What the caller of a transaction vouches for; see {@link ../holds/agent-guard.ts}. */
+/** Guarantees that the caller of a transaction gives to the agent guard; see {@link ../holds/agent-guard.ts}. */
 export interface Assurances {
   /** A host that has already stopped serving the addresses which the transaction takes from it. */
   readonly withdrawnOn?: string;
@@ -19,7 +19,7 @@ export interface Decision<T> {
   readonly events: readonly PoolEvent[];
   /** Events of other state than the pool, which are stored in the same commit. */
   readonly also?: readonly DomainEvent[];
-  /** The IDs of networks that an exclusive change concerns even if it has no events in them. */
+  /** The IDs of further networks that an exclusive change reports to `onCommit`, even if it has no events in them. */
   readonly concerns?: readonly string[] | undefined;
   /** If true, the events pass the same checks as those of a real request, and are then dropped. */
   readonly isDryRun?: boolean | undefined;

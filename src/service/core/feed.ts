@@ -34,7 +34,10 @@ export interface Subscription {
 
 export interface FeedOptions {
   readonly history: Pick<History, 'after'>;
-  /** Resolves when all commits of all nodes have been delivered. It is needed for a position from a node that is ahead of this one. */
+  /**
+   * Resolves when all commits of all nodes have been delivered. It is needed when a client resumes at a position that it got from a node
+   * that is ahead of this one.
+   */
   readonly barrier: () => Promise<void>;
   readonly log: { warn(facts: object, message: string): void };
   /** How many deliveries are kept in memory for listeners that lag. */
@@ -70,7 +73,7 @@ export class Feed {
   #events = 0;
   /** The sequence number of the first delivery in the ring, which equals the count of deliveries that have left the ring. */
   #first = 0;
-  /** The last delivery before the ring: everything after it is in the ring. */
+  /** The delivery just before the oldest one in the ring. All later deliveries are in the ring. */
   #before: Delivered | undefined;
   #last: Delivered | undefined;
   #keepsRecent = false;
@@ -280,7 +283,8 @@ class Cursor implements Subscription {
   }
 
   async #receive(delivered: Delivered): Promise<void> {
-    // Each listener gets a slice of its own for a large commit, because there may be hundreds, such as one for each event stream.
+    // Before a large commit, each listener waits for a time slice of its own, because there may be hundreds of listeners, such as one for
+    // each event stream.
     if (delivered.events.length > THRESHOLDS.largeCommit) await nextSlice();
     if (!this.#isOpen) return;
     try {

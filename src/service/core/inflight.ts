@@ -25,7 +25,7 @@ export function ownerLockKey(network: Network, owner: Owner, offset?: bigint): L
   return key === undefined ? undefined : `${network.id}\0${key}`;
 }
 
-/** The allocations that a lock key names in a network. Old data may have one for each case of a UUID. */
+/** Returns the allocations that a lock key refers to in a network. Old data may have several, whose UUIDs differ only in letter case. */
 export function allocationsOf(network: Network, subject: LockKey): Allocation[] {
   const [id, vm_id = '', second = '', third] = subject.split('\0');
   if (id !== network.id) return [];
@@ -42,7 +42,7 @@ interface Change {
   readonly ended: Promise<void>;
 }
 
-/** What an exclusive change may do while it has the mutex. */
+/** The operations that an exclusive change may use while it holds the mutex. */
 export interface Exclusive {
   /**
    * Makes later changes in these networks wait, and resolves when the earlier ones have ended. Networks that were closed by a previous
@@ -70,7 +70,7 @@ export class InFlight {
     return this.#closed?.ids[0] === ALL ? this.#closed.opened : undefined;
   }
 
-  /** Returns a promise for the end of a change that a change with these locks must wait for, or undefined if it can proceed. */
+  /** Returns a promise that resolves when an earlier change that blocks these locks has ended, or undefined if nothing blocks them. */
   before({ networks, owners }: Affected): Promise<void> | undefined {
     if (this.#closed && includesAny(this.#closed.ids, networks)) return this.#closed.opened;
     for (const owner of owners) {

@@ -43,7 +43,8 @@ export function refuseExposedGateways(options: Options, scope: Scope, events: re
       gateway,
     } = routed;
     if (gateway === undefined || innerGateway(routed) !== undefined) continue;
-    // A refusal would reveal the networks of others, and a success would restrict them.
+    // Changing the gateway requires access to the whole VRF: a refusal would reveal the networks of others, and a success would restrict
+    // those networks.
     const before = pool.find(id);
     if (before && before.gateway !== gateway) visibility.requireVrf(scope, vrf);
     const key = `${vrf} ${family} ${gateway}`;

@@ -19,9 +19,9 @@ export class PendingClaims {
   readonly #commits = new Set<PendingCommit>();
   /** The last commit that was added. It enters the indexes below only if another one arrives while it is in flight. */
   #unindexed: PendingCommit | undefined;
-  /** The commit that changes each aspect. */
+  /** Maps each aspect of the state (see `Claim` in src/claim.ts) to the commit in flight that changes it. */
   readonly #aspects = new Map<string, PendingCommit>();
-  /** The commit that takes each key or single address. The outer key is a space or a network. */
+  /** The commit that takes each unique key or single address. The outer map is keyed by the key's namespace, or by the network. */
   readonly #keys = new Map<string, Map<string | number, PendingCommit>>();
   /** The claims on more than one address. They are rare, so they need no index. */
   readonly #ranges = new Map<SpanClaim, PendingCommit>();
@@ -84,13 +84,15 @@ export class PendingClaims {
       case 'same':
         return this.#aspects.get(claim[1]);
       case 'own':
-        // No claim names the derived ID of a new allocation, and a stored ID might equal it.
+        // A claim on an allocation ID conflicts with any commit of the pool: a new allocation may have a derived ID, which no claim names,
+        // and that ID might equal the claimed one.
         return claim[1] === IDS ? this.#anyInPool() : this.#keys.get(claim[1])?.get(claim[2]);
       case 'count':
         return undefined;
       default:
         return (
-          // A cluster finds out from its state that a split has moved an address to another network.
+          // A pending change of the network's shape is a conflict too, because a split may move the address to another network. A cluster
+          // detects this from its state instead.
           (this.#aspects.size > 0 ? this.#aspects.get(shapeOf(claim[1])) : undefined) ??
           this.#overlapping(claim) ??
           this.#keys.get(IDS)?.values().next().value

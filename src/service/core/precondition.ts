@@ -5,7 +5,7 @@ import type { PoolEvent } from '../../pool/events.ts';
  * Compares the current state of an object with the one that its caller has read. It runs within the decision to change the object,
  * so that no other change comes in between.
  *
- * @returns the refusal; undefined if the caller knows the current state
+ * @returns the error to throw, or undefined if the caller has read the current state
  */
 export type Precondition<T> = (current: T) => PoolError | undefined;
 

@@ -14,7 +14,7 @@ import { hasMoreHolds, type HoldFilter } from './hold-count.ts';
 import type { LockKey } from './inflight.ts';
 import type { Scope } from './scope.ts';
 
-/** A network, a pool in one, a tenant, or a token with a quota. */
+/** The subject of a quota: a network, a pool in a network, a tenant, or a token. */
 interface Limited {
   readonly kind: 'network' | 'pool' | 'tenant' | 'token';
   readonly name: string;
@@ -93,8 +93,9 @@ export class Quotas {
   }
 
   /**
-   * Held addresses are not allocated, so repeated replacements or releases could otherwise take a whole network. They are counted separately,
-   * so that a caller at its quota can still replace an address. Releasing an address, or taking back a held one, is never refused.
+   * Refuses an allocation if too many addresses are held under a quota. Held addresses do not count as allocated, so repeated replacements
+   * or releases could otherwise exhaust a network. Holds are counted separately from allocations, so that a caller at its quota can still
+   * replace an address. Releasing an address, or taking back a held one, is never refused.
    */
   #refuseExcessHolds(token: Token | undefined, events: readonly PoolEvent[]): void {
     const checked = new Set<string>();

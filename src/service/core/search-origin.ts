@@ -22,7 +22,7 @@ export class SearchOrigin {
     this.#random = random;
   }
 
-  /** Moves the search to a random position in every network. A replay leaves it where other nodes have allocated. */
+  /** Moves the search to a random position in every network, because a replay leaves the search where other nodes have allocated. */
   moveAll(): void {
     for (const { id } of this.#pool.networks) this.move(id);
   }
@@ -44,7 +44,10 @@ export class SearchOrigin {
     for (const event of events) if (event.type === 'ip_allocated') this.move(event.network);
   }
 
-  /** Returns an event of another node as this node applies it, so that it does not move our search. */
+  /**
+   * Prepares another node's event for this node. An allocation is marked as `requested`, so that applying it does not move our search
+   * position. If the address is just ahead of that position, the search moves to a random position.
+   */
   adopt(event: PoolEvent): PoolEvent {
     if (event.type !== 'ip_allocated') return event;
     const network = this.#pool.find(event.network);

@@ -50,7 +50,8 @@ export class SerialChanges {
       await this.#gate.commit(events);
       return events;
     };
-    // A stream of allocations could keep overtaking a change that conflicts with them, such as that of a tenant's quota.
+    // After a local conflict, retry while no change of the pool is in flight. Otherwise a stream of allocations could starve a change that
+    // conflicts with them, such as a change of a tenant's quota.
     const retryAlone = (error: unknown) => {
       if (!(error instanceof LocalConflict)) throw error;
       return this.#transactions.alone(attempt);

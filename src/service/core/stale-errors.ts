@@ -32,7 +32,7 @@ export function isStaleError(error: unknown): boolean {
 const NEEDS_ROOM: ReadonlySet<ErrorCode> = new Set(['pool_exhausted', 'address_taken', 'mac_taken']);
 
 /**
- * The networks whose expired leases may cause an error.
+ * Returns the networks to sweep before a retry, because their expired leases may have caused the error.
  *
  * @param own the networks of the change
  * @param due all networks with expired leases, since a quota may span several networks

@@ -39,7 +39,7 @@ function refuseOverlap({ pool, tenants }: TenantDomainsOptions, id: string, vrf 
     const each = dnsName(network.settings.meta?.domain);
     if (each !== undefined) (tenants.nameOf(network) === tenant ? own : foreign).add(each);
   }
-  // A domain that the tenant already uses changes nobody's names, even if it overlaps.
+  // Allow a domain that the tenant already uses, even if it overlaps another tenant's domain, because it changes nobody's DNS names.
   if (own.has(domain)) return;
   // The same holds for a new domain below one of the tenant's own domains, even if that one lies inside another tenant's domain.
   const isInOwnPartOf = (other: string) =>

@@ -149,7 +149,8 @@ export class Transactions {
    * @param draft lets the work of a split, merge, or move be done first, while only the networks that it replaces are closed
    */
   commitExclusive<T>(scope: Scope, id: () => string, decide: DecideExclusive<T>, draft?: Draft): Promise<T> {
-    // A single server has the newest state once the network is closed and swept, so a long decision need not be repeated.
+    // On a single server, the first decision is final: the state is current once the network is closed and its expired leases are released.
+    // So a long decision need not be repeated.
     return this.#run(scope, !this.#options.store.isShared, (run) =>
       this.#inFlight.exclusively((access) => this.#attemptExclusive(run, access, id, decide, draft)),
     );
@@ -192,8 +193,8 @@ export class Transactions {
   }
 
   /**
-   * Repeats an attempt until its outcome is final. An answer that writes nothing, such as "not found" or "already allocated", is not
-   * tested by any claim, so it is confirmed on the newest state.
+   * Repeats an attempt until its outcome is final. An outcome that writes nothing, such as "not found" or "already allocated", has no
+   * claims that would detect an outdated state, so it is decided again on the newest state.
    *
    * @param attempt resolves with undefined if it had to wait and has decided nothing
    */
@@ -263,7 +264,10 @@ export class Transactions {
     return decision;
   }
 
-  /** A decision may have failed only because of an earmark or an expired lease. This waits until these are gone. */
+  /**
+   * Prepares a retry. A decision may have failed only because of an earmark or an expired lease, so this waits for a change in flight and
+   * releases expired leases.
+   */
   async #prepareRetry({ isFinal }: Run, networks: readonly Network[], error: unknown): Promise<void> {
     if (!(error instanceof PoolError)) return;
     if (error.code === 'conflict') await this.#inFlight.anyIn(networks.map(({ id }) => id));
@@ -282,7 +286,7 @@ export class Transactions {
     const network = id();
     // Allocations in other networks could keep overtaking a change that conflicts with them, for example over a quota.
     const closed = hasConflicted ? ALL : network;
-    // Most expired leases are released while hooks still run, and the rest once the networks are closed.
+    // Release most expired leases before closing the networks, so that allocations need not wait for that. Release the rest afterwards.
     for (const each of this.#expiredIn(network)) await this.#expiry.sweep(each);
     await access.close([closed]);
     for (const each of this.#expiredIn(network)) await this.#expiry.sweepClosed(each);

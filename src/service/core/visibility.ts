@@ -338,7 +338,7 @@ export class Visibility {
         'A backup was restored, so this network allocates nothing until its hosts have registered their VMs again. Try again later, or ask an operator';
       return new PoolError(error.code, text, { network });
     }
-    // The refusal of a link already omits what the token of a host must not learn.
+    // Keep the message of a refused link, because it already omits the details that a host's token must not learn.
     const held = scope.host === undefined || error.details.link_refused ? undefined : TAKEN[error.code];
     if (held !== undefined) return new PoolError(error.code, held, { field, ...(index !== undefined && { index }) });
     const message = CONCEALED[error.code];

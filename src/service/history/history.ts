@@ -113,7 +113,8 @@ export class HistoryService {
   async endedById(scope: Scope, id: string): Promise<PastAllocation> {
     if (!isAllocationId(id)) throw notFoundError({ id: id.slice(0, 64) });
     const parsed = parseAllocationId(id);
-    // A stored id may look like a derived one. One search finds both, because a store without an index reads every record.
+    // Search by the ID and by the address that it encodes, because a stored ID may look like a derived ID. Both go into one search, because
+    // a store without an index reads every record for each search.
     const about = { id, ...(parsed && { ip: parsed.ip }), texts: [] };
     const query = { about, types: ['ip_released'], ...(parsed && { since: parsed.allocated_at }) };
     for await (const { id: record, event } of this.#search(scope, query)) {
@@ -180,8 +181,8 @@ export class HistoryService {
   }
 
   /**
-   * Whether the history knows no other holder of a tenure's addresses between a time and a record. An import or a restore names the
-   * time of the original allocation, and the tenure reaches back to that time only if it then overlaps no other.
+   * Whether the history shows no other holder of a tenure's addresses between the time `since` and the record `record`. An imported or
+   * restored allocation carries its original allocation time. The tenure starts at that time only if it then overlaps no other tenure.
    */
   async #wasUnused(scope: Scope, tenure: Tenure, since: number, record: string): Promise<boolean> {
     const { ip, end_ip, vrf } = tenure;

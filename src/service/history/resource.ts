@@ -13,7 +13,8 @@ export interface ResourceQuery {
 }
 
 /**
- * The query for a resource: the text that {@link ../../pool/event-subject.ts} makes of an event, or the name of a network.
+ * Builds the history query for a resource. A resource is the subject of an event, as formatted by {@link ../../pool/event-subject.ts}, or
+ * the name of a network.
  *
  * @throws PoolError `ambiguous_vrf`
  */

@@ -51,7 +51,8 @@ export class TenureWalk {
   }
 
   /**
-   * Notes the end of a tenure. It replaces the entry of an allocation that was current when the walk began, but was released just after.
+   * Records the end of a tenure. If the allocation still existed when the walk began and was released just after, this replaces the entry
+   * that the walk made for it.
    */
   released(release: IpReleased): void {
     this.#add({ tenure: tenureOf(undefined, release), release, isFollowed: false });
@@ -108,7 +109,10 @@ function keyOf({ vrf = DEFAULT_VRF, ip }: { readonly vrf?: string; readonly ip: 
   return `${vrf}\0${ip}`;
 }
 
-/** A release always belongs to the allocation before it. A current allocation may have been replaced since it was read. */
+/**
+ * Whether an allocation event starts a pending tenure. For a released tenure, the preceding allocation event always does. A tenure without
+ * a release must be compared, because its allocation may have been replaced since it was read.
+ */
 function isStartOf({ tenure, release }: Pending, { at, allocated_at = at, vm_id }: IpAllocated): boolean {
   return release !== undefined || (tenure.vm_id === vm_id && tenure.from <= allocated_at);
 }

@@ -59,7 +59,7 @@ export class Webhooks {
     await this.#options.changes.run(scope, (origin) => decideRemoveWebhook(this.#options.system, text, origin));
   }
 
-  /** Remembers that a webhook has got everything up to an event. */
+  /** Records that a webhook has received all events up to this one. */
   async advance(webhook: string, { id: after, event }: Recorded): Promise<void> {
     const time = event.at === undefined ? {} : { after_at: event.at };
     await this.#options.changes.run(SELF, ({ at }) => [{ type: 'webhook_advanced', at, webhook, after, ...time }]);
@@ -85,7 +85,7 @@ export class Webhooks {
     return events.begin({ since: added.at });
   }
 
-  /** Forgets a failure: the webhook has got the event after all. */
+  /** Clears the recorded failure of an event after the event was resent successfully. */
   async resent(webhook: string, event: string): Promise<void> {
     await this.#options.changes.run(SELF, ({ at }) => [{ type: 'webhook_resent', at, webhook, event }]);
   }

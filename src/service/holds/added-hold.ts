@@ -3,7 +3,7 @@ import { guestIdOf } from '../../pool/link.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import { decideHold, heldAt } from './held-addresses.ts';
 
-/** Holds an address for further hosts, although it stays allocated. */
+/** Holds an address that stays allocated for the given hosts, in addition to the hosts for which it is already held. */
 export function decideAddedHold(
   { network, allocation }: LocatedAllocation,
   hosts: readonly string[],

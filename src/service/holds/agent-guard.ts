@@ -57,17 +57,20 @@ export class AgentGuard {
     return supports(this.#store, 'links');
   }
 
-  /** Whether all nodes let agents follow a resize. */
+  /** Whether all nodes of the cluster run a release that lets agents follow the resize of a network. */
   get followsResizes(): boolean {
     return supports(this.#store, 'guests');
   }
 
-  /** Whether all nodes protect the disputed addresses of a host, and those in its former networks. */
+  /** Whether all nodes of the cluster protect a host's disputed addresses, and its addresses in networks that it no longer serves. */
   get guardsUnserved(): boolean {
     return supports(this.#store, 'kinds');
   }
 
-  /** Whether all nodes can store a host's settings, why it skips a guest, the leases of other DHCP servers, and which findings are past. */
+  /**
+   * Whether all nodes of the cluster can store these details of a report: the host's settings, the reason why it skips a guest, the leases
+   * of other DHCP servers, and which of the port filter's findings are no longer current.
+   */
   get storesReportDetails(): boolean {
     return supports(this.#store, 'subnets');
   }
@@ -142,14 +145,18 @@ export class AgentGuard {
 
   #exposedBy(network: Network, update: NetworkUpdated, origin: Origin): PoolEvent[] {
     const hosts = [...this.#hosts.all.values()].filter(({ report }) => report.networks.includes(network.id));
-    // After a restore, an address that was already assignable stays unreserved, so that a VM that uses it can still register it.
+    // While hosts are awaited after a restore, reserve only the addresses that this update makes assignable. An address that was already
+    // assignable stays unreserved, so that a VM that uses it can still register it.
     const isAwaited = this.#hosts.awaitsAnyIn([network]);
     return hosts.flatMap(({ report }) =>
       decideExposed(network, update, isAwaited ? withoutExposed(network, report) : report, origin),
     );
   }
 
-  /** A user may remove the reservation of a host's address only if the host has lost that address or is dead, or by a resize. */
+  /**
+   * Refuses to remove the reservation of a host's own address, unless the host has lost that address or is dead, or the commit resizes the
+   * network.
+   */
   #refuseExposure(network: Network, reservation: Reservation | undefined, events: readonly PoolEvent[]): void {
     const host = reservation && hostOf(reservation);
     if (!reservation || host === undefined || reservation.expires_at !== undefined) return;
@@ -171,7 +178,7 @@ export class AgentGuard {
     throw new PoolError('address_reserved', text, { ip, network: held.network.id, host });
   }
 
-  /** An import restores the holds of an export, but it must not add a hold that binds an agent which already serves the network. */
+  /** Refuses an imported hold for a host whose agent already serves the network. The other holds of an export are restored. */
   #refuseImportedHold({ id }: Network, event: ReservationAdded): void {
     const host = heldForOf(event)?.find((name) => this.#hosts.serves(name, id));
     if (host === undefined) return;
@@ -239,8 +246,8 @@ function isResize({ id, cidrText }: Network, event: PoolEvent): boolean {
 }
 
 /**
- * Whether an earlier release would hold this address. It holds no leases, addresses without a host, or addresses in a user's
- * reservation.
+ * Whether an earlier release of ippool would hold this address. Those releases do not hold leases, addresses without a host, or addresses
+ * in a user's reservation.
  */
 function isHeldByEarlierNodes(network: Network, allocation: Allocation): boolean {
   const isLease = allocation.attributes.expires_at !== undefined;

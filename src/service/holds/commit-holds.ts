@@ -93,7 +93,7 @@ export class CommitHolds {
     );
     const returns = new Set([...this.#changes.values()].flatMap((change) => this.#returnOf(change) ?? []));
     if (returns.size + pins.length + holds.length === 0) return events;
-    // A cluster cannot update an allocation in the commit that creates it, so the event itself is marked.
+    // Mark returned addresses in the allocation event itself, because a cluster cannot update an allocation in the commit that creates it.
     const marked = events.map((event) =>
       event.type === 'ip_allocated' && returns.has(event) ? asReturned(event) : event,
     );
@@ -141,8 +141,8 @@ export class CommitHolds {
   }
 
   /**
-   * Normally, a host passes its hold on to the host to which the guest has moved. If a once-served address has no host left to do that,
-   * this returns the hosts of the VM's other holds, because the guest may be on one of them.
+   * Returns the hosts of the VM's other holds, because the guest may be on one of them. This is the fallback for an address that was once
+   * served and has no host left. Normally, the serving host passes its hold on to the host to which the guest has moved.
    */
   #otherHoldersOf(network: Network, allocation: Allocation): string[] {
     const { attributes, offset } = allocation;

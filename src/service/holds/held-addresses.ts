@@ -28,7 +28,7 @@ export function holdOf(network: Network, reservation: Reservation | undefined): 
   return { network, offset: first, owner, hosts: held_for, macs: held_macs, chargedTo: reservation.charged_to, id };
 }
 
-/** All holds of a network. It scans the reservations, unlike the functions below. */
+/** Returns all holds of a network. It scans all reservations, whereas the functions below use an index. */
 export function heldIn(network: Network): HeldAddress[] {
   return holdsAmong(network, [...network.reservations.values()]);
 }

@@ -13,8 +13,8 @@ import { heldAt } from './held-addresses.ts';
 import { newId, numbersFrom } from '../core/id.ts';
 
 /**
- * The maximum reservations of one host in one network, so that a faulty host cannot exhaust it. They are also capped at a quarter of
- * it.
+ * The maximum number of addresses that one host may reserve in one network, so that a faulty host cannot exhaust the network. A host also
+ * never reserves more than a quarter of the network.
  */
 const MAX_RESERVED = 32n;
 /** How long an address stays reserved after its host has lost it, which happens during a boot or a failover; milliseconds. */
@@ -64,7 +64,7 @@ export function decideExposed(
     .map((offset) => reservationAt(network, offset, host.name, origin));
 }
 
-/** Returns the host with only the addresses that the network's current settings already keep from VMs. */
+/** Returns the host without its exposed addresses, which are the addresses that the network's current settings would let a VM have. */
 export function withoutExposed(network: Network, { name, addresses = [] }: HostAddresses): HostAddresses {
   const isKeptFromVms = (ip: string) => {
     const offset = network.offsetOf(ip);

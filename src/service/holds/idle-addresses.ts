@@ -3,12 +3,15 @@ import type { Network } from '../../pool/network.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { placedOn } from './serving-hosts.ts';
 
-/** Whether a host works beside another DHCP server in a network. */
+/** Whether a host is configured to run alongside another DHCP server in a network (`keep_dhcp`). */
 export function keepsDhcp(hosts: HostTable, name: string, { id }: Pick<Network, 'id'>): boolean {
   return hosts.all.get(name)?.report.settings?.some(({ network, keep_dhcp }) => network === id && keep_dhcp) === true;
 }
 
-/** Whether no host reports that a guest runs with an address. Outside the ranges, a router may then lease it to another device. */
+/**
+ * Whether an address is idle: no host reports a booting or running guest with it. If an idle address lies outside the network's ranges, a
+ * router may lease it to another device.
+ */
 export function isIdle(hosts: HostTable, network: Network, { offset, attributes }: Allocation): boolean {
   const place = { vrf: network.vrf, ip: network.ipAt(offset) };
   const names = attributes.host === undefined ? hosts.namesServing(network.id) : placedOn(attributes);
@@ -18,7 +21,10 @@ export function isIdle(hosts: HostTable, network: Network, { offset, attributes 
   });
 }
 
-/** Whether another device may use an allocated address, because it belongs to a router and its guest does not run. */
+/**
+ * Whether another device may use an allocated address: the address lies outside the ranges, where a router's DHCP server assigns addresses,
+ * and its guest is not running.
+ */
 export function isLeftToRouter(hosts: HostTable, network: Network, allocation: Allocation): boolean {
   if (network.assignable.isInRanges({ first: allocation.offset, last: allocation.last })) return false;
   const names = hosts.namesServing(network.id);

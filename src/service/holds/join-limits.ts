@@ -19,7 +19,10 @@ interface Options extends VmOwnershipOptions {
   readonly hosts: HostTable;
 }
 
-/** How many addresses a host may exclude as its own. The service cannot check them, because the host's agent has not reported yet. */
+/**
+ * The maximum number of addresses that a joining host may exclude from a shared network. The service cannot check that they are the host's
+ * own addresses, because the host's agent has not reported yet.
+ */
 const MAX_OWN_ADDRESSES = 4n;
 
 /** Limits a join token to the changes that are needed to adopt the VMs of its own host. `Visibility` limits what the token can read. */
@@ -45,7 +48,7 @@ export class JoinLimits {
     for (const event of events) if (event.type === 'network_updated') this.#refuseNarrowing(host, token, event);
   }
 
-  /** The new VMs of other hosts must still get every address that they could get before. */
+  /** Refuses an update that takes addresses away from the new VMs of other hosts. Only {@link MAX_OWN_ADDRESSES} may be excluded. */
   #refuseNarrowing(host: string, token: string, after: NetworkUpdated): void {
     const network = this.#options.pool.network(after.network);
     const { id, cidrText, settings: before } = network;
@@ -87,14 +90,14 @@ function isAdoption(options: Options, scope: Scope, host: string, event: PoolEve
       event.from.vm_id === '' && isHere(before) && keepsMac && event.expires_at === before.expires_at && isOwnVm(event)
     );
   }
-  // The hook for single VMs may have recorded an address that the guest does not use.
+  // Allow releasing an address on this host, because the hook for single VMs may have recorded an address that the guest does not use.
   if (event.type === 'ip_released') return event.host === host && isHere(event) && !outlivesDomain(event);
   if (event.type === 'reservation_added') return event.vm_id === undefined && isOneAddress(event.range);
   if (event.type === 'reservation_removed') return network.reservations.get(event.reservation)?.kind === 'preexisting';
   return event.type === 'network_updated' && onlyPrepares(options.hosts, host, network, event);
 }
 
-/** Whether an update only completes an imported row. */
+/** Whether an update only fills in a missing MAC or host name, as when it completes an imported row. */
 function onlyFillsIn({ before = {} }: IpUpdated): boolean {
   return Object.entries(before).every(([name, old]) => old === null && (name === 'mac' || name === 'hostname'));
 }
@@ -120,7 +123,10 @@ function isShared(hosts: HostTable, host: string, { id }: Network): boolean {
   return [...hosts.all.values()].some(({ report }) => report.name !== host && report.networks.includes(id));
 }
 
-/** Setups before 0.4.0 add pools around the ranges. A setting such as `max_ttl` would apply to the VMs of other hosts too. */
+/**
+ * Whether a pool is one of those that `ippool setup` added around the ranges before 0.4.0. It must have no further settings, because a
+ * setting such as `max_ttl` would apply to the VMs of other hosts too.
+ */
 function isPoolOfSetup(pool: PoolSettings): boolean {
   return isExistingPool(pool) && Object.keys(pool).every((name) => ['name', 'range', 'purpose'].includes(name));
 }

@@ -36,7 +36,10 @@ export function isConfiguredFor(hosts: HostTable, network: Network, offset: bigi
   return !hosts.namesServing(network.id).some((name) => hosts.all.get(name)?.report.addresses?.includes(use.ip));
 }
 
-/** Whether an allocation stands for the guest with a static address. Users also record guests without a MAC: by name, or without an owner. */
+/**
+ * Whether an allocation represents the guest that has a static address. An allocation without a MAC matches by name, or if it has no owner,
+ * because users also record guests in those ways.
+ */
 export function standsFor({ vm_id, linked_uuid, mac, hostname }: Holder, { guest, ...use }: StaticUse): boolean {
   if (isSameVm(linked_uuid ?? vm_id, guest.vm_id)) return true;
   if (mac !== undefined) return mac === use.mac;
@@ -51,7 +54,8 @@ export function refuseStatic(hosts: HostTable, network: Network, event: IpAlloca
   if (!place) return;
   const uses = staticUsesIn(hosts, network, { first: place.offset, last: place.last });
   const own = uses.filter((use) => standsFor({ ...place.attributes, ...event }, use));
-  // The report of an offline node may be outdated. Within a cluster, the agent therefore decides, because it reads the current files.
+  // Ignore a rival guest in the same Proxmox cluster as the owner's guest. The report of an offline node may be outdated, so the agent
+  // decides that case, because it reads the current configuration files.
   const isSettled = (use: StaticUse) =>
     own.some(({ ip, guest }) => ip === use.ip && isSameCluster(hosts, guest.host, use.guest.host));
   const rival = uses.find((use) => !isSettled(use));

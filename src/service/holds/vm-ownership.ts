@@ -20,8 +20,8 @@ export interface VmOwnershipOptions {
 }
 
 /**
- * A host counts as having a VM once it has one of the VM's addresses. Its token may therefore give an address only to a new VM, or
- * to one that is already on that host.
+ * Lets a host's token give an address only to a new VM, or to a VM that is already on that host. Otherwise the host could take over any VM,
+ * because one address on a host is enough for the VM to count as that host's VM.
  *
  * @throws PoolError `host_mismatch`, `forbidden`
  */
@@ -42,7 +42,10 @@ export function refuseForeignVms(options: VmOwnershipOptions, scope: Scope, deci
   }
 }
 
-/** Knowing a MAC is enough to link a VM, so a link does not let the token of a host change or release what a user has entered. */
+/**
+ * Refuses to let a host's token change or release an address that a user has entered for a linked VM. A link grants no such right, because
+ * knowing a MAC is enough to create one.
+ */
 function refuseLinked(pool: AddressSpace, event: PoolEvent): void {
   if (event.type !== 'ip_updated' && event.type !== 'ip_adopted' && event.type !== 'ip_released') return;
   const network = pool.find(event.network);

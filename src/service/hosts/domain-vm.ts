@@ -59,7 +59,8 @@ function ownAllocationsOf(options: LinkingOptions, scope: Scope, domain: Domain)
   const found = finder
     .onAnyHost(scope, { vmId: id })
     .filter(({ network }) => tenants.includes(realms.tenantOf(network)));
-  // The domain under whose UUID a VM is stored can take the link back by force, on the same terms as any other domain.
+  // A VM may be stored under this domain's UUID but be linked to another domain. This domain can then take the link back by force, on the
+  // same terms as any other domain.
   const isReturning = domain.force && matchesOf(scope, domain).some(({ allocation }) => isSameVm(allocation.vm_id, id));
   if (!isReturning) refuseUserId(domain, inRealmsOf(options, domain, found));
   return found.filter(({ allocation }) => isOfGuest(allocation, id));

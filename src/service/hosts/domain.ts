@@ -31,11 +31,11 @@ export interface LocalRequest {
    */
   readonly reason: 'start' | 'migrate' | 'attach' | 'recover' | 'link';
   readonly force: boolean;
-  /** For a claim, the seconds since the guest started without the service; see takeovers.ts. */
+  /** Set if the host claims a guest that has started without the service: the seconds since that start. See takeovers.ts. */
   readonly runningFor?: number | undefined;
   /** The epoch that the agent has seen last. Older agents and other programs send none. */
   readonly epoch: number | undefined;
-  /** Set by the service: the hosts that it has asked, and that no longer run the VM. */
+  /** The hosts that the service has asked about the VM, and that no longer run it. The service sets this field, not the agent. */
   readonly vacated?: readonly string[];
   /** Set by the service from the history; see last-start.ts. */
   readonly lastStart?: LastStart | undefined;
@@ -57,7 +57,7 @@ export interface Domain {
 export interface DomainPast {
   /** If that VM already has another domain, the hosts on which the other domain was last placed. */
   readonly hostsOfPredecessor: readonly { readonly name: string; readonly isDeleted: boolean }[];
-  /** Whether the addresses with the domain's MACs were linked to it before, until it lost those NICs. */
+  /** Whether the addresses with the domain's MACs were linked to this domain earlier, before the domain lost those NICs. */
   readonly wasLinked: boolean;
   /** If the domain's ID is a name instead of a UUID, the addresses without an epoch that a host's token has allocated under that name. */
   readonly madeByHosts: readonly LocatedAllocation[];

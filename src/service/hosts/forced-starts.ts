@@ -49,7 +49,7 @@ export class ForcedStarts {
         }),
       )
       .map(({ ip }) => ip);
-    // As with a start, a host learns where a VM is only if it knows both the ID and a MAC.
+    // As with a normal start, tell the host where a VM is only if it has sent both the VM's ID and one of its MACs.
     const other_host = networks
       .flatMap((network) => guest.macs.flatMap((mac) => network.byMac(mac)))
       .filter(

@@ -10,7 +10,7 @@ import { requireRegistered } from './access.ts';
 import type { LocalRequest } from './domain.ts';
 import type { Agent, IdentityOptions } from './identity.ts';
 
-/** The number of stored addresses that each report checks for removal, which is twice as many as a report can add. */
+/** Each report checks this many stored addresses, and removes the obsolete ones. That is twice as many as a report can add. */
 const SWEEP = 400;
 /** After these errors, an agent tries again or starts the VM from its cache. If that fails too, it reports the refusal itself. */
 const NOT_FINAL: ReadonlySet<ErrorCode> = new Set([

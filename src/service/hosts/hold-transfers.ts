@@ -62,7 +62,7 @@ export class HoldTransfers {
   /** Returns the hold as inherited by another domain that has one of its MACs, or undefined if no domain inherits it. */
   #inherited(held: HeldAddress, dying: string | undefined): HeldAddress | undefined {
     const { network, offset, owner, macs } = held;
-    // An address can have only one hold. If it is allocated, its current VM will need that hold.
+    // An allocated address is not inherited: an address can have only one hold, and its current VM will need that hold.
     if (network.byOffset(offset)) return undefined;
     for (const { vm_id, reporter } of macs.flatMap((mac) => this.#macUsers.of(mac, network))) {
       if (isSameVm(vm_id, owner.vm_id)) continue;
@@ -71,7 +71,8 @@ export class HoldTransfers {
         ...this.#placesOf(inherited).flatMap(placedOn),
         ...this.#holdsBeside(inherited).flatMap(({ hosts }) => hosts),
       ];
-      // A hold keeps its VM from starting elsewhere, so a host's report alone must not get it a hold for another host's VM.
+      // Use the reporting host only if the pool knows no host for the VM. A hold keeps its VM from starting elsewhere, so a report alone
+      // must not give a host a hold on another host's VM.
       const all = new Set(known.length > 0 || reporter === undefined ? known : [reporter]);
       const hosts = [...all].filter((host) => host !== dying && this.#canTake(host, network));
       if (hosts.length > 0) return { ...inherited, hosts };

@@ -40,8 +40,8 @@ export function possiblyRunningOn(hosts: HostTable, held: HeldAddress): string[]
 }
 
 /**
- * The hosts on which a VM may still be running although the pool has released it there. That includes an address which a user has
- * given to the VM again, until an agent starts the VM with it.
+ * Returns the hosts on which a VM may still be running although the pool has released its address there. The hold of an address that a user
+ * has given back to the VM still counts, until an agent starts the VM with that address.
  */
 export function formerHostsOf(
   hosts: HostTable,

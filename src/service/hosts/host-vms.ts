@@ -104,8 +104,8 @@ export class HostVms {
   /** @throws PoolError `stale_request`, `invalid_request`, and as {@link decideLostHolds} */
   update(scope: Scope, agent: Agent, change: LocalChange): Promise<LocalVm> {
     const { vmId, migration, hold = [] } = change;
-    // The guard accepts new holds only with `withdrawnOn`. But with it, the guard would skip the holds that the end of a migration
-    // needs, so the two cannot be combined.
+    // The agent guard accepts new holds only if `withdrawnOn` is set. But `withdrawnOn` also makes it skip the holds that the end of a
+    // migration needs, so one request cannot contain both `hold` and `migration`.
     const assurances = hold.length > 0 ? { withdrawnOn: agent.host } : {};
     return this.#respond(scope, agent, vmId, () => {
       if (hold.length > 0 && migration)
@@ -151,7 +151,8 @@ export class HostVms {
   #respond(scope: Scope, agent: Agent, vmId: string, request: () => Promise<unknown>): Promise<LocalVm> {
     return recordingConflicts(this.#options, scope, agent, async () => {
       await request();
-      // The request has checked the machine. If the host has been replaced since, a refusal would hide a change that is stored.
+      // Do not check the machine again, because the request has done that. If the host has been replaced since, a refusal would hide a
+      // change that is already stored.
       return new LocalVms(this.#options, scope, requireHost(this.#options.hosts, scope, agent.host)).get(vmId);
     });
   }

@@ -83,7 +83,8 @@ export class Hosts {
    */
   report(scope: Scope, agent: Agent, report: AgentReport) {
     const { agents, hosts, changes, transactions, visibility } = this.#options;
-    // A node of an earlier release makes no hold for an address that lies in a reservation, and expects none to overlap.
+    // Ignore the host's own addresses while a node runs an earlier release. Such a node makes no hold for an address that lies in a
+    // reservation, and expects that reservations never overlap.
     const addresses = agents.hasEarlierNode ? [] : report.addresses;
     const subnets = agents.followsResizes ? report.subnets : undefined;
     const disputed = agents.guardsUnserved ? report.disputed : undefined;
@@ -232,7 +233,10 @@ export class Hosts {
     await this.#openAddedRanges(scope, host.name, ids);
   }
 
-  /** Holds the addresses whose disputes a report ends. Call it before storing the report, so that each always has a dispute or a hold. */
+  /**
+   * Holds the addresses whose disputes this report ends. Call it before storing the report, so that each address is protected by a dispute
+   * or a hold at all times.
+   */
   async #holdAfterDisputes(scope: Scope, agent: Agent, report: AgentReport): Promise<void> {
     const { hosts, visibility } = this.#options;
     const host = hosts.all.get(agent.host);

@@ -34,7 +34,7 @@ export interface IdentityOptions {
  */
 export function refuseOtherMachine(host: Host | undefined, agent: Agent): void {
   if (!isOtherMachine(host, agent)) return;
-  // Until the registered machine has recovered from a restore, only the backup speaks for it.
+  // Until the registered machine has reported after a restore, its registration comes only from the backup, so the message says so.
   const is_restored = host?.report.restored_at !== undefined && !host.report.disputed;
   const text =
     `Another machine is registered as host ${agent.host}${is_restored ? ' in the backup that was restored' : ''}. ` +

@@ -130,8 +130,8 @@ export class Joins {
 }
 
 /**
- * Unlike an agent's request, a claim without machine fingerprints is refused if the host has some. If the host has none, the machine
- * must already have the host's settings.
+ * Refuses a join under the name of a living host that is another machine. If the host has fingerprints, the claim must match them; unlike
+ * an agent's request, it cannot omit them. If the host has none, the machine must already have the host's settings.
  */
 function requireOwnMachine(known: Host | undefined, { host, machine, isSetUp }: Candidate): void {
   if (!known || known.death) return;

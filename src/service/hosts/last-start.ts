@@ -27,7 +27,7 @@ export async function findLastStart(
   const networks = networksOfNics(nics);
   const rivals = formerHostsOf(options.hosts, id, networks).filter((host) => host !== local.name);
   if (rivals.length === 0 || hasStarted(options.finder.ofGuest(scope, id))) return undefined;
-  // A hold that changes during the search gets a new ID, and so counts again.
+  // Read the IDs of the holds first. A hold that changes during the search gets a new ID, so the result does not overrule that hold.
   const holdIds = networks.flatMap((network) => heldOfVm(id, network)).map((held) => held.id);
   const start = await searchLastStart(options, domain);
   return start && { ...start, holdIds };

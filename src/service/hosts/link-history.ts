@@ -15,7 +15,7 @@ import { hasDomain, type LinkingOptions, linkRefusal, type Match, matchesOf } fr
 import { addressesToClaim } from './unowned.ts';
 
 interface LinkHistory {
-  /** The matches of the domain when the history was read. */
+  /** The allocations that matched the domain's MACs when the history was read. */
   readonly checked: readonly Match[];
   readonly past: DomainPast;
 }

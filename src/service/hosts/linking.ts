@@ -24,7 +24,9 @@ export interface LinkingOptions extends LocalVmsOptions {
 /** An allocation that has one of a domain's MACs, but does not belong to that domain yet. */
 export interface Match extends LocatedAllocation {
   readonly mac: string;
-  /** Whether a refusal must omit the ID of its VM. The ID and a MAC together let the token of a host take over a running VM. */
+  /**
+   * Whether an error message must omit the ID of the allocation's VM. With the ID and a MAC, a host's token could take over a running VM.
+   */
   readonly isIdSecret: boolean;
 }
 
@@ -81,7 +83,7 @@ export function allocationsToLink(
   const joining =
     own.length === 0 ? others : others.filter((each) => matches.some((one) => isSameAllocation(one, each)));
   if (!isPredecessorGone(options, domain, joining)) refuseOtherDomain(match, domain, own, joining);
-  // In another VRF, the same ID may be another VM.
+  // The first link in each realm needs a check of the VM's host, because the same ID in another VRF may be another VM.
   const isFirst = matched.some((realm) => !realms.of(own).includes(realm));
   if (isFirst && !domain.isRestored) refuseOtherHost(options, domain, matches, joining);
   refuseHeld(match, domain, joining);
@@ -120,7 +122,7 @@ function isPredecessorGone(
   { local, force, past }: Domain,
   joining: readonly LocatedAllocation[],
 ): boolean {
-  // The guest may have arrived before its source died.
+  // A migrating VM does not count as gone, because its guest may have reached the target before the source host died.
   if (joining.some(({ allocation }) => allocation.attributes.migrating_to !== undefined)) return false;
   const guests = joining
     .filter(({ allocation }) => allocation.attributes.host === local.name)
@@ -128,7 +130,7 @@ function isPredecessorGone(
       ({ network, allocation }) =>
         hosts.guests.get(local.name)?.at({ vrf: network.vrf, ip: network.ipAt(allocation.offset) }) ?? [],
     );
-  // A start from the agent's cache is not in the history.
+  // Also check the guests that this host reports, because a start from the agent's cache is not in the history.
   if (guests.some(({ guest }) => guest !== 'unknown')) return false;
   if (guests.length > 0 && force) return true;
   const lastHosts = past?.hostsOfPredecessor ?? [];
@@ -145,8 +147,8 @@ export function refuseOtherHost(
   const host = livingRivalOf(hosts, all, name);
   for (const match of matches) {
     const hasVm = match.allocation.vm_id !== '';
-    // The name of a host without an agent may be a typo, so force overrides it. A host with an agent must first stop serving the VM
-    // under the user's ID.
+    // Force overrides an assigned host that has no agent, because its name may be a typo. An assigned host that has an agent must first
+    // stop serving the VM under the ID that the user entered.
     if (host !== undefined && (!force || (hasVm && hosts.all.has(host)))) {
       const id = match.isIdSecret ? 'VM' : match.allocation.vm_id;
       const move = command('vm move', id, '--to', name, '--force', ...vrfFlagOf(match.network.vrf));

@@ -97,8 +97,8 @@ export class LocalVms {
   }
 
   /**
-   * The highest epoch that a VM has, on any host, in the realms in which this host has it or its holds. It is 0 if there is none, and
-   * undefined while the store cannot keep epochs.
+   * Returns a VM's highest epoch on any host. Only the realms in which this host has the VM or one of its holds count. Returns 0 if there
+   * is no epoch, and undefined while the store cannot keep epochs.
    */
   epochOf(vmId: string): number | undefined {
     const all = this.#options.finder.ofGuest(this.#scope, vmId);
@@ -112,7 +112,8 @@ export class LocalVms {
     const dhcp = allocations.flatMap(({ network, allocation }) => {
       const address = this.served.all.includes(network) ? this.served.addressOf(network, allocation) : undefined;
       if (address?.mac === undefined) return [];
-      // Agents that do not know `guarded` assume that no hold protects an address that names no host.
+      // An address without a host is marked as temporary for older agents: they do not know the field `guarded`, and assume that no hold
+      // protects such an address.
       const isTemporary = address.isTemporary || allocation.attributes.host === undefined;
       const isGuarded = agents.protects(network, allocation);
       const renewAt = renewalOf({ network, allocation });

@@ -78,8 +78,8 @@ function isRegistered({ network, offset, host }: Dispute): boolean {
 }
 
 /**
- * Returns the error that keeps a guest from keeping an address, if any. A range always conflicts, because a hold cannot cover part of
- * it.
+ * Returns the error that prevents holding an address for a VM, or undefined if there is none. An allocated range always conflicts, because
+ * a hold cannot cover part of a range.
  */
 export function conflictAt({ network, offset }: Place, vm_id: string): PoolError | undefined {
   const ip = network.ipAt(offset);

@@ -31,7 +31,7 @@ export class MacUsers {
       ...allocations.map((allocation) => ({ vm_id: guestIdOf(allocation) })),
       ...heldWithMac(mac, network).map(({ owner }) => owner),
     ];
-    // Hypervisors know their domains by UUIDs, so a VM with any other ID has no guest for which an agent could answer.
+    // Keep only UUIDs. Hypervisors know their domains by UUID, so no agent could report on a VM with any other ID.
     return all.filter(({ vm_id }) => isUuid(vm_id));
   }
 

@@ -14,7 +14,8 @@ type PeerStates = Record<string, 'active' | 'inactive' | 'dead'>;
 export function peerStatesOf(hosts: HostTable, name: string): PeerStates | undefined {
   const peers = hosts.all.get(name)?.report.peers;
   if (!peers) return undefined;
-  // A misnamed peer may be alive, so its claims are kept. It would inherit no holds, so this host must not offer VMs for failover.
+  // A peer that has registered under another name is reported as inactive instead of dead: it may be alive, so its claims are kept. This
+  // host is then inactive too. It must not offer VMs for failover, because that peer would inherit no holds.
   const misnamed = peers.filter((peer) => otherNameOf(hosts, name, peer) !== undefined);
   const inactive = misnamed.length > 0 ? [name, ...misnamed] : [];
   return Object.fromEntries(peers.map((peer) => [peer, inactive.includes(peer) ? 'inactive' : stateOf(hosts, peer)]));

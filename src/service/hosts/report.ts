@@ -221,7 +221,8 @@ function contentOf(report: HostReported): string {
     report.peers,
     report.filter,
     report.settings,
-    // Behind a load balancer, the addresses may differ in every report. A change is stored with the next sign of life.
+    // Compare only whether a connection is reported, because behind a load balancer its addresses may differ in every report. Changed
+    // addresses are stored with the next periodic report.
     report.connection !== undefined,
   ]);
 }

@@ -90,7 +90,7 @@ function isOfferedTo(mac: string, network: Network, { offset }: Allocation): boo
   if (network.countByMac(mac) === 1) return true;
   if (isSharedMac(network, mac)) return false;
   const singles = network.byMac(mac).filter(({ size }) => size === 1n);
-  // An older entry without a VM must not take DHCP from a VM that an agent has started.
+  // Once an agent has started a VM with this MAC, DHCP must not prefer an older allocation that has the same MAC but no VM.
   const isStarted = hasStarted(singles.map((allocation) => ({ network, allocation })));
   const offered = isStarted ? singles.filter(({ vm_id }) => vm_id !== '') : singles;
   return offered.sort((a, b) => rankOf(a) - rankOf(b) || Number(a.offset - b.offset))[0]?.offset === offset;

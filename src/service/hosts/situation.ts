@@ -60,7 +60,8 @@ export function situationOf(options: LinkingOptions, scope: Scope, domain: Domai
  * The token of a host may take a VM that is not its own only if it knows both the ID and a MAC of that VM, and only from a host
  * that has an agent, too. The MACs of the host's own addresses do not count, because it may have added them itself.
  *
- * A name is no secret, and a host can release a VM that it has taken. So a VM that a user has entered under a name can only be linked.
+ * A VM that a user has entered under a name instead of a UUID can only be linked, not taken: a name is easy to guess, and a host can
+ * release a VM that it has taken.
  */
 function refuseStranger(
   hosts: HostTable,

@@ -47,14 +47,17 @@ function inNextEpoch(
   const { vmId, epoch: sent } = request;
   if (stored === undefined) return terms;
   if (sent !== undefined && sent < stored) {
-    // If the request would be refused in any epoch, that refusal is the more useful one.
+    // Check the placement first. If the request would be refused in any epoch, that error is more useful than `stale_request`.
     placementOf({ ...scope, host: undefined }, { vmId, nics: [], ...terms }, existing);
     throw staleRequestError(vmId, sent, stored);
   }
   return { ...terms, epoch: nextEpoch(stored, sent, transactions.now()) };
 }
 
-/** A host that is awaited after a restore may be running any VM, whatever the backup says. Once it has reported, only its disputes matter. */
+/**
+ * Refuses a start while a host has yet to register its VMs after a restore, because that host may be running any VM, whatever the backup
+ * says. Once the host has reported, only the VMs in its disputes are refused.
+ */
 export function refuseAwaited(hosts: HostTable, { id, local: { name, served }, nics }: Domain): void {
   const dispute = findDisputeOf(
     hosts,
@@ -72,8 +75,9 @@ export function refuseAwaited(hosts: HostTable, { id, local: { name, served }, n
 }
 
 /**
- * As {@link refuseAwaited}, for a claim. It does not wait for the VM's former host, which is asked instead, and is usually dead. Any other
- * host may have got the VM or its address after the backup.
+ * Like {@link refuseAwaited}, for the claim of a running guest (see takeovers.ts). It does not wait for the VM's former host, which is
+ * usually dead, and is asked separately. It does wait for all other hosts, because they may have got the VM or its address after the
+ * backup.
  */
 export function refuseAwaitedClaim(hosts: HostTable, { id, local, nics }: Domain, { holders }: Situation): void {
   const macs = nics.map(({ mac }) => mac);
@@ -99,7 +103,7 @@ function refuseSecondStart(hosts: HostTable, situation: Situation): void {
   );
   if (host === undefined) return;
   const text = `${request.vmId} may be running on host ${host}: wait until its agent has reported, or set force if the VM does not run there`;
-  // An agent answers a hold within seconds, and `awaited` makes the start wait for that.
+  // An agent reports on a new hold within seconds. `awaited` in the error makes the starting agent wait for that report.
   const isAwaited = hasUnansweredHold(hosts, host, request.vmId, networksOfNics(situation.nics));
   throw new PoolError('host_mismatch', text, {
     field: 'host',
@@ -110,8 +114,8 @@ function refuseSecondStart(hosts: HostTable, situation: Situation): void {
 }
 
 /**
- * A migration that fails returns the VM to its source, so the pool must know that host. Older agents are not refused, because they
- * would not wait.
+ * Determines the source host of an incoming migration, and refuses the migration while that host is uncertain, because a failed migration
+ * returns the VM to its source. Older agents are not refused, because they would not wait.
  *
  * @returns the source, unless the addresses of the VM name it
  */

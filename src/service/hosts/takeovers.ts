@@ -59,7 +59,10 @@ export class Takeovers {
     return { ...request, vacated: obstacles.filter((_, index) => answers[index]) };
   }
 
-  /** Returns those of `members` that block a request. Throws if the request would be refused anyway, so that it does not wait first. */
+  /**
+   * Returns the hosts among `members` that block a request. Throws if the request would be refused anyway, so that the caller does not wait
+   * for those hosts in vain.
+   */
   #obstacles(scope: Scope, domain: Domain, { request, existing }: Situation, members: readonly string[]): string[] {
     for (const vacated: string[] = []; ;) {
       try {
@@ -90,8 +93,8 @@ export class Takeovers {
     };
     if (!(await soon(hasAnswered))) return true;
     if (!hosts.all.get(host)?.report.reports_guests) return false;
-    // An epoch is the time of the last start. A guest that has just started may not be reported yet, and neither may one that has
-    // started from the cache during the outage that a claim follows.
+    // Wait for a report if the guest may be running but not reported yet: if it has just started (its epoch is the time of its last start),
+    // or if this is a claim, because a guest may have started from the agent's cache during the same outage.
     const isRecent = transactions.now() - (situation.stored ?? 0) < REPORT_MS;
     if (isRecent || situation.request.runningFor !== undefined) await soon(() => this.#runsOn(host, address));
     if (await soon(() => !this.#runsOn(host, address))) return true;

@@ -1,4 +1,5 @@
-// An address that a user has entered with a MAC but without a VM, as from a sheet or a DHCP server's file, goes to the domain with that MAC.
+// A user may enter an address with a MAC but without a VM, for example from a spreadsheet or a DHCP server's file. Such an address goes to
+// the domain that has this MAC.
 import { isVmId } from '../../api/fields.ts';
 import { type Allocation, ownerKey } from '../../pool/allocation.ts';
 import type { Network } from '../../pool/network.ts';
@@ -18,7 +19,10 @@ export function addressesToClaim({ id, local, nics }: Domain): Match[] {
   );
 }
 
-/** Chooses an ID for a VM that is known only by its UUID. Under the UUID, the user's address would be released with the domain. */
+/**
+ * Chooses a VM ID for an address that a domain claims. The domain's UUID is not used, because the address that the user entered would then
+ * be released together with the domain.
+ */
 export function vmIdFor({ finder }: LinkingOptions, { actor, requestId }: Scope, { allocation, mac }: Match): string {
   // Search the whole site: a VM that the caller cannot see would otherwise share the ID, and thus the link and a later deletion.
   const site = { actor, requestId };

@@ -62,7 +62,11 @@ export class Containers {
     this.#options = options;
   }
 
-  /** The network or container with an id, name, or CIDR; of two with the same CIDR, the network. @throws PoolError `network_not_found`, `ambiguous_vrf` */
+  /**
+   * Returns the network or container with this ID, name, or CIDR. If a network and a container have the same CIDR, the network wins.
+   *
+   * @throws PoolError `network_not_found`, `ambiguous_vrf`
+   */
   async resolve(scope: Scope, text: string, vrf?: string): Promise<Block> {
     const { transactions, visibility } = this.#options;
     await transactions.latest();
@@ -194,7 +198,7 @@ export class Containers {
    * because V8 takes 30 ms to compile a hot loop in an asynchronous generator, which is as long as listing 100,000 networks takes.
    */
   #placer(scope: Scope): (run: readonly Block[], slice: TreeEntry[]) => void {
-    /** The containers around the last entry that the caller may see, the largest first. */
+    /** The visible containers that enclose the last entry, the largest first. */
     let around: Container[] | undefined;
     return (blocks, slice) => {
       for (let at = 0; at < blocks.length;) {

@@ -121,7 +121,7 @@ export class DeletedNetworks {
     );
   }
 
-  /** Continues a restore that takes several commits, also one that was interrupted: the history says what is missing. */
+  /** Continues a restore that takes several commits, even after an interruption. It finds the missing addresses in the history. */
   async #complete(scope: Scope, id: string): Promise<void> {
     const { pool, transactions, visibility, atOnce = SLICE } = this.#options;
     const missing = await this.#missingIn(id);
@@ -178,7 +178,7 @@ export class DeletedNetworks {
     return this.#matching(scope, text, vrf).at(-1);
   }
 
-  /** The deletion with an id, or else those with a name or CIDR, the first deleted first. */
+  /** Returns the deletion of the network with this ID, or else all deletions with this name or CIDR, oldest first. */
   #matching(scope: Scope, text: string, vrf?: string): Deletion[] {
     const visible = this.#visible(scope, vrf);
     const byId = visible.find(({ network }) => network === text);

@@ -13,7 +13,7 @@ const DELETION_MS = 3_600_000;
 type Searchable = Pick<History, 'search'>;
 
 /**
- * The allocations that a deletion has released, the last first, with the IDs of their records.
+ * Returns the releases that a network's deletion has made, newest first, with the IDs of their records.
  *
  * @param after the ID of the deletion's record; if undefined, the search starts at the network's newest record
  */
@@ -29,7 +29,7 @@ export async function releasedBy(history: Searchable, deletion: Deletion, after?
 }
 
 /**
- * Makes sure that a network can return with all its allocations.
+ * Checks that the history still has all releases of a deletion, so that the network can be restored with all its allocations.
  *
  * @param released what {@link releasedBy} has found
  * @throws PoolError `history_incomplete`

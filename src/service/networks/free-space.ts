@@ -2,7 +2,7 @@ import type { Container } from '../../pool/tree/container.ts';
 import type { Tree } from '../../pool/tree/tree.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 
-/** The cost of a child that has a gap before it; see {@link TimeSlicer.isDue}. */
+/** The cost of processing one child of a container that has free space before it; see {@link TimeSlicer.isDue}. */
 const CHILD = 8;
 
 /** Computes a container's free space in time slices. Otherwise the first use would compute it in one step, and block other requests. */

@@ -48,7 +48,7 @@ export interface NetworkMap {
 }
 
 /**
- * Draws a network. The cost depends on the number of cells, and hardly on that of allocations.
+ * Draws a map of a network. The cost depends on the number of cells, and hardly on the number of allocations.
  *
  * @param now milliseconds since 1970
  */
@@ -164,7 +164,7 @@ function letterOf(values: readonly string[], value: string | undefined): string 
   return index < 0 ? '*' : String.fromCharCode(A + index);
 }
 
-/** The smallest part of a large network that has all of its allocations, in steps of a hexadecimal digit. */
+/** Returns the smallest prefix of a large network that contains all of its allocations. Prefix lengths are tried in steps of 4 bits. */
 function partInUse(network: Network, cells: number): Cidr {
   const { cidr, origin, assignable } = network;
   const { last } = assignable.space;

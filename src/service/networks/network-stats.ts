@@ -8,7 +8,10 @@ export interface NetworkStats extends Counts {
   readonly network: Network;
   /** The number of addresses in the CIDR, or of subnets if each VM gets one. */
   readonly total: bigint;
-  /** What is neither allocated, available, nor cooling, such as the gateway, exclusions, and unused addresses outside the ranges. */
+  /**
+   * The addresses that are neither allocated, available, nor cooling: the gateway, exclusions, unused addresses outside the ranges, and so
+   * on.
+   */
   readonly reserved: bigint;
   readonly pools: readonly PoolStats[];
   /** The lowest address that is free now. */
@@ -17,7 +20,7 @@ export interface NetworkStats extends Counts {
   readonly last_allocated: string | undefined;
 }
 
-/** Counts the addresses of a network as it is now, with leases that have expired and are not released yet. */
+/** Counts the addresses of a network as it is now. Leases that have expired but are not released yet still count as allocated. */
 export function statsOf(network: Network, strangers: Strangers | undefined): NetworkStats {
   const { assignable, cursor } = network;
   const occupied = occupiedIn(network, strangers);

@@ -168,7 +168,7 @@ export class Networks {
       const removing = this.#transactions.commitExclusive(scope, this.#idOf(scope, name, vrf), (origin) => {
         const network = this.#visibility.resolveNetwork(scope, name, vrf);
         const decide = () => decideRemoveNetwork(network, force, origin, this.#atOnce, keepMs, released);
-        // Once allocations are released, a refusal would leave the request half done.
+        // Check the precondition only before the first release, because a later refusal would leave the request half done.
         const events = decideIf(released === 0 ? precondition?.(network) : undefined, decide);
         return { events, result: events };
       });
@@ -258,7 +258,7 @@ export class Networks {
 
   async #expire(scope: Scope, network: Network): Promise<void> {
     const decide = (origin: Origin) => {
-      // The time of the origin may come from another node, whose clock is ahead.
+      // Use this node's clock instead of `origin.at`, which may come from another node whose clock is ahead.
       const isDue = this.#pool.find(network.id) === network && isExpired(network, this.#transactions.now());
       const events = isDue ? decideRemoveNetwork(network, false, origin, Infinity, this.#keepMs) : [];
       return { events, result: undefined };

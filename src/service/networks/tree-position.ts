@@ -14,7 +14,7 @@ export function formatTreePosition(block: Block): string {
   return [block.vrf, block.cidr.family, address, shortest].join(' ');
 }
 
-/** Whether a block is in a list that continues at a position. */
+/** Whether a block comes at or after a position, and so belongs to a list that continues there. */
 export function isFrom({ vrf, family, address, shortest }: TreePosition, { kind, vrf: own, cidr }: Block): boolean {
   const order = compareVrfs(own, vrf) || cidr.family - family;
   if (order !== 0) return order > 0;

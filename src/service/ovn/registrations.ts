@@ -109,7 +109,8 @@ export class Registrations {
   }
 
   /**
-   * Ends the registration of a cluster, if there is one. The networks are deleted with the last one, unless they still have allocations.
+   * Ends the registration of a cluster, if there is one. When the last cluster deregisters, the networks are deleted, unless they still
+   * have allocations.
    *
    * @throws PoolError `network_in_use` while workloads of the cluster have addresses
    */

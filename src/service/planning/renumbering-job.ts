@@ -128,7 +128,7 @@ export class RenumberingJob {
     const { pool, transactions, hosts } = this.#options;
     const isTime = ({ release_at = Infinity }: Renumbering) => release_at <= transactions.now();
     if (!isTime(renumbering)) return;
-    // A VM that got its new address after the date has had no time to use it.
+    // Skip a VM that got its new address after the release date, because it has had no time to switch to that address.
     const isDue = (allocation: Allocation) => {
       const twin = findTwin(pool.find(renumbering.target), { network: source, allocation });
       return (twin?.allocated_at ?? Infinity) < (renumbering.release_at ?? 0);

@@ -34,7 +34,7 @@ export class RenumberingMirror {
     return this.#mirrored(scope, events, origin);
   }
 
-  /** Adds the same owners in the other network, so that changes of a VM's two addresses wait for each other. */
+  /** Adds locks for the same owners in the other network of a renumbering, so that changes of a VM's two addresses wait for each other. */
   withPartners(affected: Affected): Affected {
     if (this.#partners.size === 0) return affected;
     const [networks, owners] = [new Set(affected.networks), new Set(affected.owners)];
@@ -48,7 +48,10 @@ export class RenumberingMirror {
     return { networks: [...networks], owners: [...owners] };
   }
 
-  /** Control of one of a VM's two addresses extends to the other, so a host must not get an address for a VM that runs elsewhere. */
+  /**
+   * Refuses to give a host an address for a VM whose address in the other network is on another host. Changes are mirrored, so the host
+   * would gain control of that address too.
+   */
   #refuseOtherHost(scope: Scope, event: PoolEvent): void {
     if (event.type !== 'ip_allocated' && event.type !== 'ip_adopted') return;
     const partner = this.#partnerOf(event.network);

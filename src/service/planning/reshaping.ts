@@ -157,10 +157,12 @@ export class Reshaping {
       },
       (origin) => {
         const events = permitted(draft, origin);
-        // The preparation makes allocations wait, so a change that will be refused must not get that far.
+        // Run the checks first. Preparing the change (`pool.prepare`) blocks allocations, so a change that will be refused must not get
+        // that far.
         checks.run(scope, { events, isDryRun: true, result: undefined }, origin);
         const [event] = growth.protect(events, origin);
-        // Among dry runs, only a merge needs the preparation, which compares the owners.
+        // Returning the event has it prepared. A dry run needs that only for a merge, whose preparation compares the owners of the
+        // networks.
         return event?.type === 'networks_reshaped' && (!isDryRun || event.merged) ? event : undefined;
       },
     );
@@ -180,7 +182,8 @@ export class Reshaping {
     return () => {
       for (;;) {
         const made = newId('net', numbersFrom(`${id} ${updated_at} ${count++}`));
-        // An import restores `updated_at`, so an earlier split may have given this ID to a network that is deleted.
+        // Skip IDs that are taken, even by a deleted network. An import restores `updated_at`, so an earlier split may have made the same
+        // ID.
         if (!(pool.find(made) ?? pool.tree.find(made) ?? pool.deleted.find(made, transactions.now()))) return made;
       }
     };

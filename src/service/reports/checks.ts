@@ -136,7 +136,10 @@ export class Checks {
     return { findings: found.sorted(), counts: found.counts, networks: networks.length, allocations };
   }
 
-  /** Whether the allocations are worth reading for hosts without an agent. A limited token must not learn which hosts have one. */
+  /**
+   * Whether an allocation names a host that has no agent, so that the check for such hosts is worth running. It is false for a limited
+   * token, which must not learn which hosts have an agent.
+   */
   #hasUnknownHosts(scope: Scope): boolean {
     const { transactions, hosts } = this.#options;
     if (hosts.all.size === 0 || isLimited(scope)) return false;

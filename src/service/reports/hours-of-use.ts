@@ -10,7 +10,7 @@ export interface Hours<State> {
   /** The hour of the oldest retained event, or undefined if there are no events yet. */
   readonly first: number | undefined;
   readonly changes: Pick<UseByHour, 'of'>;
-  /** The state after exactly these changes. */
+  /** The state that results from exactly the changes counted here. */
   readonly state: State;
 }
 
@@ -41,7 +41,7 @@ const MAX_SELECTIONS = 256;
 export class HoursOfUse {
   readonly #options: HoursOfUseOptions;
   readonly #mutex = new Mutex();
-  /** The position at which the parts end. */
+  /** The position at which the indexed parts of the history end. */
   #after = '';
   /** Keyed by the selection of networks that was read. */
   readonly #recent = new Map<string, Recent>();

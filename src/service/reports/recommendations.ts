@@ -132,7 +132,7 @@ export class Recommendations {
     yield* sorted.filter(({ score }) => score < CONSOLIDATE);
   }
 
-  /** The recommendations that follow from a check: at most a thousand for each of its rules. */
+  /** Runs a health check, and returns the recommendations that follow from its findings: at most 1,000 for each rule. */
   async #find(scope: Scope): Promise<Recommendation[]> {
     const { checks, visibility } = this.#options;
     const { findings } = await checks.run(scope, {});

@@ -199,7 +199,7 @@ export class Usage {
   }
 
   /**
-   * Reads the history once, and then calculates the use of one source after the other.
+   * Reads the history once, and then calculates the usage of each network or pool in turn.
    *
    * @param select returns the networks as they are at the moment of its call
    */

@@ -27,7 +27,7 @@ interface VmCountsOptions {
 
 /** A request waits for the count only if it covers at most this many allocations. */
 export const COUNTED_AT_ONCE = 5000;
-/** A larger count is reused for this long per allocation, about 100 times what it took; milliseconds. */
+/** How long the result of a larger count is reused, in milliseconds per allocation. That is about 100 times as long as counting takes. */
 const REUSE_MS = 1;
 /** The number of scopes and filters whose last count is kept. */
 const MAX_KEPT = 100;
@@ -99,7 +99,10 @@ export class VmCounts {
     return count;
   }
 
-  /** The pool always knows whether a host has addresses, so the warning about a dead host ends as soon as its last VM has moved. */
+  /**
+   * Removes the hosts that no longer have addresses from a count, which may be outdated. So the warning about a dead host ends as soon as
+   * its last VM has moved.
+   */
   #withoutEmptyHosts(count: VmCount): VmCount {
     const used = [...count.byHost].filter(([host]) => {
       const { addresses, prefixes } = this.#options.pool.amountOf('host', host);

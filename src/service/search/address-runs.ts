@@ -104,7 +104,7 @@ function* unallocatedIn(network: Network, gap: Span): Generator<AddressRun> {
   }
 }
 
-/** The run that begins at an offset, as far as it would reach without allocations. */
+/** Returns the run that begins at an offset, ignoring any allocations that would end it earlier. */
 function unallocatedAt({ assignable, released }: Network, first: bigint): AddressRun {
   const [cooling] = released?.from(first) ?? [];
   if (cooling && cooling.offset <= first) return { first, last: cooling.last, state: 'cooling', cooling };

@@ -28,7 +28,7 @@ export type { AddressReport };
 export interface Found {
   readonly blocks: readonly Block[];
   readonly allocations: readonly LocatedAllocation[];
-  /** Whether there is more than the limit permits. */
+  /** Whether the limit has cut off further matches. */
   readonly hasMore: boolean;
 }
 
@@ -36,7 +36,7 @@ export interface Found {
 const PART = 1000;
 /** The cost, in steps, of reading an allocation. */
 const READ = 4;
-/** Scanning a network costs as much as `TRIES` lookups of a record in a network, plus one for every `GLANCES` of its allocations. */
+/** The cost of scanning a network, measured in lookups of one record: `TRIES` lookups, plus one for every `GLANCES` allocations. */
 const [TRIES, GLANCES] = [2, 64] as const;
 
 /**

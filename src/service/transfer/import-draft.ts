@@ -63,7 +63,7 @@ export class ImportDraft {
   /** The new networks and their allocations. */
   readonly #fresh = new AddressSpace();
   readonly #freshVisibility = new Visibility(this.#fresh);
-  /** The scope without its limits: every new network is the caller's own. */
+  /** The caller's scope without its limits. It is used for the new networks, because the caller may see all networks that it imports. */
   readonly #freshScope: Scope;
   /** Owners, and addresses without an owner, of the rows so far. */
   readonly #subjects = new Set<LockKey>();
@@ -116,7 +116,7 @@ export class ImportDraft {
     const host = isNew ? hypervisorListedBy(row, pool, network) : undefined;
     if (host !== undefined) return { leftOut: `${row.ip ?? ''} is the address of the hypervisor ${host}` };
     const isInUse = row.ip !== undefined;
-    // A lease that exists stays as it is.
+    // The import does not change the lease of an allocation that already exists.
     const lease = isNew || row.expires_at === undefined ? {} : { expires_at: undefined, ttl: undefined };
     // A linked VM may have migrated since the file was written, and its agents report where it runs.
     const report = this.#isLinked(network, owner) ? undefined : row.report;
@@ -124,7 +124,7 @@ export class ImportDraft {
     const spec = withoutOwnLength(network, { ...asEntered(row, current), ...terms });
     const existing = isNew ? anonymousAt(network, spec) : undefined;
     const own = row.keepsSpelling ? spelledKey(network, owner) : ownerLockKey(network, owner, existing?.offset);
-    // The allocation that a VM adopts is a subject too, because only one row can adopt it.
+    // Also track the unowned allocation that this row adopts, so that a second row for the same allocation is refused as a duplicate.
     const adopted = existing && ownerLockKey(network, existing, existing.offset);
     const subjects = [own, adopted].filter((subject) => subject !== undefined);
     if (subjects.some((subject) => this.#subjects.has(subject))) throw duplicateError(network, spec, existing);

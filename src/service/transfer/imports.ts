@@ -84,10 +84,10 @@ export class Imports {
   }
 
   /**
-   * Adds networks, and allocates addresses, as requests do.
+   * Adds networks and allocates addresses, under the same rules as ordinary requests.
    *
    * @param dryRun if true, reports what would happen, and changes nothing
-   * @throws PoolError `storage_full`, `store_unavailable`, `import_refused` after a part of a cluster's import
+   * @throws PoolError `storage_full`, `store_unavailable`; `import_refused` if a cluster refuses a row while it commits part by part
    */
   import(scope: Scope, rows: Iterable<ImportRow>, dryRun: boolean): Promise<ImportResult> {
     const draftOf = (origin: Origin, earmark: Earmark) => new ImportDraft({ ...this.#options, scope, origin, earmark });

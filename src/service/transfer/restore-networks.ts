@@ -69,7 +69,7 @@ export class RestoreNetworks {
     this.#options = options;
   }
 
-  /** The network of an id in the export, and whether it is new. @throws PoolError `network_not_found` */
+  /** Returns the network that an ID in the export refers to, and whether this import adds it. @throws PoolError `network_not_found` */
   find(idInExport: string): { readonly network: Network; readonly isNew: boolean } {
     const { ids, pool } = this.#options;
     const id = ids.get(idInExport) ?? '';
@@ -80,7 +80,7 @@ export class RestoreNetworks {
     throw new PoolError('network_not_found', error, { field: 'network', network: idInExport });
   }
 
-  /** @throws PoolError `address_taken` when another allocation has the id of a new one */
+  /** @throws PoolError `address_taken` if the new allocation's ID is already used by another allocation */
   refuseSameId(event: IpAllocated): void {
     const { pool, scope, visibility } = this.#options;
     const existing = findSameId(pool, event);

@@ -154,7 +154,7 @@ export class Attachments {
     });
   }
 
-  /** A NIC keeps its place among those of its VM, and a new one comes last. */
+  /** Returns a NIC's position among the NICs of its VM. An existing NIC keeps its position, and a new NIC comes last. */
   #positionOf(scope: Scope, vmId: string, name: string): number {
     const all = this.#options.finder.visible(scope, { vmId });
     const positions = new Map(all.map(({ allocation }) => [allocation.nic, declaredPosition(allocation.attributes)]));

@@ -76,8 +76,9 @@ export class VmChanges {
   }
 
   /**
-   * Allocates what a declaration lists and the VM lacks, and releases what only an earlier declaration listed. It never releases
-   * a floating or attached address, or one that is being renumbered, and it is refused if it would release one during a migration.
+   * Allocates the declared addresses that the VM lacks, and releases the addresses that only an earlier declaration listed. It never
+   * releases a floating or attached address, or an address that is being renumbered. During a migration, a declaration that would release
+   * an address is refused.
    *
    * @throws PoolError as {@link SlotMatcher.match}, {@link placementOf}, and an allocation; `ambiguous_vrf`
    */
@@ -228,7 +229,7 @@ export class VmChanges {
   }
 }
 
-/** The MAC that a declaration gives a NIC. Unless it names one, the NIC keeps its MAC, even in another network. */
+/** Returns the MAC that a declaration gives a NIC. If the declaration names no MAC, the NIC keeps its MAC, even in another network. */
 function macOf(nic: DeclaredNic, slots: readonly Slot[], existing: readonly LocatedAllocation[]): string | undefined {
   if (nic.mac !== undefined && nic.mac !== 'auto') return nic.mac;
   refuseSeveralMacs(slots);
@@ -257,7 +258,7 @@ export function affectedOf(
   const owners = [
     `\0vm/${foldVm(vm_id)}`,
     ...existing.flatMap(({ network, allocation }) => ownerLockKey(network, allocation) ?? []),
-    // Also waits for a hook's allocation without a NIC name, which the slot may then keep.
+    // Also lock the owner without a NIC name, under which hooks allocate, because the slot may take over that allocation.
     ...slots.flatMap(({ network, nic: { name } }) =>
       [name, ''].flatMap((nic) => ownerLockKey(network, storedOwner(network, { vm_id, nic })) ?? []),
     ),

@@ -4,11 +4,14 @@ import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 
 export interface ChangeOptions {
-  /** Decide, with the same errors, and commit nothing. */
+  /** If true, the change is decided and may fail as usual, but nothing is committed. */
   readonly dryRun?: boolean | undefined;
 }
 
-/** Commits a change of a whole VM. It needs the latest state, because no claim covers an address that another node has just given the VM. */
+/**
+ * Commits a change of a whole VM. It first waits for the latest state, because the commit's claims would not detect an address that another
+ * node has just given to the VM.
+ */
 export async function commitOnLatest<T, A extends Affected>(
   transactions: Transactions,
   scope: Scope,

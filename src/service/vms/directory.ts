@@ -21,7 +21,7 @@ interface VmFilter {
   /** ID, name, or CIDR. */
   readonly network?: string | undefined;
   readonly vrf?: string | undefined;
-  /** The VM runs there, or migrates there. */
+  /** Only VMs that run on this host, or are migrating to it. */
   readonly host?: string | undefined;
   readonly hostname?: string | undefined;
   /** A DNS name of the VM, or its name in a hypervisor; see {@link isKnownAs}. */

@@ -84,13 +84,14 @@ export class Draft {
   }
 
   /**
-   * Keeps an allocation that is not listed. If it names a host, it moves with the VM, because the old host could otherwise release it. If
-   * it names an instance, it passes to the new instance, which could otherwise not remove the VM.
+   * Keeps an allocation that the declaration does not list. If the allocation names a host, it moves with the VM, because the old host
+   * could otherwise release it. If it names an instance, it passes to the new instance, which could otherwise not remove the VM.
    */
   leave({ network, allocation }: LocatedAllocation): void {
     const { attributes } = allocation;
     const { declaration, before } = this.#options;
-    // An address that has lost its host since the last start gets the new one. Its epoch would otherwise outweigh that host's holds.
+    // At a new start, an address that has lost its host since the last start gets the new host too. Otherwise its old epoch would overrule
+    // the holds of that host.
     const startsAgain = declaration.epoch !== undefined && hasStarted([{ network, allocation }]);
     const change = {
       lifetime: null,
@@ -133,7 +134,7 @@ export class Draft {
       ttl,
     };
     const strategy = strategyNamed(strategyIn(network, spec.pool), random);
-    // A NIC that a linked domain has lost keeps its address and its name, but is in no slot.
+    // Refuse a NIC name that is still taken: a NIC that a linked domain has lost keeps its address and its name, although it has no slot.
     const lost = link && network.byOwner(spec.owner);
     if (lost) {
       const text = `Another NIC of this VM has the name "${nic.name}" in ${network.cidrText}: release its address, or give it the MAC ${mac}`;
@@ -206,7 +207,7 @@ export class Draft {
 
   #metaOf(current: Attributes | undefined, position: number): MetadataChange {
     const { marksOf, instance } = this.#options.declaration;
-    // A declared address outlives its attachments, even if one of them has allocated it.
+    // Clear `addedByCni` for a declared address, so that it outlives its CNI attachments even if one of them has allocated it.
     return { marks: { ...(marksOf?.(current) ?? { addedByCni: null }), instance, position } };
   }
 

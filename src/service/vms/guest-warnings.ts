@@ -48,8 +48,9 @@ interface Changed {
 }
 
 /**
- * Tells a caller which parts of its input will not reach the guests. It sees the decisions of every route. An allocation with neither
- * metadata nor a MAC is not checked, because it must stay cheap; its guest's configuration has the warnings.
+ * Warns a caller about the parts of its request that will not reach the guests. It sees the decisions of every route. An allocation with
+ * neither metadata nor a MAC is not checked, so that such allocations stay cheap. Their warnings appear in the guest's configuration
+ * instead.
  */
 export class GuestWarnings {
   readonly #options: GuestWarningsOptions;
@@ -90,7 +91,7 @@ export class GuestWarnings {
     { vm_id: vmId, meta, mac, network }: IpAllocated | IpUpdated,
     all: readonly PoolEvent[],
   ): boolean {
-    // Every declared address has metadata.
+    // This covers all declared addresses, because they always have metadata.
     if (meta) return vmId !== '';
     if (mac === undefined || vmId === '') return false;
     const { visibility, finder } = this.#options;

@@ -45,7 +45,7 @@ async function search(
   let last: IpReleased | undefined;
   for await (const { event } of history.search(query)) {
     if (!visibility.canSeeEvent(scope, event)) continue;
-    // If the VM's last address went straight to another VM, older releases must not pass for its deletion.
+    // Stop if the VM's last address was given directly to another VM, so that older releases are not mistaken for the VM's deletion.
     if (isGivenAway(event, query.vm_id)) break;
     const release = isPoolEvent(event) && event.type === 'ip_released' ? event : undefined;
     if (last && !(release && last.at - release.at <= SAME_DELETION_MS)) break;
@@ -63,7 +63,7 @@ export async function withoutDeletedHosts(
 ): Promise<readonly IpReleased[]> {
   const oldest = releases.findLast(({ host }) => host !== undefined && !hosts.all.has(host));
   if (!oldest) return releases;
-  // A host that never had an agent is not on the list either, and keeps its VMs.
+  // Search the history for deletions, because a host that never had an agent is missing from the host table too, but keeps its VMs.
   const deleted = new Set<unknown>();
   for await (const { event } of history.search({ types: ['host_removed'], since: oldest.at }))
     if ('name' in event) deleted.add(event.name);

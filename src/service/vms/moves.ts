@@ -76,7 +76,10 @@ export class VmMoves {
     return { events: updates.flatMap(({ events }) => events), result: { vm, from } };
   }
 
-  /** The allocations that get the new host. One that names no host is served wherever the others are, and stays as it is. */
+  /**
+   * Returns the allocations that get the new host. An allocation without a host usually stays unchanged, because it is served on the host
+   * of the VM's other allocations.
+   */
   #movingOf({ vmId, host, from }: Move, all: readonly LocatedAllocation[]): readonly LocatedAllocation[] {
     const { realms } = this.#options;
     const placed = all.filter(({ allocation }) => allocation.attributes.host !== undefined);
@@ -86,7 +89,7 @@ export class VmMoves {
       return [placed, fixed].find(({ length }) => length > 0) ?? all;
     }
     const on = (name: string) => placed.filter(({ allocation }) => allocation.attributes.host === name);
-    // A repeated request finds the VM on its target.
+    // If the VM is not on the source host, look on the target host, where a repeated request finds it.
     const own = realms.of(on(from).length > 0 ? on(from) : on(host));
     if (own.length > 0) return placed.filter(({ network }) => own.includes(realms.keyOf(network)));
     const current = factsOf(all).host;
@@ -100,7 +103,7 @@ export class VmMoves {
       const text = `Host ${host} was declared dead: choose another host, or start its agent first`;
       throw new PoolError('host_mismatch', text, { field: 'host', host });
     }
-    // A misspelled host can never be declared dead, so only force would get the VM back from it.
+    // Refuse an unregistered target host. A misspelled host can never be declared dead, so only force would get the VM back from it.
     if (force || from === undefined || !hosts.all.has(from) || hosts.all.has(host)) return;
     const text = `No agent has registered the host ${host}: check its name with ippool host list, or force the move`;
     throw new PoolError('host_not_found', text, { field: 'host', host });

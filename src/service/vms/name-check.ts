@@ -42,7 +42,7 @@ export interface NameChanges {
 }
 
 interface SiteZones {
-  /** Only the node that updates the zones lists them. */
+  /** Whether this node updates the DNS zones. Other nodes do not list the zones. */
   readonly active: boolean;
   readonly zones: readonly { readonly zone: string }[];
 }
@@ -152,8 +152,8 @@ export class NameCheck {
   }
 
   /**
-   * Selects the records that contain the first label of a name. The index depends on others' records, so it is not used for a limited
-   * caller.
+   * Returns a prefilter for the stored records that contain the first label of a name. For a limited caller, it does not use the index to
+   * skip ahead, because the index depends on records that the caller may not see.
    */
   #mayHave(name: string): RecordPredicate {
     const [label = ''] = name.split('.', 1);

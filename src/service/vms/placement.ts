@@ -110,7 +110,8 @@ function isMigrating(allocations: readonly LocatedAllocation[], report: HostRepo
 function changeOf(before: Attributes, report: HostReport | undefined, { force }: Declaration): AttributesSpec {
   if (!report || report.migrating !== undefined) return hostChange(before, report);
   if (force) return hostChange(before, { ...report, migrating: false });
-  // A declaration may be repeated at any time, so it does not mean that the VM starts, and it does not end a migration.
+  // Change nothing if the VM is already on this host. A declaration may be repeated at any time, so it neither means that the VM starts nor
+  // ends a migration.
   return isOnHost(before, report.host) ? {} : hostChange(before, report);
 }
 

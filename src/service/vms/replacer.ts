@@ -101,7 +101,10 @@ export class Replacer {
     };
   }
 
-  /** Whether an agent holds the address and knows its guest. An agent without a hook knows none, and confirms a hold at once. */
+  /**
+   * Whether the address would be held for an agent that knows its guest. An agent without a hook knows no guests, and would confirm the
+   * hold at once.
+   */
   #isWatched(scope: Scope, { network, allocation }: LocatedAllocation): boolean {
     const { agents, finder, realms } = this.#options;
     const own = finder

@@ -65,7 +65,10 @@ interface VmRestoresOptions extends DeletionSource {
   readonly counters: AllocationCounters;
 }
 
-/** Undoes the deletion of a VM. The history only says what to ask for: the addresses are allocated like any others, all or none. */
+/**
+ * Undoes the deletion of a VM. The history only supplies the addresses to request. They are then allocated under the usual rules, all or
+ * none.
+ */
 export class VmRestores {
   readonly #options: VmRestoresOptions;
 
@@ -168,9 +171,10 @@ function restoredAttributes(release: IpReleased, networks: readonly Network[]): 
   return merge(attributesOf(release), {
     host: holders.includes(migrating_to) && !holders.includes(host) ? migrating_to : undefined,
     migrating_to: null,
-    // Without an epoch, the VM starts on no host while another one may still be running it.
+    // Clear the epoch, so that no host can start the VM while another host may still be running it.
     epoch: null,
-    // Without a hold, the domain may be gone. If it is not, its MAC links it again.
+    // Keep the link only if the VM has a hold. Without a hold the domain may be gone, and if it still exists, it is linked again by its
+    // MAC.
     linked_uuid: holders.length > 0 ? undefined : null,
     allocated_by: null,
     lifetime: pausedLifetime(release),

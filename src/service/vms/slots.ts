@@ -110,7 +110,10 @@ export class SlotMatcher {
     });
   }
 
-  /** Only the NIC name links the two addresses of a renumbering, so a slot keeps both or neither. */
+  /**
+   * Returns a slot for the NIC's address in the other network of a renumbering. Only the NIC name ties the two addresses together, so a NIC
+   * must keep both addresses or neither.
+   */
   #twinOf(slot: Slot, existing: readonly LocatedAllocation[]): Slot[] {
     const twin = slot.current && this.#finder.twinOf(slot.current);
     if (!twin) return [];
@@ -157,7 +160,7 @@ export function isOfNic({ name, mac }: DeclaredNic, { allocation }: LocatedAlloc
   return allocation.nic === name || (mac !== undefined && allocation.attributes.mac === mac);
 }
 
-/** The allocation with the MAC or the IP of a wish, or else with its name. */
+/** Finds the allocation that has the requested MAC or IP address, or else the allocation with the requested NIC name. */
 function identified(wish: Wish, candidates: readonly LocatedAllocation[]): LocatedAllocation | undefined {
   const { nic, ip } = wish;
   const hasIp = ({ network, allocation }: LocatedAllocation) =>
@@ -181,7 +184,10 @@ function isUnnamedFor(
   return nic === '' && (ip === undefined || replace === true) && !isOtherMac && isRenamable(located);
 }
 
-/** Floating addresses and lists are found by their NIC name, and a range or a prefix is not the address of a NIC. */
+/**
+ * Whether an allocation may get another NIC name. Floating addresses and address lists (`eth0#1`) may not, because they are found by that
+ * name. A range or a prefix is not the address of a NIC.
+ */
 function isRenamable({ allocation: { nic, size, attributes } }: LocatedAllocation): boolean {
   return size === 1n && attributes.prefix_length === undefined && !attributes.floating && !nic.includes('#');
 }

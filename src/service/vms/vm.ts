@@ -45,7 +45,7 @@ export interface VmNic {
 
 export interface VmAddress extends LocatedAllocation {
   readonly isDeclared: boolean;
-  /** During a renumbering, the address that the NIC keeps when this one is released. */
+  /** If a renumbering will release this address, the address that the NIC keeps: the new one, or the old one during an abort. */
   readonly replacedBy: string | undefined;
 }
 
@@ -137,7 +137,10 @@ export class VmFinder {
     };
   }
 
-  /** Adds the allocations that a linked VM has only under its other ID, so that both IDs find the same ones. */
+  /**
+   * A linked VM has two IDs: the ID that the user entered, and its domain's UUID. This adds the allocations that are found only under the
+   * other ID, so that both IDs give the same result.
+   */
   #withOtherId(vmId: string, found: LocatedAllocation[]): LocatedAllocation[] {
     if (!this.#pool.mayHaveLinks) return found;
     const all = [...found];
@@ -236,7 +239,7 @@ function nicOf(addresses: VmAddress[]): VmNic {
   return { name: first ? nicNameOf(first) : '', mac, position, addresses: addresses.sort(byAddress) };
 }
 
-/** The further addresses of a list (`eth0#1`, `eth0#2`) belong to the NIC of the first. */
+/** Returns the NIC name without a list suffix: the further addresses of a list (`eth0#1`, `eth0#2`) belong to `eth0`. */
 function nicNameOf({ allocation: { nic } }: LocatedAllocation): string {
   return nic.replace(/#\d+$/, '');
 }

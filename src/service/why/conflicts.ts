@@ -100,7 +100,7 @@ function conflictLink(
       ({ offset, attributes: { host = '' } }) =>
         hosts.guests.get(host)?.at({ vrf: network.vrf, ip: network.ipAt(offset) })?.guest === 'stopped',
     );
-  // The port filter also sees a guest that has lost the race for the host's neighbor table.
+  // Also ask the port filter. The host's neighbor table has only one MAC for the address, but the filter sees the other guest too.
   const isCaught = hosts.all
     .get(resource.tags.host)
     ?.report.filter?.some(({ ip, mac, past }) => ip === resource.ip && mac === resource.mac && !past);

@@ -78,7 +78,7 @@ function inSiteDns({ scope, ip }: Subject, name: string, { active, zones }: Site
   if (!zone) return undefined;
   const wordsOf = (text = '') => text.split(/[.,:]?(?: |$)/);
   const own = zone.problems.find((text) => wordsOf(text).includes(name));
-  // If tenants compete for a name, the problem mentions only the first address that was left out.
+  // If tenants compete for a name, the problem mentions only the first address that was left out, which may belong to another VM.
   const isOfOther = wordsOf(own).some((word) => word !== ip && parseAddress(word));
   const problem = zone.error ?? (isOfOther ? undefined : own);
   if (problem !== undefined) return brokenBy(scope, problem, `ippool cannot update ${name} in the DNS server`);

@@ -37,7 +37,10 @@ const COMMIT_LENGTH = 64 * 1024;
 const MAX_PROBLEMS = 20;
 const MAX_MESSAGE_LENGTH = 500;
 
-/** Commits what one sync finds, in batches of bounded size, each with the counts so far, and only while that sync is running. */
+/**
+ * Commits the findings of one sync in batches of bounded size, but only while that sync is running. Each commit includes the sync's counts
+ * so far.
+ */
 export class Recorder {
   readonly source: Source;
   /** The sync as it was when this process started to work on it. */

@@ -153,7 +153,7 @@ export class SyncRun {
     return undefined;
   }
 
-  /** @returns whether the listing is a sample */
+  /** @returns whether the listing is a sample, which means that it is incomplete by design, like a neighbor table */
   async #readPages(provider: Provider, reading: Reading): Promise<boolean> {
     const { now, throttle } = this.#options;
     const { signal } = this.#controller;

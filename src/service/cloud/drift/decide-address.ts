@@ -54,7 +54,10 @@ export class AddressRemedy {
     this.#use = isInUse ? (use as Observation<ObservedAddress>) : undefined;
   }
 
-  /** The owners that may gain or lose the address. A VM's first NIC is always included, because it determines which NIC is used. */
+  /**
+   * Locks the owners that may gain or lose the address. The VM's unnamed NIC is always locked, because the choice of a NIC depends on
+   * whether that NIC has an address.
+   */
   get affected(): Affected {
     const network = this.#network;
     const offset = this.#address.value - network.origin;
@@ -80,7 +83,10 @@ export class AddressRemedy {
     return allocation ? this.#adopt(allocation, use, origin) : this.#allocate(use, origin);
   }
 
-  /** The VM that uses the address, with a NIC that has none in this network yet. */
+  /**
+   * Returns the VM that uses the address as an owner. If its unnamed NIC already has an address in this network, the owner gets a NIC name
+   * that is derived from the address.
+   */
   get #user(): Owner {
     const vm_id = this.#use?.resource.vm;
     if (vm_id === undefined || !VM_ID.test(vm_id)) return NOBODY;

@@ -33,7 +33,7 @@ export class Executor {
     reads: this.#reads.signal,
     sends: this.#sends.signal,
   };
-  /** Cached until the next microtask, so that all proposals of one response share it. */
+  /** The reasons why proposals must wait. They are cached until the next microtask, so that all proposals of one response share them. */
   #shown: Holds | undefined;
   #place: SyncPlace | undefined;
 
@@ -82,7 +82,10 @@ export class Executor {
     return this.#shown.find(proposal) ?? known ?? (last && waitAfter(last));
   }
 
-  /** Counts the half-done proposals that nobody has commented on since, or resolved with a later proposal. */
+  /**
+   * Counts the half-done proposals that still need attention: nobody has commented since they ended, and no later proposal for the same
+   * subnet has succeeded.
+   */
   countUnattended(): number {
     return countUnattended(this.#options.table);
   }

@@ -116,7 +116,7 @@ export class Run {
       undoes = step.subnet;
     }
     if (action.kind !== 'create_subnet') throw new Error(`${this.#id} undoes what is no creation`);
-    // An undo gets no policies, so that no policy can permit it to delete a subnet that is in use.
+    // Decide the undo with an empty list of policies, so that no policy can permit it to delete a subnet that is in use.
     const undoing = attempts.filter((each) => each.undoes !== undefined);
     const { step, call } = await decide(inverseOf(action, undoes), undoing, {
       policies: [],

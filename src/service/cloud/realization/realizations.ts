@@ -29,7 +29,7 @@ export type { Proposing, Realization, RealizationRequest };
 
 /** The options that are common to all requests that may create proposals. */
 export interface Terms extends Cause {
-  /** If undefined, the request is a dry run exactly if it would create a proposal. */
+  /** If undefined, a request that would create a proposal is a dry run, and any other request is committed. */
   readonly isDryRun?: boolean | undefined;
 }
 

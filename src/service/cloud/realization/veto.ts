@@ -25,7 +25,8 @@ export function findVeto(
   const users = [...realized, ...records.linksOf(key)].flatMap((each) =>
     each.block === owner ? [] : (pool.find(each.block) ?? []),
   );
-  // A network added since the proposal has no link yet. It may be in another VRF, but withdrawing by mistake is the safer error.
+  // A network that was added after the proposal has no link yet, so match it by its CIDR. The match may be in another VRF, but it is safer
+  // to withdraw the proposal by mistake than to carry it out by mistake.
   const newer = visibility.named(SELF, cidr).filter(({ updated_at }) => owner === undefined && updated_at >= made.at);
   const user = [...users, ...newer].find(({ cidrText }) => action.kind === 'delete_subnet' || cidrText === cidr);
   return (

@@ -20,7 +20,7 @@ export interface Contradiction {
 /** Sightings that are believed or doubted together. */
 type Claim = readonly [Contradiction, ...Contradiction[]];
 
-/** The keys of the sightings of each MAC, host, or provider that claims an implausible part of a pool or network. */
+/** Finds each MAC, host, or provider that claims an implausibly large part of a pool or network, and returns the keys of its sightings. */
 export function findDoubted(all: readonly Contradiction[]): Set<string> {
   const doubted = new Set<string>();
   const doubt = (keyOf: (each: Contradiction) => string, isImplausible: (claim: Claim) => boolean) => {

@@ -154,8 +154,9 @@ export class Intake {
   }
 
   /**
-   * Whether a sighting may predate the address's last change of owner. Just after it starts, this node does not know the recent
-   * changes. It then accepts a sighting at a free address, which withholds the address, but raises no conflict.
+   * Whether a sighting may predate the address's last change of owner. A node that has just started does not know the recent changes. It
+   * then accepts a sighting at a free address, which keeps that address from being allocated, but not a sighting that would be a conflict
+   * at an allocated address.
    */
   #mayBeOutdated({ vrf, ip, mac, age }: Seen, { allocation }: Spot): boolean {
     if (allocation?.attributes.mac === mac) return false;

@@ -56,7 +56,8 @@ export class OwnerChanges {
   }
 
   #note(event: PoolEvent): void {
-    // An update may have changed the MAC, and a reservation may have been a hold.
+    // Updates and removed reservations count as changes of owner too: an update may have changed the MAC, and a reservation may have been a
+    // hold.
     const { type } = event;
     if (type !== 'ip_released' && type !== 'ip_adopted' && type !== 'ip_updated' && type !== 'reservation_removed')
       return;

@@ -2,8 +2,8 @@ import { AGENTS } from '../../../drift/observed/agents.ts';
 import type { Observed } from '../../../drift/observed/observed.ts';
 
 /**
- * The maximum number of one host's guests, and of its unexpected addresses in each address family. The families are counted separately,
- * so that temporary IPv6 addresses cannot crowd out IPv4 addresses.
+ * The maximum number of guests that one host may store, and separately of unexpected addresses in each address family. The families are
+ * counted separately, so that temporary IPv6 addresses cannot crowd out IPv4 addresses.
  */
 const MAX_PER_HOST = 4096;
 /** The maximum number of addresses for one MAC, so that a router that answers for a large subnet cannot use up the host's limit. */
@@ -14,7 +14,7 @@ interface Address {
   readonly mac: string;
 }
 
-/** Limits what one host can store, so that it cannot fill the memory. */
+/** Limits the number of sightings that one host can store, so that a host cannot fill the service's memory. */
 export class Room {
   readonly #counts = new Map<string, number>();
 

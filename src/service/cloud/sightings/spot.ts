@@ -43,11 +43,11 @@ export function isExpected(pool: AddressSpace, { allocation, tenure }: Spot, mac
   if (!allocation) return tenure !== UNOWNED;
   const { vm_id, size, attributes } = allocation;
   if ((attributes.mac ?? mac) === mac || attributes.floating || size > 1n) return true;
-  // Linux answers for all its addresses on each of its NICs.
+  // Accept the MAC of any other NIC of the same VM, because Linux answers for all of its addresses on each of its NICs.
   return vm_id !== '' && pool.ofVm(vm_id).some((other) => other.allocation.attributes.mac === mac);
 }
 
-/** Whether an address is allocated, or could be given out. Any device may use an excluded or reserved one. */
+/** Whether an address is allocated, or could be allocated. An excluded or reserved address is not managed: any device may use it. */
 export function isManaged({ network, offset, allocation }: Spot): boolean {
   return allocation !== undefined || network.assignable.unassignableAt(offset) === undefined;
 }

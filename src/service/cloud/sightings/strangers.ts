@@ -61,7 +61,7 @@ export class ObservedStrangers implements Strangers {
   }
 
   hasSeenOther(network: Network, offset: bigint, mac: string | undefined): boolean {
-    // While an address is held, any MAC counts as expected.
+    // Also check the sightings from the time when the address was held. Any MAC counted as expected then, so `#at` leaves them out.
     const sighted = this.#options.observed.sightedAt(network.vrf, network.ipAt(offset));
     const whileHeld = sighted.filter(({ resource }) => resource.tags.tenure === KEPT_FOR_HOST);
     return [...this.#at(network, offset), ...whileHeld].some(({ resource }) => (resource.mac ?? mac) !== mac);
@@ -108,7 +108,7 @@ export class ObservedStrangers implements Strangers {
   }
 
   #isDoubted(network: Network, observation: Observation<ObservedAddress>): boolean {
-    // A cloud or a DHCP server knows which addresses it has given out.
+    // Only neighbor tables and agents' sightings can be doubted. A cloud or a DHCP server knows which addresses it has given out.
     if (observation.resource.source !== 'neighbor' && !isSighted(observation)) return false;
     const memo = this.#memoOf(network);
     memo.doubted ??= findDoubted([...this.#sightings.contradictions(network), ...this.#neighborsIn(network)]);

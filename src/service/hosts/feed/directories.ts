@@ -52,7 +52,8 @@ export class Directories {
   leave(directory: Directory, listener: NameListener): void {
     const entry = this.#entries.get(directory);
     if (!entry?.listeners.delete(listener) || entry.listeners.size > 0) return;
-    // Events are not routed while there are no feeds, so a directory with a source would miss its changes, and must not linger.
+    // Remove a directory with a source network at once. Events are not routed while there are no feeds, so a lingering directory would miss
+    // the changes of its source.
     if (directory.source) this.#remove(entry);
     else entry.lingering = setTimeout(() => this.#remove(entry), LINGER_MS).unref();
   }

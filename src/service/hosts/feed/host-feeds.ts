@@ -211,13 +211,13 @@ export class HostFeeds {
     const uuid = 'linked_uuid' in event ? event.linked_uuid : undefined;
     for (const id of [uuid, vm_id, from?.vm_id, ...this.#formerLinksOf(event)]) {
       if (!id) continue;
-      // The user's ID of a linked VM concerns only the agents that knew the VM before it was linked.
+      // Agents know a linked VM by its UUID. Under the ID that the user entered, notify only the agents that knew the VM before the link.
       const readers = uuid === undefined || id === uuid ? [...local, ...watches.feedsOf(id)] : watches.feedsOf(id);
       for (const reader of readers) if (reader.local.guarded.some((each) => each.id === network)) reader.noteVm(id);
     }
   }
 
-  /** The domains from which an event may have taken an address. */
+  /** Returns the UUIDs of the linked domains from which an event may have taken an address. */
   #formerLinksOf(event: PoolEvent): string[] {
     if (event.type === 'ip_updated') return event.before?.linked_uuid ? [event.before.linked_uuid] : [];
     if (event.type !== 'ip_adopted') return [];

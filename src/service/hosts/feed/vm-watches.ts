@@ -14,7 +14,10 @@ export class VmWatches<Feed extends { readonly local: LocalVms }> {
     return this.#feedsByVm.get(foldVm(vmId));
   }
 
-  /** Yields each feed's VMs that another host may be running. That host's reports and confirmations will settle the question. */
+  /**
+   * Yields each feed with each of its VMs that another host may be running. The other host's reports and confirmations will show whether it
+   * does.
+   */
   *contested(): Generator<[Feed, string], void, void> {
     for (const feed of this.#contested.keys()) for (const id of this.#contested.get(feed)) yield [feed, id];
   }
