@@ -1,6 +1,6 @@
 /**
- * Why a call failed, which decides what happens next. `throttled` and `transient` are tried again after a back-off. `denied` needs
- * an operator: credentials, a permission, a setting, or a missing package. `gone`: what was asked for no longer exists.
+ * Why a call failed, which decides what happens next. `throttled` and `transient` are retried after a backoff. `denied` needs an operator
+ * to fix credentials, a permission, a setting, or a missing package. `gone` means that the requested object no longer exists.
  */
 export type Failure = 'throttled' | 'denied' | 'gone' | 'transient';
 

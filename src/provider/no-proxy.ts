@@ -1,5 +1,5 @@
-// NO_PROXY as curl and Go read it. The usual package, proxy-from-env, matches neither CIDRs nor the subdomains of a plain name,
-// and so would send the requests for a hypervisor to the proxy on a server where other tools reach it directly.
+// Interprets NO_PROXY as curl and Go do. The usual package, proxy-from-env, matches neither CIDRs nor the subdomains of a plain name. It
+// would therefore send requests for a hypervisor through the proxy, although other tools on the same server connect directly.
 import { parseAddress } from '../net/address.ts';
 import { contains, enclosingNetwork } from '../net/cidr.ts';
 

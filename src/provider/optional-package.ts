@@ -2,8 +2,8 @@ import { createRequire } from 'node:module';
 import { ProviderError } from './error.ts';
 
 /**
- * Loads an optional peer dependency. These are not a part of ippool: each is larger than everything else. It uses `require`,
- * because `import` first searches CommonJS for its exports, which takes 40 MB more for the client of EC2.
+ * Loads an optional peer dependency. These packages are not bundled, because each is larger than the rest of ippool. This uses `require`,
+ * because `import` first scans a CommonJS module for its exports, which takes 40 MB more memory for the EC2 client.
  *
  * @param packages what to pass to `npm install`
  * @throws ProviderError `denied` with the line that installs it

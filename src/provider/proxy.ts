@@ -43,7 +43,7 @@ class TunnelAgent extends HttpsProxyAgent<string> {
 
   override async connect(request: ClientRequest, target: Target): Promise<Socket> {
     const { host = '', port } = target;
-    // In a tunnel to an IP address, Node would compare the certificate with the name of the proxy.
+    // Check the certificate against the target host. In a tunnel to an IP address, Node would check it against the proxy's name.
     const trust: ConnectionOptions = {
       ca: this.#ca,
       checkServerIdentity: (_, peer) => checkServerIdentity(host, peer),
@@ -60,7 +60,7 @@ class TunnelAgent extends HttpsProxyAgent<string> {
       );
     });
     if (status === 200) return socket;
-    // The library would pass the refusal on as a response of the target, where 404 means that a resource is gone.
+    // The proxy has refused the tunnel. The library would present that as the target's response, where 404 means that a resource is gone.
     socket.destroy();
     const failure = failureOfStatus(status);
     throw new ProviderError(

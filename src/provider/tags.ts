@@ -1,4 +1,4 @@
-// For providers that keep all tags of a subnet in one value, which a change replaces.
+// Helpers for providers that store all tags of a subnet in a single value, so that every change must replace the whole value.
 import { type CreateSubnet, MARK_TAG, type TagSubnet } from '../drift/action.ts';
 import { requireThat } from './cloud-rules.ts';
 

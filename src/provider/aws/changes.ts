@@ -19,7 +19,7 @@ export async function receiveChanges(
   signal: AbortSignal,
 ): Promise<string[]> {
   const { SQS } = loadSqs();
-  // Otherwise the SDK sends to the host in the URL, whatever endpoint the environment names.
+  // Without `useQueueUrlAsEndpoint: false`, the SDK sends to the host in the queue's URL, and ignores an endpoint set in the environment.
   const sqs = new SQS({ ...(await session.own(region)), useQueueUrlAsEndpoint: false });
   const { Messages = [] } = await session.call('sqs:ReceiveMessage', QueueUrl, signal, (options) =>
     sqs.receiveMessage({ QueueUrl, MaxNumberOfMessages: 10, WaitTimeSeconds: 20 }, options),

@@ -36,7 +36,7 @@ export function toProviderError(thrown: unknown, action: string, subject: string
     return failed('transient', `no complete response (${code})`);
   }
   if (THROTTLED.test(name)) return failed('throttled', name);
-  // The client has taken the time of AWS from the response, and signs its next attempt with it.
+  // The SDK has corrected its clock offset from the response, so the next attempt is signed with the time of AWS.
   if (clockSkewCorrected) return failed('transient', `${name}; correct the clock of this machine`);
   if (GONE.test(name)) return failed('gone', name);
   if (FORBIDDEN.test(name)) return failed('denied', explainDenial(name, message));

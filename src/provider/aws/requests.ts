@@ -21,7 +21,7 @@ export function callsOf(action: ProviderAction, settings: AwsSettings): PlannedC
     const words = Object.entries(members).map(([name, value]) => `${name}=${String(value)}`);
     return [{ operation: 'CreateSubnet', detail: `${words.join(' ')} ${formatTags(Tags)}` }];
   }
-  // The id goes into a filter, where a star would match every subnet.
+  // The ID is used in an EC2 filter, where the wildcard `*` would match every subnet.
   requireThat(/^subnet-\w+$/.test(action.subnet), 'subnet', 'the id of a subnet, such as subnet-0a1b2c3d');
   if (action.kind === 'delete_subnet') return [{ operation: 'DeleteSubnet', detail: `SubnetId=${action.subnet}` }];
   if (action.kind === 'tag_subnet') {
@@ -89,7 +89,7 @@ function checkCreation(action: CreateSubnet): void {
   requireThat(zone?.startsWith(region) ?? true, 'zone', `a zone of its region, such as ${region}a`);
   requireThat(name.length <= MAX_VALUE_LENGTH, 'name', `at most ${MAX_VALUE_LENGTH} characters long`);
   requireThat((tags.Name ?? name) === name, 'tags', "set without Name, which AWS uses for the subnet's name");
-  // The name and the mark are tags, too.
+  // The subnet's name and ippool's mark are stored as tags, so they use up two of the allowed tags.
   checkTags('tags', tags, MAX_TAGS - 2);
 }
 

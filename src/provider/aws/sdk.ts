@@ -24,7 +24,7 @@ export const loadSqs = () => loadOptional('@aws-sdk/client-sqs', PACKAGES) as ty
 export interface Transport {
   /** Disables the SDK's retries, because {@link ProviderContext.call} retries. */
   readonly maxAttempts: 1;
-  /** The connections belong to the provider, so that a client costs nothing once its listing has ended. */
+  /** The provider owns the HTTP agents, so an SDK client leaves no connections of its own behind when its listing ends. */
   readonly requestHandler: { readonly httpAgent: HttpAgent; readonly httpsAgent: HttpsAgent };
 }
 

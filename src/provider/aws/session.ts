@@ -137,7 +137,7 @@ export class Session {
   }
 }
 
-/** One attempt of {@link Session.call}. @throws ProviderError; the reason of the signal */
+/** Makes one attempt of {@link Session.call}. @throws ProviderError, or the signal's reason if it is aborted */
 export function sendOnce<T>(
   action: string,
   subject: string,

@@ -25,7 +25,7 @@ export const AWS: ProviderType = {
 function awsProvider(settings: AwsSettings, context: ProviderContext): Provider {
   const { accounts, hasIpam, queue } = settings;
   const session = new Session(settings, context);
-  // A VPC can be shared only inside of an organization.
+  // AWS shares a VPC only within an organization, so if the whole organization is read, every account that uses the VPC is read too.
   const isRead = (account: string) => accounts === 'organization' || accounts?.includes(account) === true;
 
   async function* list<R extends Resource>(listing: Listing, stepsOf: (region: Region) => Step<R>[]) {

@@ -71,6 +71,6 @@ function explain(status: number, body: unknown): Explanation {
   // A 404 without Azure's error body comes from another server, so it does not mean that a resource is gone.
   if (typeof code !== 'string') return status === 404 ? { failure: 'denied' } : {};
   if (status === 401) return { message: `the token was rejected (${code})` };
-  // A virtual network takes one change at a time.
+  // Azure runs only one change of a virtual network at a time, so a collision is treated as throttling and retried.
   return { failure: code === 'AnotherOperationInProgress' ? 'throttled' : undefined, message: `${code}: ${message}` };
 }

@@ -22,7 +22,7 @@ const Token = Type.Object({ access_token: Type.String(), expires_in: Type.Number
 /** A token is renewed this long before it expires. */
 const MARGIN_MS = 5 * 60_000;
 
-/** What a request to the Resource Manager needs. */
+/** The token and connection settings for a request to the Azure Resource Manager. */
 export interface Access {
   /** A description, for operators, of the identity that ippool has in Azure. */
   readonly who: string;

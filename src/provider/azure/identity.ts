@@ -53,7 +53,7 @@ export class ServerIdentity implements Credentials {
   #create(clientId: string | undefined, ca: string | undefined): Library.TokenCredential {
     const library = loadOptional('@azure/identity', '@azure/identity@4') as typeof Library;
     if (this.#kind === 'managed') return new library.ManagedIdentityCredential(clientId ? { clientId } : {});
-    // Discovery would ask the public cloud about AZURE_AUTHORITY_HOST, which the cluster sets.
+    // Instance discovery is disabled because it would ask Azure's public cloud about AZURE_AUTHORITY_HOST, which the cluster sets.
     const options = { disableInstanceDiscovery: true, ...(ca !== undefined && { tlsOptions: { ca } }) };
     return new library.WorkloadIdentityCredential(options);
   }

@@ -7,7 +7,7 @@ import { fakeWriter } from './writer.ts';
 /** How long a checkpoint is valid, by the site's clock; milliseconds. */
 const CHECKPOINT_MS = 3_600_000;
 
-/** Reads and changes a fake site as the other providers do real ones. */
+/** Creates a provider that reads and changes a fake site, in the same way as the other providers use a real cloud. */
 export function fakeProvider(
   site: FakeSite,
   context: ProviderContext,

@@ -157,7 +157,7 @@ export class FakeSite {
   }
 }
 
-/** Shows the changes that have waited long enough, in their order. */
+/** Makes the changes whose lag has run out visible to listings, in order, and counts down the lag of the others. */
 function settle(shelf: Shelf): void {
   const waiting = shelf.changes.findIndex(({ lag }) => lag > 0);
   for (const { id, resource } of shelf.changes.splice(0, waiting < 0 ? Infinity : waiting)) {

@@ -84,7 +84,7 @@ function nextOperation(action: ProviderAction, subnet: ObservedSubnet | undefine
   return operationsOf(action).find((operation) => isNeeded[operation]);
 }
 
-/** What the site does when a request arrives. @throws ProviderError if it refuses */
+/** Simulates how the site handles a write request. @throws ProviderError if the site refuses the request */
 function process(
   site: FakeSite,
   operation: Operation,

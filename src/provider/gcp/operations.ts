@@ -42,7 +42,7 @@ export function callOf(api: Api, { operation, region, subnetwork, body }: Change
       if (!error) return { requestId: name };
       const reasons = (error.errors ?? []).map(({ code = 'UNKNOWN', message = '' }) => `${code}: ${message}`);
       const message = `${operation} in ${region} failed: ${reasons.join('; ').slice(0, MAX_MESSAGE_LENGTH)}`;
-      // Never `throttled`, whatever the code is: another attempt has the same token, and would get this operation again.
+      // Never report `throttled`, whatever the error code: a retry has the same token, and would get this failed operation again.
       throw new ProviderError(status >= 500 ? 'transient' : 'denied', message, undefined, name);
     },
   };

@@ -20,8 +20,8 @@ import {
 } from './resources.ts';
 
 /**
- * One region of one project, for the time of one listing or one inspection. The empty region has what is global: networks,
- * and some addresses.
+ * Reads one region of one project. An instance is used for only one listing or one inspection. The empty region name stands for the global
+ * resources: networks, and some addresses.
  *
  * It does not use `aggregatedList`, which mixes all regions in its pages, and leaves out those that it cannot reach.
  */

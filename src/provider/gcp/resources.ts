@@ -106,7 +106,7 @@ function tagsIn(description = ''): Labels {
   return description.startsWith(prefix) ? { [MARK_TAG]: description.slice(prefix.length) } : {};
 }
 
-/** Every other purpose, such as proxies, NAT, or Private Service Connect, leaves all addresses to Google. */
+/** The subnetwork purposes that allow VMs. With any other, such as proxies, NAT, or Private Service Connect, Google uses all addresses. */
 const PURPOSES_FOR_VMS: readonly string[] = ['PRIVATE', 'PRIVATE_RFC_1918'];
 
 /** Translates a subnetwork. Returns undefined if it has no range yet. */
@@ -191,7 +191,7 @@ export function addressesOfInstance(instance: Instance, project: string): Observ
   });
 }
 
-/** With a shared VPC, the links lead into the host project. */
+/** Returns the network and subnet of an address. With a shared VPC, these belong to the host project, which becomes `network_account`. */
 function placeOf({ network, subnetwork }: Pick<Address, 'network' | 'subnetwork'>, project: string) {
   const host = projectIn(network ?? subnetwork ?? '');
   return {

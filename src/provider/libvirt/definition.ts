@@ -82,7 +82,7 @@ export function prefixesOf({ attributes }: XmlElement): NetworkDefinition['prefi
   return canonicalCidrs([`${gateway}/${length}`]).map((cidr) => ({ cidr, gateway }));
 }
 
-/** The input of `virsh net-define`. It has no range of DHCP, so that libvirt hands out no address. */
+/** Builds the XML for `virsh net-define`. It has no DHCP range, so that libvirt does not assign addresses by itself. */
 export function formatNetwork({ uuid, name, forward, cidr, gateway, tags }: NewNetwork): string {
   return `<network>
   <name>${escape(name)}</name>

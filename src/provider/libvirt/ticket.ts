@@ -1,4 +1,5 @@
-// A ticket in the <metadata> of an incoming domain lets the hook `prepare` tell that migration from any other start.
+// A migration ticket is a value in the <metadata> of an incoming domain. It lets libvirt's `prepare` hook distinguish that migration from
+// any other start of the domain.
 import { readFileSync, statSync } from 'node:fs';
 import { below, escape, rootOf } from './definition.ts';
 

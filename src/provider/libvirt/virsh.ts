@@ -8,7 +8,7 @@ import type { ProviderContext } from '../provider.ts';
 
 type VirshContext = Pick<ProviderContext, 'call' | 'environment'>;
 
-/** What a command has printed for each object. */
+/** The output of a virsh command that was run for each of several networks or domains. */
 export interface Printed {
   /** The output by the UUID of the object. */
   readonly outputs: ReadonlyMap<string, string>;

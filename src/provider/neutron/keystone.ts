@@ -34,7 +34,7 @@ const Projects = Type.Object({
 
 export type Project = Static<typeof Named>;
 
-/** What a token of one project permits. */
+/** The user, permissions, and endpoints that come with a token for one project. */
 export interface Session {
   readonly user: string;
   readonly project: Project;

@@ -56,7 +56,7 @@ export class Neutron {
     filter: Filter,
     marker?: string,
   ): Promise<{ items: Item<C>[]; next: string | undefined }> {
-    // Without a value, a filter would let everything pass.
+    // A filter field without values must match nothing, but the query built from it would match everything.
     if (Object.values(filter).some((values) => values.length === 0)) return { items: [], next: undefined };
     const schema = COLLECTIONS[collection];
     const search = new URLSearchParams({ limit: String(PAGE_SIZE) });
@@ -88,7 +88,7 @@ export class Neutron {
     return extensions.some(({ alias }) => alias === 'router');
   }
 
-  /** Sends one request that changes something, with a signal of its own. */
+  /** Sends one write request. It uses the abort signal in `change` instead of this instance's signal. */
   send(path: string, change: Omit<Change, 'url' | 'scope'>): Promise<Receipt> {
     return this.#keystone.send({ ...change, url: `${this.#url}/${path}`, scope: this.#scope });
   }

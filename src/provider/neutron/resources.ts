@@ -16,7 +16,7 @@ const NAMES = {
 } as const;
 const FixedIp = Type.Object({ subnet_id: Type.String(), ip_address: Type.String() });
 
-/** The members that are read of each collection. Neutron is asked for no others. */
+/** The fields that ippool reads from each collection. Only these fields are requested from Neutron. */
 export const COLLECTIONS = {
   networks: Type.Object(NAMES),
   subnets: Type.Object({

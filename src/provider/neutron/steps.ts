@@ -15,7 +15,7 @@ export function networkSteps(neutron: Neutron, project: string): Step<ObservedNe
   return [{ name: 'networks', read }];
 }
 
-/** A subnet is listed with its network, even if an administrator has made it in the name of another project. */
+/** Lists the subnets of a project's networks, including subnets that an administrator has created for another project. */
 export function subnetSteps(neutron: Neutron, project: string): Step<ObservedSubnet>[] {
   const read = async (marker: string | undefined) => {
     const { items, next } = await neutron.page('networks', { project_id: [project] }, marker);

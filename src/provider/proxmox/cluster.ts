@@ -83,7 +83,7 @@ export class Cluster {
   /** Whether the token can see everything below a path. Proxmox does not refuse a list, but silently omits what the token may not see. */
   async canSeeAll(path: keyof typeof PRIVILEGES, signal: AbortSignal): Promise<boolean> {
     const permissions = await this.get('permissions', `/access/permissions?path=${path}`, Permissions, signal);
-    // The value says whether the privilege is inherited by what is below the path.
+    // A value of 1 means that the privilege propagates to everything below the path.
     return Number(permissions[path]?.[PRIVILEGES[path]]) === 1;
   }
 
@@ -106,7 +106,7 @@ export class Cluster {
     return this.get('resources', '/cluster/resources?type=node', Type.Array(Node), signal);
   }
 
-  /** The guests on the nodes that are online, sorted by id. The list is partial if it may lack one. */
+  /** Returns the guests on online nodes, sorted by ID. `isPartial` is set if a node is down or the token may not see all guests. */
   async guests(signal: AbortSignal): Promise<{ guests: Guest[]; isPartial: boolean }> {
     const canSeeAll = await this.canSeeAll('/vms', signal);
     const nodes = await this.nodes(signal);

@@ -56,7 +56,7 @@ export function proxmoxProvider(cluster: Cluster, context: ProviderContext, ownI
 async function* listAddresses(cluster: Cluster, { checkpoint, signal }: Listing): AsyncIterable<Page<ObservedAddress>> {
   const { guests, isPartial } = await cluster.guests(signal);
   const vnets = new Set((await cluster.vnets(signal)).map(({ vnet }) => vnet));
-  // A template never runs, so that nothing uses its addresses.
+  // Skip templates: they never run, so their addresses are not in use.
   const rest = guests.filter(({ vmid, template }) => vmid > Number(checkpoint ?? 0) && Number(template) !== 1);
   // A failed node still counts as online for a while. Skip its other guests, because each would wait through all retries.
   const unreachable = new Set<string>();

@@ -1,4 +1,4 @@
-// The requests that change SDN, and what Proxmox accepts in them.
+// Builds the requests that change Proxmox SDN, and checks their values against the rules of Proxmox.
 import { type CreateSubnet, MARK_TAG, type ProviderAction } from '../../drift/action.ts';
 import { requireThat } from '../cloud-rules.ts';
 import { gatewayOf } from '../gateway.ts';

@@ -50,7 +50,7 @@ export function proxmoxWriter(cluster: Cluster, ownIpam: string | undefined): Wr
   };
 }
 
-/** SDN with its pending changes, for one inspection. */
+/** Determines the progress of an action from the SDN configuration and its pending changes. Each inspection uses a new instance. */
 class StagedSdn {
   readonly #cluster: Cluster;
   readonly #vnets: readonly StagedVnet[];
