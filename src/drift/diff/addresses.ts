@@ -89,7 +89,7 @@ export class AddressDiff {
       const observation = use?.difference?.observation;
       const isOfProvider = ({ provider }: Link) => provider === declined.provider;
       const link = observation ? use.difference?.link : records.links.get(block.id)?.find(isOfProvider);
-      const remedies = observation ? [] : (['release'] as const); // while it is in use, it stays held back
+      const remedies = observation ? [] : (['release'] as const); // an address that is still in use must not be released
       shown.add(use);
       yield {
         kind: 'declined',
@@ -207,7 +207,7 @@ export class AddressDiff {
           this.#loose.get(subject) ?? 0,
           this.#input.wire?.lastSeen(block, subject) ?? 0,
         );
-        // Providers report no ranges or prefixes, and seldom an address that moves between VMs.
+        // Skip shared allocations: providers never report ranges or prefixes, and seldom report an address that moves between VMs.
         const isUnseen =
           since <= latest && !allocation.isShared && !hasVm((vms ??= yield* this.#findVms()), allocation);
         yield isUnseen

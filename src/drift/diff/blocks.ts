@@ -30,7 +30,7 @@ export class BlockDiff {
   readonly #suspects = new Set<string>();
   /** The number of links whose observation was found. */
   #reached = 0;
-  /** When subnets were listed completely, by account and region. */
+  /** The time of the last complete listing of subnets, by account and region. */
   readonly #listed = new Map<string, number>();
 
   constructor(input: DiffInput) {

@@ -25,7 +25,7 @@ export interface Diff {
   readonly unplanned: readonly Unplanned[];
 }
 
-/** Entries that one step of {@link diff} handles: some tenths of a millisecond. */
+/** The number of entries that {@link diff} handles between two pauses. This takes a few tenths of a millisecond. */
 const STEP = 200;
 
 /**

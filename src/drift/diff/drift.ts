@@ -16,7 +16,7 @@ export interface DiffInput {
   readonly wire?: WireState;
 }
 
-/** What agents have seen since each address last changed its owner. */
+/** The devices that agents have seen on the network. A sighting counts only until its address changes its owner. */
 export interface WireState {
   findings(): Iterable<WireFinding>;
   /** Milliseconds since 1970, or 0 if the address was not seen. */
@@ -65,7 +65,7 @@ export interface Difference {
 }
 
 export interface Drift extends Difference {
-  /** Is the same on every node, and for as long as the drift lasts. */
+  /** The ID is the same on every node, and does not change for as long as the drift lasts. */
   readonly id: string;
   readonly severity: Severity;
 }

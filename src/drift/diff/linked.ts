@@ -87,8 +87,9 @@ export function compareLinked(
 }
 
 /**
- * Returns an address that the provider reserves but ippool could still allocate. Linking excludes the gateway, and stops a network from
- * allocating if the provider reserves the whole subnet. Both may change later, and the comparison of addresses skips them.
+ * Returns an address that the provider reserves but ippool could still allocate. When a network is linked, ippool excludes the provider's
+ * gateway, and stops allocating if the provider reserves the whole subnet. Either may change later, and the comparison of addresses does
+ * not check reserved addresses.
  */
 function findFreeReserved({ desired }: DiffInput, { resource }: Observation, block: DesiredBlock): string | undefined {
   if (resource.kind === 'subnet' && resource.is_reserved)

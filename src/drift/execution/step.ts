@@ -32,7 +32,7 @@ export interface Situation {
   readonly attempts: readonly Attempt[];
   /** A lower bound on the time from the last intent or outcome to the start of the read, in milliseconds. */
   readonly ageMs: number;
-  /** Another action has changed the subnet so recently that the read may not show that. */
+  /** Whether another action has changed the subnet so recently that the read may not show that change yet. */
   readonly isInDoubt: boolean;
   /** Whether this action continues work that another action left half done. */
   readonly isSequel: boolean;
@@ -45,7 +45,7 @@ export type Step =
   | { readonly to: 'send' }
   | { readonly to: 'wait'; readonly reason: string }
   | { readonly to: 'end'; readonly end: End }
-  /** A creation cannot be completed: its subnet is to be deleted again. */
+  /** The creation cannot be completed, so the half-created subnet must be deleted. */
   | { readonly to: 'undo'; readonly subnet: string; readonly reason: string };
 
 /** The maximum number of attempts of one operation, which bounds the size of a proposal. With backoff, they take about an hour. */

@@ -16,7 +16,7 @@ export interface SightedAddress extends ObservedAddress {
     readonly host: string;
     /** Identifies the owner that the address had in ippool when it was seen. The sighting counts only while the owner is unchanged. */
     readonly tenure: string;
-    /** `no` if that owner does not explain the MAC, or if there was none. */
+    /** `no` if the address had no owner in ippool, or if the MAC that answered is not expected for that owner. */
     readonly expected: 'yes' | 'no';
   };
 }

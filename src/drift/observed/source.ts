@@ -7,7 +7,7 @@ export interface Sighting extends Observation {
   readonly seen_at: number;
 }
 
-/** What is known of the resources of one kind in one location. */
+/** The stored state of a listing, which holds the resources of one kind in one account and region. */
 export interface KnownListing extends ListingId {
   /** The observations by resource ID. */
   readonly sightings: Map<string, Sighting>;
@@ -39,7 +39,7 @@ export function runningSync({ syncs }: Source): SyncEvent | undefined {
   return last?.status === 'running' ? last : undefined;
 }
 
-/** The last sync of all accounts, from which the schedule counts. */
+/** Returns the last sync that covered all accounts. The next scheduled sync is timed from it. */
 export function lastFullSync({ syncs }: Pick<Source, 'syncs'>): SyncEvent | undefined {
   return syncs.findLast(({ accounts }) => accounts === undefined);
 }

@@ -26,7 +26,10 @@ export function decideCleanup(table: ProposalTable, origin: Origin): ProposalEve
   return proposals.length > 0 ? [...events, { type: 'proposals_forgotten', proposals, ...origin }] : events;
 }
 
-/** Each group has its own bound, so that withdrawing many proposals displaces no record of a call. */
+/**
+ * Returns the IDs of the ended proposals to forget. Each group has its own limit, so that withdrawing many proposals cannot push out the
+ * proposals that have sent calls to a provider.
+ */
 function findSurplus(table: ProposalTable, now: number): string[] {
   const ends = [...table.all.values()].flatMap((proposal) => {
     const end = endOf(proposal);

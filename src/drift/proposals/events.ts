@@ -62,7 +62,9 @@ export interface ProposalEnded extends OfProposal {
 /** The intent to send a call. It is durable before the call is sent. */
 export interface CallBegun extends OfProposal {
   readonly type: 'call_begun';
-  /** The number of the call within its proposal, from 1. Each number is recorded only once, which fences off a node that comes late. */
+  /**
+   * The number of the call within its proposal, from 1. Each number is recorded only once, so two nodes cannot both begin the same call.
+   */
   readonly call: number;
   readonly provider: string;
   readonly operation: string;

@@ -4,7 +4,7 @@ import { SEVERITIES, type Severity } from '../kind.ts';
 import type { Action } from './events.ts';
 import { APPROVALS, type Policy, type Terms } from './policy-events.ts';
 
-/** What policies are matched against. */
+/** The facts about a proposal that policies are matched against. */
 export interface PolicySubject {
   readonly action: Action;
   /** The severity of the drift that the proposal comes from. Absent if it does not come from a drift. */
@@ -24,7 +24,7 @@ const DEFAULT_EXPIRES_SECONDS = 7 * 86_400;
 export function termsOf(policies: readonly Policy[], { action, severity }: PolicySubject, at: number): Terms {
   const matching = policies.filter((policy) => matches(policy, action));
   if (action.provider === undefined) {
-    // ippool's own operations need approval only by a policy that names their kind.
+    // A destructive request to ippool itself needs approval only if a policy explicitly names its kind.
     const named = matching.filter(({ kind }) => kind !== undefined);
     return { ...approvalsOf(named, 0), expires_at: at + lifetimeOf(named) * 1000 };
   }

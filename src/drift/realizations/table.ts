@@ -9,7 +9,7 @@ const TYPES: ReadonlySet<string> = new Set<RealizationEvent['type']>([
   'mark_forgotten',
 ]);
 
-/** Whether an event is one of this table. */
+/** Whether an event belongs to the {@link RealizationTable}. */
 export function isRealizationEvent(event: { readonly type: string }): event is RealizationEvent {
   return TYPES.has(event.type);
 }

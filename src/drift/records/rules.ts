@@ -2,7 +2,7 @@ import type { DriftKind } from '../kind.ts';
 import type { Resource } from '../resource.ts';
 import type { DriftRule, Effects } from './events.ts';
 
-/** What rules are matched against. */
+/** The provider, location, and tags that drift rules are matched against. */
 export interface RuleSubject {
   readonly provider?: string | undefined;
   readonly account?: string | undefined;
