@@ -29,7 +29,7 @@ export interface PlannedBlock {
   readonly ref: string;
   /** The ref of the block's parent container, if the plan adds that container too. */
   readonly parent?: string | undefined;
-  /** Replaces `parent` if the parent container already exists. An earlier release then refuses to apply the plan. */
+  /** Set instead of `parent` if the parent container already exists. Earlier releases of ippool refuse to apply such a plan. */
   readonly within?: { readonly ref: string; readonly id: string };
   readonly priority?: number | undefined;
   readonly added: Addition;
@@ -92,7 +92,7 @@ export function* draft(options: DraftOptions): Steps<Draft> {
   return { blocks, unplaced: lost, shortages, ...(existing.length > 0 && { existing }) };
 }
 
-/** The cost of deciding about a block; see {@link Steps}. */
+/** The time slicer's cost of building the event for one block; see {@link Steps}. */
 const BLOCK = 80;
 const NOBODY: Origin = { at: 0, actor: '', request_id: '' };
 

@@ -137,8 +137,8 @@ function driftOf(weeks: readonly number[], slope: number): number {
 }
 
 /**
- * The deviation of the lasting changes from week to week. The noise of single days does not add up over time, so its share is
- * subtracted: it gives each of the two medians in a change a variance of π/2 · daily² / 7.
+ * Estimates the standard deviation of the random walk: the lasting change from one week to the next, apart from the trend. Daily noise does
+ * not accumulate, so its share is subtracted. It adds a variance of π/2 · daily² / 7 to each of the two weekly medians in a change.
  */
 function walkOf(weeks: readonly number[], slope: number, daily: number): number {
   const errors = weeks.slice(1).map((level, index) => level - (weeks[index] ?? 0) - slope);

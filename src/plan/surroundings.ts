@@ -20,7 +20,10 @@ export function findRoom(
   return free.without(findOccupied(container.vrf, container.cidr), () => free.choose(prefixLength, 'best', () => 0));
 }
 
-/** Whether growing a network to `larger` would add addresses that are in use. A subnet that contains the network counts as its own. */
+/**
+ * Whether growing a network to `larger` would add addresses that are in use. An observed subnet that contains the network is taken to be
+ * the network's own subnet, and is ignored.
+ */
 export function growsIntoOccupied({ findOccupied }: Surroundings, { vrf, cidr }: Network, larger: Cidr): boolean {
   return findOccupied(vrf, larger).some((block) => !contains(cidr, block) && !contains(block, cidr));
 }

@@ -92,7 +92,7 @@ export function subjectOf({ kind, id, vrf, cidrText: at }: Block): FindingSubjec
   return { kind, id, vrf, at };
 }
 
-/** The end of a command that adds a network of the same kind: one that gives each VM a subnet, or an ordinary one. */
+/** Returns the `--subnet-length` flag for a command that adds a similar network, or an empty string if VMs get no subnets of their own. */
 export function subnetFlagOf({ subnets }: Network): string {
   return subnets ? ` --subnet-length ${subnets.length}` : '';
 }

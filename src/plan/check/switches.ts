@@ -1,7 +1,7 @@
 import { PoolError } from '../../errors.ts';
 import { RULE_NAMES, type RuleName } from './finding.ts';
 
-/** Which rules are off, for everybody or for a tenant. */
+/** Records which health check rules are turned off, either globally or for one tenant. */
 export class RuleSwitches {
   /** The switches by `RULE` or `TENANT/RULE`. A tenant's switch takes precedence. */
   readonly #isOn = new Map<string, boolean>();

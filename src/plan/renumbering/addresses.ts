@@ -28,8 +28,8 @@ function allocationsOfNic(network: Network | undefined, { vm_id, nic }: Allocati
 }
 
 /**
- * The allocation that the same NIC has in the other network of a renumbering. Each of the two must lead to the other and to nothing
- * else, or two addresses would be released in exchange for one.
+ * Returns the allocation that the same NIC has in the other network of a renumbering. The match must be one-to-one in both directions, or
+ * two addresses would be released in exchange for one.
  */
 export function findTwin(
   other: Network | undefined,
@@ -68,7 +68,7 @@ export function decideNewAddress(
   const spec = {
     // A UUID in mixed case keeps its spelling, because a lookup under any other spelling would not find the old address.
     owner: isInBothCases(owner.vm_id) ? owner : storedOwner(target, owner),
-    // Nobody renews a permanent address, so the default lease of a pool would end while the VM runs.
+    // Default to no expiry. Nobody renews a permanent address, so a pool's default lease would expire while the VM runs.
     attributes: { expires_at: null, ttl: null, ...attributes },
     pool: name !== undefined && target.pools?.named(name) ? name : undefined,
     ...(attributes.prefix_length === undefined ? { count: Number(size) } : { prefixLength: attributes.prefix_length }),

@@ -19,7 +19,7 @@ export interface Renumbering {
   readonly status: RenumberingStatus;
   /** Milliseconds since 1970. */
   readonly created_at: number;
-  /** When old addresses are released without a confirmation; milliseconds since 1970. Absent: never. */
+  /** When old addresses are released without a confirmation, in milliseconds since 1970. If absent, there is no such deadline. */
   readonly release_at?: number | undefined;
   /** The number of old addresses released so far. */
   readonly moved: number;
