@@ -23,7 +23,7 @@ export class NoAnswer extends Error {}
 export async function localAddressIn(cidr: Cidr): Promise<string | undefined> {
   const local = await sourceTowards(formatAddress(cidr.family, firstHost(cidr)), cidr);
   if (local !== undefined) return local;
-  // After a subnet has grown downwards, the bridge does not reach its first address until it gets the new netmask.
+  // After a subnet has grown downwards, the bridge has no route to its start until it gets the new netmask, so search our own addresses.
   const own = readOwnAddresses().find((address) => contains(cidr, address) && address.devices.length > 0);
   return own && sourceTowards(own.ip, cidr);
 }

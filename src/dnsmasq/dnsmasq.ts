@@ -92,7 +92,7 @@ export class Dnsmasq {
   #loaded: ReadonlySet<string> = new Set();
   #pid: number | undefined;
   #version = NaN;
-  /** How many changes of the files there have been. */
+  /** Counts the changes of the files. */
   #changes = 0;
   #lastRead: { readonly pid: number; readonly configuration: Configuration } | undefined;
   #lastLeases: LeaseFile | undefined;
@@ -183,7 +183,7 @@ export class Dnsmasq {
     return [...this.#files.conflicts, ...this.#staticConflicts];
   }
 
-  /** The addresses that DHCP does not serve as it should, because the disk is full. */
+  /** The addresses whose DHCP files could not be written because the disk is full. */
   get unwritten(): readonly string[] {
     return this.#files.unwritten;
   }

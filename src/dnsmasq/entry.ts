@@ -11,7 +11,7 @@ export interface OwnFiles {
 /** A subnet, and the settings that its guests get. Addresses of the other family are ignored. */
 export type Subnet = GuestNetwork & NameSpace;
 
-/** The gateway of a routed IPv4 subnet. A host that has this address serves the subnet without an address in it. */
+/** Returns the gateway of a routed IPv4 subnet. A host that owns the gateway address can serve the subnet without an address inside it. */
 export function routedGatewayOf({ cidr, gateway, gateway_on_link, point_to_point }: Subnet): string | undefined {
   const isRouted = cidr.family === 4 && (gateway_on_link ?? point_to_point);
   return isRouted && gateway && parseAddress(gateway) ? gateway : undefined;

@@ -23,7 +23,7 @@ import { bootsByHttp, nicOptionLines, optionLines } from './options.ts';
 import { staticHostConflicts } from './static-hosts.ts';
 import { tagsText } from './tags.ts';
 
-/** A change of the files that dnsmasq must follow. */
+/** A change of the files, and the follow-up that it needs in dnsmasq, such as a reload. */
 export interface Change {
   /** The address whose lease is out of date, if there is one. */
   readonly ip?: string;
@@ -48,7 +48,7 @@ interface Edit {
 }
 
 /**
- * What dnsmasq should serve, and the files that say so.
+ * Holds the subnets and entries that dnsmasq should serve, and writes them to these files:
  *
  *     DIR/ippool.conf    the subnets, and the paths below
  *     DIR/tags.conf      the tags of MACs and firmware; it never changes
@@ -160,7 +160,7 @@ export class Files {
     this.#resolverFamilies = families;
   }
 
-  /** Makes the next {@link write} compare with what is really on disk. */
+  /** Makes the next {@link write} reread the files from disk instead of relying on their cached contents. */
   distrust(): void {
     this.#needsScan = true;
   }

@@ -48,7 +48,7 @@ export class Folder {
     return createFolder(this.#path);
   }
 
-  /** Reads what is really on disk. @returns whether that differs from what was last read or written */
+  /** Rereads the files from disk. @returns whether they differ from their cached contents */
   async scan(): Promise<boolean> {
     const texts = new Map<string, string>();
     let isChanged = false;

@@ -44,7 +44,7 @@ export class Keeper {
     return this.#timers !== undefined;
   }
 
-  /** What has gone wrong in the last sync, with the remedy. */
+  /** The problem of the last sync and its remedy, or undefined if there was none. */
   get problem(): string | undefined {
     return this.#problem;
   }
@@ -114,7 +114,7 @@ export class Keeper {
   }
 }
 
-/** The problem of a subnet in {@link Dnsmasq.unreached}. */
+/** Returns the message for a subnet in which dnsmasq has no address; see {@link Dnsmasq.unreached}. */
 export function unreachedText(cidr: string): string {
   const remedy =
     'Give the bridge an address in that network, and start dnsmasq with --interface=BRIDGE and with DNS on';

@@ -5,7 +5,7 @@ import { isDiskFull, readIfExists, writeNoticed } from './folder.ts';
 
 /** The minimum minor version of dnsmasq. Some earlier versions would also stop forwarding the subdomains of a listed name. */
 const MIN_VERSION = 90;
-/** The list's update is delayed by one idle pass for every this many names, because the cost of the reload grows with the names. */
+/** An update of the list waits one idle pass per this many names, because a reload takes longer with more names. */
 const NAMES_PER_PASS = 50;
 
 /**

@@ -102,7 +102,7 @@ export class MacClaims {
       if (chosen > 0) claims.unshift(...claims.splice(chosen, 1));
       const served: Claim[] = [];
       for (const claim of claims) {
-        // dnsmasq cannot offer an address of a subnet that is on no bridge, so that line can wait until there is one.
+        // dnsmasq cannot offer an address whose subnet is on no bridge, so it gets no DHCP line while the MAC has another served address.
         const isRefused = served.some((other) => claim.devices.length === 0 || sharesBridge(claim, other));
         if (isRefused) this.#refused.add(claim.ip);
         else this.#refused.delete(claim.ip);
@@ -131,7 +131,7 @@ function devicesOf(subnet: Subnet, own: readonly OwnAddress[]): string[] {
   return [...new Set(own.flatMap(({ devices }) => devices))].sort();
 }
 
-/** Orders the addresses of a MAC that no guest is known to have. Every host must come to the same result. */
+/** Orders a MAC's addresses when it is not known which one its guest uses. Every host must compute the same order. */
 function byRank(a: Entry, b: Entry): number {
   const valueOf = (ip: string) => parseAddress(ip)?.value ?? 0n;
   return (a.rank ?? 0) - (b.rank ?? 0) || Number(valueOf(a.ip) - valueOf(b.ip));

@@ -92,7 +92,7 @@ function ipv6Options(subnet: Subnet): string[] {
   return [
     ...option('option6:dns-server', bracketed(dnsServers)),
     ...option('option6:domain-search', domains),
-    // dhclient asks only for the second, older option.
+    // Send both NTP options, because dhclient asks only for the older one, `sntp-server`.
     ...option('option6:ntp-server', bracketed(ntpServers)),
     ...option('option6:sntp-server', bracketed(ntpServers)),
     ...option('option6:bootfile-url', [bootUrl && quoted(bootUrl)]),

@@ -5,7 +5,8 @@ import type { Entry } from './entry.ts';
 import type { MacClaims, MacConflict } from './mac-claims.ts';
 
 /**
- * Finds the entries that somebody else's static hosts contradict. dnsmasq then gives the guest no lease, or another address.
+ * Finds the entries that conflict with static hosts which ippool did not write. In such a conflict, dnsmasq gives the guest no lease, or
+ * another address.
  *
  * @param hosts values of `dhcp-host`, such as those that `virsh net-update` adds
  */
