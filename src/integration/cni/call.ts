@@ -72,7 +72,7 @@ export class Call {
     const guest = this.#kubeVirtGuest();
     return {
       ...networksOf(this.config),
-      // The pods of one guest may name its interface differently.
+      // A KubeVirt guest's NIC gets a fixed name, because the successive pods of one guest may name the interface differently.
       name: guest ? 'eth0' : nicNameOf(this.#environment.ifname),
       mac: guest?.mac,
       ips: requests.find((ips) => ips?.length)?.map((ip) => ip.replace(/\/\d+$/, '')),

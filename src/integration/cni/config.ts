@@ -88,7 +88,7 @@ export type Config = Type.Static<typeof Config>;
 
 export const checkConfig = checker(Config);
 
-/** Checks only what identifies an attachment, so that the mistake that made ADD fail does not make DEL fail too. */
+/** Validates only the fields that identify an attachment, so that a mistake that made ADD fail does not make DEL fail too. */
 export const checkConfigOfDel = checker(
   Type.Object(
     { cniVersion: Version, name: Name, ipam: Type.Object({ host: Type.Optional(Type.String()) }) },

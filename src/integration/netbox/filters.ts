@@ -148,7 +148,7 @@ const ADDRESS_FILTERS: Filters<(network: Network) => Match> = {
   status: oneOf('status', Object.keys(STATUSES), (text) => () => (row: IpAddress) => row.status === text),
   role: oneOf('role', Object.keys(ROLES), (text) => () => (row: IpAddress) => row.role === text),
   q: (text) => {
-    // In NetBox, 10.0.0.10 also finds 10.0.0.100. Proxmox deletes the first result.
+    // Match an address exactly. In NetBox, a search for 10.0.0.10 also finds 10.0.0.100, but Proxmox deletes the first result.
     if (parseAddress(text.split('/')[0] ?? '')) return byHost(hostField('q', text));
     return (network) => (row) =>
       has(row.dnsName, text) || has(row.description, text) || network.ipAt(row.offset).startsWith(text.toLowerCase());

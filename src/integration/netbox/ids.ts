@@ -4,7 +4,7 @@ import type { Network } from '../../service/networks/networks.ts';
 // NetBox identifies everything by an integer. Ours are below 2^53 and are computed from the state, so nothing is stored, and
 // every node has the same ones. A change of these functions makes Terraform forget its addresses.
 
-/** Two addresses can have the same ID only if they are a multiple of this apart. */
+/** Two addresses can have the same ID only if their distance is a multiple of this number. */
 const STRIDE = 1n << 16n;
 const CHECK_BITS = 37;
 

@@ -57,7 +57,7 @@ export class Prefixes {
   /** The visible networks and containers that pass a test, by VRF and address. Other requests are served meanwhile. */
   async #all(scope: Scope, test: (prefix: Prefix) => boolean): Promise<Prefix[]> {
     const found: Prefix[] = [];
-    // The tree includes every container, whether it is needed or not.
+    // `tree` yields every container regardless of `isNeeded`, so containers are tested here.
     for await (const slice of this.#cases.containers.tree(scope, { isNeeded: test }))
       for (const { block } of slice) if (block.kind === 'network' || test(block)) found.push(block);
     return found;
@@ -240,7 +240,7 @@ export class Prefixes {
         return { gateway, meta: isAdopted(network) ? { marks: { netboxOwnGateway } } : undefined };
       });
     } catch (error) {
-      // After any other error, the gateway may have changed.
+      // Undo the reservation only if the change was certainly refused. After any other error, the gateway may have changed.
       const isRefused = error instanceof PoolError && ['network_in_use', 'invalid_request'].includes(error.code);
       if (kept && isRefused) await reservations.remove(scope, id, kept.reservation.id);
       throw error;
