@@ -106,7 +106,7 @@ export class Names {
     }
   }
 
-  /** The address of each event, and the address in the other network of a renumbering that may take its place. */
+  /** Yields the address of each event. During a renumbering, it also yields the same owner's address in the other network. */
   *#changedBy(events: readonly AddressEvent[]): Generator<string> {
     for (const event of events) {
       yield event.ip;

@@ -13,7 +13,7 @@ const MAX_ADDRESSES = 50;
 /** The record types that decide whether a record may be added to a name. */
 const DECISIVE: readonly RecordType[] = ['TXT', 'A', 'AAAA', 'PTR', 'CNAME', 'NS'];
 
-/** The data of each record that a name should have, with its type. */
+/** The records that a name should have, as a map from each record's data to its type. */
 export type Wanted = ReadonlyMap<string, 'A' | 'AAAA' | 'PTR'>;
 
 export interface Plan extends Update {

@@ -5,7 +5,7 @@ import type { DnsRecord } from './message.ts';
 import { isMarker, type Plan, planName, type Site, withoutDisplaced } from './ownership.ts';
 import type { DnsServer } from './server.ts';
 
-/** The longest time until the next comparison: after an error, while a name has a problem, and otherwise; milliseconds. */
+/** The longest time until the zone is compared again, in milliseconds: after an error, while a name has a problem, and normally. */
 const [ERROR_MS, PROBLEM_MS, ROUTINE_MS] = [15_000, 60_000, 300_000] as const;
 const NAMES_PER_UPDATE = 50;
 /** How many problems of a zone are listed and logged. */
@@ -41,7 +41,10 @@ export class Zone {
   /** The names to update, each with the time of its change, the oldest first. */
   readonly #pending = new Map<string, number>();
   readonly #problems = new Map<string, string>();
-  /** The names whose prerequisites the server has rejected since the last transfer, and (next field) in the period before that. */
+  /**
+   * `#rejected` has the names whose prerequisites the server has rejected since the last zone transfer. `#rejectedBefore` has those from
+   * the period before that transfer.
+   */
   #rejected = new Set<string>();
   #rejectedBefore = new Set<string>();
   #error: string | undefined;
@@ -51,7 +54,10 @@ export class Zone {
   /** The time of the oldest change in the update that is under way. */
   #sendingSince: number | undefined;
   #compareAt = 0;
-  /** The number of consecutive runs that ended with an error or an outdated copy, and (next field) of comparisons with a problem. */
+  /**
+   * `#failures` counts the consecutive runs that ended with an error or an outdated copy. `#problemRounds` counts the consecutive
+   * comparisons with a problem.
+   */
   #failures = 0;
   #problemRounds = 0;
   #running: Promise<void> | undefined;
@@ -245,7 +251,7 @@ export class Zone {
     return planName(state, this.#options);
   }
 
-  /** The delegation or DNAME between a name and the top of the zone. */
+  /** Returns the nearest ancestor of a name that has an NS or DNAME record, if any. The zone's apex does not count. */
   #cutAbove(name: string): string | undefined {
     const parent = name.slice(name.indexOf('.') + 1);
     if (parent === name || parent.length <= this.name.length) return undefined;
