@@ -132,7 +132,7 @@ export function defaultRouteOf(
   const isSame = (each: NicAddress) => each.ip === ip && each.vrf === vrf;
   const address = defaultNicOf(nics, family)?.addresses.find(isSame);
   if (address) return address.primary && offersDefault({ addresses: [address] }, family) ? 'chosen' : undefined;
-  // A running guest may have an address that the VM has lost, perhaps on the primary NIC.
+  // Withhold the route only from an address that the VM still has. A running guest may use a lost address, perhaps on its primary NIC.
   return nics.some(({ addresses }) => addresses.some(isSame)) ? 'withheld' : undefined;
 }
 

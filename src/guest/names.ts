@@ -4,7 +4,7 @@ import type { Warn } from './settings.ts';
 
 // Validates interface and host names, because ippool accepts names that a guest does not.
 
-/** At most 15 characters for Linux. systemd refuses numbers, and a colon would be an alias. */
+/** A valid interface name. Linux allows 15 characters, systemd refuses a name that is a number, and a colon would denote an IP alias. */
 const INTERFACE_NAME = /^(?!(?:\d+|0x[\da-f]+|lo|all|default)$)[a-z\d][a-z\d._-]{0,14}$/i;
 /** The maximum length of a host name in Linux. */
 export const MAX_HOST_NAME_LENGTH = 64;

@@ -8,7 +8,7 @@ export function renderNetworkd(guest: Guest): string[] {
   const { mac, addresses, routes, onLink, dnsServers, domains, ntpServers, mtu } = nic;
   const defaults = defaultRoutesOf(nic);
   const isOnLink = ({ via }: Route) => onLink.includes(via);
-  // The type keeps a VLAN or a bridge that inherits the MAC from matching.
+  // `Type=ether` excludes a VLAN or a bridge that has inherited the same MAC.
   const match = mac === undefined ? [`Name=${interfaceNameOf(guest, nic)}`] : [`MACAddress=${mac}`, 'Type=ether'];
   return [
     '[Match]',

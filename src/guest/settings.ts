@@ -56,7 +56,7 @@ export interface InterfaceSettings {
 /** Reports something that will not reach the guest, or that makes its configuration risky. */
 export type Warn = (text: string) => void;
 
-/** RFC 8200, section 5. Below it, Linux turns IPv6 off for the interface. */
+/** The minimum MTU for IPv6 (RFC 8200, section 5). With a smaller MTU, Linux turns IPv6 off for the interface. */
 const MIN_IPV6_MTU = 1280;
 
 export const familyOf = (ip: string): Family => (ip.includes(':') ? 6 : 4);
@@ -88,7 +88,7 @@ export function settingsOf(nic: Nic, nics: readonly Nic[] = [nic]): InterfaceSet
   };
 }
 
-/** The settings of a NIC that contradict each other, however they reach the guest. */
+/** Returns a warning for each contradiction among a NIC's settings. They do not depend on how the settings reach the guest. */
 export function conflictsOf(nic: Nic): string[] {
   const { mtu = MIN_IPV6_MTU, routes } = settingsOf(nic);
   const texts: string[] = [];

@@ -5,9 +5,9 @@ import { defaultRoutesOf, linkRouteTo, type Route, type Warn, withPrefix } from 
 // The formats of cloud-init and netplan. Every text is quoted, because YAML 1.1 reads `no`, `4711`, and some MACs as other types.
 
 /**
- * The `network-config` of cloud-init, version 2. It has the deprecated `gateway4` and `gateway6`, because cloud-init 22.4 fails on
- * `to: default` and turns `::/0` into `::/64`. It also drops `on-link` unless the guest has netplan, so such a next hop gets a route of
- * its own.
+ * Renders cloud-init's `network-config`, version 2. The output uses the deprecated `gateway4` and `gateway6`, because cloud-init 22.4 fails
+ * on `to: default` and turns `::/0` into `::/64`. cloud-init also drops `on-link` unless the guest has netplan, so an on-link next hop gets
+ * a direct route of its own.
  */
 export function renderCloudInit(guest: Guest, warn: Warn): string[] {
   return ethernets(guest, warn, ({ gateway4, gateway6, routes, onLink }) => [
