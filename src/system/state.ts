@@ -59,7 +59,7 @@ export class SystemState {
     return this.#webhooks;
   }
 
-  /** By key. */
+  /** The accounts, by key. */
   get accounts(): ReadonlyMap<string, AccountSet> {
     return this.#accounts;
   }
@@ -69,7 +69,7 @@ export class SystemState {
     return this.#jobs;
   }
 
-  /** By the id of the recommendation. */
+  /** The dismissed recommendations, by their ID. */
   get dismissals(): ReadonlyMap<string, DismissedRecommendation> {
     return this.#dismissals;
   }
@@ -79,7 +79,7 @@ export class SystemState {
     return this.#nodes;
   }
 
-  /** By id. */
+  /** The members of the cluster's database, by ID. */
   get members(): ReadonlyMap<string, MemberChanged> {
     return this.#members;
   }

@@ -8,7 +8,7 @@ export function isReplacedBy(own: Succession, other: Succession): boolean {
   return other.recovered_at !== own.recovered_at && other.rank > own.rank;
 }
 
-/** Whether a recovery is news to a store. A restored copy of the same recovery gives way to the real one. */
+/** Whether a recovery should replace the stored one: it has a higher rank, or the same rank while the stored one is a restored copy. */
 export function isLaterRecovery(recovery: Succession, stored: ServiceRecovered | undefined): boolean {
   const { rank, is_copy = false } = stored ?? { rank: ORIGINAL.rank };
   return recovery.rank > rank || (recovery.rank === rank && is_copy);

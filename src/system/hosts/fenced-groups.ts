@@ -25,7 +25,7 @@ export function isFencedGroupEvent(event: { readonly type: string }): event is F
 export class FencedGroupTable {
   readonly #groups = new Map<string, FencedGroupSet>();
 
-  /** By name. */
+  /** The fenced groups, by name. */
   get all(): ReadonlyMap<string, FencedGroupSet> {
     return this.#groups;
   }

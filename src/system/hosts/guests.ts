@@ -82,7 +82,7 @@ export class Guests {
     return this.#faults;
   }
 
-  /** By the ID of the VM. */
+  /** The latest refused start of each VM, by VM ID. */
   get refusals(): ReadonlyMap<string, RefusedStart> {
     return this.#refusals;
   }

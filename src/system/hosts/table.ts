@@ -45,12 +45,12 @@ export class HostTable {
     return this.#revision;
   }
 
-  /** By name. */
+  /** All hosts, by name. */
   get all(): ReadonlyMap<string, Host> {
     return this.#hosts;
   }
 
-  /** By the name of their host. */
+  /** The state of each host's guests, by host name. */
   get guests(): ReadonlyMap<string, Guests> {
     return this.#guests;
   }
@@ -117,7 +117,7 @@ export class HostTable {
     return networks.some(({ id }) => this.#awaited.has(id));
   }
 
-  /** The hosts because of which {@link awaitsAnyIn} is true for a network. */
+  /** Returns the hosts of a network that have yet to report their VMs after a restore; see {@link awaitsAnyIn}. */
   namesAwaitedIn(network: string): readonly string[] {
     return this.#awaited.get(network);
   }
