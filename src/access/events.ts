@@ -46,7 +46,7 @@ export interface TokenAdded extends Origin, OfToken, CallerQuota {
   readonly previous?: PreviousDigest;
 }
 
-/** A token has a new secret. */
+/** Gives a token a new secret. */
 export interface TokenRotated extends Origin, OfToken {
   readonly type: 'token_rotated';
   readonly digest: string;

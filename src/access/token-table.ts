@@ -80,7 +80,7 @@ export class TokenTable {
     return digest === added.digest || (added.previous?.until ?? 0) > now ? token : undefined;
   }
 
-  /** Why {@link find} has not found a join secret. */
+  /** Explains why {@link find} has returned no token for the digest of a join secret. */
   fateOf(digest: string): 'used' | 'expired' | 'unknown' {
     if (this.#byDigest.get(digest)?.token.join) return 'expired';
     return [...this.#byId.values()].some(({ added }) => added.joined_with === digest) ? 'used' : 'unknown';
@@ -92,7 +92,7 @@ export class TokenTable {
     return token && hasQuota(token) ? token : undefined;
   }
 
-  /** How many requests a token and its tenant may send within a minute, for those with such a quota. */
+  /** Returns the limits on requests per minute of a token and of its tenant. Either is omitted if it has no such quota. */
   requestQuotasOf(name: string, tenant: string | undefined): { readonly caller: string; readonly requests: number }[] {
     const limits = [
       { caller: `token:${name}`, requests: this.#limited.get(name)?.requests },
