@@ -41,7 +41,7 @@ export class AddressBook {
     this.#rebuild();
   }
 
-  /** False from the loss of the cache until all VMs have been read again. Until then, a sync would take DHCP from running guests. */
+  /** False from the loss of the cache until all VMs have been read again. Meanwhile, a sync would remove running guests' DHCP entries. */
   get isComplete(): boolean {
     return this.#onComplete === undefined;
   }
@@ -119,7 +119,7 @@ export class AddressBook {
     }
   }
 
-  /** The VM to which DHCP gives an address. A running guest comes first, and a forced start displaces no other guest. */
+  /** Returns the VM to which DHCP gives an address. Running guests come first, and among them those whose start was not forced. */
   userOf(place: Place): VmRecord | undefined {
     const users = [...(this.#users.get(keyOf(place))?.values() ?? [])];
     const live = users.filter(isLive);

@@ -212,7 +212,7 @@ export class Agent {
 
   async #begin({ now, log }: AgentOptions): Promise<void> {
     if (this.filter) await this.filter.open(this.records.all);
-    // This comes before the feed, which would take the addresses from a VM that seems to be stopped.
+    // Record forced starts before following the feed, which would otherwise take the addresses from a VM that only seems to be stopped.
     await takeForcedNotes({ folder: this.#folder, book: this.book, records: this.records, now, log }).catch(
       (error: unknown) => log.warn((error as Error).message),
     );

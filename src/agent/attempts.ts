@@ -1,4 +1,4 @@
-/** After this many rounds of upkeep with a working connection, the feed has shown the outcome of a request: one minute. */
+/** After this many rounds of upkeep with a working connection (one minute), the feed is assumed to have shown a request's outcome. */
 const ROUNDS = 30;
 
 /**

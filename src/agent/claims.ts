@@ -18,8 +18,9 @@ interface ClaimsOptions {
 }
 
 /**
- * Asks for the VMs of guests that have started without the service, and whose starts therefore have no epoch. The service grants a claim
- * unless the VM has started elsewhere since, or its host answers that it runs there. A refusal is final, and the conflict is reported.
+ * Claims for this host the VMs whose guests have started without the service, and whose starts therefore have no epoch. The service grants
+ * a claim unless the VM has started elsewhere since, or the VM's recorded host answers that the VM runs there. A refusal is final, and the
+ * conflict is reported.
  */
 export class Claims {
   readonly #options: ClaimsOptions;
@@ -47,7 +48,7 @@ export class Claims {
    */
   async claim(record: VmRecord, startedAt: number): Promise<boolean> {
     const { hosts, host, running, starts, log } = this.#options;
-    // The hypervisor's own files decide where a VM with a loan belongs.
+    // A VM that started with a peer's addresses is not claimed, because the hypervisor's own files decide which host it belongs to.
     if (record.state !== 'running' || record.isBorrowed) return true;
     const guest = running.confirmed(record);
     if (!guest) return false;

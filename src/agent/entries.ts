@@ -50,7 +50,7 @@ export function withEntries(
   return { ...record, dhcp: dhcp.filter(isWanted) };
 }
 
-/** The entries that a record has gained, and that the agent must not forget. It may forget those that no hold protects. */
+/** Returns the guarded entries that a record has gained, which the agent must not forget. Entries that no hold protects are omitted. */
 export function addedOf({ dhcp }: VmRecord, before: VmRecord): ServedEntry[] {
   const isServed = (entry: DhcpEntry) => before.dhcp.some((each) => each.ip === entry.ip && competes(each, entry));
   return dhcp.filter((entry) => isGuarded(entry) && !isServed(entry));
@@ -60,7 +60,7 @@ export function withoutEntries(record: VmRecord, entries: readonly ServedEntry[]
   return { ...record, dhcp: record.dhcp.filter((entry) => !entries.includes(entry)) };
 }
 
-/** Whether the VM has lost an address with which it could start from an earlier record. */
+/** Whether the VM has lost an address that an earlier record would still allow it to start with. */
 export function hasLostSince(record: VmRecord, earlier: VmRecord): boolean {
   const isUsable = ({ dhcp, view }: VmRecord, entry: DhcpEntry) => includes(dhcp, entry) && isAllocated(view, entry);
   return earlier.dhcp.some((entry) => isGuarded(entry) && isUsable(earlier, entry) && !isUsable(record, entry));

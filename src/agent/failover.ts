@@ -114,7 +114,7 @@ export class Failover {
     return [...preferred.filter((server) => !this.#failed.has(server)), ...this.#failed.keys()];
   }
 
-  /** With nowhere else to go, a request may take all of its time, and its errors pass unchanged. */
+  /** Sends a request when only one node is known. There is no timeout per attempt, and errors are passed on unchanged. */
   async #sendToOnlyServer(path: string, init: FetchInit): Promise<FetchResponse> {
     const url = `${this.#server}${path}`;
     if (init.headers.Accept === 'application/json') return this.#options.fetch(url, init);

@@ -152,7 +152,8 @@ export class KnownVms {
         this.#unserved.update(running, exists);
       },
       images: async (id, images, isStarting) => {
-        // A running guest may have been put into a snapshot after the list was made, and one without a hook may have started.
+        // After the list of images was made, a running guest may have been snapshotted, and a guest without a hook may have started. In
+        // these cases, the list covers only the addresses that were already unchecked when the inspection began.
         await this.#change(id, (record) =>
           withImages(
             isStarting ? record : withRun(record),

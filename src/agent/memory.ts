@@ -93,7 +93,7 @@ export function withPossibleLease(record: VmRecord, { vrf, ip, mac }: Remembered
   return { ...record, [list]: [...record[list], { vrf, ip, mac }] };
 }
 
-/** Remembers the addresses that a stopped VM loses, for the case that it has started without the agent's knowledge. */
+/** Remembers the addresses that a stopped VM loses, in case the VM has started without the agent's knowledge. */
 export function withPossibleRun(before: VmRecord, after: VmRecord): VmRecord {
   if (before.state !== 'stopped' || after.state !== 'stopped') return after;
   return { ...after, unchecked: [...after.unchecked, ...without(servedOf(before), after.dhcp)] };
@@ -150,7 +150,7 @@ export function needlessHolds(record: VmRecord): string[] {
  * another host, so any guest of the VM may have the address.
  */
 function foreignHolds(before: VmRecord, { view }: VmRecord): Remembered[] {
-  // A backup also has holds that have ended since. Keeping one would stop another VM from registering that address.
+  // Ignore the holds of a restored backup, which may have ended since. Keeping one would stop another VM from registering its address.
   const isFromBackup = view.awaited === 'this_host' && before.view.awaited !== 'this_host';
   if (isFromBackup && before.state !== 'unknown') return [];
   const isNew = (id: string) => !before.view.held.some((held) => held.id === id);

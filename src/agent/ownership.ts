@@ -46,7 +46,7 @@ export class Ownership {
     return this.#isVouched;
   }
 
-  /** Takes an operator's word that this machine is the host, and that no other one is. @throws PoolError `data_io` */
+  /** Records an operator's confirmation that this machine, and no other, is the host. @throws PoolError `data_io` */
   async vouch(): Promise<void> {
     this.#isVouched = true;
     try {

@@ -90,7 +90,7 @@ export class Reconciler {
     if (this.#isClosed || this.#queued.size > 0) return undefined;
     const all: DisputedAddress[] = [];
     for (const [vm_id, { disputed }] of this.#unsettled) {
-      // The hypervisor may yet show that no guest needs the address.
+      // Wait until the records have been compared with the hypervisor, which may show that no guest needs the address.
       if (!disputed || !this.#options.records.areChecked) return undefined;
       all.push(...disputed.map((address) => ({ vm_id, ...requestedOf(address) })));
     }
@@ -226,8 +226,8 @@ export class Reconciler {
     // A deleted VM is released twice: the first release hands a migrating VM over, and the second frees any addresses that remain.
     for (const mac of state === 'deleted' ? [undefined, undefined] : (removedMacs ?? [])) {
       if (record.view.vm.nics.length === 0) break;
-      // The release may be delayed for any time. So if the VM is defined again, it must get a new epoch from the service to be safe from
-      // it.
+      // The release request may reach the service arbitrarily late. Mark the VM as departed, so that if it is defined again, it must get a
+      // new epoch from the service, which protects it from the late release.
       if (state === 'deleted') {
         await records.put(asDeparted(before));
         record = asDeparted(record);

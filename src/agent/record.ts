@@ -58,8 +58,8 @@ export interface VmRecord {
   readonly unchecked: readonly Remembered[];
   readonly images: readonly Image[];
   /**
-   * The addresses of the last guest that was seen running here, and those of later starts. They keep no hold, but a save file that the
-   * agent does not know may have them.
+   * The addresses of the last guest that was seen running here, and of later starts. The agent keeps no hold for them, but they may be in a
+   * save file that it does not know about.
    */
   readonly lastRun?: readonly Remembered[] | undefined;
   /** The host name that the hypervisor reported last. */
@@ -136,7 +136,7 @@ export function isHome({ vm, awaited }: HostVm, host: string): boolean {
   return vm.host === host && vm.migrating_to === null && awaited === undefined;
 }
 
-/** Whether the record shows that no other host has had the VM since, so that it may start without the service. */
+/** Whether the record shows that this host was the last to have the VM, so that the VM may start without the service. */
 export function ranHereLast({ state, view, news, hasDeparted, isStopUnexplained }: VmRecord, host: string): boolean {
   // A guest that was migrating away and has stopped here is probably running on the target.
   const isHere = view.vm.host === host && view.vm.migrating_to === null;

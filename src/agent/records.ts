@@ -119,8 +119,8 @@ export class Records {
   }
 
   /**
-   * As {@link putDurably}, but a record that cannot be written takes effect all the same, except for its new addresses. They follow
-   * with {@link saveAgain}.
+   * Like {@link putDurably}, but a record that cannot be written still takes effect, except for its new addresses. Those take effect once
+   * {@link saveAgain} succeeds.
    *
    * @throws PoolError `data_io`, only while the agent is replacing a lost cache
    */

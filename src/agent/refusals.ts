@@ -4,8 +4,8 @@ import { ApiError } from '../client/client.ts';
 import type { ErrorCode } from '../errors.ts';
 
 /**
- * Every release refuses a second guest, another VM's address or MAC, and a clone with this status. It counts whatever the body says,
- * because some proxies replace the bodies of errors.
+ * The HTTP status with which every release of the service refuses a second guest, another VM's address or MAC, and a clone. The status
+ * alone counts as a refusal, because some proxies replace the bodies of errors.
  */
 export const CONFLICT = 409;
 
@@ -37,8 +37,8 @@ export function refusesStart(error: ApiError): boolean {
 }
 
 /**
- * Whether the service says that another machine is this host. A restored backup has no say, because it may be older than a replacement of
- * the hardware. A clone still knows from its cache that it is one.
+ * Whether the service says that another machine is this host. A refusal that is based on a restored backup is ignored, because the backup
+ * may predate a replacement of the hardware. A cloned machine still knows from its cache that it is a clone.
  */
 export function refusesMachine(error: unknown): boolean {
   return error instanceof ApiError && error.code === 'host_conflict' && error.details.is_restored !== true;

@@ -21,7 +21,8 @@ export class Renewals {
     if (state !== 'running') return [];
     const first = this.#first.get(retired) ?? new Map<string, string>();
     this.#first.set(retired, first);
-    // A new lease proves nothing: dnsmasq rewrites its file in place, so an earlier read may have missed an old lease.
+    // Only a changed expiry proves a renewal. A lease that appears may be an old one that an earlier read missed, because dnsmasq rewrites
+    // its file in place.
     const renewed = dhcp.filter((entry) => {
       const expiry = expiries.get(keyOf(entry));
       if (expiry === undefined) return false;

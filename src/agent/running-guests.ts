@@ -1,6 +1,6 @@
 /*
- * A running guest wins, and epochs only break ties. "Running" means that the hypervisor has confirmed the guest to this process, because
- * a record may say `running` after a power failure, or for a start that has failed.
+ * If two hosts compete for a VM, the host that runs its guest wins, and epochs only break ties. "Running" means that the hypervisor has
+ * confirmed the guest to this process, because a record may say `running` after a power failure, or for a start that has failed.
  *
  *     after a restore        the reconciler registers the guest with a higher epoch than any host without a guest remembers
  *     without the service    a guest that was forced, or that has seen a restore since, claims its VM once; see claims.ts

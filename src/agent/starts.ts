@@ -261,7 +261,10 @@ export class Starts {
     return { record: await records.put(fallback, before), isCached: true };
   }
 
-  /** A guest gets an address only when the state folder has it, so a start with unchanged addresses needs no write. */
+  /**
+   * Stores the record of a start. New or borrowed addresses must be on disk before a guest gets them. Any other start may proceed even if
+   * the write fails.
+   */
   #store(record: VmRecord, before: VmRecord): Promise<VmRecord> {
     const { records } = this.#options;
     const isChanged = record.isBorrowed ?? addedOf(record, before).length > 0;
@@ -304,7 +307,7 @@ export class Starts {
       return { record: withLoan(started, loan.view, this.#options.now()), isCached: true };
     }
     if (!view) return { record: cached ?? started, isCached: true };
-    // A guest that boots has no use for an address that it had before.
+    // A guest that boots requests its addresses afresh, so its NICs do not keep their former entries.
     const isBooting = intent.reason !== 'attach';
     // The entries of a VM that the hypervisor has never reported may belong to another tenant's VM with the same ID.
     const own = before.state === 'unknown' && isBooting ? [] : before.dhcp;
@@ -342,7 +345,8 @@ export class Starts {
       if (migration) epoch = (await hosts.updateVm(host, before.id, { migration }, { epoch: seen })).epoch ?? epoch;
       return hosts.declareVm(host, before.id, request, { epoch });
     };
-    // The service cannot tell an outdated epoch from a delayed request, and refuses both. A hook is waiting, so we try the current one.
+    // The service cannot tell an outdated epoch from a delayed request, and refuses both. A hook is still waiting, so this request is not a
+    // delayed one: retry it with the current epoch.
     const catchUp = (error: unknown, attempt: number) => {
       const current = currentEpochOf(error);
       if (current === undefined || attempt === ATTEMPTS || isLate?.()) return undefined;
@@ -382,7 +386,7 @@ export class Starts {
     return cached && cached.epoch >= (loan.view.epoch ?? 0) ? undefined : loan;
   }
 
-  /** Undefined unless the service allows or refuses the start in time. */
+  /** Asks the service with a time limit. Resolves with undefined unless the service allows or refuses the start in time. */
   async #unlessAway(ask: (isLate: () => boolean) => Promise<HostVm | undefined>): Promise<HostVm | undefined> {
     try {
       return await within(this.#options.follower.isConnected ? PATIENCE_MS : SHORT_PATIENCE_MS, ask, () => undefined);
@@ -425,8 +429,8 @@ export class Starts {
 }
 
 /**
- * The service names the NICs, but before version 0.3.0 it gives a new NIC the name of a released one that the guest still has, and with
- * that its held address. So the agent asks for the name that a newer service chooses by itself.
+ * Names new NICs in a request. The service normally does that, but before version 0.3.0 it reuses the name of a released NIC that the guest
+ * still has, which also gives the new NIC that NIC's held address. So the agent requests the name that a newer service would choose.
  */
 function withNamesForOlderService(nics: HostVmRequest['nics'], { dhcp }: VmRecord): HostVmRequest['nics'] {
   if (!dhcp.some(({ isTaken }) => isTaken)) return nics;

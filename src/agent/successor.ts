@@ -78,7 +78,7 @@ export class SuccessorGuard {
       renameSync(`${this.#path}.tmp`, this.#path);
       this.#savedRank = this.#rank;
     } catch {
-      // The next response is another attempt, and the agent reports an unwritable folder for its other files.
+      // The next response triggers another attempt. An unwritable folder is already reported when the agent writes its other files.
     }
   }
 }

@@ -205,16 +205,16 @@ export function withView(record: VmRecord, view: HostVm): VmRecord {
 /** The VM may have left this host or lost an address since the record was written, so only the service can let it start. */
 export function asOutdated(record: VmRecord): VmRecord {
   const { view, state, news } = record;
-  // A guest that was arriving counts as being here whatever the view says, although it may have left again.
+  // An incoming guest counts as being on this host even if the view names no host. It may have left again, so flag the record as well.
   const mayHaveLeft = state === 'incoming' || news.hasArrived === true;
   const outdated = withView(record, { ...view, vm: { ...view.vm, host: null } });
   return mayHaveLeft ? { ...outdated, isStopUnexplained: true } : outdated;
 }
 
 /**
- * Lets a running guest win after a restore. A move without a start leaves two hosts with the same epoch, whereas any later start has a far
- * higher one. The new epoch also makes the agent register the guest's addresses again, so it is not raised if the pool has only changed
- * those, or if the guest is about to leave.
+ * Raises the epoch by one, so that a running guest wins after a restore. One is enough: a move without a start leaves two hosts with the
+ * same epoch, whereas any later start has a far higher epoch. The new epoch also makes the agent register the guest's addresses again, so
+ * it is not raised if the restored pool gives the VM different addresses, or if the guest is about to migrate away.
  *
  * @param record with the last view from before the restore
  */

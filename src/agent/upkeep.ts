@@ -60,7 +60,7 @@ export class Upkeep {
       if (idle.skip() && rounds < ROUNDS_PER_REPORT && reporter.restoredAt === undefined) continue;
       await this.#dropEnded().catch(() => undefined);
       if (!follower.isConnected) continue;
-      // The service can explain a stop that the hypervisor could not.
+      // Also reconcile a VM whose stop the hypervisor could not explain, because the service knows whether the VM has migrated away.
       const isDue = (record: VmRecord) =>
         reconciler.hasWork(record) || (record.isStopUnexplained === true && isHome(record.view, host));
       await reconciler.catchUp(records.all.filter(isDue).map(({ id }) => id));

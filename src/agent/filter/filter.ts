@@ -75,7 +75,7 @@ export class PortFilter {
     return [...this.#ports.values()];
   }
 
-  /** Takes over the ports of an earlier agent, because the hypervisor may not answer for a long time. */
+  /** Loads the ports that an earlier run of the agent left in nftables, because the hypervisor may not answer for a long time. */
   async open(records: readonly VmRecord[]): Promise<void> {
     for (const record of records) this.#records.set(record.id, record);
     for (const port of await this.#table.readPorts().catch(() => []))

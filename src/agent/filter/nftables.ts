@@ -3,7 +3,7 @@ import { type Nft, nftIn, removalOf } from './nft.ts';
 import type { Port, Rules, Use } from './rules.ts';
 import { changeOf, parsePorts, parseUses, replacementOf, SEEN, TABLE } from './ruleset.ts';
 
-/** `nft flush table` keeps the sets, so the rules themselves are checked now and then. */
+/** The rules are checked once in this many polls. Checking the sets is not enough, because `nft flush table` removes only the rules. */
 const POLLS_PER_CHECK = 5;
 
 /** The operations on the kernel's table that the filter needs. */

@@ -121,7 +121,7 @@ export function doubtOf(record: VmRecord): string | undefined {
 export function rulesOf(port: Port, zone: Zone, record: VmRecord): PortRules | undefined {
   const { view, dhcp, retired } = record;
   if (view.filter?.exempt === true || record.forcedStarts || view.awaited) return undefined;
-  // The agent confirms the needless holds next, so their addresses must stop working now.
+  // The agent is about to confirm the holds that it no longer needs, so the port must stop using their addresses now.
   const needless = needlessHolds(record);
   const held = view.held.filter(({ id }) => !needless.includes(id));
   const macs = [...view.vm.nics, ...dhcp, ...retired].flatMap(({ mac }) => mac ?? []);

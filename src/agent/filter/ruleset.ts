@@ -33,7 +33,7 @@ const OBJECTIONS = {
 interface Element {
   readonly set: string;
   readonly key: string;
-  /** What follows the key when the element is added. */
+  /** The text that follows the key in the nft command that adds the element. */
   readonly rest?: string;
 }
 

@@ -43,7 +43,7 @@ export interface Ack extends OtherLease {
   readonly at: number;
 }
 
-/** The kernel keeps the acknowledgements, so they outlast a restart of the agent. */
+/** Reads the DHCP acknowledgements that nftables has recorded. They are stored in the kernel, so they outlast a restart of the agent. */
 export class DhcpAcks {
   readonly #nft: Nft;
   readonly #ownAddresses: () => readonly string[];

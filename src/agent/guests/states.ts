@@ -33,7 +33,7 @@ export class GuestStates {
 
   started({ id, dhcp }: VmRecord, resumes: boolean, at: number): void {
     const last = this.#boots.get(id);
-    // libvirt announces a restore, and then starts the guest like any other.
+    // libvirt reports a resume twice: as a restore, and then as an ordinary start. Ignore the second report.
     if (last?.resumes && at - last.at < BOOT_MS) return;
     const keys = resumes ? [] : dhcp.map(keyOf);
     this.#boots.set(id, { at, resumes, waiting: new Map(keys.map((key) => [key, this.#expiryOf(key)])) });

@@ -33,7 +33,7 @@ interface StartGateOptions {
   readonly now: () => number;
 }
 
-/** Every start that a hook asks for passes through here. A forced one always succeeds, and every refusal names the override. */
+/** Handles every start that a hook requests. A forced start always succeeds, and a refusal tells the user how to force the start. */
 export class StartGate {
   readonly #options: StartGateOptions;
   /** The VMs whose next start is forced, keyed by {@link Terms.vm}. On Proxmox that is the VMID, because copies can share a UUID. */

@@ -50,7 +50,10 @@ interface Start {
   readonly ticket: string | undefined;
 }
 
-/** Answers the hooks of libvirt, and remembers what reconciliation must not disturb. It never calls libvirt, which would deadlock. */
+/**
+ * Answers libvirt's hooks, and tracks the starts and migrations in progress, which reconciliation must not disturb. It never calls libvirt,
+ * which would deadlock.
+ */
 export class HookCalls {
   readonly activity = new Activity();
   readonly #agent: Agent;
@@ -212,7 +215,7 @@ export class HookCalls {
     return serve();
   }
 
-  /** The source of an offline migration needs a moment to notice that its domain is gone. */
+  /** Waits a limited time until the source of an offline migration has noticed that its domain is gone, and has handed the VM over. */
   async #waitForHandover(uuid: string): Promise<void> {
     const isPending = () => this.#agent.vms.get(uuid)?.vm.migrating_to === this.#agent.settings.host;
     await waitWhile(isPending, HANDOVER_MS, POLL_MS);

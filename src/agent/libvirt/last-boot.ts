@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { STATE_FILES } from '../state-folder.ts';
 
-/** The boot ID with which the agent has run last. */
+/** Stores the host's boot ID from the agent's last run, so that the agent can detect a reboot. */
 export interface LastBoot {
   /** Undefined if it is not known. */
   read(): string | undefined;

@@ -196,7 +196,7 @@ function domainIn(xml: string, parse: (xml: string) => DomainDefinition): Domain
     const domain = parse(xml);
     if (UUID.test(domain.uuid)) return domain;
   } catch {
-    // reported below
+    // The error below also covers input that cannot be parsed.
   }
   throw new SyntaxError(
     "The hook's input is not the XML of a domain or port with a UUID. Only libvirt should call it this way",

@@ -8,7 +8,7 @@ export interface MissedStops {
   remove(uuid: string): void;
 }
 
-/** The hook leaves an empty file for each such domain. */
+/** Reads the missed stops from the state folder, where the hook leaves an empty file for each domain. */
 export function missedStopsIn(stateDir: string): MissedStops {
   const dir = join(stateDir, STATE_FILES.stopped);
   return {

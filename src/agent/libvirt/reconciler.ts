@@ -178,7 +178,7 @@ export class Reconciler {
     }
     if (known.state !== 'stopped') yield () => agent.vms.stopped(id, { mayHaveLeft: true });
     if (this.#deletions.isDeleted(known) || this.#isLeaving(known)) yield () => agent.vms.release(id);
-    // No guest has arrived, so there is no image either.
+    // The VM's incoming guest has not arrived, so the VM has no images on this host.
     else if (isStranger) yield () => inspection.images(id, []);
   }
 
@@ -199,7 +199,8 @@ export class Reconciler {
       if (definitions) yield () => agent.vms.rename(id, listed.name);
     }
     if (!definitions || !snapshots || (!listed.isActive && ending === undefined)) return;
-    // This comes before the images, which let the agent confirm holds: a NIC that has returned may have got its old address again.
+    // Add new NICs before reporting the images, which lets the agent confirm holds. A NIC that was plugged in again may have got its old
+    // address back.
     const vm = localVmOf(definitions.live, agent);
     const nics = listed.isActive ? vm.nics.filter((nic) => !hasNic(agent.vms.get(id)?.nics ?? [], nic)) : [];
     if (nics.length > 0) yield () => agent.starts.addNic({ ...vm, nics });

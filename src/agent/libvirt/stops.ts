@@ -45,7 +45,7 @@ export class Stops {
     // A forced start may have happened in this boot, before the agent was running.
     const ended = this.#agent.records.all.filter((record) => previous && isLive(record) && !record.forcedStarts);
     const end = async () => {
-      // These come first, because a guest that stopped before the reboot may have migrated away.
+      // Handle the missed stops first, because a guest that stopped before the reboot may have migrated away.
       await this.#takeMissed();
       for (const { id } of ended) await this.#agent.vms.stopped(id);
       last.write(bootId);

@@ -13,7 +13,7 @@ import { leavesWantedAddress, unallocatedIps, withStaticAddresses } from './stat
 /** What a guest needs. `start`: all its addresses, on this node. `attach`: addresses for new NICs. `force`: a start by `ippool force`. */
 type Need = 'start' | 'attach' | 'force';
 
-/** Serves the guests of this node for which no hook has asked. */
+/** Serves the guests of this node for which no hook has requested addresses, such as guests without the hookscript. */
 export class Admissions {
   readonly #agent: Agent;
   readonly #hooks: HookCalls;
@@ -33,7 +33,7 @@ export class Admissions {
     try {
       await this.#serve(guest, cluster, need);
     } catch (error) {
-      // No start is waiting, so force helps only to take the guest from another host.
+      // No start is waiting, so recommend `ippool force` only if it would take the guest from another host.
       const canForce = error instanceof ApiError && error.code === 'host_mismatch';
       throw refusalOf(error, { vm: canForce ? guest.config.vmid : undefined, remove: 'destroy' });
     }
@@ -90,7 +90,7 @@ export class Admissions {
     const { id, config, twins } = guest;
     const record = records.find(id);
     if (!isConnected || config.options.lock !== undefined || record?.view.awaited !== undefined) return false;
-    // A twin on another node makes a guest count as departed after each stop.
+    // Ignore `hasDeparted` for a guest with twins (see guests.ts), because a twin on another node causes that flag after each stop.
     const isHere = record?.view.vm.host === settings.host && (!record.hasDeparted || twins.length > 0);
     if (settings.all_guests) return !isHere || this.#newNicsOf(guest).length > 0 || this.#lacksAddress(guest);
     return !isHere && !callsHook(config) && this.#hooks.guests.isOffered(id);

@@ -65,7 +65,7 @@ export class ProxmoxFiles {
     this.shared = new SharedFiles(root);
   }
 
-  /** As of the last {@link cluster}. */
+  /** The VLAN mapping, as of the last call of {@link cluster}. */
   get vlans(): Vlans {
     return this.#vlans;
   }

@@ -36,7 +36,7 @@ function countedChanges({ revision: before }: Cluster, { revision: after }: Clus
   return before && before.starttime === after?.starttime ? after.changes - before.changes : 0;
 }
 
-/** The fewest changes with which Proxmox gets from one state to the other. */
+/** Returns the minimum number of file changes that Proxmox needs to get from `before` to `after`. */
 function expectedChanges(before: Cluster, after: Cluster): number {
   const former = new Map(before.vms.map(({ vmid, options }) => [vmid, options]));
   let changes = 0;

@@ -78,7 +78,7 @@ export class GuestSteps {
     const agent = this.#agent;
     const known = agent.vms.get(id);
     if (!known || this.#hooks.isStarting(id)) return;
-    // A copy that was restored to another bridge says nothing about the original.
+    // Prefer files with a bound NIC, because a copy that was restored to another bridge says nothing about the original.
     const bound = configs.filter(({ options }) => this.#hooks.guests.nicsOf(options).length > 0);
     const relevant = bound.length > 0 ? bound : configs;
     const active = activeOf(relevant, processes);
@@ -93,7 +93,7 @@ export class GuestSteps {
     // Snapshots move with a VM, so a node also keeps its holds for those of a VM that has left.
     const images = configs.flatMap((config) => config.images);
     const isAway = () => owner !== undefined && owner.node !== cluster.node && this.#mayRunUnreported(id, owner);
-    // The feed does not tell when another node registers a guest for which this node has only holds.
+    // Ask the service, because the feed does not report when another node registers a guest for which this node has only holds.
     if (isAway() && known.isReleased && agent.isConnected) yield () => agent.reconciler.reconcile(id);
     if (!isAway()) yield () => inspection.images(id, images);
 
@@ -128,7 +128,7 @@ export class GuestSteps {
     if (guest?.id !== id || !added.some((nic) => lost.some(({ binding }) => binding === nic.binding))) return;
     yield () =>
       agent.starts.start(guest).catch((error: unknown) => {
-        // Two VMs that have swapped their MACs would wait for each other.
+        // Ignore `mac_taken`, or two VMs that have swapped their MACs would wait for each other.
         if (!(error instanceof ApiError) || error.code !== 'mac_taken') throw error;
       });
     yield () => agent.vms.stopped(id);

@@ -140,7 +140,7 @@ export class Guests {
     return config && (isBlank(config) || (config.id === id && this.of(config, { vms: [] }))) ? config : undefined;
   }
 
-  /** Records which file a guest has. */
+  /** Stores the facts about a guest's configuration file in the VM's record. */
   async remember(id: string, config: VmConfig): Promise<void> {
     const { records } = this.#agent;
     const nics = this.nicsOf(config.options).map(({ device }) => config.options[device] ?? '');

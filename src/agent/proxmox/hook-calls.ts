@@ -40,7 +40,7 @@ interface StartOptions {
   readonly isUnseen?: boolean;
 }
 
-/** Answers the hookscript, and remembers what reconciliation must not disturb. */
+/** Answers the hookscript, and tracks the starts in progress, which reconciliation must not disturb. */
 export class HookCalls {
   readonly activity = new Activity();
   readonly takeovers: Takeovers;
@@ -101,7 +101,7 @@ export class HookCalls {
     if (guest.config.kind !== 'VM')
       throw new Error(`${labelOf(guest.config)} has no cloud-init options. Give its NIC ip=dhcp, or a free address`);
     if (this.#agent.settings.all_guests) this.refuseCopy(guest, cluster);
-    // A start would give up the addresses that are held for a running guest.
+    // A running guest must not be served as a new start, which would give up the addresses that are held for it.
     const isRunning = this.#agent.vms.get(guest.id)?.state === 'running';
     const { vm } = await this.#asStart(guest, () =>
       isRunning ? this.#agent.starts.addNic(guest) : this.start(guest, cluster),
@@ -163,7 +163,7 @@ export class HookCalls {
       if (!(error instanceof ApiError) || error.code !== 'host_mismatch') throw error;
       if (!isQuorate || !nodes.some((each) => hostOf(each, cluster, agent.settings) === error.details.host))
         throw error;
-      // #asStart has looked for the processes of the twins on this node.
+      // Only twins on other nodes matter here, because `#asStart` has already checked that no twin runs on this node.
       const twin = guest.twins.find((each) => each.node !== node);
       if (twin && !(await this.takeovers.hasClaimed(guest.id, guest.config.vmid, cluster))) {
         // The holder's offer shows that this VM ran there last, and the claim keeps the twins from starting meanwhile.
@@ -193,7 +193,7 @@ export class HookCalls {
     });
   }
 
-  /** Keeps twins from running on this node at once. The service does that between nodes. */
+  /** Runs `serve` as a start, unless a twin is starting or running on this node. The service prevents that for twins on different nodes. */
   #asStart(guest: Guest, serve: () => Promise<Served>): Promise<Served> {
     const { id, config, twins } = guest;
     return this.activity.track(id, async () => {

@@ -25,7 +25,7 @@ export class Inventory {
     this.#served = served;
   }
 
-  /** What is wrong with the list as a whole. */
+  /** Returns a problem if the inventory is too large to report the static addresses of all guests. */
   get problems(): string[] {
     if (!this.#firstOmitted?.addresses) return [];
     return [
@@ -113,7 +113,7 @@ export class Inventory {
   }
 
   #addressesOf({ options, otherSections, cloudInitDrive }: VmConfig): NonNullable<ConfiguredGuest['addresses']> {
-    // A clone has the address of its source until its creator can change that.
+    // An unfinished clone still has its source's address, because its creator cannot change the address yet.
     const isUnfinished = options.lock === 'create' || options.lock === 'clone';
     const all = [{}, ...otherSections, ...(cloudInitDrive ? [cloudInitDrive] : [])].flatMap((section, index) =>
       this.#served.nicsOf({ ...options, ...section }).flatMap(({ mac, staticIps, binding }) =>

@@ -21,7 +21,7 @@ import { Schedule } from './schedule.ts';
 const MAX_DESTROYED_TOGETHER = 2;
 /** How many guests are admitted at once. */
 const BATCH = 16;
-/** After how many polls a pass with problems is repeated. */
+/** A pass that had problems is repeated after this many polls. */
 const RETRY_POLLS = 30;
 
 /** A guest of this node that lacks addresses. */
@@ -84,7 +84,7 @@ export class Reconciler {
     });
   }
 
-  /** Makes the next poll a pass. */
+  /** Makes the next poll run a full {@link pass}, even if nothing has changed. */
   wake(): void {
     this.#schedule.passWithin(0);
   }

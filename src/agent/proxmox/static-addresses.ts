@@ -6,7 +6,7 @@ import { type Guest, type Guests, isInNetwork } from './guests.ts';
 
 const UNAVAILABLE: ReadonlySet<string> = new Set(['address_taken', 'address_reserved', 'address_mismatch']);
 
-/** The static addresses of a NIC that are not allocated to it. Those of a family that ippool does not give it are left alone. */
+/** Returns the static addresses of a NIC that are not allocated to it. It skips address families in which ippool does not serve the NIC. */
 export function unallocatedIps(guests: Guests, { id, config }: Guest, nic: BoundNic): string[] {
   if (nic.staticIps.length === 0 || isIgnored(config)) return [];
   const families = (nic.networks ?? guests.networksOf(nic.binding)).map(familyOf);
@@ -64,7 +64,8 @@ export async function withStaticAddresses<T>(
 }
 
 /**
- * The service may know that a static address is this guest's, but not that another guest is running with it.
+ * Refuses a guest whose static address another running guest is configured with. The service may know that the address is allocated to this
+ * guest, but not that the other guest is using it.
  *
  * @param running returns the VMIDs that run in the cluster
  * @throws Error if this node has no record that the address is the guest's, and such a guest runs

@@ -99,7 +99,7 @@ export class Takeovers implements Peers {
   async update(id: string, vmid: string | undefined, cluster: Membership, isRunning: boolean): Promise<void> {
     if (!isUuid(id)) return;
     await this.#agent.records.lock(id, async (record) => {
-      // After the loss of the cache, only the files know what a running guest has.
+      // Leave the shared files unchanged if the cache was lost, because they are then the only record of a running guest's addresses.
       if (record.isBorrowed || (isRunning && record.state === 'unknown')) return;
       const canPublish = this.#agent.isConnected && this.#areNamesReported;
       if (canPublish) await this.#publish(record, vmid, cluster);

@@ -18,7 +18,7 @@ export function isNamedBy({ bridge: name, vlan }: Binding, bridge: string, tag: 
   return !vlan && (name === `${bridge}.${tag}` || name === `${bridge}v${tag}`);
 }
 
-/** Finds the binding that reaches a NIC. */
+/** Finds the binding for a NIC's bridge and VLAN tag. */
 export class Vlans {
   readonly #vnets: ReadonlyMap<string, Vlan>;
   readonly #isVlanAware: (bridge: string) => boolean;

@@ -1,4 +1,4 @@
-// The fields of a DHCP message (RFC 2131) in the language of nft, by their bits from the start of the UDP header.
+// The fields of a DHCP message (RFC 2131) as raw payload expressions of nft: offset from the UDP header and length, both in bits.
 export const CIADDR = '@th,160,32';
 export const YIADDR = '@th,192,32';
 export const CHADDR = '@th,288,48';

@@ -33,8 +33,8 @@ interface ReplyFilterOptions {
 }
 
 /**
- * Keeps the replies of other DHCP servers from the NICs that this host serves, on the bindings with `keep_dhcp`. The rules expire unless
- * they are renewed, so a host that cannot answer never keeps its guests from a server that can. No method throws.
+ * Blocks the replies of other DHCP servers to the NICs that this host serves, on the bindings with `keep_dhcp`. The rules expire unless
+ * they are renewed, so if this host stops answering, its guests can use the other server again. No method throws.
  */
 export class ReplyFilter {
   readonly #options: ReplyFilterOptions;

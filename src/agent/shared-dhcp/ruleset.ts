@@ -4,7 +4,7 @@ import { parseMac } from '../../net/mac.ts';
 import { CHADDR, CIADDR, TYPES, YIADDR } from './fields.ts';
 
 export const DHCP_TABLE = 'bridge ippool_dhcp';
-/** How long the kernel keeps a NIC that the agent does not renew; seconds. */
+/** The lifetime of a NIC's entry in the nftables set, in seconds. The entry expires unless the agent renews it. */
 const LIFETIME = 30;
 
 const NAK = '0x350106';
@@ -17,8 +17,9 @@ export interface ServedNic {
 }
 
 /**
- * A guest that renews another address than ours has had it since before the rule, and is left alone until it asks afresh. The kernel
- * reads that from the guest's requests, so it also holds after a migration, a resume, or the loss of the agent's cache.
+ * The table's sets and chains. A guest that renews an address other than ours got it before the rules applied, so replies to it are not
+ * filtered until it requests a new address. The kernel detects this from the guest's requests, so it also works after a migration, a
+ * resume, or the loss of the agent's cache.
  *
  * Replies are matched by the MAC inside the message, because they may be broadcast, and a guest may ask before its port is known. In the
  * hook `forward`, a frame has the VLAN tag with which it leaves the bridge. Our own replies pass that hook too if a second bridge lies

@@ -39,7 +39,10 @@ interface Departure {
   probedAt: number;
 }
 
-/** Remembers what the service knows, and decides what to report and whom to probe. Times are milliseconds since any fixed time. */
+/**
+ * Tracks which devices were reported to the service, and decides what to report and probe next. Times are milliseconds since any fixed
+ * time.
+ */
 export class Ledger {
   readonly #reportedAt = new Map<string, number>();
   readonly #probedAt = new Map<string, number>();
