@@ -32,7 +32,7 @@ export class FaultFinder {
     const shortened = this.#shorten(schema, value, '', indexes, tooLong);
     if (tooLong.length > 0) return tooLong[0];
     const [error] = validator.Errors(shortened)[1];
-    if (!error) return validator.Errors(value)[1][0]; // a duplicate in a long list is not in the copy
+    if (!error) return validator.Errors(value)[1][0]; // the shortened copy cannot show a duplicate in a long list
     let instancePath = '';
     for (const step of error.instancePath.split('/').slice(1)) instancePath += `/${indexes.get(instancePath) ?? step}`;
     return { instancePath, params: error.params };

@@ -108,7 +108,7 @@ function nest(rows: readonly { row: Converted; readonly isPool: boolean }[]): vo
   for (const block of blocks) {
     const isInside = outer?.vrf === block.vrf && contains(outer.cidr, block.cidr);
     if (outer && isInside && outer.row.item.kind !== 'container') {
-      if (outer.cidr.prefixLength === block.cidr.prefixLength) continue; // the service names the duplicate
+      if (outer.cidr.prefixLength === block.cidr.prefixLength) continue; // a duplicate, which the service will report
       if (block.entry.isPool) {
         block.entry.row = { skipped: 'it is a pool inside of a network: add it with ippool pool add' };
         continue;

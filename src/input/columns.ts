@@ -68,7 +68,7 @@ export function headingCounter(
 ): HeadingCounter {
   const meanings = meaningsOf(vocabulary);
   return (cells) => {
-    if (cells.some((cell) => /^\d+\.\d+\.\d+\.\d|^[\da-f]{2,4}:[\da-f]{0,4}:/i.test(cell))) return 0; // "Network,10.0.1.0/24"
+    if (cells.some((cell) => /^\d+\.\d+\.\d+\.\d|^[\da-f]{2,4}:[\da-f]{0,4}:/i.test(cell))) return 0; // an address rules out a header
     const fields = cells.flatMap((heading, index) => {
       const choice = choices.find((each) => isChoiceOf(each, heading, index));
       return heading === '' ? [] : (choice?.field ?? meanings.get(keyOf(heading))?.field ?? []);

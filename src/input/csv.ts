@@ -35,7 +35,7 @@ export function readCsv(text: string, file: string, count: HeadingCounter): Tabl
       if (row.cells.findLastIndex((cell) => cell !== '') >= width) {
         const problem = 'has more cells than the header: put quotes around any cell that contains the separator';
         if (count(row.cells) < 2) throw lineError(file, row.line, problem);
-        width = row.cells.length; // the header of another table
+        width = row.cells.length; // this row is the header of another table in the same file
       }
       yield row;
     }

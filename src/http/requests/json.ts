@@ -29,7 +29,7 @@ export function validOf<T>(checked: Checked<T>): T {
 
 /** Like JSON.parse, but refuses the name `__proto__`. @throws SyntaxError */
 export function parseJson(text: string): unknown {
-  const isSuspect = text.includes('__proto__') || text.includes('\\'); // escapes can spell it too
+  const isSuspect = text.includes('__proto__') || text.includes('\\'); // escape sequences can also spell `__proto__`
   return isSuspect ? bourne.parse(text) : JSON.parse(text);
 }
 

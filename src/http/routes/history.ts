@@ -121,7 +121,7 @@ function viewEntry({ id, event }: Recorded): AuditEntry {
     previous: __,
     secret: ___,
     id_key: ____,
-    url: _____, // its host is the resource
+    url: _____, // the entry's `resource` already shows the URL's host
     kept: ______, // a copy of a deleted network
     ...facts
   } = event as typeof event & Partial<Record<'digest' | 'previous' | 'secret' | 'id_key' | 'url' | 'kept', unknown>>;

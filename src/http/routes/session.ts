@@ -60,9 +60,9 @@ export function sessionRouter(identify: Identify, site: Site, provider?: Browser
 
   router.post('/logout', async (ctx) => {
     const cookie = sessionOf(ctx.req);
-    ctx.set('Set-Cookie', sessionCookie('', 0)); // also if the rest fails
+    ctx.set('Set-Cookie', sessionCookie('', 0)); // deletes the cookie first, so that it is gone even if the rest fails
     const session =
-      cookie === undefined ? undefined : await provider?.authenticator.session(cookie).catch(() => undefined); // it has ended already, or is a token
+      cookie === undefined ? undefined : await provider?.authenticator.session(cookie).catch(() => undefined); // fails for an ended session or an API token
     if (provider && session) {
       const { person, digest, expires } = session;
       await provider.tokens.signOut({ ...person, requestId: ctx.state.requestId as string }, digest, expires);

@@ -43,7 +43,7 @@ const PUBLISHED: Readonly<Record<EventType, readonly string[]>> = {
   network_added: [...SETTINGS, 'expires_at', 'restored'],
   network_updated: [...SETTINGS, 'expires_at'],
   network_removed: ['cidr'],
-  networks_reshaped: ['cidr', 'merged', 'to_vrf'], // and parts, as of network_added
+  networks_reshaped: ['cidr', 'merged', 'to_vrf'], // `parts` is added separately, with the fields of network_added
   container_added: [...CONTAINER, 'restored'],
   container_updated: CONTAINER,
   container_removed: ['cidr'],
@@ -106,7 +106,7 @@ const PUBLISHED: Readonly<Record<EventType, readonly string[]>> = {
   proposal_approved: ['proposal'],
   proposal_commented: ['proposal', 'text'],
   proposal_ended: ['proposal', 'status', 'reason', 'subnet'],
-  proposals_tightened: [], // and the ids of the proposals
+  proposals_tightened: [], // the IDs of the proposals are added separately
   call_begun: [...CALL, 'undoes'],
   call_ended: [...CALL, 'outcome', 'provider_request_id', 'reason'],
   freeze_set: ['provider', 'reason'],

@@ -23,7 +23,7 @@ export function readDhcpd(statements: readonly Statement[], file: string): Stati
         return;
       case 'subnet':
       case 'subnet6': {
-        if (values.at(-1) === '0.0.0.0') break; // lets the server listen on any interface
+        if (values.at(-1) === '0.0.0.0') break; // this subnet only lets dhcpd listen on any interface
         const cidr = networkIn(values.filter((word) => word.toLowerCase() !== 'netmask').join(' '));
         if (!cidr) throw lineError(file, line, `has the invalid subnet ${quoted(values.join(' '))}`);
         found.networks.push({ line, cidr, gateway: gatewayOf(cidr, [...routersIn(body), ...inherited]) });

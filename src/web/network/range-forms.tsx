@@ -87,7 +87,7 @@ export function Reserve({
   const reserve = async () => {
     if (!parseRange(range))
       throw new Error('Addresses is invalid: write a range such as 10.1.0.10-10.1.0.20, a CIDR, or one address');
-    const found = await find(); // the list on the page may be that of the previous keystroke
+    const found = await find(); // the list on the page may still reflect the previous keystroke
     if (found.length === 0) throw new Error(`No network contains all of ${range}: check the addresses`);
     const target = pick(found);
     if (!target) throw new Error(`Several VRFs have ${range}: choose a network`);

@@ -45,7 +45,7 @@ function SearchField({ filter, query }: { readonly filter: Filter; readonly quer
   const [text, setText] = useState(set);
   const sent = useRef(set);
   useEffect(() => {
-    if (set !== sent.current) setText(set); // a link has changed it, not this field
+    if (set !== sent.current) setText(set); // the search text in the URL was changed by a link, not by this field
     sent.current = set;
   }, [set]);
   useEffect(() => {
