@@ -44,7 +44,8 @@ import { Upkeep } from './upkeep.ts';
 import { Observer } from './wire/observer.ts';
 
 export type { Inspection, KnownVm } from './known-vms.ts';
-export type { LocalNic, LocalVm, Served } from './starts.ts';
+export type { LocalNic, LocalVm } from './local-vm.ts';
+export type { Served } from './starts.ts';
 
 /** How long the start of the agent waits for the service before it uses the cache; milliseconds. */
 const FIRST_CONTACT_MS = 5000;

@@ -10,7 +10,7 @@ import type { Reconciler } from './reconciler.ts';
 import { type Image, type ImageName, isLive, type VmRecord, type VmState } from './record.ts';
 import type { Records } from './records.ts';
 import type { RunningGuests } from './running-guests.ts';
-import type { LocalNic } from './starts.ts';
+import type { LocalNic } from './local-vm.ts';
 import {
   asDeleted,
   asRunning,

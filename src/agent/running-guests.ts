@@ -7,7 +7,7 @@
  */
 import { foldVm } from '../pool/uuid.ts';
 import type { VmRecord } from './record.ts';
-import type { LocalVm } from './starts.ts';
+import type { LocalVm } from './local-vm.ts';
 
 interface Guest {
   /** Undefined until the hypervisor has confirmed the guest. */

@@ -11,6 +11,7 @@ import type { AddressBook } from './address-book.ts';
 import { addedOf, onlyGuarded, withEntries } from './entries.ts';
 import type { Follower } from './follower.ts';
 import { runningOnRecord } from './forced/records.ts';
+import type { LocalNic, LocalVm } from './local-vm.ts';
 import { withResumedImage } from './memory.ts';
 import type { Ownership } from './ownership.ts';
 import type { Loan } from './peers.ts';
@@ -22,7 +23,6 @@ import type { Reporter } from './reporter.ts';
 import { refuseLostAddress, refuseUnknownMemory } from './resumes.ts';
 import type { RunningGuests } from './running-guests.ts';
 import type { Segment } from './segment.ts';
-import type { Binding } from './settings.ts';
 import {
   asAdmitted,
   asForced,
@@ -50,25 +50,6 @@ const PASSING: ReadonlySet<string> = new Set(['loading', 'overloaded', 'rate_lim
 const ATTEMPTS = 6;
 /** How long a hook waits for a service that cannot reach its database, as during an election in etcd; milliseconds. */
 const STORE_WAIT_MS = 6000;
-
-export interface LocalNic {
-  /** In lower case, with colons. */
-  readonly mac: string;
-  /** The NIC's binding, which must be one of the objects in the agent's settings. */
-  readonly binding: Binding;
-  /** The CIDRs in which it needs addresses. Undefined: all networks of its binding. */
-  readonly networks?: readonly string[];
-  /** The addresses that it asks for. */
-  readonly ips?: readonly string[];
-}
-
-/** A VM as its hypervisor knows it, with the NICs that belong to a binding. */
-export interface LocalVm {
-  readonly id: string;
-  /** The VM's name, which may be any text. It is converted to the nearest valid host name. */
-  readonly hostname?: string | undefined;
-  readonly nics: readonly LocalNic[];
-}
 
 export interface Served {
   readonly vm: Vm;

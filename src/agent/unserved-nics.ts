@@ -1,7 +1,7 @@
 import type { UnservedNic } from '../api/schemas/hosts.ts';
 import type { Records } from './records.ts';
 import type { Segment } from './segment.ts';
-import type { LocalVm } from './starts.ts';
+import type { LocalVm } from './local-vm.ts';
 
 /**
  * Tracks the NICs of this host's guests that have no address, for example because their MAC belongs to another VM. Such a NIC may lease

@@ -18,7 +18,7 @@ import { IdleRounds } from '../idle-rounds.ts';
 import { keyOf } from '../record.ts';
 import type { Records } from '../records.ts';
 import { usesNftables } from '../settings.ts';
-import type { LocalVm } from '../starts.ts';
+import type { LocalVm } from '../local-vm.ts';
 import { Answers } from './answers.ts';
 import { DhcpAcks } from './dhcp-acks.ts';
 import { checkPorts, type Port, type PortReport, readPorts } from './ports.ts';

@@ -12,7 +12,8 @@ import { entriesOnRecord } from '../forced/records.ts';
 import type { GuestReporter } from '../guests/guest-reporter.ts';
 import type { Ownership } from '../ownership.ts';
 import type { Records } from '../records.ts';
-import type { LocalVm, Served } from '../starts.ts';
+import type { LocalVm } from '../local-vm.ts';
+import type { Served } from '../starts.ts';
 import { Expiring } from './expiring.ts';
 import { refusalOf, type Terms } from './refusal.ts';
 
