@@ -60,8 +60,11 @@ export default {
     ),
     forbid(
       'client-in-browsers',
-      "The client also runs in browsers: only node-fetch.ts and its TLS errors import Node's own modules.",
-      { path: below('client/'), pathNot: [below('client/node-fetch.ts'), below('client/tls-error.ts')] },
+      "The client also runs in browsers: only node-fetch.ts, its TLS errors, and nodes-file.ts import Node's own modules.",
+      {
+        path: below('client/'),
+        pathNot: ['node-fetch.ts', 'tls-error.ts', 'nodes-file.ts'].map((file) => below(`client/${file}`)),
+      },
       { dependencyTypes: ['core'] },
     ),
     forbid('no-cycle', 'Files must not import each other in a cycle.', {}, { circular: true }),

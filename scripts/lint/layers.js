@@ -85,7 +85,7 @@ export const LAYERS = {
   },
   'dnsmasq/': { imports: ['net/', 'guest/', 'errors.ts', 'retry.ts', 'host/folder.ts'], node: true },
   'auto-tls/': {
-    imports: ['errors.ts', 'config/', 'host/folder.ts'],
+    imports: ['errors.ts', 'config/', 'host/folder.ts', 'host/sealed-key.ts'],
     packages: ['@peculiar/x509', 'reflect-metadata'],
     node: true,
   },

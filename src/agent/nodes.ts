@@ -4,14 +4,8 @@ import { join } from 'node:path';
 import { isLoopbackUrl } from '../api/join-secret.ts';
 import type { ServiceNodes } from '../api/schemas/cluster.ts';
 import type { Fetch } from '../client/fetch.ts';
-import {
-  canLearnFrom,
-  type KnownNode,
-  mergeNodes,
-  preferredUrls,
-  readNodes,
-  saveNodes,
-} from '../client/known-nodes.ts';
+import { canLearnFrom, type KnownNode, mergeNodes, preferredUrls } from '../client/known-nodes.ts';
+import { readNodes, saveNodes } from '../client/nodes-file.ts';
 import { probeUrls } from '../client/node-choice.ts';
 import { readOwnAddresses } from '../dnsmasq/interfaces.ts';
 import { sleep } from '../retry.ts';

@@ -1,5 +1,4 @@
-// The nodes that an agent or a login has learned from the service, and the file that keeps them across restarts.
-import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+// The nodes that an agent or a login has learned from the service.
 import type { ServiceNodes } from '../api/schemas/cluster.ts';
 
 export interface KnownNode {
@@ -9,7 +8,6 @@ export interface KnownNode {
   readonly urls: readonly [string, ...string[]];
 }
 
-const VERSION = 1;
 /**
  * The maximum number of known nodes that are kept although the service no longer lists them. It bounds the list if nodes come and go under
  * new names, and the service cannot tell which ones will return.
@@ -52,41 +50,6 @@ export function mergeNodes(known: readonly KnownNode[], answer: ServiceNodes, us
     (old) => listed.find((node) => isReplacedBy(old, node)) ?? (absent.includes(old) ? old : []),
   );
   return [...new Set([...inFormerOrder, ...listed])];
-}
-
-/**
- * Returns the saved nodes, or else the given URLs. The file is only a cache, so it counts as absent if it is unreadable, or if an operator
- * has changed the given URLs since it was written.
- */
-export function readNodes(path: string, given: readonly string[]): readonly KnownNode[] {
-  try {
-    const file = JSON.parse(readFileSync(path, 'utf8')) as { version: unknown; given: unknown; nodes: KnownNode[] };
-    const isCurrent = file.version === VERSION && JSON.stringify(file.given) === JSON.stringify(given);
-    if (isCurrent && file.nodes.length > 0 && file.nodes.every(hasUrls)) return file.nodes;
-  } catch {
-    // Ignore an unreadable file, because the service will list its nodes again.
-  }
-  return given.map((url) => ({ urls: [url] }));
-}
-
-/** Saves the nodes if they have changed. A single server at the given URL needs no file. @throws Error from the file system */
-export function saveNodes(path: string, given: readonly string[], nodes: readonly KnownNode[]): void {
-  const [only, other] = preferredUrls(nodes);
-  if (other === undefined && given.length === 1 && given[0] === only) return rmSync(path, { force: true });
-  if (JSON.stringify(readNodes(path, given)) === JSON.stringify(nodes)) return;
-  // Several commands may save at the same time.
-  const temporary = `${path}.${process.pid}.tmp`;
-  try {
-    const text = JSON.stringify({ version: VERSION, given, nodes }, undefined, 2);
-    writeFileSync(temporary, `${text}\n`, { mode: 0o644, flush: true });
-    renameSync(temporary, path);
-  } finally {
-    rmSync(temporary, { force: true });
-  }
-}
-
-function hasUrls({ urls }: KnownNode): boolean {
-  return urls.length > 0 && urls.every((url) => typeof url === 'string' && URL.canParse(url));
 }
 
 function isLoopback(url: string): boolean {

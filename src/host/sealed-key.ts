@@ -14,7 +14,7 @@ import {
 } from 'node:crypto';
 
 const CIPHER = 'aes-256-gcm';
-const [PASSWORD_BYTES, NONCE_BYTES, TAG_BYTES] = [32, 12, 16];
+const [PASSWORD_BYTES, NONCE_BYTES, TAG_BYTES] = [32, 12, 16] as const;
 
 /** Both values are in base64url. */
 export interface SealedKey {

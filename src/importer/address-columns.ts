@@ -59,7 +59,7 @@ export interface AddressQuestion extends Omit<Names, 'verdicts'> {
 export function judgeAddresses(question: AddressQuestion): Verdict[] {
   const { columns, hypervisor } = question;
   const main = judgeMain(question);
-  const [[[winner = withField(columns, 'ip')] = []] = []] = main.readings;
+  const winner = main.readings[0]?.[0]?.[0] ?? withField(columns, 'ip');
   // Ignore the columns with addresses of gateways, hypervisors, and the like. Otherwise they would look like the row's own address, and
   // keep the row from getting a free one.
   const others = columns.filter(

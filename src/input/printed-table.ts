@@ -6,14 +6,14 @@ const INCUS_ROW = /^[\w-]+,[A-Z]+,(?:(?:"[^"]*"|[^,"\n]*),){2}(?:CONTAINER|VIRTU
 const INCUS_HEADER = 'NAME,STATE,IPV4,IPV6,TYPE,SNAPSHOTS';
 
 /** The rule below the header of a table in Markdown, such as `|:--|--:|`. */
-const MARKDOWN_RULE = /^(?=.*\|)(?=.*-)[ \t|:+-]+$/gm;
+const MARKDOWN_RULE = /^(?=.*\|)(?=.*-)[ \t|:+-]+$/m;
 /** Stands for an escaped `|` while the cells are split. It is a character for private use. */
 const BAR = '\uE000';
 
 /** Reads the list of Incus, a table in Markdown, or any table with borders of `+---+`. Returns undefined for any other text. */
 export function readPrintedTable(text: string, file: string, count: HeadingCounter): Table | undefined {
   if (/^\s*\+-[-+]+\n\|/.test(text)) {
-    const borders = /^\+[-+= ]+\+$/gm;
+    const borders = /^\+[-+= ]+\+$/m;
     const table = readCsv(text.replaceAll(borders, ''), file, count);
     // Only a table with borders between its rows can have a row of several lines.
     const hasTallRows = (text.match(borders) ?? []).length > 3 || table.header.cells.includes('IPV4');
@@ -35,7 +35,7 @@ function isMarkdown(text: string): boolean {
 }
 
 function readMarkdown(text: string, file: string, count: HeadingCounter): Table {
-  const table = readCsv(text.replaceAll(MARKDOWN_RULE, '').replaceAll('\\|', BAR), file, count);
+  const table = readCsv(text.replaceAll(new RegExp(MARKDOWN_RULE, 'gm'), '').replaceAll('\\|', BAR), file, count);
   const plain = (row: Row): Row => ({ ...row, cells: row.cells.map(withoutMarks) });
   function* rows() {
     for (const row of table.rows) yield plain(row);

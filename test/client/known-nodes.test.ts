@@ -4,7 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { type KnownNode, mergeNodes, preferredUrls, readNodes, saveNodes } from '../../src/client/known-nodes.ts';
+import { type KnownNode, mergeNodes, preferredUrls } from '../../src/client/known-nodes.ts';
+import { readNodes, saveNodes } from '../../src/client/nodes-file.ts';
 
 const [A, B, C, PROXY, LOCAL] = ['a', 'b', 'c', 'proxy', '127.0.0.1'].map((name) => `https://${name}:8080`);
 const THREE: KnownNode[] = Object.entries({ a: A, b: B, c: C }).map(([name, url]) => ({ name, urls: [url] }));

@@ -3,7 +3,6 @@ import { Client, type ClientOptions } from '../../client/client.ts';
 import type { Fetch } from '../../client/fetch.ts';
 import { mergeNodes, preferredUrls } from '../../client/known-nodes.ts';
 import { NodeChoice } from '../../client/node-choice.ts';
-import type { Connection } from './connection.ts';
 import { loginNodes, type SavedLogin, saveLoginNodes } from './login.ts';
 
 /** How long a finished command waits for the list of nodes; milliseconds. */
@@ -12,7 +11,7 @@ const LEARN_MS = 2000;
 type Options = ClientOptions & { readonly fetch: Fetch };
 
 /** Connects to a ready node of the login's service. Closing the connection updates the saved nodes, if the service has answered. */
-export function connectToLogin(login: SavedLogin, options: Options): Connection {
+export function connectToLogin(login: SavedLogin, options: Options): { client: Client; close: () => Promise<void> } {
   const known = loginNodes(login);
   const urls = [...new Set([...preferredUrls(known), ...known.flatMap((node) => node.urls)])];
   const choice = known.length > 1 ? new NodeChoice(urls, options.fetch) : undefined;

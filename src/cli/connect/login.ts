@@ -2,7 +2,8 @@
 // database, so a command that runs without HOME has no login; see ./missing-home.ts.
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { dirname, isAbsolute, join } from 'node:path';
-import { type KnownNode, readNodes, saveNodes } from '../../client/known-nodes.ts';
+import type { KnownNode } from '../../client/known-nodes.ts';
+import { readNodes, saveNodes } from '../../client/nodes-file.ts';
 import { setIn } from '../../config/environment.ts';
 import { readSettingsText } from '../../config/input-file.ts';
 import { PoolError } from '../../errors.ts';

@@ -19,7 +19,7 @@ import { ownerLockKey } from '../core/inflight.ts';
 import { AllocationIds } from '../../pool/allocation-id.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Scope } from '../core/scope.ts';
-import type { AllocationRequest, AllocationResult, NetworkReference, RequestPart } from './request-types.ts';
+import type { AllocationRequest, AllocationResult, RequestPart } from './request-types.ts';
 import { decideWishes } from './wishes.ts';
 
 /** The outcome of one of many requests. */

@@ -1,16 +1,18 @@
-import { type EventEmitter, once } from 'node:events';
+import { once } from 'node:events';
 import type { Progress } from '../../progress.ts';
 import { planOf, refusal, type Step } from '../../steps.ts';
 
 const INTERRUPTED = 'The setup was interrupted';
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
+type Signals = Record<'on' | 'off', (signal: (typeof SIGNALS)[number], listener: () => void) => unknown>;
+
 /** Runs the steps of a join. After a failure, and also after Ctrl-C or a lost terminal, it calls `undo` before it throws. */
 export async function runOrUndo(
   steps: readonly Step[],
   progress: Pick<Progress, 'run'>,
   undo: () => Promise<void>,
-  signals: EventEmitter = process,
+  signals: Signals = process,
 ): Promise<void> {
   const stop = new AbortController();
   const interrupt = () => stop.abort();

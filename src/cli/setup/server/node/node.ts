@@ -30,7 +30,7 @@ const BLOCK = [
   '# End of ippool cluster node\n',
 ].join('\n');
 const ANY_BLOCK = /^# Begin of ippool cluster node.*\n([^]*?)^# End of ippool cluster node.*\n?/m;
-const OWN_LINE = /^IPAM_(?:CLUSTER_MODE|CONFIG_FILE)=.*\n/gm;
+const OWN_LINE = /^IPAM_(?:CLUSTER_MODE|CONFIG_FILE)=.*\n/;
 
 /** What setup needs to know about a new node. */
 export interface NewNode {
@@ -49,7 +49,9 @@ export function isNode(): boolean {
 
 /** Adds or removes the block. Lines that the user has added inside it stay. */
 export function setNode(isOn: boolean): void {
-  const others = (textOf(SETTINGS) ?? '').replace(ANY_BLOCK, (_, lines: string) => lines.replaceAll(OWN_LINE, ''));
+  const others = (textOf(SETTINGS) ?? '').replace(ANY_BLOCK, (_, lines: string) =>
+    lines.replaceAll(new RegExp(OWN_LINE, 'gm'), ''),
+  );
   writeOrRemove(SETTINGS, isOn ? others.replace(/(?<=[^\n])$/, '\n') + BLOCK : others);
 }
 

@@ -101,12 +101,12 @@ function adminTokenSteps(
     const secret = newSecret();
     save(secret);
     const options = { missingFolder: undefined, fatal: printError, onWarning: () => undefined };
-    const { client, close } = await connect(
+    const connection = await connect(
       { db: goal.config.data },
       { stdout: out.stdout, stderr: out.stderr, env: {} },
       options,
     );
-    await client.tokens.create({ name, role: 'admin', secret }).finally(close);
+    await connection.client.tokens.create({ name, role: 'admin', secret }).finally(() => connection.close());
   };
   return [{ text: `Create the token ${name} in ${ADMIN_TOKEN_PATH}`, run }];
 }
