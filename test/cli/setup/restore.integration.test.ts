@@ -89,6 +89,18 @@ describe('ippool setup server --restore', { skip: missingHypervisor() }, () => {
     assert.match(await server.run('ippool list --network lan'), /10\.1\.0\.102/);
   });
 
+  it('refuses to continue if the old service has returned meanwhile', async () => {
+    await server.run('systemctl stop ippool');
+    await hv2.run(`ip address add 10.1.0.11/24 dev br0; ippool restore copies --db old; cp -r copies/tls old`);
+    await hv2.machine.start(
+      `sh -c 'echo $$ > old.pid; exec ippool serve --data old --tls-auto --host 10.1.0.11 --port 9000'`,
+      'old.log',
+    );
+    await hv2.machine.until('curl -fsS --cacert copies/tls/ca.pem https://10.1.0.11:9000/readyz');
+    await assertFails(server, `${RESTORE} copies`, /still answers at https:\/\/10\.1\.0\.11:9000/);
+    await hv2.run('kill $(cat old.pid); ip address delete 10.1.0.11/24 dev br0');
+  });
+
   it('replaces damaged data, and creates a new admin token by force', async () => {
     await server.run(`systemctl stop ippool; for file in /var/lib/ippool/journal-*; do echo damage > $file; done
       rm -r copies/admin.token /etc/ippool/admin.token .config`);

@@ -9,8 +9,8 @@ import { textOf } from '../../files.ts';
 import { refusal } from '../../steps.ts';
 import { hostnameOf, isThisService, urlOf } from '../endpoint.ts';
 import { isNode, readNode } from '../node/node.ts';
+import type { Authority } from './authority.ts';
 import type { Backup } from './backup.ts';
-import type { Secrets } from './secrets.ts';
 import type { Situation } from './situation.ts';
 
 const TIMEOUT_MS = 5000;
@@ -27,7 +27,7 @@ export function knownUrls({ reducers }: Backup, agent: AgentSettings | undefined
 /** @param known from {@link knownUrls} @returns the URLs on other machines that were asked @throws PoolError */
 export async function requireOldServiceGone(
   { backup, goal, agent }: Situation,
-  { authority }: Secrets,
+  authority: Authority | undefined,
   known: readonly string[],
 ): Promise<string[]> {
   const { config, endpoint, names, settings } = goal;

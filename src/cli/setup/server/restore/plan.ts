@@ -60,9 +60,13 @@ export async function planRecovery(named: string, context: Context, programs: Pr
 
   const situation = { backup, goal, agent, context, programs };
   const recovery = { input, backup, formerUrls };
-  if (await isRestored(situation)) return { ...recovery, steps: await handoverSteps(situation, 'resumed'), notes: [] };
+  if (await isRestored(situation)) {
+    // The old service may have returned while this one was stopped.
+    if (!(await goal.settings.unit.isActive())) await requireOldServiceGone(situation, undefined, formerUrls);
+    return { ...recovery, steps: await handoverSteps(situation, 'resumed'), notes: [] };
+  }
   const secrets = await secretsOf(situation);
-  const asked = await requireOldServiceGone(situation, secrets, formerUrls);
+  const asked = await requireOldServiceGone(situation, secrets.authority, formerUrls);
   await requireStartable(situation);
   const { steps, notes } = await planRestore(situation, secrets, await remoteUrls(formerUrls, goal.config.port));
   return {
