@@ -1,6 +1,7 @@
 // The tokens that `setup server --join` makes for a node. They are revoked when the node leaves its cluster.
 import type { Token } from '../api/schemas/tokens.ts';
 import type { Client } from '../client/client.ts';
+import { shellWord } from '../shell-quote.ts';
 import type { Context } from './command.ts';
 
 /** Returns the names of a node's tokens. Its admin token comes last, because it may be the caller's. */
@@ -16,7 +17,7 @@ export async function revokeOrWarn(client: Client, name: string, out: Pick<Conte
     await client.tokens.revoke(name);
     return true;
   } catch {
-    out.warn(`Its token ${name} may still be valid. Run: ippool token revoke ${name}`);
+    out.warn(`Its token ${name} may still be valid. Run: ippool token revoke ${shellWord(name)}`);
     return false;
   }
 }

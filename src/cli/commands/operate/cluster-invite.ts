@@ -1,5 +1,6 @@
 import { NODE_NAME, NODE_NAME_RULE } from '../../../api/join-secret.ts';
 import { PoolError } from '../../../errors.ts';
+import { shellWord } from '../../../shell-quote.ts';
 import type { Command } from '../../command.ts';
 
 export const clusterInvite: Command = {
@@ -26,7 +27,7 @@ export const clusterInvite: Command = {
       out.note(`Run this as root on ${name} within an hour:\n`);
       await out.line(command);
       out.note('\nKeep it secret: the first machine that uses it gets full control of the service.');
-      out.note(`To revoke it:  ippool token revoke ${invitation.token}`);
+      out.note(`To revoke it:  ippool token revoke ${shellWord(invitation.token)}`);
     }
     return 0;
   },
