@@ -13,7 +13,7 @@ const BAR = '\uE000';
 /** Reads the list of Incus, a table in Markdown, or any table with borders of `+---+`. Returns undefined for any other text. */
 export function readPrintedTable(text: string, file: string, count: HeadingCounter): Table | undefined {
   if (/^\s*\+-[-+]+\n\|/.test(text)) {
-    const borders = /^\+[-+= ]+\+$/m;
+    const borders = /^\+[-+= ]+\+$/gm;
     const table = readCsv(text.replaceAll(borders, ''), file, count);
     // Only a table with borders between its rows can have a row of several lines.
     const hasTallRows = (text.match(borders) ?? []).length > 3 || table.header.cells.includes('IPV4');
