@@ -28,7 +28,7 @@ const PRINTED_BY: readonly (readonly [files: RegExp, commands: readonly string[]
   [/^store\/journal\//, ['serve', 'list']],
   [/^(?:compose|config(?!\/cluster-file)|http\/server|oidc|site-dns|store|webhooks|etcd-member)\//, ['serve']],
   [/^(?:importer|input)\//, ['import', 'allocate']],
-  [/^cli\/setup\/server\/restore\//, ['setup server']],
+  [/^cli\/setup\/server\/(?:join|node|restore)\//, ['setup server']],
   [/^cli\/setup\/proxmox\//, ['setup proxmox']],
   [/^cli\/setup\/libvirt\//, ['setup libvirt']],
   [/^cli\/setup\//, ['setup libvirt', 'setup proxmox']],

@@ -25,11 +25,11 @@ import { portOf } from './peer-address.ts';
 export const CLUSTER_PATH = join(SETTINGS_FOLDER, 'cluster.json');
 export const NODE_VARIABLES = { IPAM_CLUSTER_MODE: 'true', IPAM_CONFIG_FILE: CLUSTER_PATH } as const;
 const BLOCK = [
-  '# Begin of ippool cluster node. To remove these lines, run ippool setup server --undo.',
+  '# Begin of the cluster node. To remove these lines, run ippool setup server --undo.',
   ...Object.entries(NODE_VARIABLES).map(([name, value]) => `${name}=${value}`),
-  '# End of ippool cluster node\n',
+  '# End of the cluster node\n',
 ].join('\n');
-const ANY_BLOCK = /^# Begin of ippool cluster node.*\n([^]*?)^# End of ippool cluster node.*\n?/m;
+const ANY_BLOCK = /^# Begin of the cluster node\..*\n([^]*?)^# End of the cluster node.*\n?/m;
 const OWN_LINE = /^IPAM_(?:CLUSTER_MODE|CONFIG_FILE)=.*\n/;
 
 /** What setup needs to know about a new node. */
