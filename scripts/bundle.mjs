@@ -75,7 +75,7 @@ const COMMON = {
   collections: ['steps'],
   config: ['auto-tls', 'cluster-backend', 'input-file', 'node-folder'],
   net: ['cidr', 'hex', 'host-name', 'mac', 'netmask', 'placement', 'range', 'reverse-name', 'vrf'],
-  pool: ['allocation', 'nic-name', 'uuid'],
+  pool: ['allocation/allocation', 'owner/nic-name', 'owner/uuid'],
   provider: ['error', 'present'],
 };
 /** Files whose `import()` calls run only in a process that has already loaded the whole service. */

@@ -16,7 +16,7 @@ ask() {
 }
 
 # The API is on the Unix socket if there is one. Otherwise it has the lowest file descriptor, because the server opens its port
-# before the port of the metrics. src/host/container.ts follows the same rule.
+# before the port of the metrics. src/process/container.ts follows the same rule.
 where=$({ ls -l /proc/[0-9]*/fd; cat /proc/net/tcp /proc/net/tcp6 /proc/net/unix; } 2>/dev/null | awk '
   function byte(hex, at) { return index("123456789ABCDEF", substr(hex, at, 1)) * 16 + index("123456789ABCDEF", substr(hex, at + 1, 1)) }
   # The kernel prints the bytes of each 32-bit word in reverse order.

@@ -26,9 +26,9 @@ export const LAYERS = {
     packages: ['csv-parse', 'read-excel-file', 'fflate', '@rgrove/parse-xml'],
   },
   // the machine and its settings
-  'host/': { imports: ['../package.json', 'shell-quote.ts'], packages: ['pino', 'pino-pretty'], node: true },
+  'process/': { imports: ['../package.json', 'shell-quote.ts'], packages: ['pino', 'pino-pretty'], node: true },
   'config/': {
-    imports: ['errors.ts', 'net/', 'pool/', 'access/', 'input/', 'host/version.ts'],
+    imports: ['errors.ts', 'net/', 'pool/', 'access/', 'input/', 'process/version.ts'],
     packages: ['croner'],
     node: true,
   },
@@ -55,8 +55,8 @@ export const LAYERS = {
       'claim.ts',
       'retry.ts',
       'time-slicer.ts',
-      'host/flock.ts',
-      'host/folder.ts',
+      'process/flock.ts',
+      'process/folder.ts',
     ],
     packages: ['@grpc/grpc-js', '@grpc/proto-loader', 'protobufjs', 'pg'],
     node: true,
@@ -83,9 +83,9 @@ export const LAYERS = {
     ],
     node: true,
   },
-  'dnsmasq/': { imports: ['net/', 'guest/', 'errors.ts', 'retry.ts', 'host/folder.ts'], node: true },
+  'dnsmasq/': { imports: ['net/', 'guest/', 'errors.ts', 'retry.ts', 'process/folder.ts'], node: true },
   'auto-tls/': {
-    imports: ['errors.ts', 'config/', 'host/folder.ts', 'host/sealed-key.ts'],
+    imports: ['errors.ts', 'config/', 'process/folder.ts', 'process/sealed-key.ts'],
     packages: ['@peculiar/x509', 'reflect-metadata'],
     node: true,
   },
@@ -109,11 +109,12 @@ export const LAYERS = {
   // layer 4
   'http/': {
     imports: [
-      ...['oidc/', 'net/', 'collections/', 'access/', 'api/', 'service/', 'errors.ts', 'retry.ts', 'host/flock.ts'],
-      ...['pool/allocation-id.ts', 'pool/located-allocation.ts', 'pool/decide/mac.ts', 'pool/uuid.ts', 'guest/'],
-      'pool/ranges.ts',
-      'pool/reservation-kind.ts',
-      'host/certificates.ts',
+      ...['oidc/', 'net/', 'collections/', 'access/', 'api/', 'service/', 'errors.ts', 'retry.ts', 'process/flock.ts'],
+      ...['pool/allocation/allocation-id.ts', 'pool/allocation/located-allocation.ts', 'pool/decide/mac.ts', 'guest/'],
+      'pool/owner/uuid.ts',
+      'pool/network/ranges.ts',
+      'pool/reservation/reservation-kind.ts',
+      'process/certificates.ts',
       'time-slicer.ts',
       'marks.ts',
     ],
@@ -168,11 +169,11 @@ export const LAYERS = {
       'marks.ts',
       'time-slicer.ts',
       'collections/steps.ts',
-      'pool/allocation-id.ts',
+      'pool/allocation/allocation-id.ts',
       'guest/',
-      'pool/attachment.ts',
-      'pool/located-allocation.ts',
-      'pool/reservation-kind.ts',
+      'pool/allocation/attachment.ts',
+      'pool/allocation/located-allocation.ts',
+      'pool/reservation/reservation-kind.ts',
     ],
     packages: ['koa', '@koa/router', 'typebox'],
     node: true,
@@ -180,9 +181,9 @@ export const LAYERS = {
   'client/': { imports: ['api/', 'retry.ts'], node: true },
   'agent/': {
     imports: [
-      ...['net/', 'errors.ts', 'retry.ts', 'api/', 'client/', 'dnsmasq/', 'guest/', 'host/', 'pool/uuid.ts'],
+      ...['net/', 'errors.ts', 'retry.ts', 'api/', 'client/', 'dnsmasq/', 'guest/', 'process/', 'pool/owner/uuid.ts'],
       ...['provider/libvirt/definition.ts', 'provider/libvirt/ticket.ts', 'provider/libvirt/virsh.ts'],
-      ...['pool/nic-name.ts', 'collections/set-map.ts', 'provider/canonical.ts'],
+      ...['pool/owner/nic-name.ts', 'collections/set-map.ts', 'provider/canonical.ts'],
       'provider/proxmox/properties.ts',
       'config/input-file.ts',
       'collections/keyed-hash.ts',
@@ -193,7 +194,7 @@ export const LAYERS = {
   },
   'etcd-member/': { imports: ['errors.ts', 'retry.ts', 'config/', 'store/'], node: true },
   'succession/': {
-    imports: ['errors.ts', 'retry.ts', 'api/', 'config/', 'system/', 'store/reducers.ts', 'host/folder.ts'],
+    imports: ['errors.ts', 'retry.ts', 'api/', 'config/', 'system/', 'store/reducers.ts', 'process/folder.ts'],
     packages: ['async-mutex'],
     node: true,
   },
@@ -207,7 +208,8 @@ export const LAYERS = {
   'compose/': {
     imports: [
       ...['net/', 'errors.ts', 'collections/', 'pool/', 'access/', 'system/', 'plan/', 'drift/', 'provider/', 'api/'],
-      ...['host/', 'config/', 'store/', 'service/', 'oidc/', 'http/', 'webhooks/', 'integration/', 'client/', 'web/'],
+      ...['process/', 'config/', 'store/', 'service/', 'oidc/', 'http/', 'webhooks/', 'integration/', 'client/'],
+      'web/',
       ...['etcd-member/', 'migration/', 'dnsmasq/', 'local-dhcp/', 'site-dns/', 'agent/', 'auto-tls/', 'retry.ts'],
       'succession/',
     ],
@@ -216,7 +218,7 @@ export const LAYERS = {
   },
   'cli/': {
     imports: [
-      ...['net/', 'client/', 'api/', 'etcd-member/', 'migration/', 'compose/', 'config/', 'host/', 'errors.ts'],
+      ...['net/', 'client/', 'api/', 'etcd-member/', 'migration/', 'compose/', 'config/', 'process/', 'errors.ts'],
       ...[
         'agent/',
         'retry.ts',
@@ -239,10 +241,10 @@ export const LAYERS = {
         'dnsmasq/format.ts',
         'dnsmasq/interfaces.ts',
         'dnsmasq/tags.ts',
-        'pool/uuid.ts',
-        'pool/nic-name.ts',
-        'pool/ranges.ts',
-        'pool/reservation-kind.ts',
+        'pool/owner/uuid.ts',
+        'pool/owner/nic-name.ts',
+        'pool/network/ranges.ts',
+        'pool/reservation/reservation-kind.ts',
       ],
       'marks.ts',
     ],

@@ -11,7 +11,7 @@
 import type { Client } from '../client/client.ts';
 import { Dnsmasq } from '../dnsmasq/dnsmasq.ts';
 import type { Log } from '../dnsmasq/keeper.ts';
-import { packageVersion } from '../host/version.ts';
+import { packageVersion } from '../process/version.ts';
 import { sleep } from '../retry.ts';
 import { AddressBook } from './address-book.ts';
 import { Claims } from './claims.ts';

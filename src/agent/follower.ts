@@ -2,7 +2,7 @@ import { type HostFeedMessage, MAX_KNOWN } from '../api/schemas/hosts.ts';
 import type { Client } from '../client/client.ts';
 import { KeyedHash } from '../collections/keyed-hash.ts';
 import type { Log } from '../dnsmasq/keeper.ts';
-import { foldVm } from '../pool/uuid.ts';
+import { foldVm } from '../pool/owner/uuid.ts';
 import { backoffMs, sleep } from '../retry.ts';
 import type { AddressBook } from './address-book.ts';
 import type { Ownership } from './ownership.ts';

@@ -4,7 +4,7 @@ import type { ApiError } from '../client/client.ts';
 import type { HostsClient } from '../client/hosts.ts';
 import type { Log } from '../dnsmasq/keeper.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
-import { foldVm } from '../pool/uuid.ts';
+import { foldVm } from '../pool/owner/uuid.ts';
 import { shellWord } from '../shell-quote.ts';
 import type { AddressBook } from './address-book.ts';
 import { lostOf, withEntries } from './entries.ts';

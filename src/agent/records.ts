@@ -1,6 +1,6 @@
 import { Mutex } from 'async-mutex';
 import type { Log } from '../dnsmasq/keeper.ts';
-import { foldVm } from '../pool/uuid.ts';
+import { foldVm } from '../pool/owner/uuid.ts';
 import type { AddressBook } from './address-book.ts';
 import { Attempts } from './attempts.ts';
 import { addedOf, hasLostSince, onlyGuarded, withEntries, withoutEntries } from './entries.ts';

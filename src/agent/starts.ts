@@ -5,7 +5,7 @@ import { currentEpochOf, type HostsClient } from '../client/hosts.ts';
 import type { Log } from '../dnsmasq/keeper.ts';
 import { PoolError } from '../errors.ts';
 import { nearestHostName } from '../net/host-name.ts';
-import { newNicName } from '../pool/nic-name.ts';
+import { newNicName } from '../pool/owner/nic-name.ts';
 import { backoffMs, retry, type RetryPolicy, within } from '../retry.ts';
 import type { AddressBook } from './address-book.ts';
 import { addedOf, onlyGuarded, withEntries } from './entries.ts';

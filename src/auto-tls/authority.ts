@@ -5,7 +5,7 @@ import { link, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { CA_CERTIFICATE, CA_KEY } from '../config/auto-tls.ts';
 import { PoolError } from '../errors.ts';
-import { foreignFileAdvice, syncFolder, unwritableText } from '../host/folder.ts';
+import { foreignFileAdvice, syncFolder, unwritableText } from '../process/folder.ts';
 import { type Authority, authorityCertificate, CURVE, keyText, newKey } from './x509.ts';
 
 const REMEDY = `Restore ${CA_KEY} and ${CA_CERTIFICATE} from your copy, or delete both to get a new CA, after which every host must join again`;

@@ -4,8 +4,8 @@ import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { CA_CERTIFICATE } from '../config/auto-tls.ts';
 import { PoolError } from '../errors.ts';
-import { unwritableText } from '../host/folder.ts';
-import { isSealedBy, type SealedKey } from '../host/sealed-key.ts';
+import { unwritableText } from '../process/folder.ts';
+import { isSealedBy, type SealedKey } from '../process/sealed-key.ts';
 
 /** The encrypted copies of the CA's key that wait for invited nodes. Each is a file that is named after the ID of the invitation's token. */
 export class WaitingKeys {

@@ -1,8 +1,8 @@
 // Warns when a command has treated a text as the ID of one VM, although that text is also the host name of another VM.
 import type { Client } from '../client/client.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
-import { additionalNicName } from '../pool/nic-name.ts';
-import { isUuid } from '../pool/uuid.ts';
+import { additionalNicName } from '../pool/owner/nic-name.ts';
+import { isUuid } from '../pool/owner/uuid.ts';
 import { commandLine } from './command-line.ts';
 import { type Command, CONNECTION_FLAGS, type Context } from './command.ts';
 import { hostNameFact, idsNamed, wasId } from './find-vm.ts';

@@ -3,7 +3,7 @@ import colors from 'picocolors';
 import { IN_ORDER, isRunning, LINK_TITLES, nextStepOf, refusalTitleOf, verdictOf } from '../api/chain-words.ts';
 import type { Chain } from '../api/schemas/why.ts';
 import type { Client, Vm } from '../client/client.ts';
-import { isUuid } from '../pool/uuid.ts';
+import { isUuid } from '../pool/owner/uuid.ts';
 import { shellWord } from '../shell-quote.ts';
 import { AdvisedNames } from './advised-names.ts';
 import type { Probe } from './doctor/vm-probes.ts';

@@ -7,8 +7,8 @@ import { startLibvirt } from '../agent/libvirt/libvirt.ts';
 import { readMachine } from '../agent/machine.ts';
 import { startProxmox } from '../agent/proxmox/proxmox.ts';
 import { type AgentSettings, usesHook } from '../agent/settings.ts';
-import { createLog } from '../host/log.ts';
-import { notify } from '../host/systemd.ts';
+import { createLog } from '../process/log.ts';
+import { notify } from '../process/systemd.ts';
 
 /** The environment variables that the agent uses. */
 interface AgentEnvironment {

@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
 import type { Config } from '../config/config.ts';
-import { packageVersion } from '../host/version.ts';
+import { packageVersion } from '../process/version.ts';
 import { sleep } from '../retry.ts';
 import { Deliveries } from '../webhooks/deliveries.ts';
 import { Sender } from '../webhooks/sender.ts';

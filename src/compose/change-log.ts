@@ -1,7 +1,7 @@
 import type { Logger } from 'pino';
 import { auditText } from '../api/audit-text.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
-import { resourceOf } from '../pool/event-subject.ts';
+import { resourceOf } from '../pool/events/event-subject.ts';
 import type { Listener } from '../service/core/feed.ts';
 import type { Delivered } from '../store/delivered.ts';
 import type { DomainEvent } from '../store/reducers.ts';

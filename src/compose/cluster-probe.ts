@@ -1,7 +1,7 @@
 import { nodeFetch } from '../client/node-fetch.ts';
 import type { Config } from '../config/config.ts';
 import { memberResponds } from '../etcd-member/bootstrap.ts';
-import type { ThisProcess } from '../host/process-identity.ts';
+import type { ThisProcess } from '../process/process-identity.ts';
 import type { Probe } from '../service/cluster/cluster.ts';
 
 /** The time within which a live process is expected to respond, in milliseconds. */

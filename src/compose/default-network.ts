@@ -7,8 +7,8 @@ import { type Cidr, contains, firstHost, formatCidr, overlaps } from '../net/cid
 import { DEFAULT_VRF } from '../net/vrf.ts';
 import { decideAddNetwork, decideUpdateNetwork } from '../pool/decide/network.ts';
 import { PoolError } from '../errors.ts';
-import type { Origin, PoolEvent } from '../pool/events.ts';
-import type { Network } from '../pool/network.ts';
+import type { Origin, PoolEvent } from '../pool/events/events.ts';
+import type { Network } from '../pool/network/network.ts';
 import type { AddressSpace } from '../pool/address-space.ts';
 import { DEFAULT_NETWORK_ID } from '../service/networks/networks.ts';
 import { retryConflicts } from '../service/core/attempts.ts';

@@ -11,7 +11,7 @@ import { PoolError } from '../errors.ts';
 import { folderOf } from '../etcd-member/arguments.ts';
 import { EtcdMembership } from '../etcd-member/membership.ts';
 import { Member } from '../etcd-member/process.ts';
-import { flock } from '../host/flock.ts';
+import { flock } from '../process/flock.ts';
 import { EtcdClient } from '../store/etcd/client.ts';
 import { EtcdEngine } from '../store/etcd/engine.ts';
 import { etcdTlsOf } from './cluster-node.ts';

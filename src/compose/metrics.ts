@@ -4,7 +4,7 @@ import type { Logger } from 'pino';
 import type { Config } from '../config/config.ts';
 import { clusterBackend } from '../config/cluster-backend.ts';
 import { PoolError } from '../errors.ts';
-import { packageVersion } from '../host/version.ts';
+import { packageVersion } from '../process/version.ts';
 import { anonymous } from '../http/access.ts';
 import type { AppOptions } from '../http/app-options.ts';
 import { createMetricsHandler } from '../http/metrics/app.ts';

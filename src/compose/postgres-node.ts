@@ -1,6 +1,6 @@
 import type { Config } from '../config/config.ts';
-import { thisProcess } from '../host/process-identity.ts';
-import { packageVersion } from '../host/version.ts';
+import { thisProcess } from '../process/process-identity.ts';
+import { packageVersion } from '../process/version.ts';
 import { ClusterState } from '../migration/cluster-state.ts';
 import { Cluster } from '../service/cluster/cluster.ts';
 import { Servers, type Session } from '../store/postgres/connection.ts';

@@ -1,7 +1,7 @@
 import type { Config } from '../config/config.ts';
 import type { PoolError } from '../errors.ts';
-import { thisProcess } from '../host/process-identity.ts';
-import type { PoolEvent } from '../pool/events.ts';
+import { thisProcess } from '../process/process-identity.ts';
+import type { PoolEvent } from '../pool/events/events.ts';
 import { isPoolEvent } from '../pool/reducer.ts';
 import type { SearchOrigin } from '../service/core/search-origin.ts';
 import type { OnBatch } from '../store/batches.ts';

@@ -3,7 +3,7 @@ import type { Config } from '../config/config.ts';
 import { formatAddress } from '../net/address.ts';
 import { formatCidr } from '../net/cidr.ts';
 import { formatRange, normalizeRanges } from '../net/range.ts';
-import type { Network } from '../pool/network.ts';
+import type { Network } from '../pool/network/network.ts';
 
 type Name = 'network' | 'gateway' | 'subnet-length' | 'exclude' | 'strategy' | 'sticky' | 'cooldown';
 type Texts = Readonly<Partial<Record<Name, string>>>;

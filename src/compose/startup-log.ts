@@ -4,12 +4,12 @@ import type { Logger } from 'pino';
 import type { Config } from '../config/config.ts';
 import { clusterBackend } from '../config/cluster-backend.ts';
 import { readOwnAddresses } from '../dnsmasq/interfaces.ts';
-import { notify } from '../host/systemd.ts';
-import { packageVersion } from '../host/version.ts';
+import { notify } from '../process/systemd.ts';
+import { packageVersion } from '../process/version.ts';
 import { countOf } from '../net/count.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
 import type { AddressSpace } from '../pool/address-space.ts';
-import type { Network } from '../pool/network.ts';
+import type { Network } from '../pool/network/network.ts';
 import { type Clock, FIRST_SET } from '../service/core/clock.ts';
 import { type DefaultNetwork, describeNetwork } from './default-network.ts';
 

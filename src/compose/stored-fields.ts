@@ -8,7 +8,7 @@ import type { ProviderEvent } from '../drift/observed/events.ts';
 import type { ProposalEvent } from '../drift/proposals/events.ts';
 import type { DriftEvent } from '../drift/records/events.ts';
 import type { PlanEvent } from '../plan/events.ts';
-import type { PoolEvent } from '../pool/events.ts';
+import type { PoolEvent } from '../pool/events/events.ts';
 import { type Format, FORMATS } from '../store/formats.ts';
 import type { DomainEvent } from '../store/reducers.ts';
 import type { SystemEvent } from '../system/events.ts';

@@ -10,7 +10,7 @@ import { openAuthority } from '../auto-tls/authority.ts';
 import type { Config } from '../config/config.ts';
 import { successionFolder } from '../config/succession.ts';
 import { PoolError } from '../errors.ts';
-import { notify } from '../host/systemd.ts';
+import { notify } from '../process/systemd.ts';
 import { toPoolError } from '../http/errors.ts';
 import { RequestIds } from '../http/request-id.ts';
 import { JSON_TYPE } from '../http/respond.ts';

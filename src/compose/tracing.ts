@@ -1,7 +1,7 @@
 import type { SpanExporter } from '@opentelemetry/sdk-trace-base';
 import type { Config } from '../config/config.ts';
 import { PoolError } from '../errors.ts';
-import { packageVersion } from '../host/version.ts';
+import { packageVersion } from '../process/version.ts';
 import type { Log } from '../http/error-handler.ts';
 import type { Spans } from './spans.ts';
 

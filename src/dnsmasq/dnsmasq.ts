@@ -9,7 +9,7 @@
 import { accessSync, closeSync, constants, existsSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { PoolError } from '../errors.ts';
-import { lockFolder } from '../host/folder.ts';
+import { lockFolder } from '../process/folder.ts';
 import { type Cidr, formatCidr, parseCidr } from '../net/cidr.ts';
 import {
   type Configuration,

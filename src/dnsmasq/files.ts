@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { unwritableText } from '../host/folder.ts';
+import { unwritableText } from '../process/folder.ts';
 import { parseAddress } from '../net/address.ts';
 import { type Cidr, contains, formatCidr, overlaps, parseCidr } from '../net/cidr.ts';
 import { Domains } from '../net/host-name.ts';

@@ -3,7 +3,7 @@ import { hash, type X509Certificate } from 'node:crypto';
 import type { Context } from 'koa';
 import { isJoinUrl, isLoopbackUrl, type JoinSecret } from '../api/join-secret.ts';
 import { invalid, PoolError } from '../errors.ts';
-import { certificatesIn } from '../host/certificates.ts';
+import { certificatesIn } from '../process/certificates.ts';
 import { parseAddress } from '../net/address.ts';
 import { type Cidr, contains } from '../net/cidr.ts';
 import type { ClusterState } from '../service/cluster/cluster.ts';

@@ -1,6 +1,6 @@
 import type { Context } from 'koa';
 import type { Outcome } from '../service/allocations/allocations.ts';
-import type { LocatedAllocation } from '../pool/located-allocation.ts';
+import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import { findSameMac } from '../pool/decide/mac.ts';
 import { scopeOf } from './access.ts';
 import type { Log } from './error-handler.ts';

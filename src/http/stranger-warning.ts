@@ -1,5 +1,5 @@
 import type { Context } from 'koa';
-import type { LocatedAllocation } from '../pool/located-allocation.ts';
+import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import type { Outcome } from '../service/allocations/allocations.ts';
 import type { ObservedStrangers } from '../service/cloud/sightings/strangers.ts';
 import { addWarnings } from './warning.ts';

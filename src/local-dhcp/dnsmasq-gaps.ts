@@ -1,6 +1,6 @@
 import type { Dnsmasq } from '../dnsmasq/dnsmasq.ts';
 import { unreachedText } from '../dnsmasq/keeper.ts';
-import type { Network } from '../pool/network.ts';
+import type { Network } from '../pool/network/network.ts';
 import type { DnsmasqEntries, DnsmasqEntriesOptions } from './dnsmasq-entries.ts';
 
 /** The maximum number of shared MACs per network, and of VMs per MAC, in a warning. It is sent in a header, whose size is limited. */

@@ -5,7 +5,7 @@ import { type Fault, faultsOf } from '../dnsmasq/faults.ts';
 import { readOwnAddresses } from '../dnsmasq/interfaces.ts';
 import { Keeper, type Log } from '../dnsmasq/keeper.ts';
 import type { NameFault } from '../dnsmasq/name-claims.ts';
-import type { Network } from '../pool/network.ts';
+import type { Network } from '../pool/network/network.ts';
 import { type DhcpServer, type LocalDhcp, SERVER } from '../service/holds/dhcp-servers.ts';
 import { hostAddressProblems } from '../service/holds/host-addresses.ts';
 import { isLimited, type Scope } from '../service/core/scope.ts';

@@ -1,7 +1,7 @@
 import { type Cidr, lastAddress, sizeOf } from '../net/cidr.ts';
 import type { Container } from '../pool/tree/container.ts';
 import { FreeBlocks } from '../pool/tree/free-blocks.ts';
-import type { Network } from '../pool/network.ts';
+import type { Network } from '../pool/network/network.ts';
 import type { AddressSpace } from '../pool/address-space.ts';
 
 /** A network, and the free block that would replace it. */

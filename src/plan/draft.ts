@@ -16,7 +16,7 @@ import { type Cidr, sizeOf } from '../net/cidr.ts';
 import { decideAddContainer } from '../pool/decide/container.ts';
 import { gatewayOrDefault } from '../pool/decide/default-gateway.ts';
 import { decideAddNetwork } from '../pool/decide/network.ts';
-import type { ContainerChanged, NetworkAdded, Origin } from '../pool/events.ts';
+import type { ContainerChanged, NetworkAdded, Origin } from '../pool/events/events.ts';
 import type { ExistingBlock } from './existing.ts';
 import { layOut, type LayoutOptions } from './layout.ts';
 import type { Shortage, Unplaced } from './place.ts';

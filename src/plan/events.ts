@@ -1,4 +1,4 @@
-import type { Origin } from '../pool/events.ts';
+import type { Origin } from '../pool/events/events.ts';
 import type { Draft } from './draft.ts';
 import type { PlanStrategy } from './place.ts';
 import type { RenumberingEvent } from './renumbering/events.ts';

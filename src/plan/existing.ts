@@ -1,7 +1,7 @@
 import { type Cidr, contains, formatCidr } from '../net/cidr.ts';
 import type { AddressSpace } from '../pool/address-space.ts';
-import { changeMetadata, type Metadata } from '../pool/metadata.ts';
-import type { NetworkSettings } from '../pool/network-settings.ts';
+import { changeMetadata, type Metadata } from '../pool/network/metadata.ts';
+import type { NetworkSettings } from '../pool/network/network-settings.ts';
 import type { Block } from '../pool/tree/tree.ts';
 import type { Part } from './outline.ts';
 import type { PlannedNetwork } from './planned-network.ts';

@@ -2,7 +2,7 @@ import type { Steps } from '../collections/steps.ts';
 import type { Family } from '../net/address.ts';
 import type { Cidr } from '../net/cidr.ts';
 import type { AddressSpace } from '../pool/address-space.ts';
-import { refuseInactive } from '../pool/network-status.ts';
+import { refuseInactive } from '../pool/network/network-status.ts';
 import type { Container } from '../pool/tree/container.ts';
 import { FreeBlocks } from '../pool/tree/free-blocks.ts';
 import { type Declared, type ExistingBlock, existingBlockOf, ExistingBlocks } from './existing.ts';

@@ -1,6 +1,6 @@
 import { BITS } from '../net/address.ts';
 import { formatCidr, sizeOf } from '../net/cidr.ts';
-import type { Network } from '../pool/network.ts';
+import type { Network } from '../pool/network/network.ts';
 import {
   capacityOf,
   DAY_MS,

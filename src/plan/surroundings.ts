@@ -1,6 +1,6 @@
 import { type Cidr, contains } from '../net/cidr.ts';
 import type { AddressSpace } from '../pool/address-space.ts';
-import type { Network } from '../pool/network.ts';
+import type { Network } from '../pool/network/network.ts';
 import type { Container } from '../pool/tree/container.ts';
 
 /** The pool, together with the blocks that providers report in use. Plans and recommendations must respect both. */

@@ -1,4 +1,4 @@
-import type { HourOfUse } from '../pool/use-by-hour.ts';
+import type { HourOfUse } from '../pool/network/use-by-hour.ts';
 
 /** The length of each step size, in hours. Days begin at 00:00 UTC, and weeks on Monday. */
 export const STEPS = { hour: 1, day: 24, week: 168 } as const;

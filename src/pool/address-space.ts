@@ -1,11 +1,11 @@
 /*
  * This folder is the allocator. `AddressSpace` (usually in a variable named `pool`) is its whole in-memory state: every `Network`
- * (network.ts) and every container. A network holds its `Allocation`s and `Reservation`s, and identifies an address by its offset from
+ * (network/) and every container. A network holds its `Allocation`s and `Reservation`s, and identifies an address by its offset from
  * the network's origin. A `NetworkPool` is something else: a named range inside one network.
  *
- * To follow a change, begin with its event in events.ts. A function in decide/ returns the event, rules/ checks it, and
- * `AddressSpace.apply` updates the state. snapshot.ts and export.ts turn the state back into events and records, and reducer.ts connects
- * all of this to the stores.
+ * To follow a change, begin with its event in events/events.ts. A function in decide/ returns the event, rules/ checks it, and
+ * `AddressSpace.apply` updates the state. snapshot/ turns the state back into events and records, and reducer.ts connects all of this to
+ * the stores.
  */
 
 import { joined } from '../collections/joined.ts';
@@ -13,24 +13,24 @@ import { finish, type Steps } from '../collections/steps.ts';
 import { parseAddress } from '../net/address.ts';
 import { type Cidr, parseCidr } from '../net/cidr.ts';
 import { PoolError } from '../errors.ts';
-import { creatorOf } from './creator.ts';
-import { DeletedBlocks } from './deleted.ts';
-import { DueNetworks, nextCoolingEnd, nextExpiry } from './due-networks.ts';
-import type { NetworkPart, NetworksReshaped, PoolEvent } from './events.ts';
-import type { LocatedAllocation } from './located-allocation.ts';
-import { allocationAt, allocationOf, coolingSpanOf, gatewayOf, reservationOf } from './event-records.ts';
-import { isOfGuest } from './link.ts';
-import { settingsOf } from './network-settings.ts';
+import { creatorOf } from './network/creator.ts';
+import { DeletedBlocks } from './network/deleted.ts';
+import { DueNetworks, nextCoolingEnd, nextExpiry } from './network/due-networks.ts';
+import type { NetworkPart, NetworksReshaped, PoolEvent } from './events/events.ts';
+import type { LocatedAllocation } from './allocation/located-allocation.ts';
+import { allocationAt, allocationOf, coolingSpanOf, gatewayOf, reservationOf } from './events/event-records.ts';
+import { isOfGuest } from './owner/link.ts';
+import { settingsOf } from './network/network-settings.ts';
 import type { MetadataFilter } from './tree/metadata-index.ts';
-import { Network } from './network.ts';
-import { NetworkViews } from './network-views.ts';
-import { spellingsOf } from './normalize.ts';
+import { Network } from './network/network.ts';
+import { NetworkViews } from './snapshot/network-views.ts';
+import { spellingsOf } from './owner/normalize.ts';
 import { cursorAt } from './space/network-pools.ts';
 import { NetworkIndex } from './tree/network-index.ts';
-import { Replacement } from './replacement.ts';
-import { copyCursors, findSharedOwner } from './reshape.ts';
-import { withoutMereCovers } from './scattered.ts';
-import type { Strangers } from './strangers.ts';
+import { Replacement } from './network/replacement.ts';
+import { copyCursors, findSharedOwner } from './network/reshape.ts';
+import { withoutMereCovers } from './network/scattered.ts';
+import type { Strangers } from './network/strangers.ts';
 import { AllocationRecords } from './table/allocation-records.ts';
 import type { Amount } from './table/amount.ts';
 import type { TallyFact } from './table/tally.ts';
@@ -165,7 +165,7 @@ export class AddressSpace {
     return this.#records.storedIds > 0;
   }
 
-  /** Returns the allocation with this stored ID. {@link ./allocation-id.ts findById} also finds derived IDs. */
+  /** Returns the allocation with this stored ID. {@link ./allocation/allocation-id.ts findById} also finds derived IDs. */
   withStoredId(id: string): LocatedAllocation | undefined {
     for (const found of this.#records.withId(id)) {
       const network = this.#networks.get(found.network);
@@ -188,7 +188,7 @@ export class AddressSpace {
     return found;
   }
 
-  /** Returns the allocations of the VM that hypervisors know as `guestId`; see {@link ./link.ts}. */
+  /** Returns the allocations of the VM that hypervisors know as `guestId`; see {@link ./owner/link.ts}. */
   ofGuest(guestId: string): LocatedAllocation[] {
     return this.ofVm(guestId).filter(({ allocation }) => isOfGuest(allocation, guestId));
   }

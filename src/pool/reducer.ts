@@ -2,18 +2,18 @@ import type { Requirements } from '../claim.ts';
 import { ClaimedPool } from './rules/claimed-pool.ts';
 import type { LimitsOf } from './rules/claim-keys.ts';
 import { requirementsOf } from './rules/claims.ts';
-import { notAfter } from './clock-set.ts';
-import { SNAPSHOT_ACTOR } from './creator.ts';
-import { isDeletion } from './deleted.ts';
-import type { PoolEvent } from './events.ts';
-import { type ExportFilter, exportOf } from './export.ts';
+import { notAfter } from './repair/clock-set.ts';
+import { SNAPSHOT_ACTOR } from './network/creator.ts';
+import { isDeletion } from './network/deleted.ts';
+import type { PoolEvent } from './events/events.ts';
+import { type ExportFilter, exportOf } from './snapshot/export.ts';
 import { violation } from './rules/invariants.ts';
 import { PoolOverlay } from './overlay/pool-overlay.ts';
 import { AddressSpace } from './address-space.ts';
-import { ofBrokenCommit, overrule } from './salvage.ts';
+import { ofBrokenCommit, overrule } from './repair/salvage.ts';
 import { coolingAt } from './space/network-pools.ts';
-import { snapshotOf } from './snapshot.ts';
-import { PoolTolerance } from './tolerance.ts';
+import { snapshotOf } from './snapshot/snapshot.ts';
+import { PoolTolerance } from './repair/tolerance.ts';
 
 /** For each event type, the noun under which a snapshot summary counts it, if any. The compiler checks that every type is listed. */
 const KINDS: Readonly<Record<PoolEvent['type'], string | undefined>> = {

@@ -1,6 +1,6 @@
 import type { TenantTable } from '../access/tenant-table.ts';
 import type { AddressSpace } from '../pool/address-space.ts';
-import type { Origin, PoolEvent } from '../pool/events.ts';
+import type { Origin, PoolEvent } from '../pool/events/events.ts';
 import type { HostTable } from '../system/hosts/table.ts';
 import type { RealizationGuard } from './cloud/realization/guard.ts';
 import type { DecisionChecks } from './core/checks.ts';

@@ -1,9 +1,9 @@
 import type { Delivered } from './delivered.ts';
 import { parseAddress } from '../net/address.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
-import type { StoredHours } from '../pool/use-by-hour.ts';
-import { isSameVm } from '../pool/normalize.ts';
-import { isMove, otherNetworksOf } from '../pool/reshape-event.ts';
+import type { StoredHours } from '../pool/network/use-by-hour.ts';
+import { isSameVm } from '../pool/owner/normalize.ts';
+import { isMove, otherNetworksOf } from '../pool/events/reshape-event.ts';
 import type { IsAbandoned } from '../time-slicer.ts';
 import type { DomainEvent } from './reducers.ts';
 

@@ -51,7 +51,7 @@ export interface LiveNode {
   readonly version: string;
   /** The time on the node's clock, in milliseconds since 1970. */
   readonly clock: number;
-  /** Identifies the process on its machine; see host/process-identity.ts. */
+  /** Identifies the process on its machine; see process/process-identity.ts. */
   readonly process: string;
 }
 

@@ -13,7 +13,7 @@ import { mkdir, open, rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { SUCCESSION_FILE } from '../config/succession.ts';
 import { PoolError } from '../errors.ts';
-import { syncFolder, unwritableText } from '../host/folder.ts';
+import { syncFolder, unwritableText } from '../process/folder.ts';
 import type { Recovery, Succession } from '../system/events.ts';
 
 const VERSION = 1;

@@ -1,8 +1,8 @@
 import type { SystemEvent } from '../../src/system/events.ts';
-import { AllocationIds } from '../../src/pool/allocation-id.ts';
+import { AllocationIds } from '../../src/pool/allocation/allocation-id.ts';
 import type { AccessEvent } from '../../src/access/events.ts';
 import type { PlanEvent } from '../../src/plan/events.ts';
-import type { PoolEvent } from '../../src/pool/events.ts';
+import type { PoolEvent } from '../../src/pool/events/events.ts';
 import type { ProviderEvent } from '../../src/drift/observed/events.ts';
 import type { ProposalEvent } from '../../src/drift/proposals/events.ts';
 import type { DriftEvent } from '../../src/drift/records/events.ts';

@@ -2,7 +2,7 @@ import { digestOf } from '../../src/drift/digest.ts';
 import type { ProviderEvent } from '../../src/drift/observed/events.ts';
 import { observationKey } from '../../src/drift/observed/key.ts';
 import type { DriftEvent } from '../../src/drift/records/events.ts';
-import type { PoolEvent } from '../../src/pool/events.ts';
+import type { PoolEvent } from '../../src/pool/events/events.ts';
 import { NOW } from '../support/app.ts';
 import type { Call } from './calls.ts';
 

@@ -1,5 +1,5 @@
 import type { TokenEvent } from '../../src/access/events.ts';
-import type { PoolEvent } from '../../src/pool/events.ts';
+import type { PoolEvent } from '../../src/pool/events/events.ts';
 import type { HostEvent } from '../../src/system/hosts/events.ts';
 import type { FencedGroupEvent } from '../../src/system/hosts/fenced-groups.ts';
 import type { ExemptionEvent } from '../../src/system/hosts/filter.ts';

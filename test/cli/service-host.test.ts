@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { serveSocket } from '../../src/agent/hooks/socket.ts';
-import { findLocalVms } from '../../src/agent/local-vms.ts';
+import { findLocalVms } from '../../src/agent/vm-facts.ts';
 import { withDefaults } from '../../src/agent/settings.ts';
 import { unreachableRemedy } from '../../src/cli/connect/unreachable.ts';
 import { printLocalFacts } from '../../src/cli/local-chain.ts';

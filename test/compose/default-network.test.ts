@@ -7,7 +7,7 @@ import { parseAddress } from '../../src/net/address.ts';
 import { parseCidr } from '../../src/net/cidr.ts';
 import { parseRange } from '../../src/net/range.ts';
 import { decideAddNetwork, decideUpdateNetwork, type NetworkSpec } from '../../src/pool/decide/network.ts';
-import type { PoolEvent } from '../../src/pool/events.ts';
+import type { PoolEvent } from '../../src/pool/events/events.ts';
 import { AddressSpace } from '../../src/pool/address-space.ts';
 import { DefaultNetwork } from '../../src/compose/default-network.ts';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { packageVersion } from '../../src/host/version.ts';
+import { packageVersion } from '../../src/process/version.ts';
 import { runCli } from '../support/cli.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
 import { OwnMembers } from '../support/programs/own-members.ts';

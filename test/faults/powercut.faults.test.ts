@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import type { PoolEvent } from '../../src/pool/events.ts';
+import type { PoolEvent } from '../../src/pool/events/events.ts';
 import { PoolError } from '../../src/errors.ts';
 import { AddressSpace } from '../../src/pool/address-space.ts';
 import { Journal } from '../../src/store/journal/journal.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Network } from '../../src/api/schemas/networks.ts';
 import type { Reservation } from '../../src/api/schemas/reservations.ts';
-import { snapshotOf } from '../../src/pool/snapshot.ts';
+import { snapshotOf } from '../../src/pool/snapshot/snapshot.ts';
 import { MemoryStore } from '../../src/store/memory.ts';
 import { type Deliver, Delivery } from '../../src/store/delivered.ts';
 import { assertError } from '../support/error-response.ts';

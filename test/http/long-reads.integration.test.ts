@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
 import request from 'supertest';
-import { Network } from '../../src/pool/network.ts';
+import { Network } from '../../src/pool/network/network.ts';
 import { createTestApp, NOW, type TestApp } from '../support/app.ts';
 
 const NETWORKS = 4000;

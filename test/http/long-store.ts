@@ -1,4 +1,4 @@
-import type { PoolEvent } from '../../src/pool/events.ts';
+import type { PoolEvent } from '../../src/pool/events/events.ts';
 import type { History, Recorded } from '../../src/store/history.ts';
 import { MemoryStore } from '../../src/store/memory.ts';
 import { NOW } from '../support/app.ts';

@@ -7,7 +7,7 @@ import { TenantTable } from '../../src/access/tenant-table.ts';
 import { openDnsmasqSync } from '../../src/local-dhcp/dnsmasq-sync.ts';
 import { RenumberingTable } from '../../src/plan/renumbering/table.ts';
 import { AddressSpace } from '../../src/pool/address-space.ts';
-import type { PoolEvent } from '../../src/pool/events.ts';
+import type { PoolEvent } from '../../src/pool/events/events.ts';
 
 const ORIGIN = { at: 1, actor: 'test', request_id: 'r-1' };
 const REQUEST = { actor: 'test', requestId: 'r-1' };

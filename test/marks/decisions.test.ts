@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import fc from 'fast-check';
-import { REASONS } from '../../src/pool/reservation-kind.ts';
+import { REASONS } from '../../src/pool/reservation/reservation-kind.ts';
 import { MAC, nic, OTHER_MAC } from '../http/vms/site.ts';
 import { EDITS, FULL, type MarkSite, startMarkSite, TEAM } from './site.ts';
 

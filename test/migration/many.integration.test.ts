@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { fromCluster, toCluster } from '../../src/migration/migrate.ts';
-import type { PoolEvent } from '../../src/pool/events.ts';
+import type { PoolEvent } from '../../src/pool/events/events.ts';
 import { createFolder } from '../../src/store/journal/create.ts';
 import { ClusterState } from '../../src/migration/cluster-state.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';

@@ -7,7 +7,7 @@ import { after, before, describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Client } from '../../src/client/client.ts';
 import type { Summary } from '../../src/migration/checksum.ts';
-import type { PoolEvent } from '../../src/pool/events.ts';
+import type { PoolEvent } from '../../src/pool/events/events.ts';
 import { createFolder } from '../../src/store/journal/create.ts';
 import { runCli } from '../support/cli.ts';
 import { type Etcd, startEtcd } from '../support/programs/etcd.ts';

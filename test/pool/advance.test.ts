@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Network } from '../../src/pool/network.ts';
+import { Network } from '../../src/pool/network/network.ts';
 import { AddressSpace } from '../../src/pool/address-space.ts';
 
 const ORIGIN = { at: 0, actor: 'test', request_id: 'r' };

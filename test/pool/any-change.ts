@@ -1,6 +1,6 @@
 import { parseCidr } from '../../src/net/cidr.ts';
 import { parseRange } from '../../src/net/range.ts';
-import { AllocationIds, findById } from '../../src/pool/allocation-id.ts';
+import { AllocationIds, findById } from '../../src/pool/allocation/allocation-id.ts';
 import { decideAdopt } from '../../src/pool/decide/adopt.ts';
 import { decideAddContainer, decideRemoveContainer, decideUpdateContainer } from '../../src/pool/decide/container.ts';
 import { decideAllocate } from '../../src/pool/decide/allocate.ts';
@@ -12,10 +12,10 @@ import { decideReserve, decideUnreserve } from '../../src/pool/decide/reservatio
 import { decideSplit } from '../../src/pool/decide/split.ts';
 import { decideUpdate } from '../../src/pool/decide/update.ts';
 import { restoreAllocation, restoreReleased } from '../../src/pool/decide/restore.ts';
-import type { Origin, Owner, PoolEvent } from '../../src/pool/events.ts';
-import type { Network } from '../../src/pool/network.ts';
+import type { Origin, Owner, PoolEvent } from '../../src/pool/events/events.ts';
+import type { Network } from '../../src/pool/network/network.ts';
 import { AddressSpace } from '../../src/pool/address-space.ts';
-import { storedOwner } from '../../src/pool/normalize.ts';
+import { storedOwner } from '../../src/pool/owner/normalize.ts';
 import { lowest, randomStrategy } from '../../src/pool/space/strategy.ts';
 import type { Random } from '../faults/random.ts';
 

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { COOLDOWN_POLICIES, type CooldownPolicy } from '../../src/pool/network-settings.ts';
+import { COOLDOWN_POLICIES, type CooldownPolicy } from '../../src/pool/network/network-settings.ts';
 import { STRATEGY_NAMES, type StrategyName } from '../../src/pool/space/strategy.ts';
 
 /** The outcome of a decision: durable at once, never durable, or pending until `settle` ends the oldest pending one. */

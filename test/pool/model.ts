@@ -1,6 +1,6 @@
 import { type Cidr, lastAddress, sizeOf } from '../../src/net/cidr.ts';
 import type { Range } from '../../src/net/range.ts';
-import type { CooldownPolicy } from '../../src/pool/network-settings.ts';
+import type { CooldownPolicy } from '../../src/pool/network/network-settings.ts';
 import type { StrategyName } from '../../src/pool/space/strategy.ts';
 import { addressesOf } from './places.ts';
 

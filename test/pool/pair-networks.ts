@@ -3,7 +3,7 @@ import { contains, lastAddress, overlaps } from '../../src/net/cidr.ts';
 import type { Range } from '../../src/net/range.ts';
 import { decideAddNetwork, decideRemoveNetwork, decideUpdateNetwork } from '../../src/pool/decide/network.ts';
 import { decideReserve, decideUnreserve } from '../../src/pool/decide/reservation.ts';
-import { ownerKey } from '../../src/pool/allocation.ts';
+import { ownerKey } from '../../src/pool/allocation/allocation.ts';
 import type { Command, SettingsWish } from './commands.ts';
 import { includes, meet, ModelNetwork, type Settings } from './model.ts';
 import { ownerNamed, type Pair, releasedAt } from './pair.ts';

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { type Cidr, contains, lastAddress, sizeOf } from '../../src/net/cidr.ts';
 import { formatAddress, parseAddress } from '../../src/net/address.ts';
-import { ownerKey } from '../../src/pool/allocation.ts';
-import type { Origin, Owner, PoolEvent } from '../../src/pool/events.ts';
+import { ownerKey } from '../../src/pool/allocation/allocation.ts';
+import type { Origin, Owner, PoolEvent } from '../../src/pool/events/events.ts';
 import { decideRelease } from '../../src/pool/decide/release.ts';
 import { PoolError } from '../../src/errors.ts';
 import { violation } from '../../src/pool/rules/invariants.ts';
-import type { Network } from '../../src/pool/network.ts';
+import type { Network } from '../../src/pool/network/network.ts';
 import { AddressSpace } from '../../src/pool/address-space.ts';
-import { snapshotOf } from '../../src/pool/snapshot.ts';
+import { snapshotOf } from '../../src/pool/snapshot/snapshot.ts';
 import { OWNERS } from './commands.ts';
 import { type Given, includes, type ModelNetwork } from './model.ts';
 

@@ -7,9 +7,9 @@ import { decideAddNetwork, type NetworkSpec } from '../../src/pool/decide/networ
 import { decideRelease } from '../../src/pool/decide/release.ts';
 import { decideReserve } from '../../src/pool/decide/reservation.ts';
 import { PoolError } from '../../src/errors.ts';
-import type { Origin, Owner, PoolEvent } from '../../src/pool/events.ts';
+import type { Origin, Owner, PoolEvent } from '../../src/pool/events/events.ts';
 import { admit } from '../../src/pool/rules/invariants.ts';
-import type { Network } from '../../src/pool/network.ts';
+import type { Network } from '../../src/pool/network/network.ts';
 import { AddressSpace } from '../../src/pool/address-space.ts';
 import { lowest } from '../../src/pool/space/strategy.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { PoolReducer } from '../../src/pool/reducer.ts';
 import { Reducers } from '../../src/store/reducers.ts';
-import type { PoolEvent } from '../../src/pool/events.ts';
+import type { PoolEvent } from '../../src/pool/events/events.ts';
 import { admit } from '../../src/pool/rules/invariants.ts';
 import { AddressSpace } from '../../src/pool/address-space.ts';
 

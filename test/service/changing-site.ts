@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { BITS } from '../../src/net/address.ts';
 import { type Cidr, contains, formatCidr, lastAddress } from '../../src/net/cidr.ts';
-import type { Allocation } from '../../src/pool/allocation.ts';
-import type { Attributes } from '../../src/pool/events.ts';
-import type { Network } from '../../src/pool/network.ts';
+import type { Allocation } from '../../src/pool/allocation/allocation.ts';
+import type { Attributes } from '../../src/pool/events/events.ts';
+import type { Network } from '../../src/pool/network/network.ts';
 import type { AddressSpace } from '../../src/pool/address-space.ts';
 import { NOW } from '../support/app.ts';
 

@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { TenantTable } from '../../src/access/tenant-table.ts';
 import { RenumberingTable } from '../../src/plan/renumbering/table.ts';
 import { AddressSpace } from '../../src/pool/address-space.ts';
-import type { PoolEvent } from '../../src/pool/events.ts';
+import type { PoolEvent } from '../../src/pool/events/events.ts';
 import { type DnsRecord, txtData, type Update } from '../../src/site-dns/message.ts';
 import { SiteDns } from '../../src/site-dns/site-dns.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import type { PoolEvent } from '../../src/pool/events.ts';
+import type { PoolEvent } from '../../src/pool/events/events.ts';
 import { parsePosition } from '../../src/store/position.ts';
 import type { Store } from '../../src/store/store.ts';
 import { opened, allocated, number } from './deliveries.ts';

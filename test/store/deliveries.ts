@@ -1,4 +1,4 @@
-import type { IpAllocated, PoolEvent } from '../../src/pool/events.ts';
+import type { IpAllocated, PoolEvent } from '../../src/pool/events/events.ts';
 import type { Delivered } from '../../src/store/delivered.ts';
 import { poolEvents } from '../support/reducers.ts';
 import type { Store } from '../../src/store/store.ts';

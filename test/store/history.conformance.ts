@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import type { PoolEvent } from '../../src/pool/events.ts';
+import type { PoolEvent } from '../../src/pool/events/events.ts';
 import type { Delivered } from '../../src/store/delivered.ts';
 import { type History, type HistoryQuery, isBehind } from '../../src/store/history.ts';
 import type { Store } from '../../src/store/store.ts';

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { AddressSpace } from '../../src/pool/address-space.ts';
-import { isFromGrowth } from '../../src/pool/growth.ts';
+import { isFromGrowth } from '../../src/pool/reservation/growth.ts';
 import { heldIn } from '../../src/service/holds/held-addresses.ts';
 import { readBackup } from '../../src/store/backup/read.ts';
 import type { Reducers } from '../../src/store/reducers.ts';

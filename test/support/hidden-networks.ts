@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { parseCidr } from '../../src/net/cidr.ts';
 import { parseRange } from '../../src/net/range.ts';
 import type { UseCases } from '../../src/service/use-cases.ts';
-import { AllocationIds } from '../../src/pool/allocation-id.ts';
+import { AllocationIds } from '../../src/pool/allocation/allocation-id.ts';
 import type { Targets } from '../http/access/scope-requests.ts';
 
 /** Of the networks that {@link fill} makes, those that a limited scope sees. `net_past` is removed in the end. */

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { openAuthority } from '../../src/auto-tls/authority.ts';
 import { WaitingKeys } from '../../src/auto-tls/waiting-keys.ts';
-import { sealKey } from '../../src/host/sealed-key.ts';
+import { sealKey } from '../../src/process/sealed-key.ts';
 
 /** The data folder of a node, with a CA. */
 export async function nodeFolder(t: TestContext) {

@@ -1,5 +1,5 @@
 import { PoolError } from '../../src/errors.ts';
-import type { PoolEvent } from '../../src/pool/events.ts';
+import type { PoolEvent } from '../../src/pool/events/events.ts';
 import { Backlog } from '../../src/store/backlog.ts';
 import { MemoryStore } from '../../src/store/memory.ts';
 import { Delivery, type Deliver, type Source } from '../../src/store/delivered.ts';

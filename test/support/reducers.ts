@@ -12,7 +12,7 @@ import { DriftReducer } from '../../src/drift/records/reducer.ts';
 import { DriftRecords } from '../../src/drift/records/records.ts';
 import { PlanReducer } from '../../src/plan/reducer.ts';
 import { PlanTable } from '../../src/plan/plan-table.ts';
-import type { PoolEvent } from '../../src/pool/events.ts';
+import type { PoolEvent } from '../../src/pool/events/events.ts';
 import { isPoolEvent, PoolReducer } from '../../src/pool/reducer.ts';
 import { AddressSpace } from '../../src/pool/address-space.ts';
 import { type DomainEvent, Reducers } from '../../src/store/reducers.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { parseCidr } from '../../src/net/cidr.ts';
 import { type ErrorCode, PoolError } from '../../src/errors.ts';
-import type { PoolEvent } from '../../src/pool/events.ts';
+import type { PoolEvent } from '../../src/pool/events/events.ts';
 import type { AllocationRequest } from '../../src/service/allocations/allocations.ts';
-import type { LocatedAllocation } from '../../src/pool/located-allocation.ts';
+import type { LocatedAllocation } from '../../src/pool/allocation/located-allocation.ts';
 import { type AppOptions, createTestApp, NOW } from './app.ts';
 import { ManualStore, settled } from './manual-store.ts';
 

@@ -1,8 +1,8 @@
 import type { Client } from '../../src/client/client.ts';
 import { formatAddress } from '../../src/net/address.ts';
 import { parseCidr } from '../../src/net/cidr.ts';
-import type { IpAllocated, IpReleased, PoolEvent } from '../../src/pool/events.ts';
-import type { Metadata } from '../../src/pool/metadata.ts';
+import type { IpAllocated, IpReleased, PoolEvent } from '../../src/pool/events/events.ts';
+import type { Metadata } from '../../src/pool/network/metadata.ts';
 import { createFolder } from '../../src/store/journal/create.ts';
 
 const HOUR_MS = 60 * 60 * 1000;

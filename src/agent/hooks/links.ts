@@ -1,4 +1,4 @@
-import { isUuid } from '../../pool/uuid.ts';
+import { isUuid } from '../../pool/owner/uuid.ts';
 import type { Agent, LocalVm } from '../agent.ts';
 
 /** The MACs of the VMs that users have entered for this host, and that no domain is linked to. */

@@ -7,13 +7,13 @@
  */
 
 import { renderConfig } from '../../guest/render.ts';
-import { readBootId } from '../../host/process-identity.ts';
+import { readBootId } from '../../process/process-identity.ts';
 import { type DomainDefinition, parseDomain, parsePort } from '../../provider/libvirt/definition.ts';
 import { storedTicket, storedVersion, ticketIn, withTicket } from '../../provider/libvirt/ticket.ts';
 import { UUID } from '../../provider/libvirt/virsh.ts';
 import type { Agent, Served } from '../agent.ts';
 import { type Handler, type Routes, serveSocket } from '../hooks/socket.ts';
-import { findLocalVms } from '../local-vms.ts';
+import { findLocalVms } from '../vm-facts.ts';
 import { wouldStartLibvirt } from './activation.ts';
 import { Deletions } from './deletions.ts';
 import { type Domains, virshDomains } from './domains.ts';

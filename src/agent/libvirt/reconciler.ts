@@ -1,4 +1,4 @@
-import { isUuid } from '../../pool/uuid.ts';
+import { isUuid } from '../../pool/owner/uuid.ts';
 import type { Agent, Inspection, KnownVm, LocalNic } from '../agent.ts';
 import { linkable, unlinkedMacs } from '../hooks/links.ts';
 import { hasNic } from '../hooks/nics.ts';

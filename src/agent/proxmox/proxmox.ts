@@ -11,7 +11,7 @@ import { renderConfig } from '../../guest/render.ts';
 import { sleep } from '../../retry.ts';
 import type { Agent } from '../agent.ts';
 import { type Handler, serveSocket } from '../hooks/socket.ts';
-import { findLocalVms } from '../local-vms.ts';
+import { findLocalVms } from '../vm-facts.ts';
 import { type Cluster, ProxmoxFiles } from './cluster.ts';
 import { IGNORE_TAG, isIgnored, labelOf } from './config.ts';
 import type { Guest } from './guests.ts';

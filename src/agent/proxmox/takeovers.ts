@@ -8,7 +8,7 @@
  * pmxcfs applies all writes in one order, so at least one of two nodes sees the other's step. docs/concepts/failover.md has the argument.
  */
 import type { PeerStates } from '../../api/schemas/hosts.ts';
-import { isUuid } from '../../pool/uuid.ts';
+import { isUuid } from '../../pool/owner/uuid.ts';
 import { shellWord } from '../../shell-quote.ts';
 import type { Agent } from '../agent.ts';
 import type { Loan, Peers } from '../peers.ts';

@@ -22,7 +22,7 @@ export async function linesOf(context: Context, receive: Receive): Promise<void>
     await Promise.all([
       import('../../compose/offline.ts'),
       import('../../migration/backup.ts'),
-      import('../../host/version.ts'),
+      import('../../process/version.ts'),
     ]);
   const how = { created: new Date().toISOString(), application: packageVersion(), withHistory: history };
   if (place?.kind === 'folder') return backupFolder(place.value, emptyReducers(), how, receive);

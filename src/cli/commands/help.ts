@@ -1,4 +1,4 @@
-import { packageVersion } from '../../host/version.ts';
+import { packageVersion } from '../../process/version.ts';
 import type { Command } from '../command.ts';
 import { commandNamed, unknownCommandError } from '../parse/command-names.ts';
 import { allCommandsPage, firstPage, nounSection } from '../help/overview.ts';

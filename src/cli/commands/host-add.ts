@@ -1,6 +1,6 @@
 import { joinCommand, USUAL_BRIDGES } from '../../api/join-command.ts';
 import { MAX_JOIN_CA_LENGTH } from '../../api/join-secret.ts';
-import { pemCertificates } from '../../host/certificates.ts';
+import { pemCertificates } from '../../process/certificates.ts';
 import { shellWord } from '../../shell-quote.ts';
 import type { Command, Context } from '../command.ts';
 import { clientTls } from '../connect/client-tls.ts';

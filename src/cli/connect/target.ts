@@ -3,7 +3,7 @@ import { autoCaIn } from '../../config/auto-tls.ts';
 import { setIn } from '../../config/environment.ts';
 import type { Raw } from '../../config/load.ts';
 import { PoolError } from '../../errors.ts';
-import { serverOfContainer } from '../../host/container.ts';
+import { serverOfContainer } from '../../process/container.ts';
 import { isLoginFor, readLogin, type SavedLogin, usableLogin } from './login.ts';
 
 /** Where a command finds the service. */

@@ -18,7 +18,7 @@ import { nodeFetch } from '../../client/node-fetch.ts';
 import type { Config } from '../../config/config.ts';
 import { setIn } from '../../config/environment.ts';
 import { loadConfig, type Raw } from '../../config/load.ts';
-import { oldestNode } from '../../host/version.ts';
+import { oldestNode } from '../../process/version.ts';
 import { clientTls } from '../connect/client-tls.ts';
 import { defined } from '../parse/input.ts';
 import { serveFlags } from '../serve-flags.ts';

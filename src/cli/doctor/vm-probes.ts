@@ -7,7 +7,7 @@ import type { Vm } from '../../client/client.ts';
 import { isIn } from '../../dnsmasq/datagrams.ts';
 import { readOwnAddresses } from '../../dnsmasq/interfaces.ts';
 import { parseCidr } from '../../net/cidr.ts';
-import { foldVm } from '../../pool/uuid.ts';
+import { foldVm } from '../../pool/owner/uuid.ts';
 import { shellWord } from '../../shell-quote.ts';
 import { Libvirtd } from '../setup/libvirt/libvirtd.ts';
 import type { Programs } from '../setup/programs.ts';

@@ -1,8 +1,8 @@
 import type { Client, Network, NetworkAllocation } from '../../client/client.ts';
 import { isInRanges } from '../../net/range.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
-import { newNicName } from '../../pool/nic-name.ts';
-import { isUuid } from '../../pool/uuid.ts';
+import { newNicName } from '../../pool/owner/nic-name.ts';
+import { isUuid } from '../../pool/owner/uuid.ts';
 import { shellWord } from '../../shell-quote.ts';
 import { findNetwork } from './networks.ts';
 import { recordAddress } from './outside-ranges.ts';

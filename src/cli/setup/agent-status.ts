@@ -1,7 +1,7 @@
 import type { Agent } from '../../agent/agent.ts';
 import type { HypervisorName } from '../../agent/settings.ts';
 import { nodeFetch } from '../../client/node-fetch.ts';
-import { packageVersion } from '../../host/version.ts';
+import { packageVersion } from '../../process/version.ts';
 
 const TIMEOUT_MS = 20_000;
 

@@ -4,7 +4,7 @@ import { type Cidr, contains, formatCidr, parseCidr } from '../../net/cidr.ts';
 import { isHostName } from '../../net/host-name.ts';
 import { formatRange, isInRanges, normalizeRanges, parseRange, type Range } from '../../net/range.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
-import { rangesOf } from '../../pool/ranges.ts';
+import { rangesOf } from '../../pool/network/ranges.ts';
 import { defined, flagError, type Input } from '../parse/input.ts';
 import type { Link, Route } from './links.ts';
 import { findNetwork, type NewSegment } from './networks.ts';

@@ -5,7 +5,7 @@ import { discoverServers, type Offer } from '../../dnsmasq/discover.ts';
 import { readOwnAddresses } from '../../dnsmasq/interfaces.ts';
 import { isInRanges } from '../../net/range.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
-import { rangesOf } from '../../pool/ranges.ts';
+import { rangesOf } from '../../pool/network/ranges.ts';
 import { currentCidrOf, findNetwork, mayAllocate } from './networks.ts';
 import { bindingOf, type Segment } from './record.ts';
 

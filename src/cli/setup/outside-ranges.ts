@@ -1,8 +1,8 @@
 // Existing guests often have addresses outside `--range`. A service before 0.4.0 cannot record such addresses. There, the network gets no
-// ranges, and pools cover the addresses that new VMs must not get; see pool/ranges.ts.
+// ranges, and pools cover the addresses that new VMs must not get; see pool/network/ranges.ts.
 import type { AllocationRequest, Client } from '../../client/client.ts';
 import { isInRanges } from '../../net/range.ts';
-import { isExistingPool, rangesWithout } from '../../pool/ranges.ts';
+import { isExistingPool, rangesWithout } from '../../pool/network/ranges.ts';
 
 interface InNetwork {
   /** The CIDR of the network. */

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { parseArgs, parseEnv } from 'node:util';
 import type { Config } from '../../config/config.ts';
 import { loadConfig } from '../../config/load.ts';
-import { packageVersion } from '../../host/version.ts';
+import { packageVersion } from '../../process/version.ts';
 import { serveFlags } from '../serve-flags.ts';
 import { textOf } from './files.ts';
 import type { Programs } from './programs.ts';

@@ -1,5 +1,5 @@
 import type { Steps } from '../../collections/steps.ts';
-import { foldVm, isUuid } from '../../pool/uuid.ts';
+import { foldVm, isUuid } from '../../pool/owner/uuid.ts';
 
 // The earliest exports have no format version, so they are imported as ordinary rows. They may contain data that a new request would
 // refuse.

@@ -1,7 +1,7 @@
 import { invalid, rangeField, timeField } from '../../api/fields.ts';
 import type { ReservationRequest as ReservationBody } from '../../api/schemas/reservations.ts';
 import { PoolError } from '../../errors.ts';
-import { isFromSetup } from '../../pool/reservation-kind.ts';
+import { isFromSetup } from '../../pool/reservation/reservation-kind.ts';
 import type { ReservationRequest } from '../../service/allocations/reservations.ts';
 import { ttlOf } from './allocation-body.ts';
 

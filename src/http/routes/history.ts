@@ -5,7 +5,7 @@ import { type ReconcileResponse } from '../../api/schemas/history.ts';
 import { formatAddress, parseAddress } from '../../net/address.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { PoolError } from '../../errors.ts';
-import { AllocationIds } from '../../pool/allocation-id.ts';
+import { AllocationIds } from '../../pool/allocation/allocation-id.ts';
 import { invalidAddressError } from '../../service/allocations/allocations.ts';
 import { isMove, type Recorded, resourceOf, type HistoryService } from '../../service/history/history.ts';
 import {

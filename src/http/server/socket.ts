@@ -3,7 +3,7 @@ import { type FileHandle, open, unlink } from 'node:fs/promises';
 import { connect, type Server } from 'node:net';
 import { dirname } from 'node:path';
 import { PoolError } from '../../errors.ts';
-import { flock } from '../../host/flock.ts';
+import { flock } from '../../process/flock.ts';
 
 /** This umask gives the socket the mode 0660: read and write for its user and group. */
 const UMASK = 0o117;

@@ -1,7 +1,7 @@
 import type { Since } from '../../access/events.ts';
 import type { Event, EventType } from '../../api/schemas/events.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
-import { AllocationIds } from '../../pool/allocation-id.ts';
+import { AllocationIds } from '../../pool/allocation/allocation-id.ts';
 import { statusOf } from '../../service/networks/networks.ts';
 import type { NetworkPart } from '../../service/planning/reshaping.ts';
 import { type IpUpdated, isMove, isReshape, type Recorded, resourceOf } from '../../service/history/history.ts';

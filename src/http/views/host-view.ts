@@ -1,5 +1,5 @@
 import type { Host, HostFeedMessage, HostVm, ServedNetwork } from '../../api/schemas/hosts.ts';
-import { rangesOf } from '../../pool/ranges.ts';
+import { rangesOf } from '../../pool/network/ranges.ts';
 import type { ResolvedBinding } from '../../service/hosts/bindings.ts';
 import type { FeedMessage } from '../../service/hosts/feed/message.ts';
 import type { LocalVm } from '../../service/hosts/local-vm.ts';

@@ -1,5 +1,5 @@
 import type { DeclaredVm, Vm as VmResponse } from '../../api/schemas/vms.ts';
-import { AllocationIds } from '../../pool/allocation-id.ts';
+import { AllocationIds } from '../../pool/allocation/allocation-id.ts';
 import type { Released } from '../../service/vms/replacer.ts';
 import { guestMetadataOf, guestPrefixLength } from '../../service/networks/networks.ts';
 import { primaryIndexOf } from '../../service/vms/primary.ts';

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { invalid, isVmId, vmIdField } from '../../api/fields.ts';
 import { parseMac } from '../../net/mac.ts';
-import type { Attachment, AttachmentReference } from '../../pool/attachment.ts';
+import type { Attachment, AttachmentReference } from '../../pool/allocation/attachment.ts';
 import type { DeclaredNic } from '../../service/vms/declaration.ts';
 import { type Config, networksOf } from './config.ts';
 

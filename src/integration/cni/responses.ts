@@ -1,5 +1,5 @@
 import { type ErrorCode, PoolError } from '../../errors.ts';
-import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { VmAddress } from '../../service/vms/vm.ts';
 import type { Config } from './config.ts';
 

@@ -1,5 +1,5 @@
 import { markOf } from '../../marks.ts';
-import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { Network } from '../../service/networks/networks.ts';
 import { addressId } from './ids.ts';
 import { gatewaysOf } from './prefixes.ts';

@@ -1,8 +1,8 @@
 import { invalid, macField } from '../../api/fields.ts';
 import { PoolError } from '../../errors.ts';
 import { formatAddress } from '../../net/address.ts';
-import { AllocationIds } from '../../pool/allocation-id.ts';
-import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import { AllocationIds } from '../../pool/allocation/allocation-id.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { AllocationRequest } from '../../service/allocations/allocations.ts';
 import type { Scope } from '../../service/core/scope.ts';
 import { TimeSlicer } from '../../time-slicer.ts';

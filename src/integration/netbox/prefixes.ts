@@ -6,7 +6,7 @@ import { type Address, formatAddress, parseAddress } from '../../net/address.ts'
 import { contains, formatCidr } from '../../net/cidr.ts';
 import { formatRange, parseRange } from '../../net/range.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
-import { REASONS } from '../../pool/reservation-kind.ts';
+import { REASONS } from '../../pool/reservation/reservation-kind.ts';
 import type { Scope } from '../../service/core/scope.ts';
 import type { Block } from '../../service/networks/containers.ts';
 import { innerGateway, type Network, type Networks, statusOf } from '../../service/networks/networks.ts';

@@ -1,5 +1,5 @@
 import { invalid } from '../../api/fields.ts';
-import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { Network } from '../../service/networks/networks.ts';
 import { ownerIn, referencesOf } from '../../service/ovn/reference.ts';
 import type { Membership } from '../../service/ovn/registrations.ts';

@@ -1,9 +1,9 @@
 import { BITS } from '../../net/address.ts';
 import { formatCidr } from '../../net/cidr.ts';
-import type { Allocation } from '../../pool/allocation.ts';
-import { AllocationIds } from '../../pool/allocation-id.ts';
-import { innerGateway } from '../../pool/network-shape.ts';
-import type { Network } from '../../pool/network.ts';
+import type { Allocation } from '../../pool/allocation/allocation.ts';
+import { AllocationIds } from '../../pool/allocation/allocation-id.ts';
+import { innerGateway } from '../../pool/network/network-shape.ts';
+import type { Network } from '../../pool/network/network.ts';
 import {
   amount,
   capacityOf,

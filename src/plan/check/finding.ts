@@ -5,7 +5,7 @@
  * and rereads only the parts of a network that have changed. switches.ts turns rules on and off.
  */
 
-import type { Network } from '../../pool/network.ts';
+import type { Network } from '../../pool/network/network.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 
 /** The most severe first. */

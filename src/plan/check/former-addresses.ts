@@ -1,4 +1,4 @@
-import type { Network } from '../../pool/network.ts';
+import type { Network } from '../../pool/network/network.ts';
 import { type Finding, findingOf } from './finding.ts';
 
 /** Finds the replaced addresses that are still reserved for VMs which are gone. */

@@ -1,8 +1,8 @@
 import { type HashList, isMostlyKnown, keyAt, RepeatedHashes } from '../../collections/repeated-hashes.ts';
 import type { Span } from '../../collections/span.ts';
-import type { Allocation } from '../../pool/allocation.ts';
+import type { Allocation } from '../../pool/allocation/allocation.ts';
 import { factsOf, type RecordCursor } from '../../pool/table/record-cursor.ts';
-import type { Network } from '../../pool/network.ts';
+import type { Network } from '../../pool/network/network.ts';
 import { NUMBER_OF, WIDE } from '../../pool/table/record-format.ts';
 
 const HOSTNAME = factsOf('hostname');

@@ -1,5 +1,5 @@
-import type { Allocation } from '../../pool/allocation.ts';
-import type { Network } from '../../pool/network.ts';
+import type { Allocation } from '../../pool/allocation/allocation.ts';
+import type { Network } from '../../pool/network/network.ts';
 import { type Finding, findingOf, MAX_SUBJECTS, type FindingSubject } from './finding.ts';
 import { nameOf } from './name-hashes.ts';
 import { someOf } from './allocations.ts';

@@ -1,11 +1,11 @@
 import { type Cidr, contains, parseCidr } from '../../net/cidr.ts';
 import { findRegisteredUse } from '../../net/special-use.ts';
-import { disputesIn } from '../../pool/disputes.ts';
-import type { Network } from '../../pool/network.ts';
+import { disputesIn } from '../../pool/reservation/disputes.ts';
+import type { Network } from '../../pool/network/network.ts';
 import type { Block } from '../../pool/tree/tree.ts';
-import { statusOf } from '../../pool/network-status.ts';
-import type { Reservation } from '../../pool/reservation.ts';
-import { blocksOf } from '../../pool/scattered.ts';
+import { statusOf } from '../../pool/network/network-status.ts';
+import type { Reservation } from '../../pool/reservation/reservation.ts';
+import { blocksOf } from '../../pool/network/scattered.ts';
 import { amount, DAY_MS, type Finding, findingOf, type FindingSubject, subjectOf } from './finding.ts';
 
 /** After this many days, a deprecated network should be empty, and a VM should be using the addresses reserved for it. */

@@ -1,6 +1,6 @@
 import { contains } from '../../net/cidr.ts';
-import type { Network } from '../../pool/network.ts';
-import { isScattered } from '../../pool/scattered.ts';
+import type { Network } from '../../pool/network/network.ts';
+import { isScattered } from '../../pool/network/scattered.ts';
 import { type Finding, findingOf, subjectOf } from './finding.ts';
 
 /**

@@ -1,6 +1,6 @@
 import type { Span } from '../../collections/span.ts';
 import { factsOf, type RecordCursor } from '../../pool/table/record-cursor.ts';
-import type { Network } from '../../pool/network.ts';
+import type { Network } from '../../pool/network/network.ts';
 import { MAX_NOTED, type NamedSpan, type NameHashes, ownSpanOf } from './name-hashes.ts';
 
 /** The number of allocations in a full part. Smaller parts are cheaper to reread after a change, but take more memory in total. */

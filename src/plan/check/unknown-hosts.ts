@@ -1,5 +1,5 @@
 import { hostMeantBy } from '../../net/host-name.ts';
-import type { Network } from '../../pool/network.ts';
+import type { Network } from '../../pool/network/network.ts';
 import { factsOf } from '../../pool/table/record-cursor.ts';
 import { shellWord } from '../../shell-quote.ts';
 import { AllocationCheck } from './allocations.ts';

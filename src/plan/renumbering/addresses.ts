@@ -1,15 +1,15 @@
-import { type Allocation, ownerOf } from '../../pool/allocation.ts';
+import { type Allocation, ownerOf } from '../../pool/allocation/allocation.ts';
 import { decideAllocate } from '../../pool/decide/allocate.ts';
 import { decideRelease } from '../../pool/decide/release.ts';
 import { decideUpdate, updateOf } from '../../pool/decide/update.ts';
-import type { IpUpdated, Origin, PoolEvent } from '../../pool/events.ts';
-import type { LocatedAllocation } from '../../pool/located-allocation.ts';
-import type { Network } from '../../pool/network.ts';
+import type { IpUpdated, Origin, PoolEvent } from '../../pool/events/events.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
+import type { Network } from '../../pool/network/network.ts';
 import { strategyIn } from '../../pool/space/network-pools.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
-import { spellingsOf, storedOwner } from '../../pool/normalize.ts';
+import { spellingsOf, storedOwner } from '../../pool/owner/normalize.ts';
 import { strategyNamed } from '../../pool/space/strategy.ts';
-import { isInBothCases } from '../../pool/uuid.ts';
+import { isInBothCases } from '../../pool/owner/uuid.ts';
 
 /** The progress of an old address: its VM is `waiting` for a new address or has `both`, or the operator must move it (`manual`). */
 export type Stage = 'waiting' | 'both' | 'manual';

@@ -1,9 +1,9 @@
 import { PoolError } from '../../errors.ts';
-import type { Allocation } from '../../pool/allocation.ts';
+import type { Allocation } from '../../pool/allocation/allocation.ts';
 import { decideUpdateNetwork } from '../../pool/decide/network.ts';
-import type { Origin, PoolEvent } from '../../pool/events.ts';
-import type { Network } from '../../pool/network.ts';
-import { refuseInactive, statusOf } from '../../pool/network-status.ts';
+import type { Origin, PoolEvent } from '../../pool/events/events.ts';
+import type { Network } from '../../pool/network/network.ts';
+import { refuseInactive, statusOf } from '../../pool/network/network-status.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import { decideReleaseTwin, findTwin } from './addresses.ts';
 import type { Renumbering, RenumberingEvent, RenumberingSet } from './events.ts';

@@ -1,4 +1,4 @@
-import type { Origin } from '../../pool/events.ts';
+import type { Origin } from '../../pool/events/events.ts';
 
 /**
  *     running ⇄ paused ─► completed      when the source is empty

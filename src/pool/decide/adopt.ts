@@ -1,11 +1,11 @@
-import { type Allocation, identityOf, ownerOf, sameOwner } from '../allocation.ts';
+import { type Allocation, identityOf, ownerOf, sameOwner } from '../allocation/allocation.ts';
 import { PoolError } from '../../errors.ts';
-import { DETACHED } from '../attachment.ts';
-import { UNDECLARED } from '../declaration.ts';
-import type { Attributes, IpAdopted, Origin, Owner, PoolEvent } from '../events.ts';
-import type { MetadataChange } from '../metadata.ts';
-import type { Network } from '../network.ts';
-import { isSameVm } from '../normalize.ts';
+import { DETACHED } from '../allocation/attachment.ts';
+import { UNDECLARED } from '../allocation/declaration.ts';
+import type { Attributes, IpAdopted, Origin, Owner, PoolEvent } from '../events/events.ts';
+import type { MetadataChange } from '../network/metadata.ts';
+import type { Network } from '../network/network.ts';
+import { isSameVm } from '../owner/normalize.ts';
 import { withFixedMac } from './fixed-macs.ts';
 import { type HostReport, hostChange } from './host.ts';
 import { findConflictingMac, refuseSameMac } from './mac.ts';

@@ -11,14 +11,14 @@
 import { BITS } from '../../net/address.ts';
 import { firstHost, lastHost } from '../../net/cidr.ts';
 import { firstAttemptIn, macOf } from '../../net/mac.ts';
-import type { Allocation } from '../allocation.ts';
-import { allocationTime } from '../allocation-id.ts';
+import type { Allocation } from '../allocation/allocation.ts';
+import { allocationTime } from '../allocation/allocation-id.ts';
 import { PoolError } from '../../errors.ts';
-import type { Attributes, IpAllocated, Origin, Owner, PoolEvent } from '../events.ts';
-import { repeatedLifetime } from '../lifetime.ts';
-import type { Network } from '../network.ts';
-import { guestPrefixLength } from '../network-shape.ts';
-import { refuseInactive } from '../network-status.ts';
+import type { Attributes, IpAllocated, Origin, Owner, PoolEvent } from '../events/events.ts';
+import { repeatedLifetime } from '../allocation/lifetime.ts';
+import type { Network } from '../network/network.ts';
+import { guestPrefixLength } from '../network/network-shape.ts';
+import { refuseInactive } from '../network/network-status.ts';
 import { type NetworkPool, poolField } from '../space/network-pools.ts';
 import type { AddressSpace } from '../address-space.ts';
 import type { Strategy } from '../space/strategy.ts';
@@ -57,7 +57,7 @@ export interface AllocationSpec {
   readonly report?: HostReport | undefined;
   /** Whether the address is already in use and is only being recorded. This is allowed even if the network is not active. */
   readonly isInUse?: boolean;
-  /** Allows `ip` to lie outside the network's ranges, because a guest already uses it; see {@link ../ranges.ts}. */
+  /** Allows `ip` to lie outside the network's ranges, because a guest already uses it; see {@link ../network/ranges.ts}. */
   readonly outsideRanges?: boolean | undefined;
   /** Whether the same commit first releases the owner's current allocation. */
   readonly isReplacement?: boolean;

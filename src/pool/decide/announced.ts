@@ -1,7 +1,7 @@
 import { PoolError } from '../../errors.ts';
 import { parseAddress } from '../../net/address.ts';
 import { type Cidr, contains, firstHost, formatCidr, lastHost } from '../../net/cidr.ts';
-import type { Metadata } from '../metadata.ts';
+import type { Metadata } from '../network/metadata.ts';
 
 // The next hops and servers that a network announces to its VMs must stay usable when its CIDR changes.
 

@@ -2,12 +2,12 @@ import { PoolError } from '../../errors.ts';
 import { type Cidr, contains, formatCidr } from '../../net/cidr.ts';
 import { DEFAULT_VRF, isVrfName, VRF_RULE } from '../../net/vrf.ts';
 import type { Container } from '../tree/container.ts';
-import type { ContainerEvent, Origin } from '../events.ts';
-import type { ContainerSettings } from '../network-settings.ts';
-import { changeMetadata, type MetadataChange } from '../metadata.ts';
-import { type LifecycleSpec, lifecycleOf } from '../network-status.ts';
+import type { ContainerEvent, Origin } from '../events/events.ts';
+import type { ContainerSettings } from '../network/network-settings.ts';
+import { changeMetadata, type MetadataChange } from '../network/metadata.ts';
+import { type LifecycleSpec, lifecycleOf } from '../network/network-status.ts';
 import type { AddressSpace } from '../address-space.ts';
-import { restorableFor } from '../snapshot.ts';
+import { restorableFor } from '../snapshot/snapshot.ts';
 import { assertUniqueName } from './network-validation.ts';
 import { changedSettings } from './changed-settings.ts';
 

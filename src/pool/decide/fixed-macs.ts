@@ -3,9 +3,9 @@ import { invalid, PoolError } from '../../errors.ts';
 import { parseAddress } from '../../net/address.ts';
 import { type Cidr, firstHost, formatCidr, lastHost } from '../../net/cidr.ts';
 import type { AddressSpace } from '../address-space.ts';
-import type { Attributes, Owner } from '../events.ts';
-import type { Metadata } from '../metadata.ts';
-import type { Network } from '../network.ts';
+import type { Attributes, Owner } from '../events/events.ts';
+import type { Metadata } from '../network/metadata.ts';
+import type { Network } from '../network/network.ts';
 import type { FindObstacle } from '../space/skipping.ts';
 import { inUseError } from './in-use.ts';
 

@@ -1,7 +1,7 @@
-import type { Allocation } from '../allocation.ts';
+import type { Allocation } from '../allocation/allocation.ts';
 import { PoolError } from '../../errors.ts';
-import type { Attributes, Origin, PoolEvent } from '../events.ts';
-import type { Network } from '../network.ts';
+import type { Attributes, Origin, PoolEvent } from '../events/events.ts';
+import type { Network } from '../network/network.ts';
 import { decideRelease } from './release.ts';
 import { type AttributesSpec, decideUpdate } from './update.ts';
 

@@ -1,10 +1,10 @@
 import { type Cidr, contains, firstHost, lastAddress, lastHost } from '../../net/cidr.ts';
-import type { Allocation } from '../allocation.ts';
+import type { Allocation } from '../allocation/allocation.ts';
 import { PoolError } from '../../errors.ts';
-import { isFromGrowth } from '../growth.ts';
-import type { Network } from '../network.ts';
-import type { NetworkSettings } from '../network-settings.ts';
-import type { Reservation } from '../reservation.ts';
+import { isFromGrowth } from '../reservation/growth.ts';
+import type { Network } from '../network/network.ts';
+import type { NetworkSettings } from '../network/network-settings.ts';
+import type { Reservation } from '../reservation/reservation.ts';
 import { orphansOf } from '../rules/orphans.ts';
 import { recordsOutsideRanges } from './outside-ranges.ts';
 
@@ -64,8 +64,8 @@ export function refuseOrphans(
 }
 
 /**
- * Returns the reservations that would lie outside a new CIDR. Reservations from a resize (see ../growth.ts) also count as outside if they
- * include the new network or broadcast address.
+ * Returns the reservations that would lie outside a new CIDR. Reservations from a resize (see ../reservation/growth.ts) also count as
+ * outside if they include the new network or broadcast address.
  */
 export function reservationsOutside({ reservations, origin }: Network, cidr: Cidr): Reservation[] {
   const ends = { first: cidr.base - origin, last: lastAddress(cidr) - origin };

@@ -1,6 +1,6 @@
-import type { Allocation } from '../allocation.ts';
-import type { Attributes, Origin, PoolEvent } from '../events.ts';
-import type { Network } from '../network.ts';
+import type { Allocation } from '../allocation/allocation.ts';
+import type { Attributes, Origin, PoolEvent } from '../events/events.ts';
+import type { Network } from '../network/network.ts';
 import { decideUpdate } from './update.ts';
 
 type Lease = Pick<Attributes, 'expires_at' | 'ttl'>;

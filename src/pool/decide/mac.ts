@@ -1,7 +1,7 @@
 import { PoolError } from '../../errors.ts';
-import type { Allocation } from '../allocation.ts';
-import type { Network } from '../network.ts';
-import { isSameVm } from '../normalize.ts';
+import type { Allocation } from '../allocation/allocation.ts';
+import type { Network } from '../network/network.ts';
+import { isSameVm } from '../owner/normalize.ts';
 
 /** A MAC and the VM that uses it. */
 interface OwnedMac {

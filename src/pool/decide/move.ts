@@ -1,7 +1,7 @@
 import { PoolError } from '../../errors.ts';
 import { isVrfName, VRF_RULE } from '../../net/vrf.ts';
-import type { NetworksReshaped, Origin } from '../events.ts';
-import type { Network } from '../network.ts';
+import type { NetworksReshaped, Origin } from '../events/events.ts';
+import type { Network } from '../network/network.ts';
 import type { AddressSpace } from '../address-space.ts';
 import { assertValidNetwork } from './network-validation.ts';
 

@@ -1,10 +1,10 @@
 import { PoolError } from '../../errors.ts';
 import { type Cidr, formatCidr } from '../../net/cidr.ts';
 import { findSpecialUse } from '../../net/special-use.ts';
-import type { NetworkSettings } from '../network-settings.ts';
-import type { Network } from '../network.ts';
+import type { NetworkSettings } from '../network/network-settings.ts';
+import type { Network } from '../network/network.ts';
 import type { AddressSpace } from '../address-space.ts';
-import { blocksOf, isScattered } from '../scattered.ts';
+import { blocksOf, isScattered } from '../network/scattered.ts';
 import type { Block } from '../tree/tree.ts';
 
 /** The shortest and longest prefix length that a network may have, for each address family. */

@@ -1,10 +1,10 @@
-// The rules for addresses outside the ranges of a network; see ../ranges.ts.
+// The rules for addresses outside the ranges of a network; see ../network/ranges.ts.
 import type { Span } from '../../collections/span.ts';
 import type { AddressSpace } from '../address-space.ts';
-import type { Owner } from '../events.ts';
-import type { Network } from '../network.ts';
-import { isSameVm } from '../normalize.ts';
-import { isScattered } from '../scattered.ts';
+import type { Owner } from '../events/events.ts';
+import type { Network } from '../network/network.ts';
+import { isSameVm } from '../owner/normalize.ts';
+import { isScattered } from '../network/scattered.ts';
 
 export interface Claimant {
   readonly space: AddressSpace;

@@ -2,7 +2,7 @@ import type { Span } from '../../collections/span.ts';
 import { PoolError } from '../../errors.ts';
 import { type Cidr, firstHost, formatCidr, lastAddress, lastHost } from '../../net/cidr.ts';
 import { formatRange, parseRange, type Range } from '../../net/range.ts';
-import type { PoolSettings } from '../pool-settings.ts';
+import type { PoolSettings } from '../network/pool-settings.ts';
 import { placeShares } from './shares.ts';
 
 /** A requested pool, with either a range or a percentage share of the network. For an undefined or null setting, the network's applies. */

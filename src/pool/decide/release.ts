@@ -1,6 +1,6 @@
-import { type Allocation, identityOf, ownerOf } from '../allocation.ts';
-import type { Origin, PoolEvent, ReleaseReason } from '../events.ts';
-import type { Network } from '../network.ts';
+import { type Allocation, identityOf, ownerOf } from '../allocation/allocation.ts';
+import type { Origin, PoolEvent, ReleaseReason } from '../events/events.ts';
+import type { Network } from '../network/network.ts';
 import { coolingAt, poolField } from '../space/network-pools.ts';
 
 /** Releases an allocation. Its addresses then cool down and stay sticky according to the network's settings. */

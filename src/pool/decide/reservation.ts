@@ -1,13 +1,13 @@
 import { formatAddress } from '../../net/address.ts';
 import { lastAddress } from '../../net/cidr.ts';
 import { formatRange, type Range } from '../../net/range.ts';
-import { sameOwner } from '../allocation.ts';
+import { sameOwner } from '../allocation/allocation.ts';
 import { PoolError } from '../../errors.ts';
-import type { Origin, Owner, PoolEvent, ReservationAdded } from '../events.ts';
-import type { Network } from '../network.ts';
-import type { Reservation } from '../reservation.ts';
-import { withKind } from '../reservation-kind.ts';
-import { isSameVm, storedOwner } from '../normalize.ts';
+import type { Origin, Owner, PoolEvent, ReservationAdded } from '../events/events.ts';
+import type { Network } from '../network/network.ts';
+import type { Reservation } from '../reservation/reservation.ts';
+import { withKind } from '../reservation/reservation-kind.ts';
+import { isSameVm, storedOwner } from '../owner/normalize.ts';
 
 export interface ReservationSpec {
   /** The default is `user`. */

@@ -1,7 +1,7 @@
-import type { Deletion } from '../deleted.ts';
-import type { Origin, PoolEvent } from '../events.ts';
+import type { Deletion } from '../network/deleted.ts';
+import type { Origin, PoolEvent } from '../events/events.ts';
 import type { AddressSpace } from '../address-space.ts';
-import { stateOf } from '../snapshot.ts';
+import { stateOf } from '../snapshot/snapshot.ts';
 import { decideAddContainer } from './container.ts';
 import { assertValidNetwork, assertUniqueName } from './network-validation.ts';
 

@@ -2,8 +2,8 @@ import { BITS } from '../../net/address.ts';
 import { lastAddress } from '../../net/cidr.ts';
 import { formatRange, parseRange } from '../../net/range.ts';
 import { invalid, PoolError } from '../../errors.ts';
-import { AllocationIds, type DerivedId, isAllocationId } from '../allocation-id.ts';
-import { type Allocation, attributesOf, ownerKey, ownerOf } from '../allocation.ts';
+import { AllocationIds, type DerivedId, isAllocationId } from '../allocation/allocation-id.ts';
+import { type Allocation, attributesOf, ownerKey, ownerOf } from '../allocation/allocation.ts';
 import type {
   Attributes,
   InNetwork,
@@ -13,12 +13,12 @@ import type {
   Origin,
   Owner,
   ReservationAdded,
-} from '../events.ts';
-import { kindOf, type ReservationKind, withKind } from '../reservation-kind.ts';
-import type { NetworkSettings } from '../network-settings.ts';
-import type { Network } from '../network.ts';
-import { settingsOf } from '../network-settings.ts';
-import { isSameVm } from '../normalize.ts';
+} from '../events/events.ts';
+import { kindOf, type ReservationKind, withKind } from '../reservation/reservation-kind.ts';
+import type { NetworkSettings } from '../network/network-settings.ts';
+import type { Network } from '../network/network.ts';
+import { settingsOf } from '../network/network-settings.ts';
+import { isSameVm } from '../owner/normalize.ts';
 import { withFixedMac } from './fixed-macs.ts';
 import { placeOf } from './release.ts';
 

@@ -1,7 +1,7 @@
 import type { Cidr } from '../../net/cidr.ts';
-import type { NetworkPart, NetworkUpdated } from '../events.ts';
-import { announcedBy } from '../metadata.ts';
-import type { Network } from '../network.ts';
+import type { NetworkPart, NetworkUpdated } from '../events/events.ts';
+import { announcedBy } from '../network/metadata.ts';
+import type { Network } from '../network/network.ts';
 import { isInside } from './announced.ts';
 
 interface Change {

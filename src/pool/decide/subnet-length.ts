@@ -2,8 +2,8 @@ import { PoolError } from '../../errors.ts';
 import { parseAddress } from '../../net/address.ts';
 import { formatCidr } from '../../net/cidr.ts';
 import { SUBNET_LENGTHS, Subnets } from '../../net/subnets.ts';
-import type { Network } from '../network.ts';
-import type { NetworkShape } from '../network-shape.ts';
+import type { Network } from '../network/network.ts';
+import type { NetworkShape } from '../network/network-shape.ts';
 import { inUseError } from './in-use.ts';
 
 interface RequestedPlace {

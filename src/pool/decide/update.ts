@@ -1,7 +1,7 @@
-import { type Allocation, attributesOf, identityOf, ownerOf } from '../allocation.ts';
-import type { Attributes, IpUpdated, Origin, PoolEvent } from '../events.ts';
-import { changeMetadata, type MetadataChange } from '../metadata.ts';
-import type { Network } from '../network.ts';
+import { type Allocation, attributesOf, identityOf, ownerOf } from '../allocation/allocation.ts';
+import type { Attributes, IpUpdated, Origin, PoolEvent } from '../events/events.ts';
+import { changeMetadata, type MetadataChange } from '../network/metadata.ts';
+import type { Network } from '../network/network.ts';
 import { withFixedMac } from './fixed-macs.ts';
 import { refuseSameMac } from './mac.ts';
 import { placeOf } from './release.ts';

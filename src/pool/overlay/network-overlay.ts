@@ -3,11 +3,11 @@ import { SortedIntervals } from '../../collections/sorted-intervals.ts';
 import type { Span } from '../../collections/span.ts';
 import { formatAddress } from '../../net/address.ts';
 import { type Cidr, formatCidr } from '../../net/cidr.ts';
-import { type Allocation, ownerKey } from '../allocation.ts';
-import { gatewayOf } from '../event-records.ts';
-import type { Owner } from '../events.ts';
-import { formatGateway, offsetIn } from '../network-shape.ts';
-import type { Reservation } from '../reservation.ts';
+import { type Allocation, ownerKey } from '../allocation/allocation.ts';
+import { gatewayOf } from '../events/event-records.ts';
+import type { Owner } from '../events/events.ts';
+import { formatGateway, offsetIn } from '../network/network-shape.ts';
+import type { Reservation } from '../reservation/reservation.ts';
 import type { NetworkView } from '../rules/pool-view.ts';
 import { Assignable } from '../space/assignable.ts';
 

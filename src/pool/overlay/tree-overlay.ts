@@ -1,5 +1,5 @@
 import type { Cidr } from '../../net/cidr.ts';
-import type { ContainerEvent } from '../events.ts';
+import type { ContainerEvent } from '../events/events.ts';
 import type { Container } from '../tree/container.ts';
 import { NetworkIndex } from '../tree/network-index.ts';
 import { Tree } from '../tree/tree.ts';

@@ -3,7 +3,7 @@ import type { Cidr } from '../../net/cidr.ts';
 import { parseIPv4 } from '../../net/ipv4.ts';
 import { parseIPv6 } from '../../net/ipv6.ts';
 import type { Span } from '../../collections/span.ts';
-import type { Network } from '../network.ts';
+import type { Network } from '../network/network.ts';
 
 // The keys and encoded addresses in the pool's claims. An "aspect" is a named part of the state that a commit can require to be
 // unchanged.

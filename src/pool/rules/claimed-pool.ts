@@ -1,9 +1,9 @@
 import type { ClaimedState } from '../../claim.ts';
-import { findById } from '../allocation-id.ts';
+import { findById } from '../allocation/allocation-id.ts';
 import { findSameMac } from '../decide/mac.ts';
-import type { Owner } from '../events.ts';
+import type { Owner } from '../events/events.ts';
 import type { AddressSpace } from '../address-space.ts';
-import { storedOwner } from '../normalize.ts';
+import { storedOwner } from '../owner/normalize.ts';
 
 /** The namespaces of `own` claims: a network's owners, a network's MACs, stored allocation IDs, and network IDs. */
 export const OWNERS = 'owner/';
@@ -44,7 +44,7 @@ export class ClaimedPool implements ClaimedState {
   }
 }
 
-/** Parses an owner key; this reverses `ownerKey` in {@link ../allocation.ts}. */
+/** Parses an owner key; this reverses `ownerKey` in {@link ../allocation/allocation.ts}. */
 function ownerOfKey(text: string): Owner {
   const [vm_id = '', second = ''] = text.split('\0');
   return vm_id === '' ? { vm_id, nic: '', key: second } : { vm_id, nic: second };

@@ -4,8 +4,8 @@ import { lastAddress, parseCidr } from '../../net/cidr.ts';
 import { parseRange } from '../../net/range.ts';
 import { subnetsOf } from '../../net/subnets.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
-import { ownerKey } from '../allocation.ts';
-import { AllocationIds } from '../allocation-id.ts';
+import { ownerKey } from '../allocation/allocation.ts';
+import { AllocationIds } from '../allocation/allocation-id.ts';
 import { Assignable } from '../space/assignable.ts';
 import type { Span } from '../../collections/span.ts';
 import {
@@ -22,13 +22,13 @@ import { IDS, MACS, NETWORKS, OWNERS } from './claimed-pool.ts';
 import { fixedIn, fixedMacAt } from '../decide/fixed-macs.ts';
 import { findSameMac } from '../decide/mac.ts';
 import { placeOf as placeIn } from '../decide/release.ts';
-import type { IpAdopted, IpAllocated, IpReleased, IpUpdated, NetworkUpdated, PoolEvent } from '../events.ts';
-import type { Network } from '../network.ts';
+import type { IpAdopted, IpAllocated, IpReleased, IpUpdated, NetworkUpdated, PoolEvent } from '../events/events.ts';
+import type { Network } from '../network/network.ts';
 import type { AddressSpace } from '../address-space.ts';
 import { reshapeRequirements } from './reshape-claims.ts';
-import { declaredPosition } from '../declaration.ts';
-import { foldCapitals, storedOwner } from '../normalize.ts';
-import { foldVm } from '../uuid.ts';
+import { declaredPosition } from '../allocation/declaration.ts';
+import { foldCapitals, storedOwner } from '../owner/normalize.ts';
+import { foldVm } from '../owner/uuid.ts';
 
 /** Derives the claims of a commit from its events; see {@link ../../claim.ts}. @param pool the state on which the commit was decided */
 export function requirementsOf(pool: AddressSpace, events: readonly PoolEvent[], limitsOf?: LimitsOf): Requirements {

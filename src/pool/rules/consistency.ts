@@ -1,6 +1,6 @@
 import { spanAt } from '../../collections/span.ts';
-import { type Allocation, ownerKey } from '../allocation.ts';
-import type { Network } from '../network.ts';
+import { type Allocation, ownerKey } from '../allocation/allocation.ts';
+import type { Network } from '../network/network.ts';
 
 /** A span of addresses about which two parts of the state disagree. */
 export interface Inconsistency {

@@ -1,6 +1,6 @@
 import { contains, parseCidr } from '../../net/cidr.ts';
 import { DEFAULT_VRF, isVrfName } from '../../net/vrf.ts';
-import type { ContainerEvent } from '../events.ts';
+import type { ContainerEvent } from '../events/events.ts';
 import type { PoolView } from './pool-view.ts';
 
 /** Returns the rule that a container event breaks, if any; see {@link ./invariants.ts}. */

@@ -10,8 +10,8 @@
 import { parseAddress } from '../../net/address.ts';
 import { parseCidr } from '../../net/cidr.ts';
 import { DEFAULT_VRF, isVrfName } from '../../net/vrf.ts';
-import { ownerKey, sameOwner } from '../allocation.ts';
-import { findSameId, isAllocationId } from '../allocation-id.ts';
+import { ownerKey, sameOwner } from '../allocation/allocation.ts';
+import { findSameId, isAllocationId } from '../allocation/allocation-id.ts';
 import type {
   IpAdopted,
   IpAllocated,
@@ -20,11 +20,11 @@ import type {
   IpUpdated,
   NetworksReshaped,
   PoolEvent,
-} from '../events.ts';
-import { innerGateway } from '../network-shape.ts';
+} from '../events/events.ts';
+import { innerGateway } from '../network/network-shape.ts';
 import { Assignable } from '../space/assignable.ts';
 import { containerViolation } from './container-invariants.ts';
-import { isDeletion } from '../deleted.ts';
+import { isDeletion } from '../network/deleted.ts';
 import type { NetworkView, PoolView } from './pool-view.ts';
 import type { AddressSpace } from '../address-space.ts';
 import { reshapeViolation } from './reshape-invariants.ts';

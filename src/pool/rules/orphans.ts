@@ -1,8 +1,8 @@
 import { joinSpans, subtractSpans } from '../../collections/span.ts';
-import type { Allocation } from '../allocation.ts';
+import type { Allocation } from '../allocation/allocation.ts';
 import { Assignable } from '../space/assignable.ts';
-import type { Network } from '../network.ts';
-import type { NetworkShape } from '../network-shape.ts';
+import type { Network } from '../network/network.ts';
+import type { NetworkShape } from '../network/network-shape.ts';
 
 /**
  * Returns the allocations that would not fit a new shape of their network, because they would be outside its ranges, or on the network,

@@ -1,7 +1,7 @@
 import type { Cidr } from '../../net/cidr.ts';
-import type { IdLookup } from '../allocation-id.ts';
-import type { Network } from '../network.ts';
-import type { Reservation } from '../reservation.ts';
+import type { IdLookup } from '../allocation/allocation-id.ts';
+import type { Network } from '../network/network.ts';
+import type { Reservation } from '../reservation/reservation.ts';
 import type { Assignable } from '../space/assignable.ts';
 import type { Tree } from '../tree/tree.ts';
 

@@ -3,10 +3,10 @@ import { lastAddress, parseCidr } from '../../net/cidr.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { containerOf, freezeClaim, type LimitsOf, networksOf, shapeOf } from './claim-keys.ts';
 import { NETWORKS } from './claimed-pool.ts';
-import { gatewayOf } from '../event-records.ts';
-import type { NetworksReshaped } from '../events.ts';
-import type { Network } from '../network.ts';
-import { innerGateway } from '../network-shape.ts';
+import { gatewayOf } from '../events/event-records.ts';
+import type { NetworksReshaped } from '../events/events.ts';
+import type { Network } from '../network/network.ts';
+import { innerGateway } from '../network/network-shape.ts';
 import type { AddressSpace } from '../address-space.ts';
 
 /**

@@ -1,10 +1,10 @@
 import { parseCidr } from '../../net/cidr.ts';
 import { DEFAULT_VRF, isVrfName } from '../../net/vrf.ts';
-import type { NetworksReshaped } from '../events.ts';
-import { gatewayOf } from '../event-records.ts';
-import type { Network } from '../network.ts';
+import type { NetworksReshaped } from '../events/events.ts';
+import { gatewayOf } from '../events/event-records.ts';
+import type { Network } from '../network/network.ts';
 import { AddressSpace } from '../address-space.ts';
-import { misplacedIn, type Part } from '../reshape.ts';
+import { misplacedIn, type Part } from '../network/reshape.ts';
 import { badShape } from './shape-invariants.ts';
 
 /** Returns the rule that a split, merge, or move breaks, if any; see {@link ./invariants.ts}. */

@@ -2,10 +2,10 @@ import { parseAddress } from '../../net/address.ts';
 import { contains, lastAddress, parseCidr } from '../../net/cidr.ts';
 import { parseRange } from '../../net/range.ts';
 import { findSubnetConflict } from '../decide/subnet-length.ts';
-import { gatewayOf } from '../event-records.ts';
-import type { NetworkSettings } from '../network-settings.ts';
+import { gatewayOf } from '../events/event-records.ts';
+import type { NetworkSettings } from '../network/network-settings.ts';
 import type { PoolView } from './pool-view.ts';
-import { findPoolConflict } from '../pool-settings.ts';
+import { findPoolConflict } from '../network/pool-settings.ts';
 import { STRATEGY_NAMES } from '../space/strategy.ts';
 
 /** Returns the rule that a network's CIDR, gateway, or settings break, or undefined if they are valid. */

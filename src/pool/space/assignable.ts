@@ -9,11 +9,11 @@
 
 import { type Cidr, firstHost, lastAddress, lastHost } from '../../net/cidr.ts';
 import { parseRange } from '../../net/range.ts';
-import { ownerKey } from '../allocation.ts';
-import type { Owner } from '../events.ts';
-import { announcedBy } from '../metadata.ts';
-import type { NetworkSettings } from '../network-settings.ts';
-import { type Reservation, type ReservedSpan, reservedSpansOf } from '../reservation.ts';
+import { ownerKey } from '../allocation/allocation.ts';
+import type { Owner } from '../events/events.ts';
+import { announcedBy } from '../network/metadata.ts';
+import type { NetworkSettings } from '../network/network-settings.ts';
+import { type Reservation, type ReservedSpan, reservedSpansOf } from '../reservation/reservation.ts';
 import { SetMap } from '../../collections/set-map.ts';
 import { clipSpans, joinSpans, replaceSpans, type Span, spanAt, subtractSpans } from '../../collections/span.ts';
 import { type Subnets, subnetsOf } from '../../net/subnets.ts';

@@ -1,8 +1,8 @@
 import FlatQueue from 'flatqueue';
-import { ownerKey } from '../allocation.ts';
+import { ownerKey } from '../allocation/allocation.ts';
 import { around, type CoolingSpan, isWithin, type OffsetRange } from './cooling-span.ts';
 import { filterQueue } from '../../collections/filter-queue.ts';
-import type { Owner } from '../events.ts';
+import type { Owner } from '../events/events.ts';
 import { FreeList } from '../../collections/free-list.ts';
 import type { Offsets } from '../../collections/offsets.ts';
 import { ownBounds } from '../../collections/own-bounds.ts';

@@ -1,5 +1,5 @@
 import type { Span } from '../../collections/span.ts';
-import type { Owner } from '../events.ts';
+import type { Owner } from '../events/events.ts';
 
 /** A released address and its previous owner. */
 export interface CoolingSpan extends Owner {

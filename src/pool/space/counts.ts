@@ -1,4 +1,4 @@
-import type { Network } from '../network.ts';
+import type { Network } from '../network/network.ts';
 
 /** How full a network is. Statistics, health checks, and filters share these counts, so that they agree. */
 export interface Counts {
@@ -12,7 +12,7 @@ export interface Counts {
   readonly capacity: bigint;
 }
 
-/** @param occupied free offsets that count as allocated; see {@link ../strangers.ts occupiedIn} */
+/** @param occupied free offsets that count as allocated; see {@link ../network/strangers.ts occupiedIn} */
 export function countsOf(network: Network, occupied: readonly bigint[]): Counts {
   const allocated = network.allocated + BigInt(occupied.length);
   const available = network.available - BigInt(occupied.length);

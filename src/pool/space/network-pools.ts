@@ -1,10 +1,10 @@
 import { joinSpans, type Span, spanAt, subtractSpans } from '../../collections/span.ts';
 import { parseRange } from '../../net/range.ts';
-import type { Allocation } from '../allocation.ts';
+import type { Allocation } from '../allocation/allocation.ts';
 import type { Amount, Contents } from '../table/amount.ts';
 import { Assignable } from './assignable.ts';
-import type { NetworkShape } from '../network-shape.ts';
-import type { PoolSettings } from '../pool-settings.ts';
+import type { NetworkShape } from '../network/network-shape.ts';
+import type { PoolSettings } from '../network/pool-settings.ts';
 import { SearchCursor } from './search-cursor.ts';
 import type { StrategyName } from './strategy.ts';
 

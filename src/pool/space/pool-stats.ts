@@ -1,5 +1,5 @@
 import { type Span, spanAt } from '../../collections/span.ts';
-import type { Network } from '../network.ts';
+import type { Network } from '../network/network.ts';
 import type { NetworkPool } from './network-pools.ts';
 
 /** The name that reports use for the addresses outside all pools. No pool can have this name. */

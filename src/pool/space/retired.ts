@@ -1,5 +1,5 @@
-import type { Allocation } from '../allocation.ts';
-import type { Retired } from '../network-settings.ts';
+import type { Allocation } from '../allocation/allocation.ts';
+import type { Retired } from '../network/network-settings.ts';
 
 /** The allocations of the network in the order of their addresses, from an offset on. */
 type AllocationsFrom = (offset?: bigint) => Iterable<Allocation>;

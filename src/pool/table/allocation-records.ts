@@ -1,7 +1,7 @@
-import { Allocation, ownerKey } from '../allocation.ts';
+import { Allocation, ownerKey } from '../allocation/allocation.ts';
 import type { BytePattern } from '../../collections/byte-pattern.ts';
 import { ByteReader, ByteWriter } from '../../collections/bytes.ts';
-import type { Attributes } from '../events.ts';
+import type { Attributes } from '../events/events.ts';
 import { HashIndex } from '../../collections/hash-index.ts';
 import type { Bounds } from '../../collections/intervals.ts';
 import { byteAt, SlabAllocator } from '../../collections/slab-allocator.ts';

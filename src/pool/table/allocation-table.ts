@@ -6,16 +6,16 @@
  * other files are indexes and totals: leases, MACs, VMs, reservations, and the amounts that quotas count.
  */
 
-import { type Allocation, ownerKey } from '../allocation.ts';
+import { type Allocation, ownerKey } from '../allocation/allocation.ts';
 import { Amount, type Contents } from './amount.ts';
-import type { Owner } from '../events.ts';
+import type { Owner } from '../events/events.ts';
 import type { NetworkPools } from '../space/network-pools.ts';
 import { SnapshotView } from './snapshot-view.ts';
 import { makeIntervals, resizeIntervals } from '../../collections/make-intervals.ts';
 import type { Interval, Intervals } from '../../collections/intervals.ts';
 import { LeaseExpiry } from './lease-expiry.ts';
 import type { RecordPredicate } from './record-cursor.ts';
-import { foldVm, isInBothCases } from '../uuid.ts';
+import { foldVm, isInBothCases } from '../owner/uuid.ts';
 import { MacIndex } from './mac-index.ts';
 import { scan, type Scan } from './scan.ts';
 import type { AllocationRecords } from './allocation-records.ts';

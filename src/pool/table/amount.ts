@@ -1,4 +1,4 @@
-import type { Attributes } from '../events.ts';
+import type { Attributes } from '../events/events.ts';
 
 /**
  * The quantities that quotas count: addresses and delegated prefixes. A prefix is not counted as addresses, because a single /64 would

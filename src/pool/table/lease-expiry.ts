@@ -1,6 +1,6 @@
 import FlatQueue from 'flatqueue';
 import { filterQueue } from '../../collections/filter-queue.ts';
-import type { Allocation } from '../allocation.ts';
+import type { Allocation } from '../allocation/allocation.ts';
 
 /** How many extra stale entries are tolerated before the queue is compacted. */
 const SPARE = 1024;

@@ -1,5 +1,5 @@
 import { HashIndex } from '../../collections/hash-index.ts';
-import type { Allocation } from '../allocation.ts';
+import type { Allocation } from '../allocation/allocation.ts';
 import type { AllocationRecords } from './allocation-records.ts';
 
 /** The records of one network by their MACs. */

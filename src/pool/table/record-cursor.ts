@@ -1,6 +1,6 @@
 import type { BytePattern } from '../../collections/byte-pattern.ts';
 import { byteAt, type SlabAllocator } from '../../collections/slab-allocator.ts';
-import type { Allocation } from '../allocation.ts';
+import type { Allocation } from '../allocation/allocation.ts';
 import { type Fact, FACTS, NUMBER_OF, OFFSET_LENGTH, WIDE } from './record-format.ts';
 
 const ZERO = 0x30;

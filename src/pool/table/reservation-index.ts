@@ -1,9 +1,9 @@
 import { OverlappingSpans } from '../../collections/overlapping-spans.ts';
 import { SetMap } from '../../collections/set-map.ts';
 import type { Span } from '../../collections/span.ts';
-import { isFromGrowth } from '../growth.ts';
-import { hostOf, type Reservation } from '../reservation.ts';
-import { foldVm } from '../uuid.ts';
+import { isFromGrowth } from '../reservation/growth.ts';
+import { hostOf, type Reservation } from '../reservation/reservation.ts';
+import { foldVm } from '../owner/uuid.ts';
 
 /** Finds reservations without a scan, because a network may have thousands of holds. */
 export class ReservationIndex {
@@ -18,7 +18,7 @@ export class ReservationIndex {
   readonly #addressesByHost = new SetMap<string, Reservation>();
   #fromGrowth: readonly Reservation[] = [];
 
-  /** See {@link ../growth.ts}. */
+  /** See {@link ../reservation/growth.ts}. */
   get fromGrowth(): readonly Reservation[] {
     return this.#fromGrowth;
   }

@@ -1,5 +1,5 @@
 import type { Span } from '../../collections/span.ts';
-import type { Allocation } from '../allocation.ts';
+import type { Allocation } from '../allocation/allocation.ts';
 import type { AllocationRecords } from './allocation-records.ts';
 import type { RecordPredicate } from './record-cursor.ts';
 

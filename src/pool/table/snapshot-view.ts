@@ -1,4 +1,4 @@
-import type { Allocation } from '../allocation.ts';
+import type { Allocation } from '../allocation/allocation.ts';
 import { ownBounds } from '../../collections/own-bounds.ts';
 import { SortedIntervals } from '../../collections/sorted-intervals.ts';
 import { SparseOffsets } from '../../collections/sparse-offsets.ts';

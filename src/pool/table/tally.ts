@@ -1,5 +1,5 @@
 import { Amount } from './amount.ts';
-import type { Attributes } from '../events.ts';
+import type { Attributes } from '../events/events.ts';
 
 /** The attributes by which allocations are totaled. */
 const FACTS = ['host', 'allocated_by'] as const satisfies readonly (keyof Attributes)[];

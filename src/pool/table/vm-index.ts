@@ -1,5 +1,5 @@
 import { HashIndex } from '../../collections/hash-index.ts';
-import { foldVm } from '../uuid.ts';
+import { foldVm } from '../owner/uuid.ts';
 
 /**
  * The networks in which each VM, and each MAC, has an allocation. An entry takes 11 to 13 bytes: the hash of the VM's ID or of the MAC,

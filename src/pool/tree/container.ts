@@ -1,7 +1,7 @@
 import { type Cidr, formatCidr } from '../../net/cidr.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { FreeBlocks } from './free-blocks.ts';
-import type { ContainerSettings } from '../network-settings.ts';
+import type { ContainerSettings } from '../network/network-settings.ts';
 
 /**
  * A block of addresses from which networks and smaller containers are carved. It does not allocate addresses itself.
@@ -25,7 +25,7 @@ export class Container {
   settings: ContainerSettings;
   readonly created_at: number;
   updated_at: number;
-  /** See {@link ../creator.ts}. */
+  /** See {@link ../network/creator.ts}. */
   created_by: string | undefined;
   /** The free blocks, computed on first use; see {@link ./tree.ts}. */
   free: FreeBlocks | undefined;

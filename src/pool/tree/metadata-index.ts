@@ -1,4 +1,4 @@
-import type { Metadata } from '../metadata.ts';
+import type { Metadata } from '../network/metadata.ts';
 
 interface Described {
   readonly settings: { readonly meta?: Metadata };

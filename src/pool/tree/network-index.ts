@@ -3,7 +3,7 @@ import type { Address } from '../../net/address.ts';
 import { type Cidr, lastAddress, parseCidr } from '../../net/cidr.ts';
 import { type MetadataFilter, MetadataIndex } from './metadata-index.ts';
 import { NameIndex } from './name-index.ts';
-import type { Network } from '../network.ts';
+import type { Network } from '../network/network.ts';
 
 /** The networks of one VRF and family, in the order of their addresses. They never overlap. */
 type Row = SortedIntervals<Network>;

@@ -11,13 +11,13 @@ import { PoolError } from '../../errors.ts';
 import { BITS } from '../../net/address.ts';
 import { type Cidr, lastAddress, parseCidr } from '../../net/cidr.ts';
 import { compareVrfs } from '../../net/vrf.ts';
-import { creatorOf } from '../creator.ts';
+import { creatorOf } from '../network/creator.ts';
 import { Container } from './container.ts';
 import { ContainerIndex } from './container-index.ts';
-import type { ContainerEvent, PoolEvent } from '../events.ts';
+import type { ContainerEvent, PoolEvent } from '../events/events.ts';
 import { FreeBlocks } from './free-blocks.ts';
-import type { ContainerSettings } from '../network-settings.ts';
-import type { Network } from '../network.ts';
+import type { ContainerSettings } from '../network/network-settings.ts';
+import type { Network } from '../network/network.ts';
 import type { NetworkIndex } from './network-index.ts';
 
 /** A node of the tree: a container or a network. */

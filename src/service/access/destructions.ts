@@ -4,7 +4,7 @@ import { termsOf } from '../../drift/proposals/policy.ts';
 import { approvalsOf, type Proposal } from '../../drift/proposals/proposal.ts';
 import type { ProposalTable } from '../../drift/proposals/table.ts';
 import { PoolError } from '../../errors.ts';
-import type { Deletion } from '../../pool/deleted.ts';
+import type { Deletion } from '../../pool/network/deleted.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import { newId, newUuid } from '../core/id.ts';
 import { isLimited, peopleOf, type Scope } from '../core/scope.ts';

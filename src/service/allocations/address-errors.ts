@@ -1,6 +1,6 @@
 import { parseAddress } from '../../net/address.ts';
 import { PoolError } from '../../errors.ts';
-import type { Network } from '../../pool/network.ts';
+import type { Network } from '../../pool/network/network.ts';
 
 export function notFoundError(details: Record<string, string>): PoolError {
   return new PoolError('allocation_not_found', 'IP not found', details);

@@ -1,8 +1,8 @@
 import { PoolError } from '../../errors.ts';
-import type { Owner } from '../../pool/events.ts';
+import type { Owner } from '../../pool/events/events.ts';
 import type { AttributesSpec } from '../../pool/decide/update.ts';
-import { storedOwner } from '../../pool/normalize.ts';
-import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import { storedOwner } from '../../pool/owner/normalize.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { Precondition } from '../core/precondition.ts';
 
 /** A request to give an allocation to a VM. */

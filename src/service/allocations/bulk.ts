@@ -1,5 +1,5 @@
 import { PoolError } from '../../errors.ts';
-import type { PoolEvent } from '../../pool/events.ts';
+import type { PoolEvent } from '../../pool/events/events.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import { nextSlice } from '../../time-slicer.ts';
 import type { Allocations, AllocationsOptions } from './allocations.ts';

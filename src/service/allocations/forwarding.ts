@@ -2,10 +2,10 @@ import { findTwin } from '../../plan/renumbering/addresses.ts';
 import { isUnderWay } from '../../plan/renumbering/events.ts';
 import type { RenumberingTable } from '../../plan/renumbering/table.ts';
 import { decideRelease } from '../../pool/decide/release.ts';
-import type { Origin, Owner, PoolEvent } from '../../pool/events.ts';
-import type { Network } from '../../pool/network.ts';
-import { linkedOwner } from '../../pool/declared-owner.ts';
-import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import type { Origin, Owner, PoolEvent } from '../../pool/events/events.ts';
+import type { Network } from '../../pool/network/network.ts';
+import { linkedOwner } from '../../pool/owner/declared-owner.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Visibility } from '../core/visibility.ts';
 

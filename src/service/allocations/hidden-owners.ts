@@ -1,7 +1,7 @@
 // A caller with a join secret sees that the addresses of other hosts' VMs are taken, but not by which VM. See Visibility.hidesOwner.
 import { HIDDEN_VM } from '../../api/hidden-vm.ts';
-import { Allocation } from '../../pool/allocation.ts';
-import type { Reservation } from '../../pool/reservation.ts';
+import { Allocation } from '../../pool/allocation/allocation.ts';
+import type { Reservation } from '../../pool/reservation/reservation.ts';
 
 /** The fields of a list filter that this file reads by name. The actual filter has more. */
 interface Filter {

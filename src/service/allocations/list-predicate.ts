@@ -1,8 +1,8 @@
 import { BytePattern } from '../../collections/byte-pattern.ts';
-import type { Attributes, Lifetime } from '../../pool/attributes.ts';
+import type { Attributes, Lifetime } from '../../pool/allocation/attributes.ts';
 import { isOnHost } from '../../pool/decide/host.ts';
 import { factsOf, type RecordPredicate } from '../../pool/table/record-cursor.ts';
-import type { MetadataQuery } from '../../pool/metadata.ts';
+import type { MetadataQuery } from '../../pool/network/metadata.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 
 /** The filters of a list that test the owner and attributes of an allocation, rather than its address. */

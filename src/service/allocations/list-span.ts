@@ -3,8 +3,8 @@ import type { Address } from '../../net/address.ts';
 import type { Cidr } from '../../net/cidr.ts';
 import { isPlaced, type Placement, rangeOf } from '../../net/placement.ts';
 import { compareVrfs } from '../../net/vrf.ts';
-import type { Allocation } from '../../pool/allocation.ts';
-import type { Network } from '../../pool/network.ts';
+import type { Allocation } from '../../pool/allocation/allocation.ts';
+import type { Network } from '../../pool/network/network.ts';
 import type { ListPosition } from './list-position.ts';
 
 /** The offsets of a network that a list visits; undefined when there are none. */

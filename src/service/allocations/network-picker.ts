@@ -1,8 +1,8 @@
 import { type Span, spanAt } from '../../collections/span.ts';
 import { PoolError } from '../../errors.ts';
-import type { PoolEvent } from '../../pool/events.ts';
+import type { PoolEvent } from '../../pool/events/events.ts';
 import type { MetadataFilter } from '../../pool/tree/metadata-index.ts';
-import type { Network } from '../../pool/network.ts';
+import type { Network } from '../../pool/network/network.ts';
 import { byPosition } from '../../pool/tree/network-order.ts';
 import { decidePart, partOf } from './allocation-request.ts';
 import type { AllocationRequest, AllocationResult, RequestPart } from './request-types.ts';

@@ -1,7 +1,7 @@
 import { PoolError } from '../../errors.ts';
 import { refuseTooMany } from '../../pool/decide/allocate.ts';
-import type { Network } from '../../pool/network.ts';
-import { isSameVm } from '../../pool/normalize.ts';
+import type { Network } from '../../pool/network/network.ts';
+import { isSameVm } from '../../pool/owner/normalize.ts';
 import { claimedBy, partOf } from './allocation-request.ts';
 import type { AllocationRequest, RequestPart } from './request-types.ts';
 import type { Forwarding } from './forwarding.ts';

@@ -1,6 +1,6 @@
 import type { AllocationSpec } from '../../pool/decide/allocate.ts';
-import type { LocatedAllocation } from '../../pool/located-allocation.ts';
-import type { Network } from '../../pool/network.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
+import type { Network } from '../../pool/network/network.ts';
 import type { LockKey } from '../core/inflight.ts';
 
 /** What a request for one address would like to have. As in DHCP, a wish that cannot be granted never makes the request fail. */

@@ -5,11 +5,11 @@ import {
   type ReservationSpec,
 } from '../../pool/decide/reservation.ts';
 import { invalid, PoolError } from '../../errors.ts';
-import type { ReservationAdded } from '../../pool/events.ts';
-import type { Network } from '../../pool/network.ts';
-import { reservationOf } from '../../pool/event-records.ts';
-import type { Reservation } from '../../pool/reservation.ts';
-import { kindOf } from '../../pool/reservation-kind.ts';
+import type { ReservationAdded } from '../../pool/events/events.ts';
+import type { Network } from '../../pool/network/network.ts';
+import { reservationOf } from '../../pool/events/event-records.ts';
+import type { Reservation } from '../../pool/reservation/reservation.ts';
+import { kindOf } from '../../pool/reservation/reservation-kind.ts';
 import { supports } from '../../store/formats.ts';
 import type { Store } from '../../store/store.ts';
 import { newId } from '../core/id.ts';

@@ -3,7 +3,7 @@ import { PoolError } from '../../errors.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import { fixedMacAt } from '../../pool/decide/fixed-macs.ts';
 import { findSameMac } from '../../pool/decide/mac.ts';
-import type { Network } from '../../pool/network.ts';
+import type { Network } from '../../pool/network/network.ts';
 import { isOnRequest } from '../../pool/space/assignable.ts';
 import type { Decision } from '../core/decision.ts';
 import type { AllocationRequest, AllocationResult, RequestPart } from './request-types.ts';

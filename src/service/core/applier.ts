@@ -1,5 +1,5 @@
 import type { Steps } from '../../collections/steps.ts';
-import type { PoolEvent } from '../../pool/events.ts';
+import type { PoolEvent } from '../../pool/events/events.ts';
 import { isPoolEvent } from '../../pool/reducer.ts';
 import type { Backlog } from '../../store/backlog.ts';
 import type { Deliver, Delivered, Source } from '../../store/delivered.ts';

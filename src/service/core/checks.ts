@@ -1,4 +1,4 @@
-import type { Origin, PoolEvent } from '../../pool/events.ts';
+import type { Origin, PoolEvent } from '../../pool/events/events.ts';
 import type { Affected, Decision } from './decision.ts';
 import type { Scope } from './scope.ts';
 

@@ -1,4 +1,4 @@
-import { type ClockSet, decideClockSet } from '../../pool/clock-set.ts';
+import { type ClockSet, decideClockSet } from '../../pool/repair/clock-set.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import { type Clock, FIRST_SET } from './clock.ts';
 import type { DecideExclusive } from './decision.ts';

@@ -1,5 +1,5 @@
-import type { Origin, Owner, PoolEvent } from '../../pool/events.ts';
-import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import type { Origin, Owner, PoolEvent } from '../../pool/events/events.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { DomainEvent } from '../../store/reducers.ts';
 import { type Affected, ownerLockKey } from './inflight.ts';
 

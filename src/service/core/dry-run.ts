@@ -1,5 +1,5 @@
 import { coolingAt } from '../../pool/space/network-pools.ts';
-import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { Transactions } from './transactions.ts';
 
 /** The part of {@link Transactions} that changes allocations. */

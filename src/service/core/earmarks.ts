@@ -1,7 +1,7 @@
 import type { Steps } from '../../collections/steps.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
-import type { PoolEvent } from '../../pool/events.ts';
-import type { Network } from '../../pool/network.ts';
+import type { PoolEvent } from '../../pool/events/events.ts';
+import type { Network } from '../../pool/network/network.ts';
 
 /** The cost of clearing an earmark; see {@link Steps}. */
 const CLEAR = 20;

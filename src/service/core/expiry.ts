@@ -1,8 +1,8 @@
 import type { AddressSpace } from '../../pool/address-space.ts';
 import { decideRelease } from '../../pool/decide/release.ts';
-import type { Origin } from '../../pool/events.ts';
-import type { LocatedAllocation } from '../../pool/located-allocation.ts';
-import type { Network } from '../../pool/network.ts';
+import type { Origin } from '../../pool/events/events.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
+import type { Network } from '../../pool/network/network.ts';
 import { retryConflicts } from './attempts.ts';
 import type { DecisionChecks } from './checks.ts';
 import type { Gate } from './gate.ts';

@@ -1,6 +1,6 @@
 import { PoolError } from '../../errors.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
-import type { PoolEvent } from '../../pool/events.ts';
+import type { PoolEvent } from '../../pool/events/events.ts';
 
 // A server that has run out of heap would do so again after a restart, so it stops growing well before.
 

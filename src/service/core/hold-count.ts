@@ -1,6 +1,6 @@
-import type { PoolEvent } from '../../pool/events.ts';
-import type { Network } from '../../pool/network.ts';
-import type { Reservation } from '../../pool/reservation.ts';
+import type { PoolEvent } from '../../pool/events/events.ts';
+import type { Network } from '../../pool/network/network.ts';
+import type { Reservation } from '../../pool/reservation/reservation.ts';
 
 /** Decides whether a hold counts against a limit. @param chargedTo the name of the token that the hold is charged to */
 export type HoldFilter = (offset: bigint, chargedTo: string | undefined) => boolean;

@@ -1,8 +1,8 @@
 import { Mutex } from 'async-mutex';
-import { type Allocation, ownerKey } from '../../pool/allocation.ts';
-import type { Owner } from '../../pool/events.ts';
-import type { Network } from '../../pool/network.ts';
-import { foldCapitals, spellingsOf } from '../../pool/normalize.ts';
+import { type Allocation, ownerKey } from '../../pool/allocation/allocation.ts';
+import type { Owner } from '../../pool/events/events.ts';
+import type { Network } from '../../pool/network/network.ts';
+import { foldCapitals, spellingsOf } from '../../pool/owner/normalize.ts';
 import type { Earmarks } from './earmarks.ts';
 
 /** Stands for every network where a network ID is expected. */

@@ -1,7 +1,7 @@
 // Finds an address by the names that people see elsewhere, and that ippool does not store in that form.
 import { dnsName, Domains, isLabel, nearestHostName } from '../../net/host-name.ts';
-import type { LocatedAllocation } from '../../pool/located-allocation.ts';
-import { isSameHost } from '../../pool/normalize.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
+import { isSameHost } from '../../pool/owner/normalize.ts';
 
 /** Whether a text is a DNS name of an address, or the name of its VM in a hypervisor, such as `my_vm` for the host name `my-vm`. */
 export function isKnownAs({ network, allocation }: LocatedAllocation, text: string): boolean {

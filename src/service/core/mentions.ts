@@ -1,7 +1,7 @@
 import { parseAddress } from '../../net/address.ts';
 import { lastAddress, overlaps } from '../../net/cidr.ts';
-import type { Allocation } from '../../pool/allocation.ts';
-import type { Metadata } from '../../pool/metadata.ts';
+import type { Allocation } from '../../pool/allocation/allocation.ts';
+import type { Metadata } from '../../pool/network/metadata.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import { isDescribedBy } from './network-filter.ts';
 import { readCidr, readPartOfAddress } from './search-text.ts';

@@ -1,7 +1,7 @@
 import { formatCidr } from '../../net/cidr.ts';
 import { isPlaced, type Placement, rangeOf } from '../../net/placement.ts';
-import { hasMetadata, isNarrowing, type Metadata, type MetadataQuery } from '../../pool/metadata.ts';
-import { statusOf } from '../../pool/network-status.ts';
+import { hasMetadata, isNarrowing, type Metadata, type MetadataQuery } from '../../pool/network/metadata.ts';
+import { statusOf } from '../../pool/network/network-status.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import { readCidr } from './search-text.ts';
 

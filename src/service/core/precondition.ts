@@ -1,5 +1,5 @@
 import type { PoolError } from '../../errors.ts';
-import type { PoolEvent } from '../../pool/events.ts';
+import type { PoolEvent } from '../../pool/events/events.ts';
 
 /**
  * Compares the current state of an object with the one that its caller has read. It runs within the decision to change the object,

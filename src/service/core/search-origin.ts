@@ -1,4 +1,4 @@
-import type { PoolEvent } from '../../pool/events.ts';
+import type { PoolEvent } from '../../pool/events/events.ts';
 import { cursorAt, regionsOf } from '../../pool/space/network-pools.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import { randomStrategy } from '../../pool/space/strategy.ts';

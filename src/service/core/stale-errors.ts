@@ -1,5 +1,5 @@
 import { type ErrorCode, PoolError } from '../../errors.ts';
-import type { Network } from '../../pool/network.ts';
+import type { Network } from '../../pool/network/network.ts';
 
 const DEPENDS_ON_STATE: ReadonlySet<ErrorCode> = new Set([
   'pool_exhausted',

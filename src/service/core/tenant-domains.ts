@@ -3,7 +3,7 @@ import { PoolError } from '../../errors.ts';
 import { dnsName, isInDomain } from '../../net/host-name.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
-import type { PoolEvent } from '../../pool/events.ts';
+import type { PoolEvent } from '../../pool/events/events.ts';
 import { isLimited, type Scope } from './scope.ts';
 
 export interface TenantDomainsOptions {

@@ -12,8 +12,8 @@
 import { finish, type Steps } from '../../collections/steps.ts';
 import { PoolError } from '../../errors.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
-import type { NetworksReshaped, Origin } from '../../pool/events.ts';
-import type { Network } from '../../pool/network.ts';
+import type { NetworksReshaped, Origin } from '../../pool/events/events.ts';
+import type { Network } from '../../pool/network/network.ts';
 import type { ReadOnlyStore } from '../../store/store.ts';
 import { type IsAbandoned, TimeSlicer } from '../../time-slicer.ts';
 import { Attempts, LocalConflict } from './attempts.ts';

@@ -1,6 +1,6 @@
-import type { Allocation } from '../../pool/allocation.ts';
-import type { Network } from '../../pool/network.ts';
-import { isUuid } from '../../pool/uuid.ts';
+import type { Allocation } from '../../pool/allocation/allocation.ts';
+import type { Network } from '../../pool/network/network.ts';
+import { isUuid } from '../../pool/owner/uuid.ts';
 
 /** Names the owner of an address in a message, such as `VM web1 on hv1`. People know a VM with a UUID by its host name. */
 export function describeVm({ vm_id, attributes: { hostname, host } }: Allocation): string {

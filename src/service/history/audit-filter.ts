@@ -1,5 +1,5 @@
 import type { Placement } from '../../net/placement.ts';
-import { otherNetworksOf } from '../../pool/reshape-event.ts';
+import { otherNetworksOf } from '../../pool/events/reshape-event.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import type { Recorded } from '../../store/history.ts';
 import { matcherOf, type NetworkFilter } from '../core/network-filter.ts';

@@ -8,18 +8,18 @@
  */
 
 import { formatAddress, parseAddress } from '../../net/address.ts';
-import type { IpReleased, Owner } from '../../pool/events.ts';
+import type { IpReleased, Owner } from '../../pool/events/events.ts';
 import type { History, HistoryQuery, Recorded } from '../../store/history.ts';
 import { stopIfAbandoned } from '../../time-slicer.ts';
 import { isPoolEvent } from '../../pool/reducer.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
-import { isSameVm } from '../../pool/normalize.ts';
-import type { Network } from '../../pool/network.ts';
+import { isSameVm } from '../../pool/owner/normalize.ts';
+import type { Network } from '../../pool/network/network.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
-import { AllocationIds, isAllocationId, parseAllocationId } from '../../pool/allocation-id.ts';
+import { AllocationIds, isAllocationId, parseAllocationId } from '../../pool/allocation/allocation-id.ts';
 import { invalidAddressError, notFoundError } from '../allocations/allocations.ts';
 import { type AuditQuery, auditTest } from './audit-filter.ts';
-import { isMove } from '../../pool/reshape-event.ts';
+import { isMove } from '../../pool/events/reshape-event.ts';
 import { isSyncDetail } from '../../drift/observed/reducer.ts';
 import { isHousekeeping } from '../../system/reducer.ts';
 import type { Scope } from '../core/scope.ts';
@@ -31,9 +31,9 @@ import type { Visibility } from '../core/visibility.ts';
 import { boundsOf, type Current, type HistoryFilter, type Tenure, BOUNDARY_EVENTS } from './tenure.ts';
 import { TenureWalk } from './tenure-walk.ts';
 
-export { resourceOf } from '../../pool/event-subject.ts';
-export { isMove, isReshape } from '../../pool/reshape-event.ts';
-export type { IpUpdated } from '../../pool/events.ts';
+export { resourceOf } from '../../pool/events/event-subject.ts';
+export { isMove, isReshape } from '../../pool/events/reshape-event.ts';
+export type { IpUpdated } from '../../pool/events/events.ts';
 export type { Recorded, Tenure };
 
 /** An allocation that has ended. */

@@ -1,6 +1,6 @@
 import { DEFAULT_VRF } from '../../net/vrf.ts';
-import type { IpAllocated, IpReleased } from '../../pool/events.ts';
-import type { Move } from '../../pool/reshape-event.ts';
+import type { IpAllocated, IpReleased } from '../../pool/events/events.ts';
+import type { Move } from '../../pool/events/reshape-event.ts';
 import { sharesAddress } from './past-filter.ts';
 import { type Current, currentTenure, type Tenure, tenureOf } from './tenure.ts';
 

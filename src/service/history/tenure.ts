@@ -1,11 +1,11 @@
 import { PoolError } from '../../errors.ts';
 import type { Placement } from '../../net/placement.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
-import { sidesOf } from '../../pool/adoption.ts';
-import type { IpAllocated, IpReleased } from '../../pool/events.ts';
+import { sidesOf } from '../../pool/events/adoption.ts';
+import type { IpAllocated, IpReleased } from '../../pool/events/events.ts';
 import { isPoolEvent } from '../../pool/reducer.ts';
 import type { DomainEvent } from '../../store/reducers.ts';
-import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 
 /** The time during which an owner had an address in one VRF. The tenures of an address in a VRF never overlap. */
 export interface Tenure {

@@ -1,6 +1,6 @@
-import type { Origin, PoolEvent } from '../../pool/events.ts';
-import { guestIdOf } from '../../pool/link.ts';
-import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import type { Origin, PoolEvent } from '../../pool/events/events.ts';
+import { guestIdOf } from '../../pool/owner/link.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import { decideHold, heldAt } from './held-addresses.ts';
 
 /** Holds an address that stays allocated for the given hosts, in addition to the hosts for which it is already held. */

@@ -1,11 +1,11 @@
 import { PoolError } from '../../errors.ts';
 import { overlaps, parseCidr } from '../../net/cidr.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
-import type { Allocation } from '../../pool/allocation.ts';
-import type { NetworkUpdated, Origin, PoolEvent, ReservationAdded } from '../../pool/events.ts';
-import { heldForOf } from '../../pool/hold.ts';
-import type { Network } from '../../pool/network.ts';
-import { hostOf, type Reservation } from '../../pool/reservation.ts';
+import type { Allocation } from '../../pool/allocation/allocation.ts';
+import type { NetworkUpdated, Origin, PoolEvent, ReservationAdded } from '../../pool/events/events.ts';
+import { heldForOf } from '../../pool/reservation/hold.ts';
+import type { Network } from '../../pool/network/network.ts';
+import { hostOf, type Reservation } from '../../pool/reservation/reservation.ts';
 import { supports } from '../../store/formats.ts';
 import type { Store } from '../../store/store.ts';
 import type { HostTable } from '../../system/hosts/table.ts';

@@ -1,13 +1,13 @@
 import { PoolError } from '../../errors.ts';
-import type { Allocation } from '../../pool/allocation.ts';
+import type { Allocation } from '../../pool/allocation/allocation.ts';
 import { updateOf } from '../../pool/decide/update.ts';
-import { asReturned, isReturned } from '../../pool/epoch.ts';
-import { allocationAt, allocationOf, reservationOf } from '../../pool/event-records.ts';
-import type { IpAdopted, IpAllocated, IpReleased, IpUpdated, Origin, PoolEvent } from '../../pool/events.ts';
-import { guestIdOf, isOfGuest } from '../../pool/link.ts';
-import type { LocatedAllocation } from '../../pool/located-allocation.ts';
-import type { Network } from '../../pool/network.ts';
-import { isSameVm } from '../../pool/normalize.ts';
+import { asReturned, isReturned } from '../../pool/allocation/epoch.ts';
+import { allocationAt, allocationOf, reservationOf } from '../../pool/events/event-records.ts';
+import type { IpAdopted, IpAllocated, IpReleased, IpUpdated, Origin, PoolEvent } from '../../pool/events/events.ts';
+import { guestIdOf, isOfGuest } from '../../pool/owner/link.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
+import type { Network } from '../../pool/network/network.ts';
+import { isSameVm } from '../../pool/owner/normalize.ts';
 import { decideHold, type HeldAddress, heldAt, heldIn, heldOfVm, holdOf } from './held-addresses.ts';
 import { isGuardable, isHostless, placedOn, type ServingHosts } from './serving-hosts.ts';
 

@@ -1,6 +1,6 @@
 // Which machines serve a network by DHCP, and whether they have followed its growth.
-import { isAddedRange } from '../../pool/growth.ts';
-import type { Network } from '../../pool/network.ts';
+import { isAddedRange } from '../../pool/reservation/growth.ts';
+import type { Network } from '../../pool/network/network.ts';
 import type { HostReported, SubnetNeed } from '../../system/hosts/events.ts';
 import type { DhcpFault, GuestAddress } from '../../system/hosts/guests.ts';
 import type { HostTable } from '../../system/hosts/table.ts';

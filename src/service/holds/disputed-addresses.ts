@@ -5,12 +5,12 @@
  */
 import type { Span } from '../../collections/span.ts';
 import { PoolError } from '../../errors.ts';
-import { allocationAt, allocationOf } from '../../pool/event-records.ts';
-import type { IpAdopted, IpAllocated } from '../../pool/events.ts';
-import { isOfGuest } from '../../pool/link.ts';
-import type { Network } from '../../pool/network.ts';
-import { isSameVm } from '../../pool/normalize.ts';
-import type { Strangers } from '../../pool/strangers.ts';
+import { allocationAt, allocationOf } from '../../pool/events/event-records.ts';
+import type { IpAdopted, IpAllocated } from '../../pool/events/events.ts';
+import { isOfGuest } from '../../pool/owner/link.ts';
+import type { Network } from '../../pool/network/network.ts';
+import { isSameVm } from '../../pool/owner/normalize.ts';
+import type { Strangers } from '../../pool/network/strangers.ts';
 import { shellWord } from '../../shell-quote.ts';
 import type { DisputedAddress } from '../../system/hosts/events.ts';
 import type { HostTable } from '../../system/hosts/table.ts';

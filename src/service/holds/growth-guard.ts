@@ -14,10 +14,10 @@ import type {
   NetworkUpdated,
   Origin,
   PoolEvent,
-} from '../../pool/events.ts';
-import { isAddedRange } from '../../pool/growth.ts';
-import type { Network } from '../../pool/network.ts';
-import { REASONS } from '../../pool/reservation-kind.ts';
+} from '../../pool/events/events.ts';
+import { isAddedRange } from '../../pool/reservation/growth.ts';
+import type { Network } from '../../pool/network/network.ts';
+import { REASONS } from '../../pool/reservation/reservation-kind.ts';
 import { supports } from '../../store/formats.ts';
 import type { Store } from '../../store/store.ts';
 import { dhcpServersOf, type DhcpServersOptions, isReady } from './dhcp-servers.ts';
@@ -30,8 +30,8 @@ interface GrowthGuardOptions extends DhcpServersOptions {
 
 /**
  * When a served network grows, its bridges, dnsmasq processes, and guests still have the old netmask. This guard sees every change of
- * the pool, and keeps VMs from the addresses that would not work yet; see {@link ../../pool/growth.ts}. It reserves the added range in the
- * commit that grows the network. The report of the last host to serve that range removes the reservation.
+ * the pool, and keeps VMs from the addresses that would not work yet; see {@link ../../pool/reservation/growth.ts}. It reserves the added
+ * range in the commit that grows the network. The report of the last host to serve that range removes the reservation.
  *
  * In any network, it also retires the addresses that older guests still know, such as a former gateway.
  */

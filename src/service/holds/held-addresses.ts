@@ -1,7 +1,7 @@
-import type { Origin, Owner, PoolEvent } from '../../pool/events.ts';
-import { holdFields } from '../../pool/hold.ts';
-import type { Network } from '../../pool/network.ts';
-import type { Reservation } from '../../pool/reservation.ts';
+import type { Origin, Owner, PoolEvent } from '../../pool/events/events.ts';
+import { holdFields } from '../../pool/reservation/hold.ts';
+import type { Network } from '../../pool/network/network.ts';
+import type { Reservation } from '../../pool/reservation/reservation.ts';
 import { newId, numbersFrom } from '../core/id.ts';
 
 /**

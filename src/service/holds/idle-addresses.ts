@@ -1,5 +1,5 @@
-import type { Allocation } from '../../pool/allocation.ts';
-import type { Network } from '../../pool/network.ts';
+import type { Allocation } from '../../pool/allocation/allocation.ts';
+import type { Network } from '../../pool/network/network.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { placedOn } from './serving-hosts.ts';
 

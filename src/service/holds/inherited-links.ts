@@ -1,5 +1,5 @@
-import type { PoolEvent } from '../../pool/events.ts';
-import { isSameVm } from '../../pool/normalize.ts';
+import type { PoolEvent } from '../../pool/events/events.ts';
+import { isSameVm } from '../../pool/owner/normalize.ts';
 import type { ServingHostsOptions } from './serving-hosts.ts';
 
 /** Adds the VM's link to each new address of a linked VM, from whichever use case, so that the VM's host serves that address too. */

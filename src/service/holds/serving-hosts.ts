@@ -1,9 +1,9 @@
 import type { AddressSpace } from '../../pool/address-space.ts';
-import type { Allocation } from '../../pool/allocation.ts';
-import type { Attributes } from '../../pool/events.ts';
-import { guestIdOf } from '../../pool/link.ts';
-import type { LocatedAllocation } from '../../pool/located-allocation.ts';
-import type { Network } from '../../pool/network.ts';
+import type { Allocation } from '../../pool/allocation/allocation.ts';
+import type { Attributes } from '../../pool/events/events.ts';
+import { guestIdOf } from '../../pool/owner/link.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
+import type { Network } from '../../pool/network/network.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 
 export interface ServingHostsOptions {

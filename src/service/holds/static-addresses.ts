@@ -4,12 +4,12 @@
  */
 import type { Span } from '../../collections/span.ts';
 import { PoolError } from '../../errors.ts';
-import type { Allocation } from '../../pool/allocation.ts';
-import { allocationAt, allocationOf } from '../../pool/event-records.ts';
-import type { Attributes, IpAdopted, IpAllocated } from '../../pool/events.ts';
-import type { Network } from '../../pool/network.ts';
-import { isSameVm } from '../../pool/normalize.ts';
-import type { Strangers } from '../../pool/strangers.ts';
+import type { Allocation } from '../../pool/allocation/allocation.ts';
+import { allocationAt, allocationOf } from '../../pool/events/event-records.ts';
+import type { Attributes, IpAdopted, IpAllocated } from '../../pool/events/events.ts';
+import type { Network } from '../../pool/network/network.ts';
+import { isSameVm } from '../../pool/owner/normalize.ts';
+import type { Strangers } from '../../pool/network/strangers.ts';
 import type { ConfiguredGuest, StaticUse } from '../../system/hosts/inventory.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 

@@ -1,10 +1,10 @@
 import type { TenantTable } from '../../access/tenant-table.ts';
 import { PoolError } from '../../errors.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
-import { allocationAt } from '../../pool/event-records.ts';
+import { allocationAt } from '../../pool/events/event-records.ts';
 import { isOnHost } from '../../pool/decide/host.ts';
-import type { IpAdopted, IpAllocated, IpUpdated, PoolEvent } from '../../pool/events.ts';
-import { outlivesDomain } from '../../pool/link.ts';
+import type { IpAdopted, IpAllocated, IpUpdated, PoolEvent } from '../../pool/events/events.ts';
+import { outlivesDomain } from '../../pool/owner/link.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { Decision } from '../core/decision.ts';
 import { heldOfVm } from './held-addresses.ts';

@@ -1,7 +1,7 @@
 import { DEFAULT_VRF } from '../../net/vrf.ts';
-import { latestStartOf } from '../../pool/epoch.ts';
-import type { PoolEvent } from '../../pool/events.ts';
-import { foldVm } from '../../pool/uuid.ts';
+import { latestStartOf } from '../../pool/allocation/epoch.ts';
+import type { PoolEvent } from '../../pool/events/events.ts';
+import { foldVm } from '../../pool/owner/uuid.ts';
 import type { History } from '../../store/history.ts';
 import type { Scope } from '../core/scope.ts';
 import type { LocalVm, LocalVms } from './local-vm.ts';

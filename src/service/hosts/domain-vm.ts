@@ -1,10 +1,10 @@
 // Finds the VM that a domain (a guest, as its hypervisor knows it) stands for: the VM with the domain's ID, or the VM to which the
 // domain is or will be linked.
 import { PoolError } from '../../errors.ts';
-import { isOfGuest } from '../../pool/link.ts';
-import type { LocatedAllocation } from '../../pool/located-allocation.ts';
-import { isSameVm } from '../../pool/normalize.ts';
-import { foldVm } from '../../pool/uuid.ts';
+import { isOfGuest } from '../../pool/owner/link.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
+import { isSameVm } from '../../pool/owner/normalize.ts';
+import { foldVm } from '../../pool/owner/uuid.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Declaration } from '../vms/declaration.ts';
 import { isLinked } from '../vms/vm.ts';

@@ -1,6 +1,6 @@
 import { DEFAULT_VRF } from '../../net/vrf.ts';
-import type { LocatedAllocation } from '../../pool/located-allocation.ts';
-import type { Network } from '../../pool/network.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
+import type { Network } from '../../pool/network/network.ts';
 import type { Scope } from '../core/scope.ts';
 import { findResized } from './bindings.ts';
 import type { LastStart } from './holds.ts';

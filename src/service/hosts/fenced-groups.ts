@@ -1,6 +1,6 @@
 import { invalid, PoolError } from '../../errors.ts';
-import { guestIdOf } from '../../pool/link.ts';
-import { foldVm, isUuid } from '../../pool/uuid.ts';
+import { guestIdOf } from '../../pool/owner/link.ts';
+import { foldVm, isUuid } from '../../pool/owner/uuid.ts';
 import type { FencedGroupEvent, FencedGroupSet } from '../../system/hosts/fenced-groups.ts';
 import { requireWholeSite, type Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';

@@ -1,7 +1,7 @@
 import { isOnHost } from '../../pool/decide/host.ts';
-import { guestIdOf } from '../../pool/link.ts';
-import { isSameVm } from '../../pool/normalize.ts';
-import { foldVm } from '../../pool/uuid.ts';
+import { guestIdOf } from '../../pool/owner/link.ts';
+import { isSameVm } from '../../pool/owner/normalize.ts';
+import { foldVm } from '../../pool/owner/uuid.ts';
 import type { StartForced } from '../../system/hosts/forced-start.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';

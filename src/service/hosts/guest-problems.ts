@@ -1,7 +1,7 @@
 // Describes what is wrong with the guests that a Proxmox node has reported.
-import type { Allocation } from '../../pool/allocation.ts';
-import { isOfGuest } from '../../pool/link.ts';
-import type { Network } from '../../pool/network.ts';
+import type { Allocation } from '../../pool/allocation/allocation.ts';
+import { isOfGuest } from '../../pool/owner/link.ts';
+import type { Network } from '../../pool/network/network.ts';
 import type { ConfiguredGuest, StaticUse } from '../../system/hosts/inventory.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { describeGuest, isSameCluster, standsFor, staticUsesIn } from '../holds/static-addresses.ts';

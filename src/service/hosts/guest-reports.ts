@@ -1,7 +1,7 @@
 import { type ErrorCode, PoolError } from '../../errors.ts';
 import { isOnHost } from '../../pool/decide/host.ts';
-import type { Origin } from '../../pool/events.ts';
-import { foldVm } from '../../pool/uuid.ts';
+import type { Origin } from '../../pool/events/events.ts';
+import { foldVm } from '../../pool/owner/uuid.ts';
 import type { DhcpFault, GuestAddress, GuestsReported, RefusedStart } from '../../system/hosts/guests.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Visibility } from '../core/visibility.ts';

@@ -1,8 +1,8 @@
 import type { AddressSpace } from '../../pool/address-space.ts';
-import type { Attributes, Origin, PoolEvent } from '../../pool/events.ts';
-import { isOfGuest } from '../../pool/link.ts';
-import type { Network } from '../../pool/network.ts';
-import { isSameVm, storedOwner } from '../../pool/normalize.ts';
+import type { Attributes, Origin, PoolEvent } from '../../pool/events/events.ts';
+import { isOfGuest } from '../../pool/owner/link.ts';
+import type { Network } from '../../pool/network/network.ts';
+import { isSameVm, storedOwner } from '../../pool/owner/normalize.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { decideHold, type HeldAddress, heldOfVm } from '../holds/held-addresses.ts';
 import { placedOn } from '../holds/serving-hosts.ts';

@@ -1,7 +1,7 @@
-import { isReturned } from '../../pool/epoch.ts';
-import { isOfGuest } from '../../pool/link.ts';
-import type { Network } from '../../pool/network.ts';
-import { isSameVm } from '../../pool/normalize.ts';
+import { isReturned } from '../../pool/allocation/epoch.ts';
+import { isOfGuest } from '../../pool/owner/link.ts';
+import type { Network } from '../../pool/network/network.ts';
+import { isSameVm } from '../../pool/owner/normalize.ts';
 import type { KeptHold } from '../../system/hosts/events.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { type HeldAddress, heldOfVm } from '../holds/held-addresses.ts';

@@ -1,7 +1,7 @@
 import { PoolError } from '../../errors.ts';
 import { decideUpdate } from '../../pool/decide/update.ts';
-import type { Origin, PoolEvent } from '../../pool/events.ts';
-import type { Network } from '../../pool/network.ts';
+import type { Origin, PoolEvent } from '../../pool/events/events.ts';
+import type { Network } from '../../pool/network/network.ts';
 import { factsOf, type RecordPredicate } from '../../pool/table/record-cursor.ts';
 import type { HostEvent } from '../../system/hosts/events.ts';
 import type { Host } from '../../system/hosts/table.ts';

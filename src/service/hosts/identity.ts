@@ -2,7 +2,7 @@ import { isSameMachine } from '../../api/machine.ts';
 import { PoolError } from '../../errors.ts';
 import type { HostReported, RefusedMachine } from '../../system/hosts/events.ts';
 import type { Host, HostTable } from '../../system/hosts/table.ts';
-import type { Origin } from '../../pool/events.ts';
+import type { Origin } from '../../pool/events/events.ts';
 import { shellWord } from '../../shell-quote.ts';
 import type { Scope } from '../core/scope.ts';
 import type { SerialChanges } from '../core/serial-changes.ts';

@@ -11,7 +11,7 @@ import type { Origin, TokenEvent } from '../../access/events.ts';
 import type { Token, TokenTable } from '../../access/token-table.ts';
 import { isSameMachine } from '../../api/machine.ts';
 import { PoolError } from '../../errors.ts';
-import type { Network } from '../../pool/network.ts';
+import type { Network } from '../../pool/network/network.ts';
 import { shellWord } from '../../shell-quote.ts';
 import type { HostSettings } from '../../system/hosts/events.ts';
 import type { Host } from '../../system/hosts/table.ts';

@@ -1,8 +1,8 @@
 // A hold shows that its host may be running the VM, unless the VM has started elsewhere since. The VM's addresses record that start in
 // their epoch. Once they are released, only the history records it.
-import { hasStarted } from '../../pool/epoch.ts';
-import type { IpAllocated, IpReleased, IpUpdated } from '../../pool/events.ts';
-import { foldVm } from '../../pool/uuid.ts';
+import { hasStarted } from '../../pool/allocation/epoch.ts';
+import type { IpAllocated, IpReleased, IpUpdated } from '../../pool/events/events.ts';
+import { foldVm } from '../../pool/owner/uuid.ts';
 import type { StartForced } from '../../system/hosts/forced-start.ts';
 import type { Scope } from '../core/scope.ts';
 import { heldOfVm } from '../holds/held-addresses.ts';

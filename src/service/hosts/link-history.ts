@@ -2,12 +2,12 @@
 import { PoolError } from '../../errors.ts';
 import { mayBeDerived } from '../../net/mac.ts';
 import { fixedMacAt } from '../../pool/decide/fixed-macs.ts';
-import { hasStarted } from '../../pool/epoch.ts';
-import type { Attributes } from '../../pool/events.ts';
-import { guestIdOf } from '../../pool/link.ts';
-import type { LocatedAllocation } from '../../pool/located-allocation.ts';
-import { isSameVm } from '../../pool/normalize.ts';
-import { foldVm, isUuid } from '../../pool/uuid.ts';
+import { hasStarted } from '../../pool/allocation/epoch.ts';
+import type { Attributes } from '../../pool/events/events.ts';
+import { guestIdOf } from '../../pool/owner/link.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
+import { isSameVm } from '../../pool/owner/normalize.ts';
+import { foldVm, isUuid } from '../../pool/owner/uuid.ts';
 import type { Scope } from '../core/scope.ts';
 import { isSameAllocation } from '../vms/vm.ts';
 import type { Domain, DomainPast } from './domain.ts';

@@ -1,11 +1,11 @@
-// Decides whether a domain is a VM that a user has entered under another ID. pool/link.ts describes how a link is stored.
+// Decides whether a domain is a VM that a user has entered under another ID. pool/owner/link.ts describes how a link is stored.
 import { PoolError } from '../../errors.ts';
-import { hasStarted } from '../../pool/epoch.ts';
-import { guestIdOf, isOfGuest } from '../../pool/link.ts';
-import type { LocatedAllocation } from '../../pool/located-allocation.ts';
-import type { Network } from '../../pool/network.ts';
-import { isSameVm } from '../../pool/normalize.ts';
-import { isUuid } from '../../pool/uuid.ts';
+import { hasStarted } from '../../pool/allocation/epoch.ts';
+import { guestIdOf, isOfGuest } from '../../pool/owner/link.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
+import type { Network } from '../../pool/network/network.ts';
+import { isSameVm } from '../../pool/owner/normalize.ts';
+import { isUuid } from '../../pool/owner/uuid.ts';
 import type { History } from '../../store/history.ts';
 import { command, vrfFlagOf } from '../core/remedy.ts';
 import { heldAt, heldOfVm } from '../holds/held-addresses.ts';

@@ -1,5 +1,5 @@
-import { outlivesDomain } from '../../pool/link.ts';
-import { isForDhcp } from '../../pool/network-settings.ts';
+import { outlivesDomain } from '../../pool/owner/link.ts';
+import { isForDhcp } from '../../pool/network/network-settings.ts';
 import type { Scope } from '../core/scope.ts';
 import { isConfiguredFor } from '../holds/static-addresses.ts';
 import type { Declaration } from '../vms/declaration.ts';

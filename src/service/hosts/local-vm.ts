@@ -1,10 +1,10 @@
 import type { RenumberingTable } from '../../plan/renumbering/table.ts';
 import { isOnHost } from '../../pool/decide/host.ts';
-import { declaredPosition } from '../../pool/declaration.ts';
-import { hasStarted } from '../../pool/epoch.ts';
-import type { LocatedAllocation } from '../../pool/located-allocation.ts';
-import type { Network } from '../../pool/network.ts';
-import { isSameVm } from '../../pool/normalize.ts';
+import { declaredPosition } from '../../pool/allocation/declaration.ts';
+import { hasStarted } from '../../pool/allocation/epoch.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
+import type { Network } from '../../pool/network/network.ts';
+import { isSameVm } from '../../pool/owner/normalize.ts';
 import type { Host, HostTable } from '../../system/hosts/table.ts';
 import type { AgentGuard } from '../holds/agent-guard.ts';
 import { findDisputeOf } from '../holds/disputed-addresses.ts';

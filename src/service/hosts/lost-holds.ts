@@ -1,9 +1,9 @@
 import { PoolError } from '../../errors.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
-import type { Origin, PoolEvent } from '../../pool/events.ts';
-import { isOfGuest } from '../../pool/link.ts';
-import type { Network } from '../../pool/network.ts';
-import { isSameVm, storedOwner } from '../../pool/normalize.ts';
+import type { Origin, PoolEvent } from '../../pool/events/events.ts';
+import { isOfGuest } from '../../pool/owner/link.ts';
+import type { Network } from '../../pool/network/network.ts';
+import { isSameVm, storedOwner } from '../../pool/owner/normalize.ts';
 import type { Dispute } from '../holds/disputed-addresses.ts';
 import { decideHold, heldAt } from '../holds/held-addresses.ts';
 import { placedOn } from '../holds/serving-hosts.ts';

@@ -1,7 +1,7 @@
 import { SetMap } from '../../collections/set-map.ts';
-import { guestIdOf } from '../../pool/link.ts';
-import type { Network } from '../../pool/network.ts';
-import { isUuid } from '../../pool/uuid.ts';
+import { guestIdOf } from '../../pool/owner/link.ts';
+import type { Network } from '../../pool/network/network.ts';
+import { isUuid } from '../../pool/owner/uuid.ts';
 import type { UnservedNic } from '../../system/hosts/events.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { heldWithMac } from '../holds/held-addresses.ts';

@@ -1,9 +1,9 @@
 import type { AddressSpace } from '../../pool/address-space.ts';
 import { decideRenew } from '../../pool/decide/lease.ts';
 import { decideUpdate } from '../../pool/decide/update.ts';
-import { allocationAt } from '../../pool/event-records.ts';
-import type { Origin, PoolEvent } from '../../pool/events.ts';
-import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import { allocationAt } from '../../pool/events/event-records.ts';
+import type { Origin, PoolEvent } from '../../pool/events/events.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { Clock } from '../core/clock.ts';
 import { ServingHosts, type ServingHostsOptions } from '../holds/serving-hosts.ts';
 import { renewalOf } from './local-vm.ts';

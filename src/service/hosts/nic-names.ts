@@ -1,9 +1,9 @@
-import type { Allocation } from '../../pool/allocation.ts';
-import { declaredPosition } from '../../pool/declaration.ts';
-import type { Owner } from '../../pool/events.ts';
-import type { LocatedAllocation } from '../../pool/located-allocation.ts';
-import { newNicName, nicNumberOf } from '../../pool/nic-name.ts';
-import { storedOwner } from '../../pool/normalize.ts';
+import type { Allocation } from '../../pool/allocation/allocation.ts';
+import { declaredPosition } from '../../pool/allocation/declaration.ts';
+import type { Owner } from '../../pool/events/events.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
+import { newNicName, nicNumberOf } from '../../pool/owner/nic-name.ts';
+import { storedOwner } from '../../pool/owner/normalize.ts';
 import { heldOfVm } from '../holds/held-addresses.ts';
 import type { DeclaredNic } from '../vms/declaration.ts';
 import type { Domain, LocalRequest, ResolvedNic } from './domain.ts';

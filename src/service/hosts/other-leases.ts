@@ -1,6 +1,6 @@
 // Explains the guests to which another DHCP server has given an address that is not theirs.
-import type { LocatedAllocation } from '../../pool/located-allocation.ts';
-import type { Network } from '../../pool/network.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
+import type { Network } from '../../pool/network/network.ts';
 import type { GuestAddress, OtherLease } from '../../system/hosts/guests.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { command, vrfFlagOf } from '../core/remedy.ts';

@@ -1,7 +1,7 @@
 // The peers of a host are the nodes of its Proxmox cluster, which can start its VMs from shared files. See docs/concepts/failover.md.
 import { isOnHost } from '../../pool/decide/host.ts';
-import type { Origin, PoolEvent } from '../../pool/events.ts';
-import type { Network } from '../../pool/network.ts';
+import type { Origin, PoolEvent } from '../../pool/events/events.ts';
+import type { Network } from '../../pool/network/network.ts';
 import type { HostReported } from '../../system/hosts/events.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { decideAddedHold } from '../holds/added-hold.ts';

@@ -1,10 +1,10 @@
 // Decides whether a host may register addresses that it serves and the pool has lost.
 import { PoolError } from '../../errors.ts';
 import { isOnHost } from '../../pool/decide/host.ts';
-import { latestStartOf } from '../../pool/epoch.ts';
-import { addedRangeAdvice } from '../../pool/growth.ts';
-import { guestIdOf } from '../../pool/link.ts';
-import { isSameVm } from '../../pool/normalize.ts';
+import { latestStartOf } from '../../pool/allocation/epoch.ts';
+import { addedRangeAdvice } from '../../pool/reservation/growth.ts';
+import { guestIdOf } from '../../pool/owner/link.ts';
+import { isSameVm } from '../../pool/owner/normalize.ts';
 import { shellWord } from '../../shell-quote.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import type { Scope } from '../core/scope.ts';

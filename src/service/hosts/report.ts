@@ -1,7 +1,7 @@
 import { PoolError } from '../../errors.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
-import type { Origin } from '../../pool/events.ts';
-import type { Network } from '../../pool/network.ts';
+import type { Origin } from '../../pool/events/events.ts';
+import type { Network } from '../../pool/network/network.ts';
 import type {
   DisputedAddress,
   HostConnection,

@@ -1,4 +1,4 @@
-import type { Network } from '../../pool/network.ts';
+import type { Network } from '../../pool/network/network.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 
 /** glibc uses three resolvers, and the first is the guest's own host. */

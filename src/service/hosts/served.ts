@@ -1,10 +1,10 @@
 import type { GivenNames } from '../../net/host-name.ts';
 import type { RenumberingTable } from '../../plan/renumbering/table.ts';
-import { type Allocation, ownerOf } from '../../pool/allocation.ts';
+import { type Allocation, ownerOf } from '../../pool/allocation/allocation.ts';
 import { findSameMac } from '../../pool/decide/mac.ts';
-import { hasStarted } from '../../pool/epoch.ts';
-import type { Network } from '../../pool/network.ts';
-import { storedOwner } from '../../pool/normalize.ts';
+import { hasStarted } from '../../pool/allocation/epoch.ts';
+import type { Network } from '../../pool/network/network.ts';
+import { storedOwner } from '../../pool/owner/normalize.ts';
 
 /** The data that DHCP and DNS serve for an allocation. */
 export interface ServedAddress extends GivenNames {

@@ -1,8 +1,8 @@
 import { PoolError } from '../../errors.ts';
 import { isOnHost } from '../../pool/decide/host.ts';
-import { hasStarted } from '../../pool/epoch.ts';
-import type { LocatedAllocation } from '../../pool/located-allocation.ts';
-import { isUuid } from '../../pool/uuid.ts';
+import { hasStarted } from '../../pool/allocation/epoch.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
+import { isUuid } from '../../pool/owner/uuid.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { command } from '../core/remedy.ts';
 import type { Scope } from '../core/scope.ts';

@@ -1,4 +1,4 @@
-import type { Network } from '../../pool/network.ts';
+import type { Network } from '../../pool/network/network.ts';
 import type { HostSettings, KeptHold, MissingVm } from '../../system/hosts/events.ts';
 import type { Host, HostTable } from '../../system/hosts/table.ts';
 import { growthProblems } from '../holds/dhcp-servers.ts';

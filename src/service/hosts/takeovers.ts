@@ -8,9 +8,9 @@
  */
 import { invalid, PoolError } from '../../errors.ts';
 import { isOnHost } from '../../pool/decide/host.ts';
-import type { Origin } from '../../pool/events.ts';
-import type { LocatedAllocation } from '../../pool/located-allocation.ts';
-import { foldVm } from '../../pool/uuid.ts';
+import type { Origin } from '../../pool/events/events.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
+import { foldVm } from '../../pool/owner/uuid.ts';
 import { sleep } from '../../retry.ts';
 import type { Scope } from '../core/scope.ts';
 import { decideAddedHold } from '../holds/added-hold.ts';

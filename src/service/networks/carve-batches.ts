@@ -1,7 +1,7 @@
 import type { Steps } from '../../collections/steps.ts';
 import { PoolError } from '../../errors.ts';
 import { PendingBlocks } from '../../pool/decide/carve.ts';
-import type { Origin, PoolEvent } from '../../pool/events.ts';
+import type { Origin, PoolEvent } from '../../pool/events/events.ts';
 import type { Decision } from '../core/decision.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';

@@ -16,7 +16,7 @@ import {
 } from '../../pool/decide/carve.ts';
 import { gatewayOrDefault } from '../../pool/decide/default-gateway.ts';
 import { AddressSpace } from '../../pool/address-space.ts';
-import type { Origin } from '../../pool/events.ts';
+import type { Origin } from '../../pool/events/events.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import { nextSlice, stopIfAbandoned } from '../../time-slicer.ts';
 import { CarveBatches, CarveDraft } from './carve-batches.ts';

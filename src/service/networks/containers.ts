@@ -8,9 +8,9 @@ import {
   decideRemoveContainer,
   decideUpdateContainer,
 } from '../../pool/decide/container.ts';
-import type { Origin, PoolEvent } from '../../pool/events.ts';
+import type { Origin, PoolEvent } from '../../pool/events/events.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
-import { stateOf } from '../../pool/snapshot.ts';
+import { stateOf } from '../../pool/snapshot/snapshot.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import { nextSlice, stopIfAbandoned } from '../../time-slicer.ts';
 import { newId } from '../core/id.ts';

@@ -1,10 +1,10 @@
 import { formatAddress } from '../../net/address.ts';
 import { parseRange, type Range } from '../../net/range.ts';
-import type { Deletion } from '../../pool/deleted.ts';
-import { allocationOf, coolingSpanOf } from '../../pool/event-records.ts';
-import type { IpAllocated, IpCooling, IpReleased } from '../../pool/events.ts';
+import type { Deletion } from '../../pool/network/deleted.ts';
+import { allocationOf, coolingSpanOf } from '../../pool/events/event-records.ts';
+import type { IpAllocated, IpCooling, IpReleased } from '../../pool/events/events.ts';
 import { isPoolEvent } from '../../pool/reducer.ts';
-import { snapshotPartsOf, stateOf } from '../../pool/snapshot.ts';
+import { snapshotPartsOf, stateOf } from '../../pool/snapshot/snapshot.ts';
 import type { History } from '../../store/history.ts';
 
 type AddressEvent = IpAllocated | IpReleased | IpCooling;

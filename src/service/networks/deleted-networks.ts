@@ -1,13 +1,13 @@
 import { PoolError } from '../../errors.ts';
 import { formatCidr, parseCidr } from '../../net/cidr.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
-import { type Deletion, isDeletion } from '../../pool/deleted.ts';
+import { type Deletion, isDeletion } from '../../pool/network/deleted.ts';
 import { decideRestoreDeleted } from '../../pool/decide/restore-deleted.ts';
-import type { IpAllocated, IpReleased, PoolEvent } from '../../pool/events.ts';
+import type { IpAllocated, IpReleased, PoolEvent } from '../../pool/events/events.ts';
 import { isPoolEvent } from '../../pool/reducer.ts';
 import { violation } from '../../pool/rules/invariants.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
-import { networkAdded, stateOf } from '../../pool/snapshot.ts';
+import { networkAdded, stateOf } from '../../pool/snapshot/snapshot.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import type { History } from '../../store/history.ts';
 import { ALL } from '../core/inflight.ts';

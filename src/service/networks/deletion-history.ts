@@ -1,6 +1,6 @@
 import { PoolError } from '../../errors.ts';
-import type { Deletion } from '../../pool/deleted.ts';
-import type { IpReleased } from '../../pool/events.ts';
+import type { Deletion } from '../../pool/network/deleted.ts';
+import type { IpReleased } from '../../pool/events/events.ts';
 import { isPoolEvent } from '../../pool/reducer.ts';
 import { type History, isRecordNumber } from '../../store/history.ts';
 

@@ -1,5 +1,5 @@
 import type { Container } from '../../pool/tree/container.ts';
-import type { Deletion } from '../../pool/deleted.ts';
+import type { Deletion } from '../../pool/network/deleted.ts';
 import type { Containers } from './containers.ts';
 import type { DeletedNetworks } from './deleted-networks.ts';
 import type { Network, Networks } from './networks.ts';

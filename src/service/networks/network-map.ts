@@ -1,8 +1,8 @@
 import { clipSpans, type Span, spanAt } from '../../collections/span.ts';
 import { BITS } from '../../net/address.ts';
 import { type Cidr, sizeOf } from '../../net/cidr.ts';
-import type { Allocation } from '../../pool/allocation.ts';
-import type { Network } from '../../pool/network.ts';
+import type { Allocation } from '../../pool/allocation/allocation.ts';
+import type { Network } from '../../pool/network/network.ts';
 
 /** For a network with more addresses than this, the map shows only the part that is in use. */
 const SHOWN_WHOLE = 2n ** 24n;

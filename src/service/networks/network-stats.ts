@@ -1,7 +1,7 @@
-import type { Network } from '../../pool/network.ts';
+import type { Network } from '../../pool/network/network.ts';
 import { type Counts, countsOf } from '../../pool/space/counts.ts';
 import { type PoolStats, poolStatsOf } from '../../pool/space/pool-stats.ts';
-import { occupiedIn, type Strangers } from '../../pool/strangers.ts';
+import { occupiedIn, type Strangers } from '../../pool/network/strangers.ts';
 
 /** How full a network is. */
 export interface NetworkStats extends Counts {

@@ -18,16 +18,16 @@ import {
 import { gatewayOrDefault } from '../../pool/decide/default-gateway.ts';
 import { decideUnreserve } from '../../pool/decide/reservation.ts';
 import { type ErrorCode, PoolError } from '../../errors.ts';
-import { blocksOf, isScattered } from '../../pool/scattered.ts';
-import { guestPrefixLength, innerGateway } from '../../pool/network-shape.ts';
-import { changeMetadata, guestMetadataOf, type MetadataChange } from '../../pool/metadata.ts';
-import type { Network } from '../../pool/network.ts';
+import { blocksOf, isScattered } from '../../pool/network/scattered.ts';
+import { guestPrefixLength, innerGateway } from '../../pool/network/network-shape.ts';
+import { changeMetadata, guestMetadataOf, type MetadataChange } from '../../pool/network/metadata.ts';
+import type { Network } from '../../pool/network/network.ts';
 import { type Counts, countsOf } from '../../pool/space/counts.ts';
-import { occupiedIn } from '../../pool/strangers.ts';
-import { lifecycleOf, statusOf } from '../../pool/network-status.ts';
+import { occupiedIn } from '../../pool/network/strangers.ts';
+import { lifecycleOf, statusOf } from '../../pool/network/network-status.ts';
 
 export { fixedMacAt } from '../../pool/decide/fixed-macs.ts';
-export { addedRangeAdvice } from '../../pool/growth.ts';
+export { addedRangeAdvice } from '../../pool/reservation/growth.ts';
 export {
   blocksOf,
   isScattered,
@@ -45,8 +45,8 @@ import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
-import { stateOf } from '../../pool/snapshot.ts';
-import type { Origin } from '../../pool/events.ts';
+import { stateOf } from '../../pool/snapshot/snapshot.ts';
+import type { Origin } from '../../pool/events/events.ts';
 import type { Decision } from '../core/decision.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import { newId } from '../core/id.ts';

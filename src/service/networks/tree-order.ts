@@ -1,5 +1,5 @@
-import type { Network } from '../../pool/network.ts';
-import { statusOf } from '../../pool/network-status.ts';
+import type { Network } from '../../pool/network/network.ts';
+import { statusOf } from '../../pool/network/network-status.ts';
 import { type Counts, fullnessOf } from '../../pool/space/counts.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import { TimeSlicer } from '../../time-slicer.ts';

@@ -1,8 +1,8 @@
 import { BytePattern } from '../../collections/byte-pattern.ts';
 import { markOf, type OvnReference, ovnSearchText } from '../../marks.ts';
-import type { Allocation } from '../../pool/allocation.ts';
-import type { Attributes } from '../../pool/attributes.ts';
-import type { Network } from '../../pool/network.ts';
+import type { Allocation } from '../../pool/allocation/allocation.ts';
+import type { Attributes } from '../../pool/allocation/attributes.ts';
+import type { Network } from '../../pool/network/network.ts';
 
 export function isSameReference(a: OvnReference, b: OvnReference): boolean {
   return a.cluster === b.cluster && a.workload === b.workload;

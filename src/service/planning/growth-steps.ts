@@ -1,8 +1,8 @@
 import { netmaskOf } from '../../net/netmask.ts';
 import { formatRange } from '../../net/range.ts';
-import type { PoolEvent } from '../../pool/events.ts';
-import { kindOf, type ReservationKind } from '../../pool/reservation-kind.ts';
-import type { Network } from '../../pool/network.ts';
+import type { PoolEvent } from '../../pool/events/events.ts';
+import { kindOf, type ReservationKind } from '../../pool/reservation/reservation-kind.ts';
+import type { Network } from '../../pool/network/network.ts';
 import type { SubnetNeed } from '../../system/hosts/events.ts';
 import { type DhcpServer, dhcpServersOf, type DhcpServersOptions, isReady, isRouted } from '../holds/dhcp-servers.ts';
 import { isLimited, type Scope } from '../core/scope.ts';

@@ -12,9 +12,9 @@ import {
 } from '../../plan/renumbering/decide.ts';
 import type { Renumbering } from '../../plan/renumbering/events.ts';
 import type { RenumberingTable } from '../../plan/renumbering/table.ts';
-import type { Allocation } from '../../pool/allocation.ts';
-import type { Origin, PoolEvent } from '../../pool/events.ts';
-import type { Network } from '../../pool/network.ts';
+import type { Allocation } from '../../pool/allocation/allocation.ts';
+import type { Origin, PoolEvent } from '../../pool/events/events.ts';
+import type { Network } from '../../pool/network/network.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { nextSlice } from '../../time-slicer.ts';
 import type { AllocationsOptions } from '../allocations/allocations.ts';

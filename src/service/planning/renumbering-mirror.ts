@@ -1,12 +1,12 @@
 import { PoolError } from '../../errors.ts';
 import { decideMirror } from '../../plan/renumbering/addresses.ts';
 import type { RenumberingTable } from '../../plan/renumbering/table.ts';
-import { attributesOf, ownerOf } from '../../pool/allocation.ts';
+import { attributesOf, ownerOf } from '../../pool/allocation/allocation.ts';
 import { merge, updateOf } from '../../pool/decide/update.ts';
-import type { Origin, PoolEvent } from '../../pool/events.ts';
-import type { Network } from '../../pool/network.ts';
+import type { Origin, PoolEvent } from '../../pool/events/events.ts';
+import type { Network } from '../../pool/network/network.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
-import { storedOwner } from '../../pool/normalize.ts';
+import { storedOwner } from '../../pool/owner/normalize.ts';
 import type { Affected } from '../core/decision.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Visibility } from '../core/visibility.ts';

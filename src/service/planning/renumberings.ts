@@ -11,11 +11,11 @@ import {
   type Step,
 } from '../../plan/renumbering/decide.ts';
 import { isUnderWay, type RenumberingSet } from '../../plan/renumbering/events.ts';
-import type { Allocation } from '../../pool/allocation.ts';
-import type { Origin } from '../../pool/events.ts';
-import type { Network } from '../../pool/network.ts';
-import { spellingsOf } from '../../pool/normalize.ts';
-import { foldVm } from '../../pool/uuid.ts';
+import type { Allocation } from '../../pool/allocation/allocation.ts';
+import type { Origin } from '../../pool/events/events.ts';
+import type { Network } from '../../pool/network/network.ts';
+import { spellingsOf } from '../../pool/owner/normalize.ts';
+import { foldVm } from '../../pool/owner/uuid.ts';
 import { notFoundError } from '../allocations/address-errors.ts';
 import type { NetworkReference } from '../allocations/request-types.ts';
 import type { Decision } from '../core/decision.ts';

@@ -1,8 +1,8 @@
-import type { PoolEvent } from '../../pool/events.ts';
-import type { Network } from '../../pool/network.ts';
+import type { PoolEvent } from '../../pool/events/events.ts';
+import type { Network } from '../../pool/network/network.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
-import { spanOf } from '../../pool/reshape.ts';
-import { networkAdded, stateOf } from '../../pool/snapshot.ts';
+import { spanOf } from '../../pool/network/reshape.ts';
+import { networkAdded, stateOf } from '../../pool/snapshot/snapshot.ts';
 import type { Growth } from './growth-steps.ts';
 
 /** A network with the numbers of its allocations and reservations. */

@@ -8,8 +8,8 @@ import { decideMerge, draftMerge, type MergeSpec } from '../../pool/decide/merge
 import { decideMove } from '../../pool/decide/move.ts';
 import { decideUpdateNetwork, type Gateway } from '../../pool/decide/network.ts';
 import { decideSplit, type SplitSpec } from '../../pool/decide/split.ts';
-import type { Origin, PoolEvent } from '../../pool/events.ts';
-import type { Network } from '../../pool/network.ts';
+import type { Origin, PoolEvent } from '../../pool/events/events.ts';
+import type { Network } from '../../pool/network/network.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import type { DecisionChecks } from '../core/checks.ts';
 import type { DhcpServersOptions } from '../holds/dhcp-servers.ts';
@@ -24,7 +24,7 @@ import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
 
-export type { NetworkPart } from '../../pool/events.ts';
+export type { NetworkPart } from '../../pool/events/events.ts';
 
 export type { ReshapedNetworks };
 

@@ -1,9 +1,9 @@
 import type { TenantTable } from '../../access/tenant-table.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
-import type { Network } from '../../pool/network.ts';
+import type { Network } from '../../pool/network/network.ts';
 import { countsOf } from '../../pool/space/counts.ts';
 import { type PoolStats, poolStatsOf } from '../../pool/space/pool-stats.ts';
-import { occupiedIn } from '../../pool/strangers.ts';
+import { occupiedIn } from '../../pool/network/strangers.ts';
 import type { Scope } from '../core/scope.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import type { Visibility } from '../core/visibility.ts';

@@ -1,5 +1,5 @@
 import type { TenantTable } from '../../access/tenant-table.ts';
-import type { Network } from '../../pool/network.ts';
+import type { Network } from '../../pool/network/network.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import { GLANCE, TimeSlicer } from '../../time-slicer.ts';
 import { isSelected, type SummaryFilter } from './summaries.ts';

@@ -1,5 +1,5 @@
 import { TopK } from '../../collections/top-k.ts';
-import type { Network } from '../../pool/network.ts';
+import type { Network } from '../../pool/network/network.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Usage } from './usage.ts';
 

@@ -1,6 +1,6 @@
 import { countOf } from '../../net/count.ts';
 import { isPoolEvent } from '../../pool/reducer.ts';
-import type { Network } from '../../pool/network.ts';
+import type { Network } from '../../pool/network/network.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Delivered } from '../../store/delivered.ts';
 

@@ -1,5 +1,5 @@
 import { type Finding, findingOf, subjectOf } from '../../plan/check/finding.ts';
-import type { Network } from '../../pool/network.ts';
+import type { Network } from '../../pool/network/network.ts';
 import { networkWarningsOf } from '../vms/network-warnings.ts';
 
 /** Reports a network's warnings about guest settings as a finding. An earlier release may have accepted the settings without warning. */

@@ -1,5 +1,5 @@
 import { Mutex } from 'async-mutex';
-import { hourOf, type StoredHours, UseByHour } from '../../pool/use-by-hour.ts';
+import { hourOf, type StoredHours, UseByHour } from '../../pool/network/use-by-hour.ts';
 import { PoolError } from '../../errors.ts';
 import type { History, Within } from '../../store/history.ts';
 import { GLANCE, type TimeSlicer } from '../../time-slicer.ts';

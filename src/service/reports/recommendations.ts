@@ -12,7 +12,7 @@ import type { RenumberingTable } from '../../plan/renumbering/table.ts';
 import { type PlanStep, stepsOf } from '../../plan/steps.ts';
 import { findRoom } from '../../plan/surroundings.ts';
 import { formatCidr } from '../../net/cidr.ts';
-import type { Network } from '../../pool/network.ts';
+import type { Network } from '../../pool/network/network.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import type { DismissedRecommendation } from '../../system/events.ts';
 import type { SystemState } from '../../system/state.ts';

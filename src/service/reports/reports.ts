@@ -1,8 +1,8 @@
 import type { TenantTable } from '../../access/tenant-table.ts';
 import { isPlaced, type Placement, rangeOf } from '../../net/placement.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
-import type { Allocation } from '../../pool/allocation.ts';
-import type { Network } from '../../pool/network.ts';
+import type { Allocation } from '../../pool/allocation/allocation.ts';
+import type { Network } from '../../pool/network/network.ts';
 import { type NetworkStats, statsOf } from '../networks/network-stats.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import type { Scope } from '../core/scope.ts';

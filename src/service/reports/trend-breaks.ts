@@ -1,4 +1,4 @@
-import { isReshape } from '../../pool/reshape-event.ts';
+import { isReshape } from '../../pool/events/reshape-event.ts';
 import type { UseOfStep } from '../../plan/use-over-time.ts';
 import type { History, Within } from '../../store/history.ts';
 

@@ -1,7 +1,7 @@
 import type { Present } from '../../plan/use-over-time.ts';
-import type { Network } from '../../pool/network.ts';
-import { isExistingPool } from '../../pool/ranges.ts';
-import { poolKey } from '../../pool/use-by-hour.ts';
+import type { Network } from '../../pool/network/network.ts';
+import { isExistingPool } from '../../pool/network/ranges.ts';
+import { poolKey } from '../../pool/network/use-by-hour.ts';
 import { poolStatsOf, statsOfPool } from '../../pool/space/pool-stats.ts';
 
 /** A network, or a pool in one, whose use is counted by hour. */

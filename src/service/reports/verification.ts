@@ -1,10 +1,10 @@
 import { DAY_MS, type FindingSubject, subjectOf } from '../../plan/check/finding.ts';
-import type { Allocation } from '../../pool/allocation.ts';
-import { disputesIn } from '../../pool/disputes.ts';
+import type { Allocation } from '../../pool/allocation/allocation.ts';
+import { disputesIn } from '../../pool/reservation/disputes.ts';
 import { checkConsistency } from '../../pool/rules/consistency.ts';
-import type { Network } from '../../pool/network.ts';
-import { statusOf } from '../../pool/network-status.ts';
-import { isSameVm } from '../../pool/normalize.ts';
+import type { Network } from '../../pool/network/network.ts';
+import { statusOf } from '../../pool/network/network-status.ts';
+import { isSameVm } from '../../pool/owner/normalize.ts';
 import type { History } from '../../store/history.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import { isLimited, type Scope } from '../core/scope.ts';

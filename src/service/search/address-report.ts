@@ -1,9 +1,9 @@
-import type { Allocation } from '../../pool/allocation.ts';
+import type { Allocation } from '../../pool/allocation/allocation.ts';
 import type { Amount } from '../../pool/table/amount.ts';
-import type { Network } from '../../pool/network.ts';
-import { statusOf } from '../../pool/network-status.ts';
-import type { Reservation } from '../../pool/reservation.ts';
-import { unsuspectedIn, type Strangers } from '../../pool/strangers.ts';
+import type { Network } from '../../pool/network/network.ts';
+import { statusOf } from '../../pool/network/network-status.ts';
+import type { Reservation } from '../../pool/reservation/reservation.ts';
+import { unsuspectedIn, type Strangers } from '../../pool/network/strangers.ts';
 
 /** The current state of an address. */
 export interface AddressReport {

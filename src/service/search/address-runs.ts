@@ -1,7 +1,7 @@
 import { clipSpans, type Span, spanAt } from '../../collections/span.ts';
-import type { Allocation } from '../../pool/allocation.ts';
-import type { Network } from '../../pool/network.ts';
-import { type Reservation, type ReservedSpan, reservedSpansOf } from '../../pool/reservation.ts';
+import type { Allocation } from '../../pool/allocation/allocation.ts';
+import type { Network } from '../../pool/network/network.ts';
+import { type Reservation, type ReservedSpan, reservedSpansOf } from '../../pool/reservation/reservation.ts';
 import type { Unassignable } from '../../pool/space/assignable.ts';
 import type { CoolingSpan } from '../../pool/space/cooling-span.ts';
 import type { RecordPredicate } from '../../pool/table/record-cursor.ts';

@@ -1,7 +1,7 @@
 import type { Cidr } from '../../net/cidr.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { type ContainerSpec, decideAddContainer } from '../../pool/decide/container.ts';
-import type { ContainerEvent, Origin } from '../../pool/events.ts';
+import type { ContainerEvent, Origin } from '../../pool/events/events.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Visibility } from '../core/visibility.ts';

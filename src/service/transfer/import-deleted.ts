@@ -1,10 +1,10 @@
 import { PoolError } from '../../errors.ts';
 import { parseCidr } from '../../net/cidr.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
-import type { Deletion } from '../../pool/deleted.ts';
+import type { Deletion } from '../../pool/network/deleted.ts';
 import { decideAddContainer } from '../../pool/decide/container.ts';
 import { type NetworkToRestore, restoreNetwork, restoreReservation } from '../../pool/decide/restore.ts';
-import type { Restorable } from '../../pool/events.ts';
+import type { Restorable } from '../../pool/events/events.ts';
 import { violation } from '../../pool/rules/invariants.ts';
 import { AddressSpace } from '../../pool/address-space.ts';
 import type { ImportContainerOptions } from './import-container.ts';

@@ -1,6 +1,6 @@
 import { type Cidr, formatCidr } from '../../net/cidr.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
-import { type Allocation, ownerKey } from '../../pool/allocation.ts';
+import { type Allocation, ownerKey } from '../../pool/allocation/allocation.ts';
 import { decideAdopt } from '../../pool/decide/adopt.ts';
 import { type AllocationSpec, decideAllocate, withoutNulls, withoutOwnLength } from '../../pool/decide/allocate.ts';
 import { standsForHost } from '../../pool/decide/host.ts';
@@ -8,11 +8,11 @@ import { decideAddNetwork, type NetworkSpec } from '../../pool/decide/network.ts
 import { decideUpdate } from '../../pool/decide/update.ts';
 import { PoolError } from '../../errors.ts';
 import { markOf } from '../../marks.ts';
-import type { NetworkAdded, Origin, Owner, PoolEvent } from '../../pool/events.ts';
-import type { Network } from '../../pool/network.ts';
+import type { NetworkAdded, Origin, Owner, PoolEvent } from '../../pool/events/events.ts';
+import type { Network } from '../../pool/network/network.ts';
 import { AddressSpace } from '../../pool/address-space.ts';
-import { storedOwner } from '../../pool/normalize.ts';
-import { withoutMereCovers } from '../../pool/scattered.ts';
+import { storedOwner } from '../../pool/owner/normalize.ts';
+import { withoutMereCovers } from '../../pool/network/scattered.ts';
 import { strategyIn } from '../../pool/space/network-pools.ts';
 import { strategyNamed } from '../../pool/space/strategy.ts';
 import type { Earmark } from '../core/decision.ts';

@@ -8,14 +8,14 @@
  */
 
 import { PoolError } from '../../errors.ts';
-import type { Origin, PoolEvent } from '../../pool/events.ts';
+import type { Origin, PoolEvent } from '../../pool/events/events.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Decision, Earmark } from '../core/decision.ts';
 import { ImportDraft, type ImportRow } from './import-draft.ts';
 import type { ImportSummary } from './import-report.ts';
 import { ALL } from '../core/inflight.ts';
 import { RestoreDraft, type RestoreRow } from './restore-draft.ts';
-import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { Destructions } from '../access/destructions.ts';
 import type { Scope } from '../core/scope.ts';
 import { TimeSlicer } from '../../time-slicer.ts';

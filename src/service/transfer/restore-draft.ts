@@ -8,9 +8,9 @@ import {
   restoreReservation,
 } from '../../pool/decide/restore.ts';
 import { PoolError } from '../../errors.ts';
-import { ownerKey } from '../../pool/allocation.ts';
-import type { IpAllocated, Owner, PoolEvent } from '../../pool/events.ts';
-import type { Network } from '../../pool/network.ts';
+import { ownerKey } from '../../pool/allocation/allocation.ts';
+import type { IpAllocated, Owner, PoolEvent } from '../../pool/events/events.ts';
+import type { Network } from '../../pool/network/network.ts';
 import type { Earmark } from '../core/decision.ts';
 import { ImportReport, type ImportSummary, type Outcome, type Row } from './import-report.ts';
 import { RestoreNetworks, type RestoreNetworksOptions } from './restore-networks.ts';

@@ -1,7 +1,7 @@
 import { PoolError } from '../../errors.ts';
 import { restoreAllocation, restoreReleased } from '../../pool/decide/restore.ts';
-import type { IpAllocated, IpCooling, IpReleased, Origin } from '../../pool/events.ts';
-import type { Network } from '../../pool/network.ts';
+import type { IpAllocated, IpCooling, IpReleased, Origin } from '../../pool/events/events.ts';
+import type { Network } from '../../pool/network/network.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 
 /** An allocation that the deletion of its network has released, or an address that was cooling or sticky then. */

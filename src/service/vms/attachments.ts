@@ -6,13 +6,13 @@ import {
   type AttachmentReference,
   markAttached,
   markDetached,
-} from '../../pool/attachment.ts';
+} from '../../pool/allocation/attachment.ts';
 import { decideRelease } from '../../pool/decide/release.ts';
 import { decideUpdate } from '../../pool/decide/update.ts';
-import { declaredPosition } from '../../pool/declaration.ts';
-import type { PoolEvent } from '../../pool/events.ts';
-import type { LocatedAllocation } from '../../pool/located-allocation.ts';
-import type { Network } from '../../pool/network.ts';
+import { declaredPosition } from '../../pool/allocation/declaration.ts';
+import type { PoolEvent } from '../../pool/events/events.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
+import type { Network } from '../../pool/network/network.ts';
 import type { Forwarding } from '../allocations/forwarding.ts';
 import type { Listing } from '../allocations/listing.ts';
 import type { Scope } from '../core/scope.ts';

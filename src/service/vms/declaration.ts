@@ -1,7 +1,7 @@
 import type { MarksChange } from '../../marks.ts';
 import type { HostReport } from '../../pool/decide/host.ts';
-import type { Attributes } from '../../pool/events.ts';
-import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import type { Attributes } from '../../pool/events/events.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { NamesChange } from './names.ts';
 import type { VmReference } from './vm.ts';
 

@@ -1,12 +1,12 @@
 import { parseAddress } from '../../net/address.ts';
 import { parseRange } from '../../net/range.ts';
 import { isOnHost } from '../../pool/decide/host.ts';
-import { isSameHost } from '../../pool/normalize.ts';
+import { isSameHost } from '../../pool/owner/normalize.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { formatListPosition } from '../allocations/list-position.ts';
 import { isPlacedIn } from '../allocations/list-span.ts';
 import type { Listing } from '../allocations/listing.ts';
-import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import { isKnownAs, mayBeOtherName, stemOf } from '../core/known-names.ts';
 import { mentions } from '../core/mentions.ts';
 import type { Scope } from '../core/scope.ts';

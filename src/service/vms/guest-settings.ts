@@ -1,9 +1,9 @@
 import type { GuestNetwork } from '../../guest/dhcp.ts';
 import type { Nic, NicAddress } from '../../guest/settings.ts';
-import type { LocatedAllocation } from '../../pool/located-allocation.ts';
-import { guestMetadataOf } from '../../pool/metadata.ts';
-import { guestPrefixLength } from '../../pool/network-shape.ts';
-import type { Network } from '../../pool/network.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
+import { guestMetadataOf } from '../../pool/network/metadata.ts';
+import { guestPrefixLength } from '../../pool/network/network-shape.ts';
+import type { Network } from '../../pool/network/network.ts';
 
 // Converts networks and allocations to the form that guest/ reads.
 

@@ -1,7 +1,7 @@
-import type { IpReleased } from '../../pool/events.ts';
-import { isSameVm } from '../../pool/normalize.ts';
+import type { IpReleased } from '../../pool/events/events.ts';
+import { isSameVm } from '../../pool/owner/normalize.ts';
 import { isPoolEvent } from '../../pool/reducer.ts';
-import { foldVm, isUuid } from '../../pool/uuid.ts';
+import { foldVm, isUuid } from '../../pool/owner/uuid.ts';
 import type { History, HistoryQuery } from '../../store/history.ts';
 import type { DomainEvent } from '../../store/reducers.ts';
 import type { HostTable } from '../../system/hosts/table.ts';

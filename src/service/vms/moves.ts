@@ -1,8 +1,8 @@
 import { PoolError } from '../../errors.ts';
 import { decideUpdate } from '../../pool/decide/update.ts';
-import type { Origin } from '../../pool/events.ts';
-import { pausedLifetime } from '../../pool/lifetime.ts';
-import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import type { Origin } from '../../pool/events/events.ts';
+import { pausedLifetime } from '../../pool/allocation/lifetime.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { allocationAfter } from '../allocations/allocation-request.ts';
 import type { Decision } from '../core/decision.ts';

@@ -2,7 +2,7 @@ import type { Steps } from '../../collections/steps.ts';
 import { isLabel } from '../../net/host-name.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
-import type { IpAdopted, IpAllocated, IpUpdated, PoolEvent } from '../../pool/events.ts';
+import type { IpAdopted, IpAllocated, IpUpdated, PoolEvent } from '../../pool/events/events.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import type { Scope } from '../core/scope.ts';
 import { hasDns, NameCheck, type NameCheckOptions, type NameChanges } from './name-check.ts';

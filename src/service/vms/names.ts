@@ -1,6 +1,6 @@
-import type { Attributes } from '../../pool/attributes.ts';
-import type { LocatedAllocation } from '../../pool/located-allocation.ts';
-import type { MetadataChange } from '../../pool/metadata.ts';
+import type { Attributes } from '../../pool/allocation/attributes.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
+import type { MetadataChange } from '../../pool/network/metadata.ts';
 
 // The aliases and the PTR name of a VM are stored in each of its addresses that has no name of its own.
 

@@ -1,7 +1,7 @@
 import { invalid } from '../../errors.ts';
 import { decideUpdate } from '../../pool/decide/update.ts';
-import type { Origin } from '../../pool/events.ts';
-import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import type { Origin } from '../../pool/events/events.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import { allocationAfter } from '../allocations/allocation-request.ts';
 import type { Decision } from '../core/decision.ts';
 import type { Scope } from '../core/scope.ts';

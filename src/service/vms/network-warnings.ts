@@ -1,7 +1,7 @@
 import { dhcp4SettingsOf, dhcp6SettingsOf, nicIn } from '../../guest/dhcp.ts';
 import { conflictsOf } from '../../guest/settings.ts';
-import { isForDhcp, type NetworkSettings } from '../../pool/network-settings.ts';
-import type { Network } from '../../pool/network.ts';
+import { isForDhcp, type NetworkSettings } from '../../pool/network/network-settings.ts';
+import type { Network } from '../../pool/network/network.ts';
 import { guestNetworkOf } from './guest-settings.ts';
 
 export const DHCP_ONLY = ['dhcp_lease_seconds', 'boot_server', 'boot_file', 'boot_file_uefi'] as const;

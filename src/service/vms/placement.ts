@@ -1,9 +1,9 @@
 import { PoolError } from '../../errors.ts';
 import { hostChange, type HostReport, isOnHost } from '../../pool/decide/host.ts';
 import { type AttributesSpec, merge } from '../../pool/decide/update.ts';
-import { latestStartOf } from '../../pool/epoch.ts';
-import type { Attributes } from '../../pool/events.ts';
-import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import { latestStartOf } from '../../pool/allocation/epoch.ts';
+import type { Attributes } from '../../pool/events/events.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import type { Scope } from '../core/scope.ts';
 import { placedOn } from '../holds/serving-hosts.ts';

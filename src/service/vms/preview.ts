@@ -1,10 +1,10 @@
 import { parseCidr } from '../../net/cidr.ts';
-import { Allocation } from '../../pool/allocation.ts';
-import { allocationOf, gatewayOf } from '../../pool/event-records.ts';
-import type { IpAdopted, IpAllocated, IpUpdated, NetworkPart, PoolEvent } from '../../pool/events.ts';
-import type { LocatedAllocation } from '../../pool/located-allocation.ts';
-import { settingsOf } from '../../pool/network-settings.ts';
-import { Network } from '../../pool/network.ts';
+import { Allocation } from '../../pool/allocation/allocation.ts';
+import { allocationOf, gatewayOf } from '../../pool/events/event-records.ts';
+import type { IpAdopted, IpAllocated, IpUpdated, NetworkPart, PoolEvent } from '../../pool/events/events.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
+import { settingsOf } from '../../pool/network/network-settings.ts';
+import { Network } from '../../pool/network/network.ts';
 import { AllocationRecords } from '../../pool/table/allocation-records.ts';
 
 /** What a caller sees of networks and VMs. */

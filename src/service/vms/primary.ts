@@ -1,5 +1,5 @@
-import type { Allocation } from '../../pool/allocation.ts';
-import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import type { Allocation } from '../../pool/allocation/allocation.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { DeclaredNic } from './declaration.ts';
 import { isOfNic, type Slot } from './slots.ts';
 import { isSameAllocation, type VmNic } from './vm.ts';

@@ -1,6 +1,6 @@
 import { invalid, PoolError } from '../../errors.ts';
-import type { Origin } from '../../pool/events.ts';
-import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import type { Origin } from '../../pool/events/events.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { AllocationCounters } from '../allocations/counters.ts';
 import type { Decision } from '../core/decision.ts';
 import type { Scope } from '../core/scope.ts';

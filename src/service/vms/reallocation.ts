@@ -1,9 +1,9 @@
 import { PoolError } from '../../errors.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import { type AllocationSpec, decideAllocate } from '../../pool/decide/allocate.ts';
-import type { Attributes, IpAllocated, Origin } from '../../pool/events.ts';
-import type { Network } from '../../pool/network.ts';
-import { storedOwner } from '../../pool/normalize.ts';
+import type { Attributes, IpAllocated, Origin } from '../../pool/events/events.ts';
+import type { Network } from '../../pool/network/network.ts';
+import { storedOwner } from '../../pool/owner/normalize.ts';
 import { lowest } from '../../pool/space/strategy.ts';
 
 interface Reallocation extends Pick<AllocationSpec, 'owner' | 'count' | 'pool' | 'isReplacement'> {

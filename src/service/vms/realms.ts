@@ -1,6 +1,6 @@
 import type { TenantTable } from '../../access/tenant-table.ts';
 import { PoolError } from '../../errors.ts';
-import type { Network } from '../../pool/network.ts';
+import type { Network } from '../../pool/network/network.ts';
 
 interface InNetwork {
   readonly network: Network;

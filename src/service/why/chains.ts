@@ -1,4 +1,4 @@
-import { isUuid } from '../../pool/uuid.ts';
+import { isUuid } from '../../pool/owner/uuid.ts';
 import { command, vrfFlagOf } from '../core/remedy.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';

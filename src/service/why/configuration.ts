@@ -1,5 +1,5 @@
 // Findings that follow from the configuration of a Proxmox guest.
-import { isSameHost, isSameVm } from '../../pool/normalize.ts';
+import { isSameHost, isSameVm } from '../../pool/owner/normalize.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import { describeGuest, isConfiguredFor } from '../holds/static-addresses.ts';
 import { conflictAt, problemOf } from '../hosts/guest-problems.ts';

@@ -1,9 +1,9 @@
 // The findings about two guests at one address.
 import { conflictRenewalMs } from '../../drift/observed/agents.ts';
 import type { AgentSighting } from '../../drift/observed/observed.ts';
-import { guestIdOf } from '../../pool/link.ts';
-import type { Network } from '../../pool/network.ts';
-import { foldVm } from '../../pool/uuid.ts';
+import { guestIdOf } from '../../pool/owner/link.ts';
+import type { Network } from '../../pool/network/network.ts';
+import { foldVm } from '../../pool/owner/uuid.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { command } from '../core/remedy.ts';
 import { isLimited } from '../core/scope.ts';

@@ -1,8 +1,8 @@
 // The links from an address to its lease: MAC, host, agent, dnsmasq, start, and lease.
 import { awaitedRemedy } from '../../api/reconnect-words.ts';
 import { dhcpObstacleOf } from '../../guest/dhcp.ts';
-import { guestIdOf } from '../../pool/link.ts';
-import { foldVm } from '../../pool/uuid.ts';
+import { guestIdOf } from '../../pool/owner/link.ts';
+import { foldVm } from '../../pool/owner/uuid.ts';
 import type { Host } from '../../system/hosts/table.ts';
 import { command } from '../core/remedy.ts';
 import type { LocalDhcp } from '../holds/dhcp-servers.ts';

@@ -1,6 +1,6 @@
-import type { Network } from '../../pool/network.ts';
-import { isSameHost } from '../../pool/normalize.ts';
-import { foldVm } from '../../pool/uuid.ts';
+import type { Network } from '../../pool/network/network.ts';
+import { isSameHost } from '../../pool/owner/normalize.ts';
+import { foldVm } from '../../pool/owner/uuid.ts';
 import { shellWord } from '../../shell-quote.ts';
 import type { FilterFinding } from '../../system/hosts/filter.ts';
 import { command, vrfFlagOf } from '../core/remedy.ts';

@@ -1,7 +1,7 @@
 // Explains a VM that a user has entered without a MAC, and whose guest has therefore become a second VM of the same name.
-import { hasStarted } from '../../pool/epoch.ts';
-import type { Network } from '../../pool/network.ts';
-import { additionalNicName } from '../../pool/nic-name.ts';
+import { hasStarted } from '../../pool/allocation/epoch.ts';
+import type { Network } from '../../pool/network/network.ts';
+import { additionalNicName } from '../../pool/owner/nic-name.ts';
 import { command, vrfFlagOf } from '../core/remedy.ts';
 import type { VmDirectory } from '../vms/directory.ts';
 import type { Vm } from '../vms/vm.ts';

@@ -1,5 +1,5 @@
 // Explains a guest that uses a free address instead of its own.
-import type { Network } from '../../pool/network.ts';
+import type { Network } from '../../pool/network/network.ts';
 import { isPoolEvent } from '../../pool/reducer.ts';
 import { command, vrfFlagOf } from '../core/remedy.ts';
 import type { Scope } from '../core/scope.ts';

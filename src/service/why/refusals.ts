@@ -1,8 +1,8 @@
 // Finds the refused starts of a VM.
 import { nearestHostName } from '../../net/host-name.ts';
-import { hasStarted } from '../../pool/epoch.ts';
-import { isSameHost } from '../../pool/normalize.ts';
-import { foldVm } from '../../pool/uuid.ts';
+import { hasStarted } from '../../pool/allocation/epoch.ts';
+import { isSameHost } from '../../pool/owner/normalize.ts';
+import { foldVm } from '../../pool/owner/uuid.ts';
 import type { RefusedStart } from '../../system/hosts/guests.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { isLimited, type Scope } from '../core/scope.ts';

@@ -1,5 +1,5 @@
 import type { RenumberingTable } from '../../plan/renumbering/table.ts';
-import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import type { LocalDhcp } from '../holds/dhcp-servers.ts';
 import type { Scope } from '../core/scope.ts';

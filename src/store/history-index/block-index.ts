@@ -1,5 +1,5 @@
 import { DEFAULT_VRF } from '../../net/vrf.ts';
-import { otherNetworksOf } from '../../pool/reshape-event.ts';
+import { otherNetworksOf } from '../../pool/events/reshape-event.ts';
 import type { DomainEvent } from '../reducers.ts';
 import type { Where } from '../history.ts';
 

@@ -1,6 +1,6 @@
-import { type StoredHours, UseByHour } from '../../pool/use-by-hour.ts';
-import { spellingsOf } from '../../pool/normalize.ts';
-import { otherNetworksOf } from '../../pool/reshape-event.ts';
+import { type StoredHours, UseByHour } from '../../pool/network/use-by-hour.ts';
+import { spellingsOf } from '../../pool/owner/normalize.ts';
+import { otherNetworksOf } from '../../pool/events/reshape-event.ts';
 import type { DomainEvent } from '../reducers.ts';
 import type { About, HistoryQuery } from '../history.ts';
 import { Bloom } from './bloom.ts';

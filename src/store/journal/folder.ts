@@ -2,7 +2,7 @@ import { constants, type PathLike } from 'node:fs';
 import { mkdir, open, readdir, rename, unlink } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { PoolError } from '../../errors.ts';
-import { foreignFileAdvice, syncFolder as sync } from '../../host/folder.ts';
+import { foreignFileAdvice, syncFolder as sync } from '../../process/folder.ts';
 
 /*
  *   ippool-data/

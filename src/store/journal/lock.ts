@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { open, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PoolError } from '../../errors.ts';
-import { flock } from '../../host/flock.ts';
+import { flock } from '../../process/flock.ts';
 import { LOCKING } from './file.ts';
 import { ioError } from './folder.ts';
 

@@ -5,7 +5,7 @@ import { type HistoryIndex, mayBeOfTime, mayHold, mayHoldReshapes } from '../his
 import { BlockIndexCache } from '../history-index/block-index-cache.ts';
 import { BlockIndex, type StoredPlaces } from '../history-index/block-index.ts';
 import { formatPosition, parsePosition, positionGoneError } from '../position.ts';
-import { type StoredUse, UseByHour } from '../../pool/use-by-hour.ts';
+import { type StoredUse, UseByHour } from '../../pool/network/use-by-hour.ts';
 import { type IsAbandoned, stopIfAbandoned } from '../../time-slicer.ts';
 import type { Engine, View } from './engine.ts';
 import { admittedIn, type ArchiveHead, archiveHeadOf } from './load.ts';

@@ -10,7 +10,7 @@ import { Clock } from '../../../src/service/core/clock.ts';
 import { useCases } from '../../../src/service/use-cases.ts';
 import { EtcdClient } from '../../../src/store/etcd/client.ts';
 import { EtcdEngine } from '../../../src/store/etcd/engine.ts';
-import { thisProcess } from '../../../src/host/process-identity.ts';
+import { thisProcess } from '../../../src/process/process-identity.ts';
 import { LogStore } from '../../../src/store/replicated/store.ts';
 import { reducersOf } from '../../support/reducers.ts';
 import { Applier } from '../../../src/service/core/applier.ts';

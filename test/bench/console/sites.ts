@@ -1,5 +1,5 @@
 import { formatAddress } from '../../../src/net/address.ts';
-import type { PoolEvent } from '../../../src/pool/events.ts';
+import type { PoolEvent } from '../../../src/pool/events/events.ts';
 import { heldEvents } from '../restart/full-start.ts';
 
 /** Allocations with a lease, and of a VM that is gone: too few for a page, so that a list cannot end early. */

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Browser } from 'playwright-core';
-import type { PoolEvent } from '../../../src/pool/events.ts';
+import type { PoolEvent } from '../../../src/pool/events/events.ts';
 import { createFolder } from '../../../src/store/journal/create.ts';
 import { openPage, startChromium } from '../../support/programs/chromium.ts';
 import { Door } from '../connection.ts';

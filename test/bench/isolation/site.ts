@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { statSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { formatAddress } from '../../../src/net/address.ts';
-import type { PoolEvent } from '../../../src/pool/events.ts';
+import type { PoolEvent } from '../../../src/pool/events/events.ts';
 import { Log } from '../../../src/store/journal/log.ts';
 import type { SystemEvent } from '../../../src/system/events.ts';
 import { MAX_FAILED } from '../../../src/system/state.ts';

@@ -1,5 +1,5 @@
 import { Client } from '../../../src/client/client.ts';
-import type { PoolEvent } from '../../../src/pool/events.ts';
+import type { PoolEvent } from '../../../src/pool/events/events.ts';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { Journal } from '../../../src/store/journal/journal.ts';
 import { reducersOf } from '../../support/reducers.ts';

@@ -1,7 +1,7 @@
 import { cpSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { formatAddress } from '../../../src/net/address.ts';
-import type { IpAllocated, PoolEvent } from '../../../src/pool/events.ts';
+import type { IpAllocated, PoolEvent } from '../../../src/pool/events/events.ts';
 import { createFolder } from '../../../src/store/journal/create.ts';
 import { cpuMicroseconds, peakMiB, residentMiB } from '../machine.ts';
 import type { Options } from '../options.ts';

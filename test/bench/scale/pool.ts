@@ -1,12 +1,12 @@
 import { Views } from '../../../src/http/views/view.ts';
 import { type Cidr, enclosingNetwork, firstHost, sizeOf } from '../../../src/net/cidr.ts';
 import type { Range } from '../../../src/net/range.ts';
-import type { Allocation } from '../../../src/pool/allocation.ts';
+import type { Allocation } from '../../../src/pool/allocation/allocation.ts';
 import { decideAllocate } from '../../../src/pool/decide/allocate.ts';
 import { decideAddNetwork } from '../../../src/pool/decide/network.ts';
 import { decideRelease } from '../../../src/pool/decide/release.ts';
-import type { LocatedAllocation } from '../../../src/pool/located-allocation.ts';
-import type { Network } from '../../../src/pool/network.ts';
+import type { LocatedAllocation } from '../../../src/pool/allocation/located-allocation.ts';
+import type { Network } from '../../../src/pool/network/network.ts';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { roundRobin } from '../../../src/pool/space/strategy.ts';
 import type { Options } from '../options.ts';

@@ -7,7 +7,7 @@ import type { Observation, ObservedState, Resource } from '../../../src/drift/re
 import { cidrField } from '../../../src/api/fields.ts';
 import { decideAddContainer } from '../../../src/pool/decide/container.ts';
 import { decideAddNetwork, type NetworkSpec } from '../../../src/pool/decide/network.ts';
-import type { IpAllocated } from '../../../src/pool/events.ts';
+import type { IpAllocated } from '../../../src/pool/events/events.ts';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { DesiredPool } from '../../../src/service/cloud/drift/desired.ts';
 

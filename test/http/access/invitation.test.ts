@@ -5,7 +5,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { OPERATIONS_BY_ID } from '../../../src/api/endpoints.ts';
 import { parseJoinSecret } from '../../../src/api/join-secret.ts';
 import { nodeFetch } from '../../../src/client/node-fetch.ts';
-import { unsealKey } from '../../../src/host/sealed-key.ts';
+import { unsealKey } from '../../../src/process/sealed-key.ts';
 import { newSecret } from '../../../src/http/secret.ts';
 import { Cluster } from '../../../src/service/cluster/cluster.ts';
 import { startLan } from '../../agent/service.ts';

@@ -7,7 +7,7 @@ import { Client } from '../../../src/client/client.ts';
 import { nodeFetch } from '../../../src/client/node-fetch.ts';
 import { newSecret } from '../../../src/http/secret.ts';
 import { changeLabels } from '../../../src/marks.ts';
-import { setupRequestFor } from '../../../src/pool/reservation-kind.ts';
+import { setupRequestFor } from '../../../src/pool/reservation/reservation-kind.ts';
 import { Cluster } from '../../../src/service/cluster/cluster.ts';
 import { startLan } from '../../agent/service.ts';
 import { startService } from '../../cli/in-process.ts';

@@ -5,7 +5,7 @@ import type { NewToken } from '../../../src/api/schemas/tokens.ts';
 import { byToken } from '../../../src/http/access.ts';
 import { Authenticator } from '../../../src/oidc/authenticator.ts';
 import { Provider } from '../../../src/oidc/provider.ts';
-import type { PoolEvent } from '../../../src/pool/events.ts';
+import type { PoolEvent } from '../../../src/pool/events/events.ts';
 import { NOW } from '../../support/app.ts';
 import { startProvider } from '../../support/oidc.ts';
 import { startSite } from '../../support/site.ts';

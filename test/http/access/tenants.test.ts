@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import type { Network } from '../../../src/api/schemas/networks.ts';
 import type { NewToken } from '../../../src/api/schemas/tokens.ts';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
-import { snapshotOf } from '../../../src/pool/snapshot.ts';
+import { snapshotOf } from '../../../src/pool/snapshot/snapshot.ts';
 import { startSite } from '../../support/site.ts';
 
 /** Two tenants with the same CIDR in VRFs of their own, and a network in a shared VRF that is delegated to one of them. */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { NetworkAllocation } from '../../../src/api/schemas/allocations.ts';
 import type { ReconcileResponse } from '../../../src/api/schemas/history.ts';
-import type { IpAllocated } from '../../../src/pool/events.ts';
+import type { IpAllocated } from '../../../src/pool/events/events.ts';
 import { MemoryStore } from '../../../src/store/memory.ts';
 import { NOW } from '../../support/app.ts';
 import { startSite } from '../../support/site.ts';

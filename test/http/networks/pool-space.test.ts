@@ -4,7 +4,7 @@ import type { Network } from '../../../src/api/schemas/networks.ts';
 import type { Summary } from '../../../src/api/schemas/summary.ts';
 import { parseCidr } from '../../../src/net/cidr.ts';
 import { decideAddNetwork } from '../../../src/pool/decide/network.ts';
-import { stateOf } from '../../../src/pool/snapshot.ts';
+import { stateOf } from '../../../src/pool/snapshot/snapshot.ts';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { assertError } from '../../support/error-response.ts';
 import { startSite } from '../../support/site.ts';

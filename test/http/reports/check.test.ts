@@ -5,7 +5,7 @@ import { flagsOf } from '../../../src/cli/command.ts';
 import { COMMANDS } from '../../../src/cli/commands.ts';
 import { RULE_NAMES, RULE_SEVERITIES } from '../../../src/plan/check/finding.ts';
 import { RuleSwitches } from '../../../src/plan/check/switches.ts';
-import { disputeFor } from '../../../src/pool/disputes.ts';
+import { disputeFor } from '../../../src/pool/reservation/disputes.ts';
 import { type AppOptions, NOW } from '../../support/app.ts';
 import { startSite } from '../../support/site.ts';
 

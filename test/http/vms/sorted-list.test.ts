@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Vm } from '../../../src/api/schemas/vms.ts';
-import { Network } from '../../../src/pool/network.ts';
+import { Network } from '../../../src/pool/network/network.ts';
 import { startSite } from '../../support/site.ts';
 
 async function startVms() {

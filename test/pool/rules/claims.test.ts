@@ -5,7 +5,7 @@ import { parseCidr } from '../../../src/net/cidr.ts';
 import { decideAddNetwork, decideUpdateNetwork } from '../../../src/pool/decide/network.ts';
 import { decideReserve } from '../../../src/pool/decide/reservation.ts';
 import { decideUpdate } from '../../../src/pool/decide/update.ts';
-import type { PoolEvent } from '../../../src/pool/events.ts';
+import type { PoolEvent } from '../../../src/pool/events/events.ts';
 import { PoolReducer } from '../../../src/pool/reducer.ts';
 import type { Unit } from '../../../src/store/replicated/record.ts';
 import { isAdmissible } from '../../../src/store/replicated/rule.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { PoolEvent } from '../../../src/pool/events.ts';
+import type { PoolEvent } from '../../../src/pool/events/events.ts';
 import { admit, violation } from '../../../src/pool/rules/invariants.ts';
 import { origin, added, of, reserved, updated, poolOfTwo, without } from '../two-vms.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { Allocation, ownerKey } from '../../../src/pool/allocation.ts';
-import type { Attributes } from '../../../src/pool/events.ts';
+import { Allocation, ownerKey } from '../../../src/pool/allocation/allocation.ts';
+import type { Attributes } from '../../../src/pool/events/events.ts';
 import { AllocationRecords } from '../../../src/pool/table/allocation-records.ts';
 import { sized } from '../../support/size.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { Allocation } from '../../../src/pool/allocation.ts';
+import { Allocation } from '../../../src/pool/allocation/allocation.ts';
 import { AllocationTable } from '../../../src/pool/table/allocation-table.ts';
 import { AllocationRecords } from '../../../src/pool/table/allocation-records.ts';
 import { sized } from '../../support/size.ts';

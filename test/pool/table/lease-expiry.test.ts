@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { Allocation } from '../../../src/pool/allocation.ts';
+import { Allocation } from '../../../src/pool/allocation/allocation.ts';
 import { LeaseExpiry } from '../../../src/pool/table/lease-expiry.ts';
 import { sized } from '../../support/size.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import type { PoolEvent } from '../../../src/pool/events.ts';
+import type { PoolEvent } from '../../../src/pool/events/events.ts';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
-import { snapshotOf } from '../../../src/pool/snapshot.ts';
+import { snapshotOf } from '../../../src/pool/snapshot/snapshot.ts';
 
 const ORIGIN = { at: 1, actor: 'ci', request_id: 'r' };
 const IN = { network: 'default', nic: '', ...ORIGIN };

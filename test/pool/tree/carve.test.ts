@@ -9,7 +9,7 @@ import type { Container } from '../../../src/pool/tree/container.ts';
 import { decideCarve, PendingBlocks } from '../../../src/pool/decide/carve.ts';
 import { decideAddContainer, decideRemoveContainer } from '../../../src/pool/decide/container.ts';
 import { decideRemoveNetwork } from '../../../src/pool/decide/network.ts';
-import type { PoolEvent } from '../../../src/pool/events.ts';
+import type { PoolEvent } from '../../../src/pool/events/events.ts';
 import { CARVE_STRATEGIES, type CarveStrategy } from '../../../src/pool/tree/free-blocks.ts';
 import { violation } from '../../../src/pool/rules/invariants.ts';
 import { AddressSpace } from '../../../src/pool/address-space.ts';

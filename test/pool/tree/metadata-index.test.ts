@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { parseCidr } from '../../../src/net/cidr.ts';
 import { decideAddNetwork, decideRemoveNetwork, decideUpdateNetwork } from '../../../src/pool/decide/network.ts';
-import type { Metadata } from '../../../src/pool/metadata.ts';
+import type { Metadata } from '../../../src/pool/network/metadata.ts';
 import type { MetadataFilter } from '../../../src/pool/tree/metadata-index.ts';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { seededRandom } from '../../support/site.ts';

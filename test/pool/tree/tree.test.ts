@@ -5,10 +5,10 @@ import { BITS } from '../../../src/net/address.ts';
 import { type Cidr, contains, formatCidr, lastAddress } from '../../../src/net/cidr.ts';
 import { decideAddContainer, decideRemoveContainer } from '../../../src/pool/decide/container.ts';
 import { decideAddNetwork, decideRemoveNetwork, decideUpdateNetwork } from '../../../src/pool/decide/network.ts';
-import type { PoolEvent } from '../../../src/pool/events.ts';
+import type { PoolEvent } from '../../../src/pool/events/events.ts';
 import { violation } from '../../../src/pool/rules/invariants.ts';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
-import { snapshotOf } from '../../../src/pool/snapshot.ts';
+import { snapshotOf } from '../../../src/pool/snapshot/snapshot.ts';
 import { type Block, placeAfter } from '../../../src/pool/tree/tree.ts';
 import { Random, SEED } from '../../faults/random.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { AllocationIds } from '../../../src/pool/allocation-id.ts';
+import { AllocationIds } from '../../../src/pool/allocation/allocation-id.ts';
 import { settled } from '../../support/manual-store.ts';
 import { ipOf, rejects, SCOPE, startService } from '../../support/service.ts';
 

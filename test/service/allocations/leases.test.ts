@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { PoolEvent } from '../../../src/pool/events.ts';
-import { AllocationIds } from '../../../src/pool/allocation-id.ts';
+import type { PoolEvent } from '../../../src/pool/events/events.ts';
+import { AllocationIds } from '../../../src/pool/allocation/allocation-id.ts';
 import { NOW } from '../../support/app.ts';
 import { settled } from '../../support/manual-store.ts';
 import { ipOf, isPending, rejects, SCOPE, startService, requestOf } from '../../support/service.ts';

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import type { Allocation } from '../../../src/pool/allocation.ts';
+import type { Allocation } from '../../../src/pool/allocation/allocation.ts';
 import { AllocationRecords } from '../../../src/pool/table/allocation-records.ts';
-import type { IpAllocated } from '../../../src/pool/events.ts';
+import type { IpAllocated } from '../../../src/pool/events/events.ts';
 import { RecordCursor } from '../../../src/pool/table/record-cursor.ts';
-import { hasMetadata } from '../../../src/pool/metadata.ts';
-import type { Network } from '../../../src/pool/network.ts';
-import { isSameHost, isSameVm } from '../../../src/pool/normalize.ts';
+import { hasMetadata } from '../../../src/pool/network/metadata.ts';
+import type { Network } from '../../../src/pool/network/network.ts';
+import { isSameHost, isSameVm } from '../../../src/pool/owner/normalize.ts';
 import { mentions } from '../../../src/service/core/mentions.ts';
 import { predicateOf } from '../../../src/service/allocations/list-predicate.ts';
 import type { ListFilter } from '../../../src/service/allocations/listing.ts';

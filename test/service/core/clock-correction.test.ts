@@ -4,7 +4,7 @@ import { TokenTable } from '../../../src/access/token-table.ts';
 import { PoolError } from '../../../src/errors.ts';
 import { parseCidr } from '../../../src/net/cidr.ts';
 import { parseRange } from '../../../src/net/range.ts';
-import type { PoolEvent } from '../../../src/pool/events.ts';
+import type { PoolEvent } from '../../../src/pool/events/events.ts';
 import { PoolReducer } from '../../../src/pool/reducer.ts';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { Clock } from '../../../src/service/core/clock.ts';

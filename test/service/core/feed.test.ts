@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { PoolEvent } from '../../../src/pool/events.ts';
+import type { PoolEvent } from '../../../src/pool/events/events.ts';
 import { Feed, type Listener } from '../../../src/service/core/feed.ts';
 import type { Delivered } from '../../../src/store/delivered.ts';
 import { MemoryStore } from '../../../src/store/memory.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { PoolError } from '../../../src/errors.ts';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
-import type { PoolEvent } from '../../../src/pool/events.ts';
+import type { PoolEvent } from '../../../src/pool/events/events.ts';
 import { requirementsOf } from '../../../src/pool/rules/claims.ts';
 import { admit } from '../../../src/pool/rules/invariants.ts';
 import { PendingClaims } from '../../../src/service/core/pending-claims.ts';

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { PoolError } from '../../../src/errors.ts';
 import { parseCidr } from '../../../src/net/cidr.ts';
-import type { PoolEvent } from '../../../src/pool/events.ts';
+import type { PoolEvent } from '../../../src/pool/events/events.ts';
 import type { ImportRow } from '../../../src/service/transfer/imports.ts';
 import { settled } from '../../support/manual-store.ts';
 import { ipOf, startService } from '../../support/service.ts';

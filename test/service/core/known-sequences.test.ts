@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import request from 'supertest';
-import { AllocationIds } from '../../../src/pool/allocation-id.ts';
+import { AllocationIds } from '../../../src/pool/allocation/allocation-id.ts';
 import { createTestApp } from '../../support/app.ts';
 import { settled } from '../../support/manual-store.ts';
 import { ipOf, requestOf, SCOPE, startService } from '../../support/service.ts';

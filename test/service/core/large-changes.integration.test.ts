@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { parseCidr } from '../../../src/net/cidr.ts';
-import { Network } from '../../../src/pool/network.ts';
+import { Network } from '../../../src/pool/network/network.ts';
 import { AllocationRecords } from '../../../src/pool/table/allocation-records.ts';
 import { NOW } from '../../support/app.ts';
 import { settled } from '../../support/manual-store.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { PoolError } from '../../../src/errors.ts';
-import type { NetworkUpdated } from '../../../src/pool/events.ts';
+import type { NetworkUpdated } from '../../../src/pool/events/events.ts';
 import type { Network } from '../../../src/service/networks/networks.ts';
 import { settled } from '../../support/manual-store.ts';
 import { ELSEWHERE, rejects, SCOPE, startService } from '../../support/service.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { IpAllocated, PoolEvent } from '../../../src/pool/events.ts';
-import { snapshotOf } from '../../../src/pool/snapshot.ts';
+import type { IpAllocated, PoolEvent } from '../../../src/pool/events/events.ts';
+import { snapshotOf } from '../../../src/pool/snapshot/snapshot.ts';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { SearchOrigin } from '../../../src/service/core/search-origin.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it, mock } from 'node:test';
 import { parseCidr } from '../../../src/net/cidr.ts';
-import type { PoolEvent } from '../../../src/pool/events.ts';
+import type { PoolEvent } from '../../../src/pool/events/events.ts';
 import { violation } from '../../../src/pool/rules/invariants.ts';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { NOW } from '../../support/app.ts';

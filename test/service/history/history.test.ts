@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { IpAllocated, IpReleased, PoolEvent } from '../../../src/pool/events.ts';
-import { AllocationIds } from '../../../src/pool/allocation-id.ts';
-import { resourceOf } from '../../../src/pool/event-subject.ts';
+import type { IpAllocated, IpReleased, PoolEvent } from '../../../src/pool/events/events.ts';
+import { AllocationIds } from '../../../src/pool/allocation/allocation-id.ts';
+import { resourceOf } from '../../../src/pool/events/event-subject.ts';
 import { MemoryStore } from '../../../src/store/memory.ts';
 import { createTestApp, NOW } from '../../support/app.ts';
 import { rejects, SCOPE } from '../../support/service.ts';

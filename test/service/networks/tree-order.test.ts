@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Network } from '../../../src/pool/network.ts';
+import type { Network } from '../../../src/pool/network/network.ts';
 import { countsOf } from '../../../src/pool/space/counts.ts';
 import type { TreeEntry } from '../../../src/service/networks/containers.ts';
 import { sortTree } from '../../../src/service/networks/tree-order.ts';

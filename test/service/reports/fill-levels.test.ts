@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { parseRange } from '../../../src/net/range.ts';
 import { decideRelease } from '../../../src/pool/decide/release.ts';
-import type { PoolEvent } from '../../../src/pool/events.ts';
+import type { PoolEvent } from '../../../src/pool/events/events.ts';
 import { FillLevels } from '../../../src/service/reports/fill-levels.ts';
 import { ownerOf, Setting } from '../../pool/setting.ts';
 

@@ -5,7 +5,7 @@ import { PoolError } from '../../../src/errors.ts';
 import { decideAdopt } from '../../../src/pool/decide/adopt.ts';
 import { decideAllocate } from '../../../src/pool/decide/allocate.ts';
 import { decideAddContainer, decideRemoveContainer } from '../../../src/pool/decide/container.ts';
-import { NETWORK_STATUSES } from '../../../src/pool/network-status.ts';
+import { NETWORK_STATUSES } from '../../../src/pool/network/network-status.ts';
 import {
   decideAddNetwork,
   decideRemoveNetwork,
@@ -16,11 +16,11 @@ import { decideRelease } from '../../../src/pool/decide/release.ts';
 import { decideReserve } from '../../../src/pool/decide/reservation.ts';
 import { withRetired } from '../../../src/pool/decide/retire.ts';
 import { decideUpdate } from '../../../src/pool/decide/update.ts';
-import type { Origin, PoolEvent } from '../../../src/pool/events.ts';
-import { REASONS } from '../../../src/pool/reservation-kind.ts';
+import type { Origin, PoolEvent } from '../../../src/pool/events/events.ts';
+import { REASONS } from '../../../src/pool/reservation/reservation-kind.ts';
 import { admit } from '../../../src/pool/rules/invariants.ts';
-import type { MetadataChange } from '../../../src/pool/metadata.ts';
-import type { Network } from '../../../src/pool/network.ts';
+import type { MetadataChange } from '../../../src/pool/network/metadata.ts';
+import type { Network } from '../../../src/pool/network/network.ts';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { STRATEGY_NAMES, strategyNamed } from '../../../src/pool/space/strategy.ts';
 import { Dice } from './dice.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Network } from '../../../src/pool/network.ts';
+import { Network } from '../../../src/pool/network/network.ts';
 import { createTestApp, NOW } from '../../support/app.ts';
 import { SCOPE } from '../../support/service.ts';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import type { PoolError } from '../../../src/errors.ts';
-import type { PoolEvent } from '../../../src/pool/events.ts';
+import type { PoolEvent } from '../../../src/pool/events/events.ts';
 import { EtcdClient } from '../../../src/store/etcd/client.ts';
 import { EtcdEngine } from '../../../src/store/etcd/engine.ts';
 import { missingEtcd } from '../../support/programs/etcd-binary.ts';

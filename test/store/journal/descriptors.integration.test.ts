@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { after, before, describe, it, type TestContext } from 'node:test';
-import { snapshotOf } from '../../../src/pool/snapshot.ts';
+import { snapshotOf } from '../../../src/pool/snapshot/snapshot.ts';
 import { missingTools } from '../../support/programs/tools.ts';
 import { added, allocated, allocatedAll } from './history.ts';
 import { Place, type Session } from './place.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import type { PoolEvent } from '../../../src/pool/events.ts';
+import type { PoolEvent } from '../../../src/pool/events/events.ts';
 import { verifyFolder } from '../../../src/store/journal/verify.ts';
 import { Place } from './place.ts';
 import { reducersOf, poolEvents } from '../../support/reducers.ts';

@@ -1,4 +1,4 @@
-import type { IpAllocated, NetworkAdded, PoolEvent } from '../../../src/pool/events.ts';
+import type { IpAllocated, NetworkAdded, PoolEvent } from '../../../src/pool/events/events.ts';
 
 // Events of a network 10.0.0.0/22 in which vm<n> has address number n.
 

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import type { PoolEvent } from '../../../src/pool/events.ts';
+import type { PoolEvent } from '../../../src/pool/events/events.ts';
 import { createFolder } from '../../../src/store/journal/create.ts';
 import { blocksOf } from '../../../src/store/journal/codec/lines.ts';
 import { LoadProgress } from '../../../src/store/journal/load-progress.ts';

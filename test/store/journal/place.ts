@@ -2,9 +2,9 @@ import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promis
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import type { PoolError } from '../../../src/errors.ts';
-import type { PoolEvent } from '../../../src/pool/events.ts';
+import type { PoolEvent } from '../../../src/pool/events/events.ts';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
-import { snapshotOf } from '../../../src/pool/snapshot.ts';
+import { snapshotOf } from '../../../src/pool/snapshot/snapshot.ts';
 import { Journal, type JournalOptions } from '../../../src/store/journal/journal.ts';
 import type { Deliver } from '../../../src/store/delivered.ts';
 import { ramdir } from '../../support/ramdir.ts';

@@ -1,7 +1,7 @@
 import fs, { readFile, writeFile } from 'node:fs/promises';
 import { syncBuiltinESMExports } from 'node:module';
 import { basename } from 'node:path';
-import type { PoolEvent } from '../../../src/pool/events.ts';
+import type { PoolEvent } from '../../../src/pool/events/events.ts';
 import { HistoryRetention } from '../../../src/store/journal/history/retention.ts';
 import type { JournalOptions } from '../../../src/store/journal/journal.ts';
 import { event } from '../history.conformance.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { AllocationIds, findById } from '../../../src/pool/allocation-id.ts';
-import type { PoolEvent } from '../../../src/pool/events.ts';
+import { AllocationIds, findById } from '../../../src/pool/allocation/allocation-id.ts';
+import type { PoolEvent } from '../../../src/pool/events/events.ts';
 import type { Reducers } from '../../../src/store/reducers.ts';
 import { later, load, setTime } from '../../../src/store/journal/offline.ts';
 import { verifyFolder } from '../../../src/store/journal/verify.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { findById } from '../../../src/pool/allocation-id.ts';
-import type { PoolEvent } from '../../../src/pool/events.ts';
+import { findById } from '../../../src/pool/allocation/allocation-id.ts';
+import type { PoolEvent } from '../../../src/pool/events/events.ts';
 import { verify } from '../../../src/store/journal/offline.ts';
 import { reducersOf } from '../../support/reducers.ts';
 import { added, allocated, ipOf, updated } from './history.ts';

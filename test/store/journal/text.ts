@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import type { PoolEvent } from '../../../src/pool/events.ts';
+import type { PoolEvent } from '../../../src/pool/events/events.ts';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { recover } from '../../../src/store/journal/recover.ts';
 import { type Place, stateOf } from './place.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import type { PoolError } from '../../../src/errors.ts';
-import type { NetworkAdded, PoolEvent } from '../../../src/pool/events.ts';
+import type { NetworkAdded, PoolEvent } from '../../../src/pool/events/events.ts';
 import { decideRestoreDeleted } from '../../../src/pool/decide/restore-deleted.ts';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
 import type { SystemEvent } from '../../../src/system/events.ts';

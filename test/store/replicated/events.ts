@@ -1,4 +1,10 @@
-import type { IpAdopted, IpAllocated, IpReleased, NetworkAdded, ReservationAdded } from '../../../src/pool/events.ts';
+import type {
+  IpAdopted,
+  IpAllocated,
+  IpReleased,
+  NetworkAdded,
+  ReservationAdded,
+} from '../../../src/pool/events/events.ts';
 
 const ORIGIN = { at: 1, actor: 'test', request_id: 'r' };
 

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import type { TestContext } from 'node:test';
 import type { PoolError } from '../../../src/errors.ts';
-import { thisProcess } from '../../../src/host/process-identity.ts';
+import { thisProcess } from '../../../src/process/process-identity.ts';
 import type { Engine } from '../../../src/store/replicated/engine.ts';
 import type { LogStoreOptions } from '../../../src/store/replicated/options.ts';
 import { LogStore } from '../../../src/store/replicated/store.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import type { PoolEvent } from '../../../src/pool/events.ts';
+import type { PoolEvent } from '../../../src/pool/events/events.ts';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
 import type { Delivered } from '../../../src/store/delivered.ts';
 import type { LogStoreOptions } from '../../../src/store/replicated/options.ts';

@@ -3,7 +3,7 @@ import { decideRemoveTenant, decideSetTenant } from '../../../src/access/decide-
 import type { TokenTable } from '../../../src/access/token-table.ts';
 import type { ProviderEvent } from '../../../src/drift/observed/events.ts';
 import { PoolError } from '../../../src/errors.ts';
-import type { PoolEvent } from '../../../src/pool/events.ts';
+import type { PoolEvent } from '../../../src/pool/events/events.ts';
 import { decideAddWebhook, decideRemoveWebhook, decideSeen } from '../../../src/system/decide.ts';
 import type { HostEvent } from '../../../src/system/hosts/events.ts';
 import type { SystemState } from '../../../src/system/state.ts';

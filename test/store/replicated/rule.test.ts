@@ -10,7 +10,7 @@ import { decideAddNetwork, decideUpdateNetwork } from '../../../src/pool/decide/
 import { decideRelease } from '../../../src/pool/decide/release.ts';
 import { decideReserve } from '../../../src/pool/decide/reservation.ts';
 import { decideUpdate } from '../../../src/pool/decide/update.ts';
-import type { PoolEvent } from '../../../src/pool/events.ts';
+import type { PoolEvent } from '../../../src/pool/events/events.ts';
 import { lowest } from '../../../src/pool/space/strategy.ts';
 import type { Unit } from '../../../src/store/replicated/record.ts';
 import { Changes, isAdmissible } from '../../../src/store/replicated/rule.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { ownerKey } from '../../../src/pool/allocation.ts';
-import type { PoolEvent } from '../../../src/pool/events.ts';
+import { ownerKey } from '../../../src/pool/allocation/allocation.ts';
+import type { PoolEvent } from '../../../src/pool/events/events.ts';
 import { PoolReducer } from '../../../src/pool/reducer.ts';
 import type { AddressSpace } from '../../../src/pool/address-space.ts';
 import { Reducers } from '../../../src/store/reducers.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import type { PoolError } from '../../../src/errors.ts';
-import { thisProcess } from '../../../src/host/process-identity.ts';
+import { thisProcess } from '../../../src/process/process-identity.ts';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { FORMAT } from '../../../src/store/replicated/format.ts';
 import { NODE } from '../../../src/store/replicated/names.ts';

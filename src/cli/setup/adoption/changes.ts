@@ -5,7 +5,7 @@ import type { Step } from '../steps.ts';
 import { ownerOf } from './conflicts.ts';
 import type { Clue } from './evidence.ts';
 import type { Finding } from './findings.ts';
-import { setupRequestFor } from '../../../pool/reservation-kind.ts';
+import { setupRequestFor } from '../../../pool/reservation/reservation-kind.ts';
 import type { Site, Subnet } from './subnet.ts';
 
 /** Applies `--range` to a network that has no ranges yet. */

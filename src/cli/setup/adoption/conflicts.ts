@@ -3,7 +3,7 @@ import { firstHost, lastHost, parseCidr } from '../../../net/cidr.ts';
 import { isInRanges } from '../../../net/range.ts';
 import type { Clue } from './evidence.ts';
 import { type Finding, isNamedAfter } from './findings.ts';
-import { kindOf } from '../../../pool/reservation-kind.ts';
+import { kindOf } from '../../../pool/reservation/reservation-kind.ts';
 
 type Found = Finding & { readonly ip: string };
 

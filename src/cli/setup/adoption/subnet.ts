@@ -3,7 +3,7 @@ import type { Reservation } from '../../../api/schemas/reservations.ts';
 import { VM_ID } from '../../../api/vm-id.ts';
 import type { Client, Network, NetworkAllocation, NetworkRequest } from '../../../client/client.ts';
 import { isInRanges } from '../../../net/range.ts';
-import { rangesOf } from '../../../pool/ranges.ts';
+import { rangesOf } from '../../../pool/network/ranges.ts';
 import { findNetwork } from '../networks.ts';
 import { ifPermitted } from '../service.ts';
 import type { ExistingVm } from './evidence.ts';

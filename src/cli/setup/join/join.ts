@@ -2,7 +2,7 @@ import type { JoinSecret } from '../../../api/join-secret.ts';
 import type { OtherHosts } from '../../../api/schemas/joining.ts';
 import { ApiError, Client, type Network } from '../../../client/client.ts';
 import { type ClientTls, nodeFetch } from '../../../client/node-fetch.ts';
-import { packageVersion } from '../../../host/version.ts';
+import { packageVersion } from '../../../process/version.ts';
 import { DEFAULT_VRF } from '../../../net/vrf.ts';
 import { shellWord } from '../../../shell-quote.ts';
 import { findNetwork, STICKY_DAYS, withCurrentCidrs } from '../networks.ts';

@@ -10,7 +10,7 @@ import { CA_CERTIFICATE, isCertifiable } from '../../../config/auto-tls.ts';
 import type { Config } from '../../../config/config.ts';
 import { machineAddresses } from '../../../config/machine-names.ts';
 import { isLoopback } from '../../../config/setting-parsers.ts';
-import { certificatesIn } from '../../../host/certificates.ts';
+import { certificatesIn } from '../../../process/certificates.ts';
 import { flagError } from '../../parse/input.ts';
 import { SETTINGS_FOLDER, textOf } from '../files.ts';
 import { CA_PATH } from '../service.ts';

@@ -13,7 +13,7 @@ import { Reading } from '../../../drift/observed/reading.ts';
 import type { Observation, Resource, ResourceKind } from '../../../drift/resource.ts';
 import { PoolError } from '../../../errors.ts';
 import { isAnyPlaced, type Placement } from '../../../net/placement.ts';
-import { hasMetadata } from '../../../pool/metadata.ts';
+import { hasMetadata } from '../../../pool/network/metadata.ts';
 import { regionMatcherOf } from '../../core/network-filter.ts';
 import { requireWholeSite, type Scope } from '../../core/scope.ts';
 import { nextSlice, TimeSlicer } from '../../../time-slicer.ts';

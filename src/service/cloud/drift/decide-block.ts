@@ -8,9 +8,9 @@ import { type Cidr, contains, firstHost, lastAddress, lastHost, parseCidr } from
 import { decideAddContainer, decideRemoveContainer, decideUpdateContainer } from '../../../pool/decide/container.ts';
 import { findNamesake } from '../../../pool/decide/network-validation.ts';
 import { decideAddNetwork, decideRemoveNetwork, decideUpdateNetwork } from '../../../pool/decide/network.ts';
-import type { Origin, PoolEvent } from '../../../pool/events.ts';
+import type { Origin, PoolEvent } from '../../../pool/events/events.ts';
 import { violation } from '../../../pool/rules/invariants.ts';
-import type { MetadataChange } from '../../../pool/metadata.ts';
+import type { MetadataChange } from '../../../pool/network/metadata.ts';
 import { AddressSpace } from '../../../pool/address-space.ts';
 import type { Block } from '../../../pool/tree/tree.ts';
 import { newId } from '../../core/id.ts';

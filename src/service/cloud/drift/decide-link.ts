@@ -5,8 +5,8 @@ import { type Address, parseAddress } from '../../../net/address.ts';
 import { type Cidr, firstHost, lastHost } from '../../../net/cidr.ts';
 import { parseRange, type Range } from '../../../net/range.ts';
 import { decideUpdateNetwork } from '../../../pool/decide/network.ts';
-import type { Origin, PoolEvent } from '../../../pool/events.ts';
-import type { Network } from '../../../pool/network.ts';
+import type { Origin, PoolEvent } from '../../../pool/events/events.ts';
+import type { Network } from '../../../pool/network/network.ts';
 import type { Block } from '../../../pool/tree/tree.ts';
 import type { DriftOptions } from './options.ts';
 

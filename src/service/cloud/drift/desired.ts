@@ -2,8 +2,8 @@ import type { DesiredAllocation, DesiredBlock, DesiredState } from '../../../dri
 import { type Address, BITS } from '../../../net/address.ts';
 import type { Cidr } from '../../../net/cidr.ts';
 import { parseRange } from '../../../net/range.ts';
-import type { Allocation } from '../../../pool/allocation.ts';
-import type { Network } from '../../../pool/network.ts';
+import type { Allocation } from '../../../pool/allocation/allocation.ts';
+import type { Network } from '../../../pool/network/network.ts';
 import type { AddressSpace } from '../../../pool/address-space.ts';
 import type { Block } from '../../../pool/tree/tree.ts';
 

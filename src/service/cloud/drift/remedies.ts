@@ -4,7 +4,7 @@ import { digestOf } from '../../../drift/digest.ts';
 import type { Remedy } from '../../../drift/kind.ts';
 import { type ErrorCode, PoolError } from '../../../errors.ts';
 import { formatAddress } from '../../../net/address.ts';
-import type { Origin, PoolEvent } from '../../../pool/events.ts';
+import type { Origin, PoolEvent } from '../../../pool/events/events.ts';
 import { violation } from '../../../pool/rules/invariants.ts';
 import { AddressSpace } from '../../../pool/address-space.ts';
 import { nextSlice } from '../../../time-slicer.ts';

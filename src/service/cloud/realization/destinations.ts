@@ -4,7 +4,7 @@ import type { Destination } from '../../../drift/realizations/events.ts';
 import type { Location } from '../../../drift/resource.ts';
 import { invalid, PoolError } from '../../../errors.ts';
 import { contains, parseCidr } from '../../../net/cidr.ts';
-import type { Network } from '../../../pool/network.ts';
+import type { Network } from '../../../pool/network/network.ts';
 import type { RealizationOptions } from './options.ts';
 
 /** The requested location of a subnet. Unset fields are inferred from the plan and from the provider's reported resources. */

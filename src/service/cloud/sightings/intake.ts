@@ -1,7 +1,7 @@
 import { conflictRenewalMs, findGuest, guestId, type SightedAddress } from '../../../drift/observed/agents.ts';
 import type { AgentSighting } from '../../../drift/observed/observed.ts';
 import { isSame, SEEN_MS } from '../../../drift/observed/reading.ts';
-import type { Network } from '../../../pool/network.ts';
+import type { Network } from '../../../pool/network/network.ts';
 import { isLeftToRouter } from '../../holds/idle-addresses.ts';
 import { placedOn } from '../../holds/serving-hosts.ts';
 import { type Edit, forget } from './edits.ts';

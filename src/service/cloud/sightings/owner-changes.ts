@@ -1,6 +1,6 @@
 import type { AgentSighting, Observed } from '../../../drift/observed/observed.ts';
 import { DEFAULT_VRF } from '../../../net/vrf.ts';
-import type { PoolEvent } from '../../../pool/events.ts';
+import type { PoolEvent } from '../../../pool/events/events.ts';
 import { isPoolEvent } from '../../../pool/reducer.ts';
 import type { Feed } from '../../core/feed.ts';
 

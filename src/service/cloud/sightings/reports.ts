@@ -3,7 +3,7 @@ import { decideSetProvider } from '../../../drift/observed/decide.ts';
 import { PUSH } from '../../../drift/observed/events.ts';
 import { FORGET_MS, SEEN_MS } from '../../../drift/observed/reading.ts';
 import type { Sighting } from '../../../drift/observed/source.ts';
-import type { Network } from '../../../pool/network.ts';
+import type { Network } from '../../../pool/network/network.ts';
 import { nextSlice, TimeSlicer } from '../../../time-slicer.ts';
 import type { Scope } from '../../core/scope.ts';
 import { eventsOf, forget } from './edits.ts';

@@ -2,7 +2,7 @@ import type { DesiredBlock } from '../../../drift/diff/desired.ts';
 import type { WireFinding, WireState } from '../../../drift/diff/drift.ts';
 import { hostOfGuest, LAPSE_MS } from '../../../drift/observed/agents.ts';
 import type { AgentSighting } from '../../../drift/observed/observed.ts';
-import type { Network } from '../../../pool/network.ts';
+import type { Network } from '../../../pool/network/network.ts';
 import { describeVm, vmWithMac } from '../../core/vm-words.ts';
 import { isLeftToRouter } from '../../holds/idle-addresses.ts';
 import { type Contradiction, findDoubted } from './doubt.ts';
@@ -11,7 +11,7 @@ import { findSpot, isManaged, spotAt } from './spot.ts';
 
 /**
  * Reads the devices that agents have seen on their segments (agent/wire/). These sightings are stored as the resources of one provider.
- * They steer the choice of an address through pool/strangers.ts, but are not part of the pool's state.
+ * They steer the choice of an address through pool/network/strangers.ts, but are not part of the pool's state.
  *
  * A stranger is an unexpected device at a free address, and a conflict is one at an allocated address. `SightingReports` receives the
  * agents' reports, and `Intake` decides which sightings to store. `ObservedStrangers` answers the allocator's questions, and doubt.ts

@@ -1,6 +1,6 @@
 import type { AddressSpace } from '../../../pool/address-space.ts';
-import type { Allocation } from '../../../pool/allocation.ts';
-import type { Network } from '../../../pool/network.ts';
+import type { Allocation } from '../../../pool/allocation/allocation.ts';
+import type { Network } from '../../../pool/network/network.ts';
 
 /** The tenure of an unallocated address. */
 export const UNOWNED = 'none';

@@ -1,11 +1,11 @@
 import { type NameBlock, NameBlocks, type NamedAddress } from '../../../api/name-blocks.ts';
 import { SetMap } from '../../../collections/set-map.ts';
 import type { Steps } from '../../../collections/steps.ts';
-import { type Allocation, ownerOf } from '../../../pool/allocation.ts';
-import type { Owner } from '../../../pool/events.ts';
-import { guestIdOf } from '../../../pool/link.ts';
-import type { Network } from '../../../pool/network.ts';
-import { storedOwner } from '../../../pool/normalize.ts';
+import { type Allocation, ownerOf } from '../../../pool/allocation/allocation.ts';
+import type { Owner } from '../../../pool/events/events.ts';
+import { guestIdOf } from '../../../pool/owner/link.ts';
+import type { Network } from '../../../pool/network/network.ts';
+import { storedOwner } from '../../../pool/owner/normalize.ts';
 import { placedOn } from '../../holds/serving-hosts.ts';
 import { servedNamesOf } from '../served.ts';
 import type { FeedMessage } from './message.ts';

@@ -1,8 +1,8 @@
 import { isPlanEvent } from '../../../plan/reducer.ts';
 import type { Renumbering } from '../../../plan/renumbering/events.ts';
-import type { NetworkUpdated } from '../../../pool/events.ts';
-import { type NetworkSettings, settingsOf } from '../../../pool/network-settings.ts';
-import type { Network } from '../../../pool/network.ts';
+import type { NetworkUpdated } from '../../../pool/events/events.ts';
+import { type NetworkSettings, settingsOf } from '../../../pool/network/network-settings.ts';
+import type { Network } from '../../../pool/network/network.ts';
 import { isPoolEvent } from '../../../pool/reducer.ts';
 import type { DomainEvent } from '../../../store/reducers.ts';
 import { networkIdsOf } from '../../core/network-events.ts';

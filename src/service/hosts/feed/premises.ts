@@ -1,4 +1,4 @@
-import { isForDhcp } from '../../../pool/network-settings.ts';
+import { isForDhcp } from '../../../pool/network/network-settings.ts';
 import type { HostEvent } from '../../../system/hosts/events.ts';
 import type { Host } from '../../../system/hosts/table.ts';
 import type { Scope } from '../../core/scope.ts';

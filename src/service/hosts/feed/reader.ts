@@ -1,5 +1,5 @@
 import type { Steps } from '../../../collections/steps.ts';
-import { foldVm } from '../../../pool/uuid.ts';
+import { foldVm } from '../../../pool/owner/uuid.ts';
 import type { Lane } from '../../../time-slicer.ts';
 import type { LocalVm, LocalVms } from '../local-vm.ts';
 import type { Directories, NameListener } from './directories.ts';

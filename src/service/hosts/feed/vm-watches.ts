@@ -1,5 +1,5 @@
 import { SetMap } from '../../../collections/set-map.ts';
-import { foldVm } from '../../../pool/uuid.ts';
+import { foldVm } from '../../../pool/owner/uuid.ts';
 import type { LocalVm, LocalVms } from '../local-vm.ts';
 
 /** Remembers which VMs each feed has sent, so that an event finds the feeds that it concerns without asking all of them. */

@@ -1,7 +1,7 @@
 import { PoolError } from '../../../errors.ts';
-import { guestIdOf } from '../../../pool/link.ts';
-import type { LocatedAllocation } from '../../../pool/located-allocation.ts';
-import { foldVm, isUuid } from '../../../pool/uuid.ts';
+import { guestIdOf } from '../../../pool/owner/link.ts';
+import type { LocatedAllocation } from '../../../pool/allocation/located-allocation.ts';
+import { foldVm, isUuid } from '../../../pool/owner/uuid.ts';
 import type { ExemptionEvent } from '../../../system/hosts/filter.ts';
 import type { HostTable } from '../../../system/hosts/table.ts';
 import { requireWholeSite, type Scope } from '../../core/scope.ts';

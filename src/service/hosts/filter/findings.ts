@@ -1,10 +1,10 @@
 import type { AddressSpace } from '../../../pool/address-space.ts';
-import type { Allocation } from '../../../pool/allocation.ts';
+import type { Allocation } from '../../../pool/allocation/allocation.ts';
 import { isOnHost } from '../../../pool/decide/host.ts';
-import type { Origin } from '../../../pool/events.ts';
-import { isOfGuest } from '../../../pool/link.ts';
-import type { Network } from '../../../pool/network.ts';
-import { isSameHost } from '../../../pool/normalize.ts';
+import type { Origin } from '../../../pool/events/events.ts';
+import { isOfGuest } from '../../../pool/owner/link.ts';
+import type { Network } from '../../../pool/network/network.ts';
+import { isSameHost } from '../../../pool/owner/normalize.ts';
 import type { HostReported } from '../../../system/hosts/events.ts';
 import type { FilterFinding, FilterTriggered } from '../../../system/hosts/filter.ts';
 import type { ConfiguredGuest } from '../../../system/hosts/inventory.ts';

@@ -1,9 +1,9 @@
 import { subtractSpans } from '../../../collections/span.ts';
 import { lastAddress } from '../../../net/cidr.ts';
 import { formatRange, normalizeRanges, parseRange, type Range } from '../../../net/range.ts';
-import type { Allocation } from '../../../pool/allocation.ts';
-import type { Network } from '../../../pool/network.ts';
-import { rangesOf } from '../../../pool/ranges.ts';
+import type { Allocation } from '../../../pool/allocation/allocation.ts';
+import type { Network } from '../../../pool/network/network.ts';
+import { rangesOf } from '../../../pool/network/ranges.ts';
 import { factsOf, type RecordPredicate } from '../../../pool/table/record-cursor.ts';
 import type { HostTable } from '../../../system/hosts/table.ts';
 import { isIdle } from '../../holds/idle-addresses.ts';

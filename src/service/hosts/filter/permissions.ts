@@ -1,5 +1,5 @@
-import type { LocatedAllocation } from '../../../pool/located-allocation.ts';
-import type { Network } from '../../../pool/network.ts';
+import type { LocatedAllocation } from '../../../pool/allocation/located-allocation.ts';
+import type { Network } from '../../../pool/network/network.ts';
 import type { HostTable } from '../../../system/hosts/table.ts';
 import { heldOfVm } from '../../holds/held-addresses.ts';
 import { exemptIdsOf } from './exemptions.ts';

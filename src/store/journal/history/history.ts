@@ -12,7 +12,7 @@ import {
   type Recorded,
   type Where,
 } from '../../history.ts';
-import { spellingsOf } from '../../../pool/normalize.ts';
+import { spellingsOf } from '../../../pool/owner/normalize.ts';
 import { type IsAbandoned, stopIfAbandoned } from '../../../time-slicer.ts';
 import { ioError, journalName, listFolder, segmentName } from '../folder.ts';
 import { offsetOf, recordsBackwards } from './file.ts';

@@ -1,6 +1,6 @@
 import { open, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { StoredHours, StoredUse } from '../../../pool/use-by-hour.ts';
+import type { StoredHours, StoredUse } from '../../../pool/network/use-by-hour.ts';
 import { nextSlice } from '../../../time-slicer.ts';
 import { Bloom } from '../../history-index/bloom.ts';
 import { type CountedIndex, Indexer, mayHoldReshapes } from '../../history-index/history-index.ts';
@@ -23,7 +23,7 @@ import { recordOf } from './file.ts';
  *   from, to  time of its oldest and its newest event, in milliseconds since 1970
  *   spans     addresses of the events with an `end_ip`, which are not in the filter
  *   ranges    whether there are too many to list in `spans`: any address may be in one
- *   use       what was allocated and released by hour: see pool/use-by-hour.ts
+ *   use       what was allocated and released by hour: see pool/network/use-by-hour.ts
  *   places    by VRF and network, the blocks of the segment with its events: see byte-ranges.ts
  *   parts     true: a split, merge, or move is indexed under all of its networks. Without it, an index with such an event is
  *             incomplete

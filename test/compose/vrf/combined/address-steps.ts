@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { requestsOf, selectedRequestOf } from '../../../../src/http/requests/allocation-body.ts';
 import { reservationOf } from '../../../../src/http/requests/reservation-body.ts';
-import { AllocationIds } from '../../../../src/pool/allocation-id.ts';
-import type { LocatedAllocation } from '../../../../src/pool/located-allocation.ts';
+import { AllocationIds } from '../../../../src/pool/allocation/allocation-id.ts';
+import type { LocatedAllocation } from '../../../../src/pool/allocation/located-allocation.ts';
 import { SCOPE } from '../../../support/service.ts';
 import { VRFS } from '../steps.ts';
 import { type Holding, meet, type ModelNetwork } from './model.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { formatRange } from '../../../../src/net/range.ts';
-import { AllocationIds } from '../../../../src/pool/allocation-id.ts';
+import { AllocationIds } from '../../../../src/pool/allocation/allocation-id.ts';
 import type { HistoryFilter } from '../../../../src/service/history/tenure.ts';
 import { reportAddress } from '../../../../src/service/search/address-report.ts';
 import { SCOPE } from '../../../support/service.ts';

@@ -1,4 +1,4 @@
-import type { Network } from '../../../../src/pool/network.ts';
+import type { Network } from '../../../../src/pool/network/network.ts';
 import { type Block, has, numbersIn, overlap, type Space } from './space.ts';
 
 /** Addresses in a VRF. */

@@ -1,8 +1,8 @@
 import { reducersWithStates } from '../../../../src/compose/reducers.ts';
 import { digestOf } from '../../../../src/http/secret.ts';
 import { AddressSpace } from '../../../../src/pool/address-space.ts';
-import type { PoolEvent } from '../../../../src/pool/events.ts';
-import { hostOf } from '../../../../src/pool/reservation.ts';
+import type { PoolEvent } from '../../../../src/pool/events/events.ts';
+import { hostOf } from '../../../../src/pool/reservation/reservation.ts';
 import { heldIn } from '../../../../src/service/holds/held-addresses.ts';
 import type { DomainEvent, Reducers } from '../../../../src/store/reducers.ts';
 import { type Stage, START } from '../stage.ts';

@@ -1,5 +1,5 @@
 import { AddressSpace } from '../../../../src/pool/address-space.ts';
-import { isSameVm } from '../../../../src/pool/normalize.ts';
+import { isSameVm } from '../../../../src/pool/owner/normalize.ts';
 import { isPoolEvent } from '../../../../src/pool/reducer.ts';
 import type { Failure } from '../failure.ts';
 import type { Exchange } from '../history.ts';

@@ -1,5 +1,5 @@
 import { AddressSpace } from '../../../../src/pool/address-space.ts';
-import type { Network } from '../../../../src/pool/network.ts';
+import type { Network } from '../../../../src/pool/network/network.ts';
 import { isPoolEvent } from '../../../../src/pool/reducer.ts';
 import type { Failure } from '../failure.ts';
 import type { Stored } from './stored.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import type { IpAllocated } from '../../../../src/pool/events.ts';
+import type { IpAllocated } from '../../../../src/pool/events/events.ts';
 import { encodeRecord, unseal } from '../../../../src/store/journal/codec/format.ts';
 import { Block, Line } from '../../../../src/store/journal/codec/lines.ts';
 import { FastDecoder } from '../../../../src/store/journal/codec/fast-decode.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import type { PoolEvent } from '../../../../src/pool/events.ts';
+import type { PoolEvent } from '../../../../src/pool/events/events.ts';
 import { FastEncoder } from '../../../../src/store/journal/codec/fast-encode.ts';
 import { sized } from '../../../support/size.ts';
 

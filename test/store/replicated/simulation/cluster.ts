@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { PoolError } from '../../../../src/errors.ts';
-import type { PoolEvent } from '../../../../src/pool/events.ts';
+import type { PoolEvent } from '../../../../src/pool/events/events.ts';
 import { PoolReducer } from '../../../../src/pool/reducer.ts';
 import { Reducers, type Reducer } from '../../../../src/store/reducers.ts';
 import type { LogStoreOptions } from '../../../../src/store/replicated/options.ts';

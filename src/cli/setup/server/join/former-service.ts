@@ -7,7 +7,7 @@ import { CA_CERTIFICATE, CA_FOLDER, CA_KEY, MEMBER_CERTIFICATE } from '../../../
 import type { Config } from '../../../../config/config.ts';
 import { SUCCESSION_FILE } from '../../../../config/succession.ts';
 import { API_URL_FILE } from '../../../../etcd-member/api-url.ts';
-import { certificatesIn } from '../../../../host/certificates.ts';
+import { certificatesIn } from '../../../../process/certificates.ts';
 import { removeSteps, textOf } from '../../files.ts';
 import type { Programs } from '../../programs.ts';
 import { refusal, type Step } from '../../steps.ts';

@@ -2,7 +2,7 @@ import { rmSync } from 'node:fs';
 import type { NodeSecret } from '../../../../api/join-secret.ts';
 import { ApiError, Client, type ClusterStatus } from '../../../../client/client.ts';
 import { nodeFetch } from '../../../../client/node-fetch.ts';
-import { unsealKey } from '../../../../host/sealed-key.ts';
+import { unsealKey } from '../../../../process/sealed-key.ts';
 import { textOf, writeFile } from '../../files.ts';
 import { locate } from '../../join/locate.ts';
 import { isAccepted, MachineKey } from '../../join/machine-key.ts';

@@ -11,7 +11,7 @@ import {
 } from '../../../../compose/offline.ts';
 import type { Config } from '../../../../config/config.ts';
 import type { MemberSettings } from '../../../../config/member-settings.ts';
-import { packageVersion } from '../../../../host/version.ts';
+import { packageVersion } from '../../../../process/version.ts';
 import { backupCluster, backupFolder, type OfflineBackup, type Receive } from '../../../../migration/backup.ts';
 import { type LoadedBackup, restoreCluster, restoreFolder } from '../../../../migration/restore.ts';
 import { writeBackup } from '../../../backup/write.ts';

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { CA_CERTIFICATE, CA_KEY } from '../../../../config/auto-tls.ts';
 import { setIn } from '../../../../config/environment.ts';
-import { certificatesIn } from '../../../../host/certificates.ts';
+import { certificatesIn } from '../../../../process/certificates.ts';
 import { newSecret } from '../../../../http/secret.ts';
 import { connect } from '../../../connect/connection.ts';
 import { textOf, writeFile } from '../../files.ts';

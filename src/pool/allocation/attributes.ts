@@ -1,0 +1,39 @@
+import type { AllocationMetadata } from '../network/metadata.ts';
+
+/**
+ * With `run`, the script that created the allocation releases it when the VM's process ends. With `kept`, the script does not, because
+ * the VM will resume.
+ */
+export type Lifetime = 'run' | 'kept';
+
+/** The attributes of an allocation. All of them can be changed, and an absent attribute is not set. */
+export interface Attributes {
+  readonly hostname?: string;
+  /** Lower case, with colons. */
+  readonly mac?: string;
+  readonly description?: string;
+  readonly tags?: readonly string[];
+  /** When the lease expires; milliseconds since 1970. */
+  readonly expires_at?: number;
+  /** Duration of the lease; seconds. */
+  readonly ttl?: number;
+  /** For a delegated prefix: its length. */
+  readonly prefix_length?: number;
+  /** When the owner was first missing from a reported list of existing VMs; milliseconds since 1970. */
+  readonly missing_since?: number;
+  /** The hypervisor that runs the VM, if it reports that. */
+  readonly host?: string;
+  /** The target hypervisor, during a live migration. */
+  readonly migrating_to?: string;
+  /** Rises with each start and move of the VM, so that a late request of an agent can be recognized. Users never see or set it. */
+  readonly epoch?: number;
+  /** The UUID by which hosts know a VM that a user has given another ID, in lower case. */
+  readonly linked_uuid?: string;
+  /** The name of the token that made the allocation, if that token has a quota. */
+  readonly allocated_by?: string;
+  /** Whether other VMs may take over the address for a NIC of the same name, as in a failover. */
+  readonly floating?: true;
+  /** See {@link ./lifetime.ts}. */
+  readonly lifetime?: Lifetime;
+  readonly meta?: AllocationMetadata;
+}

@@ -1,0 +1,35 @@
+import { type Cidr, lastAddress } from '../../net/cidr.ts';
+import { parseRange } from '../../net/range.ts';
+import type { Network } from './network.ts';
+import type { NetworkSettings } from './network-settings.ts';
+import { blockAt } from '../tree/blocks.ts';
+
+type Settings = Pick<NetworkSettings, 'ranges' | 'meta'>;
+
+/**
+ * Whether a network is only a set of scattered addresses, listed in its ranges. No guest sees its CIDR, which may be as wide as
+ * 0.0.0.0/0.
+ */
+export function isScattered({ family }: Cidr, { ranges, meta }: Settings): boolean {
+  return family === 4 && ranges !== undefined && meta?.point_to_point === true;
+}
+
+/** The space that a network really uses: its CIDR or, if it is scattered, the smallest block around each range. */
+export function blocksOf(cidr: Cidr, settings: Settings): Cidr[] {
+  if (!isScattered(cidr, settings)) return [cidr];
+  const ranges = settings.ranges?.flatMap((text) => parseRange(text) ?? []) ?? [];
+  return ranges.map(({ first, last }) => {
+    let block = blockAt(cidr, first, 32);
+    while (lastAddress(block) < last) block = blockAt(cidr, first, block.prefixLength - 1);
+    return block;
+  });
+}
+
+/** If several networks contain an address, drops the scattered networks whose ranges exclude it, so that the address is not ambiguous. */
+export function withoutMereCovers(networks: readonly Network[], ip: string): readonly Network[] {
+  if (networks.length < 2) return networks;
+  return networks.filter((network) => {
+    const offset = isScattered(network.cidr, network.settings) ? network.offsetOf(ip) : undefined;
+    return offset === undefined || network.assignable.isInRanges({ first: offset, last: offset });
+  });
+}

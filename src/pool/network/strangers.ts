@@ -1,0 +1,48 @@
+import type { Span } from '../../collections/span.ts';
+import type { Network } from './network.ts';
+import { skipping } from '../space/skipping.ts';
+import type { Searchable } from '../space/strategy.ts';
+
+/**
+ * Tracks the unallocated addresses at which an unknown device (a "stranger") was seen. It only influences which address is chosen; the
+ * stored state and replay never depend on it.
+ */
+export interface Strangers {
+  /** Whether there are no sightings at all. Every allocation reads this property. */
+  readonly isEmpty: boolean;
+  /** Looks for any sighting in a span, even a doubtful one. @returns the offset after which the search continues */
+  findSuspected(network: Network, span: Span): bigint | undefined;
+  /**
+   * Like `findSuspected`, but only for credible sightings.
+   *
+   * @param mac the MAC of the NIC that needs the address; sightings of this MAC are ignored
+   */
+  findWithheld(network: Network, span: Span, mac: string | undefined): bigint | undefined;
+  /** Whether a credible sighting shows that a MAC other than `mac` uses the address. */
+  hasOtherMac(network: Network, offset: bigint, mac: string): boolean;
+  /** Whether any stored sighting, however old or doubtful, shows a device other than the previous owner and this MAC. */
+  hasSeenOther(network: Network, offset: bigint, mac: string | undefined): boolean;
+  /** Returns the names of the hypervisors that have one of their own addresses in the span. */
+  hostsIn?(network: Network, span: Span): string[];
+  /** The static addresses in the configurations of guests. */
+  readonly configured?: {
+    /** Returns the offset of a static address in the span, if there is one. */
+    find(network: Network, span: Span): bigint | undefined;
+    /** Returns the offsets of all static addresses in the network, possibly with duplicates. */
+    all(network: Network): bigint[];
+    isFor(network: Network, offset: bigint, mac: string | undefined): boolean;
+  };
+}
+
+/** The offsets that are free in the pool, but that guests use as static addresses. Statistics count them as allocated. */
+export function occupiedIn(network: Network, strangers: Strangers | undefined): bigint[] {
+  const offsets = strangers?.configured?.all(network) ?? [];
+  return offsets.length === 0 ? offsets : [...new Set(offsets)].filter((offset) => network.free.has(offset));
+}
+
+/** The free offsets that can be suggested to a client, because nothing was seen at them. */
+export function unsuspectedIn(network: Network, strangers: Strangers | undefined): Searchable {
+  return !strangers || strangers.isEmpty
+    ? network.free
+    : skipping(network.free, (span) => strangers.findSuspected(network, span));
+}

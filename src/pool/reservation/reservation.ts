@@ -1,0 +1,74 @@
+import type { Owner } from '../events/events.ts';
+import { clipSpans, type Span, subtractSpans } from '../../collections/span.ts';
+import { hostsNamedIn, type ReservationKind } from './reservation-kind.ts';
+
+/** Addresses that are reserved for one owner, or for nobody. */
+export interface Reservation extends Span {
+  readonly id: string;
+  readonly kind: ReservationKind;
+  /** A human-readable explanation. Decisions use `kind` instead. */
+  readonly reason: string;
+  /** The responsible person or team, which events and the API call `owner`. It has no effect on allocation. */
+  readonly responsible?: string | undefined;
+  /** The hosts whose agents may still serve the address, if this is a hold. It is undefined for a user's reservation. */
+  readonly held_for: readonly string[] | undefined;
+  /** The MACs to which those hosts may have served the address. */
+  readonly held_macs?: readonly string[] | undefined;
+  /** For a hold: the token whose quota the hold counts against. */
+  readonly charged_to?: string | undefined;
+  /** Undefined if the addresses are reserved for nobody. */
+  readonly owner: Owner | undefined;
+  /** Milliseconds since 1970, or undefined if the reservation never expires. */
+  readonly expires_at: number | undefined;
+  /** Milliseconds since 1970. */
+  readonly created_at: number;
+}
+
+/** A whole reservation, or a piece of one that remains between holds and host addresses. */
+export interface ReservedSpan extends Span {
+  readonly reservation: Reservation;
+}
+
+/** For the reservation of a hypervisor's own address, returns the host's name. This kind of reservation may overlap any other. */
+export function hostOf({ kind, reason }: Reservation): string | undefined {
+  return kind === 'host' ? hostsNamedIn(kind, reason)[0] : undefined;
+}
+
+/**
+ * Resolves overlapping reservations into the spans in which each applies, in address order. A hold takes precedence over a user's
+ * reservation, and a host's own address takes precedence over both.
+ */
+export function reservedSpansOf(reservations: Iterable<Reservation>): ReservedSpan[] {
+  const all = [...reservations].sort(byAddressAndAge);
+  if (all.every(({ first }, at) => first > (all[at - 1]?.last ?? first - 1n)))
+    return all.map((reservation) => ({ first: reservation.first, last: reservation.last, reservation }));
+  // Several hosts may report the same address, so keep only one reservation for each address.
+  const ofHosts = new Map(all.filter(({ kind }) => kind === 'host').map((each) => [each.first, each]));
+  const holds = all.filter(({ kind, first }) => kind === 'hold' && !ofHosts.has(first));
+  const singles = [...ofHosts.values(), ...holds].sort(byFirst);
+  const spans = singles.map((reservation) => ({ first: reservation.first, last: reservation.last, reservation }));
+  for (const reservation of all) {
+    if (reservation.kind === 'hold' || reservation.kind === 'host') continue;
+    const inside = [...clipSpans(singles, reservation.first, reservation.last)];
+    for (const { first, last } of subtractSpans([reservation], inside)) spans.push({ first, last, reservation });
+  }
+  return spans.sort(byFirst);
+}
+
+/** Omits each reservation of a host's address that another reservation also covers. The input order does not affect which are kept. */
+export function withoutCoveredHosts(all: readonly Reservation[]): Reservation[] {
+  const endOf = ({ expires_at = Number.MAX_SAFE_INTEGER }: Reservation) => expires_at;
+  const outranks = (a: Reservation, b: Reservation) =>
+    a.kind !== 'host' || endOf(a) > endOf(b) || (endOf(a) === endOf(b) && a.id < b.id);
+  const isCovered = (one: Reservation) =>
+    all.some((other) => other.first <= one.first && one.first <= other.last && outranks(other, one));
+  return all.filter((each) => each.kind !== 'host' || !isCovered(each));
+}
+
+function byAddressAndAge(a: Reservation, b: Reservation): number {
+  return a.first === b.first ? a.created_at - b.created_at || (a.id < b.id ? -1 : 1) : byFirst(a, b);
+}
+
+function byFirst(a: Span, b: Span): number {
+  return a.first < b.first ? -1 : 1;
+}
