@@ -119,9 +119,14 @@ export class AddressBook {
     }
   }
 
+  /** Returns all VMs that have an entry for an address. */
+  usersOf(place: Place): VmRecord[] {
+    return [...(this.#users.get(keyOf(place))?.values() ?? [])];
+  }
+
   /** Returns the VM to which DHCP gives an address. Running guests come first, and among them those whose start was not forced. */
   userOf(place: Place): VmRecord | undefined {
-    const users = [...(this.#users.get(keyOf(place))?.values() ?? [])];
+    const users = this.usersOf(place);
     const live = users.filter(isLive);
     return live.find(({ isForced }) => !isForced) ?? live[0] ?? (this.#servesStopped ? users.at(-1) : undefined);
   }

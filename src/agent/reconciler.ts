@@ -12,6 +12,7 @@ import { needlessHolds, unprotectedOf, withPossibleLease } from './memory.ts';
 import type { Peers } from './peers.ts';
 import {
   includes,
+  isAllocated,
   isHome,
   isRenewalDue,
   type Place,
@@ -181,14 +182,28 @@ export class Reconciler {
       problem ??= `VM ${record.id}: ${place.ip} cannot be held for it: ${causeOf(refusal, place, records.all)}`;
     }
     const holds = records.mayGiveUp(record.id) ? needlessHolds(record) : [];
-    if (holds.length > 0) {
+    const lost = record.view.held.filter((held) => holds.includes(held.id) && !includes(record.view.dhcp, held));
+    if (holds.length > 0 && !(await this.#isServedUnderFormerId(record, lost))) {
       await this.withdraw();
-      const lost = record.view.held.filter((held) => holds.includes(held.id) && !includes(record.view.dhcp, held));
       await this.#options.peers()?.withdraw(record.id, lost);
       await reporter.confirm(holds);
       await records.put(withHoldsConfirmed(record, holds));
     }
     return problem === undefined ? undefined : { problem, disputed: [...lostOf(record), ...refused] };
+  }
+
+  /**
+   * Whether the outdated record of an entered VM still serves one of these addresses. A link takes an address from the entered ID without
+   * a hold, so the hold of the linked VM must cover that record too.
+   */
+  async #isServedUnderFormerId({ view }: VmRecord, places: readonly Place[]): Promise<boolean> {
+    const { hosts, host, book } = this.#options;
+    // After a restore, the hold may be the outdated one, and the other VM cannot register its address until that hold has ended.
+    if (view.awaited === 'this_host') return false;
+    for (const place of places)
+      for (const { id, state } of book.usersOf(place))
+        if (state === 'unknown' && !isAllocated(await hosts.getVm(host, id), place)) return true;
+    return false;
   }
 
   /**
@@ -282,9 +297,13 @@ export class Reconciler {
       const isElsewhere = refusal.code === 'host_mismatch' && refusal.details.host !== undefined;
       return reporter.restoredAt === undefined || (isOff && (isElsewhere || this.#domainOf(told, entry) !== undefined));
     };
-    for (const entry of record.view.awaited === 'this_host' ? lostOf(record) : []) {
+    for (const entry of lostOf(record)) {
       if (!refusals.has(entry.ip) || !isGivenUp(entry)) continue;
-      await this.#leaveToDomain(told, entry);
+      if (record.view.awaited !== 'this_host') {
+        await this.#leaveTo(this.#holderOf(told, entry), entry);
+        continue;
+      }
+      await this.#leaveTo(this.#domainOf(told, entry), entry);
       // The VM's guest on another host may have leased the address from this dnsmasq. The service passes the hold on to that host.
       record = withView(record, (await this.#requestHold(record, entry)).view);
     }
@@ -303,9 +322,14 @@ export class Reconciler {
     return this.#options.records.all.find((other) => other.state !== 'unknown' && hasNic(other));
   }
 
-  /** Notes that the domain with the entry's MAC may have leased the address, so that it gets a hold on it before the restore ends. */
-  async #leaveToDomain(record: VmRecord, entry: DhcpEntry): Promise<void> {
-    const domain = this.#domainOf(record, entry);
+  /** For an entry of a VM that the hypervisor has not reported, finds the domain for which the address is held since a link. */
+  #holderOf({ state }: VmRecord, entry: DhcpEntry): VmRecord | undefined {
+    if (state !== 'unknown') return undefined;
+    return this.#options.records.all.find((other) => other.state !== 'unknown' && includes(other.view.held, entry));
+  }
+
+  /** Notes that a domain may have leased the address of an entry, so that it keeps its hold, or gets one before a restore ends. */
+  async #leaveTo(domain: VmRecord | undefined, entry: DhcpEntry): Promise<void> {
     if (!domain) return;
     await this.#options.records.change(domain.id, (current) => withPossibleLease(current, entry));
     void this.reconcile(domain.id);
