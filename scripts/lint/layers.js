@@ -13,6 +13,7 @@ export const LAYERS = {
   'marks.ts': { imports: [] },
   'retry.ts': { imports: [] },
   'shell-quote.ts': { imports: [] },
+  'time-units.ts': { imports: [] },
   'collections/': { imports: [], packages: ['flatqueue'] },
   // layer 1
   'time-slicer.ts': { imports: ['collections/', 'errors.ts'] },
@@ -262,6 +263,9 @@ export const LAYERS = {
   'library/': { imports: ['errors.ts', 'api/suggestion.ts', 'client/', 'config/', 'compose/'] },
   'main.ts': { imports: ['cli/'], node: true },
 };
+
+/** The files that every part may import. They import nothing themselves. */
+export const BASICS = ['time-units.ts'];
 
 /** The files that a part may import from a neighbor in its own layer. */
 export const NEIGHBORS = {

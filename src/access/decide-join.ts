@@ -1,4 +1,5 @@
 import { PoolError } from '../errors.ts';
+import { HOUR_MS } from '../time-units.ts';
 import { decideAddToken, type TokenSpec } from './decide.ts';
 import type { Origin, TokenEvent, TokenRevoked } from './events.ts';
 import { quotaOf } from './quota.ts';
@@ -13,7 +14,7 @@ import { type Token, TokenTable } from './token-table.ts';
  *     revoked   Setup has finished.
  */
 
-export const JOIN_LIFETIME_MS = 3_600_000;
+export const JOIN_LIFETIME_MS = HOUR_MS;
 
 /** Returns the name of a host's join token. No other token can have a name of this form. */
 export function joinTokenName(host: string): string {

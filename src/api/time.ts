@@ -1,7 +1,6 @@
 // Parses times that users and programs write. This file does not import the schema library, so that the CLI starts quickly.
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../time-units.ts';
 
-const MINUTE_MS = 60_000;
-export const DAY_MS = 24 * 60 * MINUTE_MS;
 /** RFC 3339 cannot represent this year or later ones. */
 const YEAR_10000 = Date.UTC(10_000, 0);
 
@@ -10,7 +9,7 @@ const TIME = /^(\d{4}-\d\d-\d\d)[T ](\d\d):(\d\d)(?::(\d\d)(?:\.(\d{1,9}))?)?(Z|
 /** Matches a time whose offset has lost its `+`, which a query string decodes as a space. */
 const BLANK_OFFSET = /^\d{4}-\d\d-\d\d[T ][\d:.]+ \d\d:\d\d$/i;
 
-const UNIT_MS = { s: 1000, m: MINUTE_MS, h: 60 * MINUTE_MS, d: DAY_MS, w: 7 * DAY_MS } as const;
+const UNIT_MS = { s: 1000, m: MINUTE_MS, h: HOUR_MS, d: DAY_MS, w: 7 * DAY_MS } as const;
 const RELATIVE = /^(?:([+-]?)((?:\d{1,10}[smhdw])+)|((?:\d{1,10}[smhdw])+) ago)$/;
 /** The offset of each word from today, in days. Like all dates, these are in UTC. */
 const DAYS: ReadonlyMap<string, number> = new Map(Object.entries({ yesterday: -1, today: 0, tomorrow: 1 }));

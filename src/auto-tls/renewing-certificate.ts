@@ -1,8 +1,8 @@
 import type { ServedTls } from '../config/server-tls.ts';
 import type { Tls } from '../config/tls.ts';
+import { DAY_MS } from '../time-units.ts';
 import { type Authority, keyText, newKey, serverCertificate } from './x509.ts';
 
-const DAY_MS = 24 * 60 * 60 * 1000;
 /** The lifetime is far longer than the renewal interval, so that a wrong clock on either side does not keep VMs from starting. */
 const LIFETIME_MS = 3 * 365 * DAY_MS;
 const RENEWAL_MS = 30 * DAY_MS;

@@ -10,6 +10,7 @@ import {
 } from '../client/client.ts';
 import { hostMeantBy } from '../net/host-name.ts';
 import { shellWord } from '../shell-quote.ts';
+import { DAY_SECONDS, HOUR_SECONDS } from '../time-units.ts';
 import { AdvisedNames } from './advised-names.ts';
 import type { Context } from './command.ts';
 import { targetOf } from './connect/target.ts';
@@ -196,8 +197,10 @@ function clusterText({ node_id, members, clients }: ClusterStatus): string {
 
 function durationText(seconds: number): string {
   if (seconds < 120) return `${seconds} s`;
-  if (seconds < 2 * 3600) return `${Math.floor(seconds / 60)} min`;
-  return seconds < 2 * 86_400 ? `${Math.floor(seconds / 3600)} h` : `${Math.floor(seconds / 86_400)} days`;
+  if (seconds < 2 * HOUR_SECONDS) return `${Math.floor(seconds / 60)} min`;
+  return seconds < 2 * DAY_SECONDS
+    ? `${Math.floor(seconds / HOUR_SECONDS)} h`
+    : `${Math.floor(seconds / DAY_SECONDS)} days`;
 }
 
 function networkFacts(

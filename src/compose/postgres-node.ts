@@ -6,6 +6,7 @@ import { Cluster } from '../service/cluster/cluster.ts';
 import { Servers, type Session } from '../store/postgres/connection.ts';
 import { PostgresEngine } from '../store/postgres/engine.ts';
 import { PostgresMembership } from '../store/postgres/membership.ts';
+import { DAY_MS } from '../time-units.ts';
 import { clusterProbe } from './cluster-probe.ts';
 import { sharedLog, type SharedLogOptions } from './shared-log.ts';
 
@@ -16,7 +17,6 @@ export { migrate, NEWEST, permit, refuseOther, stamp, stateOf } from '../store/p
 /** The timeout for writing half a megabyte of a migration, including its table rows. */
 const MIGRATION_MS = 30_000;
 const CONNECT_MS = 10_000;
-const DAY_MS = 24 * 60 * 60 * 1000;
 
 /** Creates the store in PostgreSQL, and the node. Unlike an etcd node, it has no member to start or stop. */
 export function postgresParts(url: string, options: SharedLogOptions) {

@@ -8,6 +8,7 @@ import type { OnBatch } from '../store/batches.ts';
 import type { Reducers } from '../store/reducers.ts';
 import type { Engine } from '../store/replicated/engine.ts';
 import { LogStore } from '../store/replicated/store.ts';
+import { DAY_MS } from '../time-units.ts';
 import { formatOfEvent } from './stored-fields.ts';
 
 export interface SharedLogOptions {
@@ -25,8 +26,6 @@ export interface SharedLogOptions {
   /** Returns a new unique text. */
   readonly word: () => string;
 }
-
-const DAY_MS = 24 * 60 * 60 * 1000;
 
 /** Creates the store that all nodes share, on the given database engine. */
 export function sharedLog(engine: Engine, options: SharedLogOptions): LogStore {

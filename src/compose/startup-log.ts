@@ -11,9 +11,9 @@ import { DEFAULT_VRF } from '../net/vrf.ts';
 import type { AddressSpace } from '../pool/address-space.ts';
 import type { Network } from '../pool/network/network.ts';
 import { type Clock, FIRST_SET } from '../service/core/clock.ts';
+import { HOUR_MS } from '../time-units.ts';
 import { type DefaultNetwork, describeNetwork } from './default-network.ts';
 
-const HOUR_MS = 60 * 60 * 1000;
 /** Group write access is allowed, because Kubernetes uses it to share a volume with a pod. */
 const WORLD_WRITABLE = 0o002;
 

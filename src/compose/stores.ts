@@ -10,11 +10,11 @@ import { MemoryStore } from '../store/memory.ts';
 import type { ReplicatedStore } from '../store/replicated-store.ts';
 import type { Store } from '../store/store.ts';
 import type { Cluster } from '../service/cluster/cluster.ts';
+import { DAY_MS } from '../time-units.ts';
 import { word } from './offline.ts';
 
 /** The journal may grow to twice the size of its snapshot. This halves the number of snapshots, but makes startup slower. */
 const COMPACT_RATIO = 2;
-const DAY_MS = 24 * 60 * 60 * 1000;
 
 interface StoreOptions {
   readonly config: Config;

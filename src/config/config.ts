@@ -9,6 +9,7 @@ import type { Address } from '../net/address.ts';
 import type { Cidr } from '../net/cidr.ts';
 import type { Range } from '../net/range.ts';
 import type { StrategyName } from '../pool/space/strategy.ts';
+import { DAY_SECONDS } from '../time-units.ts';
 import { type CallerSettings, LOCAL_CALLERS } from './callers.ts';
 import type { DnsmasqSettings } from './dnsmasq-settings.ts';
 import type { LimitSettings } from './limit-settings.ts';
@@ -144,7 +145,7 @@ export const OFFLINE: Config = {
   limits: { profile: 'off', redis: undefined, proxies: [] },
   compactBytes: 16 * 1024 * 1024,
   auditRetention: 400,
-  deletedRetention: 30 * 86_400,
+  deletedRetention: 30 * DAY_SECONDS,
   etcd: undefined,
   etcdTls: undefined,
   etcdPrefix: '/ippool/v1/',
@@ -162,4 +163,4 @@ export const OFFLINE: Config = {
 
 export const DEFAULT_STRATEGY: StrategyName = 'round-robin';
 /** In seconds: a day, so that a VM that is stopped overnight or moved to another host gets its address back. */
-export const DEFAULT_STICKY = 86_400;
+export const DEFAULT_STICKY = DAY_SECONDS;

@@ -1,4 +1,6 @@
-const UNITS = { s: 1, m: 60, h: 3600, d: 86_400 } as const;
+import { DAY_SECONDS, HOUR_SECONDS } from '../time-units.ts';
+
+const UNITS = { s: 1, m: 60, h: HOUR_SECONDS, d: DAY_SECONDS } as const;
 
 export const DURATION_RULE = 'must be a number of seconds, or a duration such as 90m, 12h, or 7d';
 

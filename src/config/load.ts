@@ -1,5 +1,6 @@
 import { hostname } from 'node:os';
 import { basename, join } from 'node:path';
+import { DAY_SECONDS } from '../time-units.ts';
 import { CA_FOLDER, isCertifiable, parseTlsNames, TLS_NAMES_RULE } from './auto-tls.ts';
 import { machineNames } from './machine-names.ts';
 import { callerSettings } from './callers.ts';
@@ -169,7 +170,7 @@ export function loadConfig(
     auditRetention:
       text('audit-retention', (digits) => wholeNumber(digits, 36_500), 'must be a number of days up to 36500') ??
       ((endpoints ?? postgres) ? 30 : 400),
-    deletedRetention: text('deleted-retention', parseSpan, SPAN_RULE) ?? 30 * 86_400,
+    deletedRetention: text('deleted-retention', parseSpan, SPAN_RULE) ?? 30 * DAY_SECONDS,
     etcd: endpoints,
     etcdTls: checkedTls(files, endpoints, member ? hostsOf(member) : []),
     etcdPrefix: text('etcd-prefix', parseEtcdPrefix, ETCD_PREFIX_RULE) ?? '/ippool/v1/',

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { isObject, readJson } from '../input/json.ts';
+import { DAY_SECONDS } from '../time-units.ts';
 import { readSettingsText } from './input-file.ts';
 import { DURATION_RULE, parseDuration } from './duration.ts';
 import { type Cidr, enclosingNetwork, formatCidr, parseCidr } from '../net/cidr.ts';
@@ -51,7 +52,7 @@ export function parseStrategy(text: string): StrategyName | undefined {
 }
 
 /** The maximum cool-down of a network, in seconds. */
-const YEAR = 365 * 86_400;
+const YEAR = 365 * DAY_SECONDS;
 
 export const SPAN_RULE = `${DURATION_RULE}; at most 365d`;
 

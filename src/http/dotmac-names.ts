@@ -10,6 +10,7 @@ import { firstHost, lastHost, parseCidr, sizeOf } from '../net/cidr.ts';
 import type { Listing } from '../service/allocations/listing.ts';
 import type { Network } from '../service/networks/networks.ts';
 import type { Scope } from '../service/core/scope.ts';
+import { DAY_MS, MINUTE_MS } from '../time-units.ts';
 import { scopeOf } from './access.ts';
 
 // Adds the field names of DotMac's IPAM to responses, next to ours, if the request uses one of them or has `?names=dotmac`.
@@ -21,8 +22,6 @@ const REQUESTED: readonly string[] = [
   ...['network_name', 'network_type', 'site_id', 'vlan_id', 'location', 'dhcp_enabled', 'is_active'],
   'reservation_time',
 ];
-const DAY = 86_400_000;
-const MINUTE = 60_000;
 
 /** Returns the TTL of an allocation's lease in seconds, or undefined if the allocation has ended or is not a lease. */
 type TtlOf = (id: string) => number | undefined;
@@ -103,7 +102,7 @@ function ofAllocation(allocation: NetworkAllocation, now: number, ttlOf: TtlOf) 
     lease_time: expires_at === null ? null : ttl,
     ...{ renewed_at, created_at: allocated_at, updated_at: renewed_at ?? allocated_at },
     last_seen: null, // always null in DotMac's format
-    days_until_expiry: expires_at === null ? null : Math.max(Math.floor((end - now) / DAY), 0),
+    days_until_expiry: expires_at === null ? null : Math.max(Math.floor((end - now) / DAY_MS), 0),
     is_expired: status === 'expired',
     is_active: status === 'allocated',
   };
@@ -116,7 +115,7 @@ function ofReservation({ id, range, reason, vm_id, expires_at, created_at }: Res
     updated_at: created_at, // nothing changes a reservation
     ...{ reservation_status: 'reserved', is_expired: false, is_active: true, reservation_time: seconds },
     priority: Number(/\(priority (\d+)\)$/.exec(reason)?.[1] ?? 0),
-    minutes_until_expiry: expires_at === null ? null : Math.floor((Date.parse(expires_at) - now) / MINUTE),
+    minutes_until_expiry: expires_at === null ? null : Math.floor((Date.parse(expires_at) - now) / MINUTE_MS),
   };
 }
 
@@ -131,8 +130,8 @@ export async function usageOf(listing: Listing, scope: Scope, { id, settings }: 
       const { tags: own = [], expires_at } = allocation.attributes;
       const type = tagged(own, 'type') ?? typeOf(expires_at);
       breakdown.set(type, (breakdown.get(type) ?? 0) + 1);
-      if (allocation.allocated_at > now - DAY) recent_allocations++;
-      if (expires_at !== undefined && expires_at < now + 7 * DAY) expiring_soon++;
+      if (allocation.allocated_at > now - DAY_MS) recent_allocations++;
+      if (expires_at !== undefined && expires_at < now + 7 * DAY_MS) expiring_soon++;
     }
   }
   const network = { network_name: dotmacNameOf(name, meta?.labels), network_type: tagged(tags, 'type') };

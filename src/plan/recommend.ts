@@ -1,9 +1,9 @@
 import { BITS } from '../net/address.ts';
 import { formatCidr, sizeOf } from '../net/cidr.ts';
 import type { Network } from '../pool/network/network.ts';
+import { DAY_MS } from '../time-units.ts';
 import {
   capacityOf,
-  DAY_MS,
   type Finding,
   type RuleName,
   type FindingSubject,

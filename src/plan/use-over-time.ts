@@ -1,4 +1,5 @@
 import type { HourOfUse } from '../pool/network/use-by-hour.ts';
+import { HOUR_MS } from '../time-units.ts';
 
 /** The length of each step size, in hours. Days begin at 00:00 UTC, and weeks on Monday. */
 export const STEPS = { hour: 1, day: 24, week: 168 } as const;
@@ -32,7 +33,6 @@ export interface Hours {
   readonly countedFrom?: number;
 }
 
-const HOUR_MS = 60 * 60 * 1000;
 /** The offset, in hours, that makes weeks begin on Monday. 1970 began on a Thursday. */
 const TO_MONDAY = { hour: 0, day: 0, week: 72 } as const;
 

@@ -1,14 +1,14 @@
 import { useEffect, useState } from 'preact/hooks';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../time-units.ts';
 import { counted } from './parts.tsx';
 
-const DAY_MS = 86_400_000;
 /** Each unit's name, its length, and the minimum age for which it is used, both in milliseconds. */
 const UNITS = [
   ['year', 365 * DAY_MS, 730 * DAY_MS],
   ['month', 30 * DAY_MS, 90 * DAY_MS],
   ['day', DAY_MS, 2 * DAY_MS],
-  ['hour', 3_600_000, 7_200_000],
-  ['minute', 60_000, 60_000],
+  ['hour', HOUR_MS, 2 * HOUR_MS],
+  ['minute', MINUTE_MS, MINUTE_MS],
 ] as const;
 
 /** How long ago something was, such as `3 days`; the exact time is in the tooltip. */
@@ -17,7 +17,7 @@ export function Age({ since, suffix = '' }: { readonly since: string; readonly s
   const age = new Date().getTime() - Date.parse(since);
   const [name, size = 0] = UNITS.find(([, , from]) => age >= from) ?? [];
   useEffect(() => {
-    const timer = setInterval(() => setTick((tick) => tick + 1), 60_000);
+    const timer = setInterval(() => setTick((tick) => tick + 1), MINUTE_MS);
     return () => clearInterval(timer);
   }, []);
   return (

@@ -2,6 +2,7 @@ import { setMaxListeners } from 'node:events';
 import { Semaphore } from 'async-mutex';
 import type { Recorded } from '../service/history/history.ts';
 import { backoffMs, sleep } from '../retry.ts';
+import { DAY_MS, MINUTE_MS } from '../time-units.ts';
 import { Refusal } from './sender.ts';
 
 /** A message that is being sent, or that waits for earlier messages of its network. */
@@ -38,8 +39,7 @@ const MAX_WAITING = 1000;
 /** Maximum number of concurrent messages to one webhook. Each belongs to a different network. */
 const MAX_AT_ONCE = 8;
 const FIRST_RETRY_MS = 1000;
-const LAST_RETRY_MS = 15 * 60_000;
-const DAY_MS = 24 * 60 * 60 * 1000;
+const LAST_RETRY_MS = 15 * MINUTE_MS;
 /** An event gets this many attempts even if it is already older than a day at the first one, such as when no node was running. */
 const MIN_ATTEMPTS = 3;
 

@@ -1,12 +1,13 @@
 // Notes which DHCP server has given which address to a guest. A guest talks to another server directly, so only the bridge sees that.
 import type { GuestAddress } from '../../api/schemas/guests.ts';
 import { formatAddress } from '../../net/address.ts';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../time-units.ts';
 import type { Nft } from '../filter/nft.ts';
 import { CHADDR, TYPES, YIADDR } from '../shared-dhcp/fields.ts';
 
 export const ACK_TABLE = 'bridge ippool_leases';
 /** How long an acknowledgement is kept, in milliseconds. Guests usually renew their leases sooner. */
-const LIFETIME_MS = 7 * 86_400_000;
+const LIFETIME_MS = 7 * DAY_MS;
 /** How often the table is read while no guest is about to get a lease; milliseconds. */
 const IDLE_MS = 30_000;
 
@@ -31,7 +32,7 @@ table ${ACK_TABLE} {
   }
 }`;
 
-const UNIT_MS: Readonly<Record<string, number>> = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1000, ms: 1 };
+const UNIT_MS: Readonly<Record<string, number>> = { d: DAY_MS, h: HOUR_MS, m: MINUTE_MS, s: 1000, ms: 1 };
 
 type OtherLease = NonNullable<GuestAddress['other_lease']>;
 

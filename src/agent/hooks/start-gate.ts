@@ -7,6 +7,7 @@
 
 import type { Log } from '../../dnsmasq/keeper.ts';
 import { shellWord } from '../../shell-quote.ts';
+import { MINUTE_MS } from '../../time-units.ts';
 import type { AddressBook } from '../address-book.ts';
 import { entriesOnRecord } from '../forced/records.ts';
 import type { GuestReporter } from '../guests/guest-reporter.ts';
@@ -38,7 +39,7 @@ interface StartGateOptions {
 export class StartGate {
   readonly #options: StartGateOptions;
   /** The VMs whose next start is forced, keyed by {@link Terms.vm}. On Proxmox that is the VMID, because copies can share a UUID. */
-  readonly #forced = new Expiring<true>(FORCE_MINUTES * 60_000);
+  readonly #forced = new Expiring<true>(FORCE_MINUTES * MINUTE_MS);
   /** The time at which a hook began to wait for an unforced start, by VM ID. */
   readonly #waitingSince = new Map<string, number>();
 

@@ -1,4 +1,5 @@
 import type { MissingVm } from '../../api/schemas/hosts.ts';
+import { MINUTE_MS } from '../../time-units.ts';
 import type { KnownVm } from '../agent.ts';
 import { Expiring } from '../hooks/expiring.ts';
 import { HOOK } from './hook-calls.ts';
@@ -8,7 +9,7 @@ const GRACE_MINUTES = 10;
 
 /** Decides when to release domains that are missing from libvirt without an observed deletion, as when a volume is not mounted. */
 export class Missing {
-  readonly #inGrace = new Expiring<true>(GRACE_MINUTES * 60_000);
+  readonly #inGrace = new Expiring<true>(GRACE_MINUTES * MINUTE_MS);
   #seen: ReadonlySet<string> = new Set();
   readonly #bootId: string;
 

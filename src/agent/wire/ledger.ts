@@ -6,6 +6,7 @@ import {
   type Seen,
   type SightingReport,
 } from '../../api/schemas/sightings.ts';
+import { DAY_MS } from '../../time-units.ts';
 import type { Survey } from './survey.ts';
 
 /** How often an unchanged sighting is reported again, and a quiet device is probed; milliseconds. */
@@ -15,7 +16,7 @@ const SILENCE_MS = 1_800_000;
 /** A device also must have missed this many probes in a row to count as gone. */
 const MAX_MISSES = 4;
 /** For how long, and how often, a device that has gone is still probed; milliseconds. */
-const WATCH_MS = 86_400_000;
+const WATCH_MS = DAY_MS;
 const WATCH_INTERVAL_MS = 300_000;
 const MAX_DEPARTED = 1024;
 const MAX_PROBES = 512;

@@ -1,5 +1,6 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
+import { DAY_SECONDS } from '../../time-units.ts';
 import { DRIFT_SEVERITIES } from '../drift-words.ts';
 import { Time } from './networks.ts';
 import { ACTION_KINDS, APPROVALS, PROPOSAL_STATUSES } from '../proposal-words.ts';
@@ -113,7 +114,7 @@ export const Policy = Type.Object(
     expires_seconds: Type.Optional(
       Type.Integer({
         minimum: 60,
-        maximum: 90 * 86_400,
+        maximum: 90 * DAY_SECONDS,
         description: 'a whole number of seconds from 60 to 7776000 (90 days)',
       }),
     ),

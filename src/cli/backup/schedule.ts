@@ -1,9 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { backoffMs } from '../../retry.ts';
+import { HOUR_MS } from '../../time-units.ts';
 
 /** The delay after the first failure. Each further failure doubles it, up to an hour. */
 const RETRY_MS = 60_000;
-const LONGEST_RETRY_MS = 60 * 60 * 1000;
+const LONGEST_RETRY_MS = HOUR_MS;
 /** How often the clock is checked. One long timer would be unreliable, because it may stop while the machine is suspended. */
 const POLL_INTERVAL_MS = 30_000;
 

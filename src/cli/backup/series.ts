@@ -1,11 +1,11 @@
 import { access, constants, mkdir, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PoolError } from '../../errors.ts';
+import { DAY_MS } from '../../time-units.ts';
 
 // Manages a folder with a series of backups. Each file is named after its start time: ippool-2026-12-21T03-00-00Z.backup.gz
 
 const NAME = /^ippool-(\d{4}-\d\d-\d\dT\d\d)-(\d\d)-(\d\d)Z\.backup\.gz$/;
-const DAY_MS = 24 * 60 * 60 * 1000;
 
 export interface SeriesEntry {
   readonly path: string;

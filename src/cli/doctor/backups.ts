@@ -1,7 +1,7 @@
+import { HOUR_MS } from '../../time-units.ts';
 import { seriesIn } from '../backup/series.ts';
 import { type Diagnosis, ok, problem, warning } from './diagnosis.ts';
 
-const HOUR_MS = 60 * 60 * 1000;
 /** The age above which the newest backup causes a warning: one day, plus a margin. */
 const OLD_MS = 26 * HOUR_MS;
 

@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import { isIP } from 'node:net';
 import { connect } from 'node:tls';
 import type { Config } from '../../config/config.ts';
+import { DAY_MS } from '../../time-units.ts';
 import { type Diagnosis, ok, problem, warning } from './diagnosis.ts';
 
-const DAY_MS = 24 * 60 * 60 * 1000;
 /** How long before its expiry a certificate causes a warning. The alert in config/monitoring uses the same period. */
 const SOON_MS = 14 * DAY_MS;
 /** Wildcard and loopback addresses, for which the names in the certificate are not checked. */

@@ -1,6 +1,7 @@
 import type { Client } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
 import { shellWord } from '../../shell-quote.ts';
+import { DAY_MS } from '../../time-units.ts';
 import { isOurHealth } from '../connect/identify.ts';
 import { plural } from '../output/output.ts';
 import { connectionProblem } from './connection.ts';
@@ -8,7 +9,6 @@ import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
 import { processUsing } from './folder.ts';
 import { checkReplaced, steppedDownProblem } from './succession.ts';
 
-const DAY_MS = 24 * 60 * 60 * 1000;
 const SOON_MS = 14 * DAY_MS;
 
 /** The installation to check: the running service and its tokens, or, if it is stopped, the data folder that it would start from. */

@@ -6,6 +6,7 @@ import { changeLabels, markOf } from '../../marks.ts';
 import { overlaps, parseCidr } from '../../net/cidr.ts';
 import { isInRanges } from '../../net/range.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
+import { DAY_SECONDS } from '../../time-units.ts';
 import type { Segment } from './record.ts';
 import { refusal, type Step } from './steps.ts';
 
@@ -83,7 +84,7 @@ export function networkSteps(segment: Segment, existing: readonly Network[], cli
   return withCurrentCidrs(segment, existing).networks.flatMap((request): Step[] => {
     const title = `the ippool network ${request.cidr}${vrf === DEFAULT_VRF ? '' : ` in the VRF ${vrf}`}`;
     const network = findNetwork(existing, request.cidr, vrf);
-    const sticky_seconds = STICKY_DAYS * 86_400;
+    const sticky_seconds = STICKY_DAYS * DAY_SECONDS;
     if (!network) return [{ text: `Create ${title}`, run: () => client.networks.add({ ...request, sticky_seconds }) }];
     if (network.subnet_length !== undefined)
       throw new PoolError(

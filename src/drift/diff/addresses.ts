@@ -1,4 +1,5 @@
 import { type Address, parseAddress } from '../../net/address.ts';
+import { DAY_MS } from '../../time-units.ts';
 import { isSighted } from '../observed/agents.ts';
 import type { Link } from '../records/events.ts';
 import { findEffect } from '../records/rules.ts';
@@ -9,7 +10,6 @@ import type { Difference, DiffInput, Steps } from './drift.ts';
 
 /** An allocated address is reported as unseen after this many days without use, unless a rule sets another number. */
 const UNSEEN_DAYS = 7;
-const DAY_MS = 86_400_000;
 
 /** An address that is in use where the plan has no network. */
 export interface Unplanned {

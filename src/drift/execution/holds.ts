@@ -1,9 +1,9 @@
+import { HOUR_MS } from '../../time-units.ts';
 import { callsOf, type ProviderProposal } from '../proposals/proposal.ts';
 import type { ProposalTable } from '../proposals/table.ts';
 import { mayHaveChanged } from './attempts.ts';
 import { findPredecessor } from './neighbors.ts';
 import { isQuiet } from './quiet-hours.ts';
-import { HOUR_MS } from './timing.ts';
 
 /** The default limit per provider. It is enough for a plan of a hundred subnets, and slows down a runaway program. */
 export const DEFAULT_CHANGES_PER_HOUR = 100;

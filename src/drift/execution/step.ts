@@ -7,6 +7,7 @@
  * safety.ts checks that the action may touch the subnet. holds.ts delays calls for freezes, quiet hours, and hourly limits.
  */
 
+import { MINUTE_MS } from '../../time-units.ts';
 import type { CreateSubnet, DeleteSubnet, ProviderAction } from '../action.ts';
 import type { ProposalEnded } from '../proposals/events.ts';
 import type { Policy } from '../proposals/policy-events.ts';
@@ -82,7 +83,7 @@ export function waitAfter({ operation, outcome }: Attempt): string {
   if (outcome === 'ok') return `${operation} has succeeded, and no read shows that yet`;
   if (outcome === 'throttled' || outcome === 'unsent') return `${operation} was ${outcome}, and will be repeated`;
   if (outcome === 'refused') return `${operation} was refused: a read will show what is left`;
-  return `The outcome of ${operation} is not known: unless a read shows its effect, it is repeated after ${UNKNOWN_MS / 60_000} minutes`;
+  return `The outcome of ${operation} is not known: unless a read shows its effect, it is repeated after ${UNKNOWN_MS / MINUTE_MS} minutes`;
 }
 
 function decide(situation: Situation, reading: Reading): Step {
@@ -145,5 +146,5 @@ function stop({ attempts, ageMs }: Situation, reason: string): Step {
 /** Waits for a later read, for at most {@link READ_BACK_MS}. An action that has changed nothing waits until its proposal expires. */
 function awaitRead({ attempts, ageMs }: Situation, reason: string): Step {
   if (ageMs < READ_BACK_MS || !attempts.some(mayHaveEffect)) return { to: 'wait', reason };
-  return { to: 'end', end: abandon(attempts, `${reason}, after ${READ_BACK_MS / 60_000} minutes`) };
+  return { to: 'end', end: abandon(attempts, `${reason}, after ${READ_BACK_MS / MINUTE_MS} minutes`) };
 }

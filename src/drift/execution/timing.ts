@@ -8,17 +8,16 @@
  *     |------------------------- UNKNOWN_MS ----------------------------|
  */
 
+import { MINUTE_MS } from '../../time-units.ts';
+
 /** A call may be sent only within this time after its intent was decided. */
 export const INTENT_MS = 10_000;
 
 /** A read may miss a change for up to this long: https://docs.aws.amazon.com/ec2/latest/devguide/eventual-consistency.html */
-export const LAG_MS = 5 * 60_000;
+export const LAG_MS = 5 * MINUTE_MS;
 
 /** If a call's outcome is unknown and no read shows its effect after this time, the call is assumed to have had no effect. */
-export const UNKNOWN_MS = 12 * 60_000;
+export const UNKNOWN_MS = 12 * MINUTE_MS;
 
 /** If the result of a call cannot be confirmed by a read within this time, the proposal needs an operator. */
-export const READ_BACK_MS = 30 * 60_000;
-
-/** The time in which the changes of a provider are counted against its limit. */
-export const HOUR_MS = 3_600_000;
+export const READ_BACK_MS = 30 * MINUTE_MS;

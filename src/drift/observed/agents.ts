@@ -1,5 +1,6 @@
 // How the sightings of agents are stored: as the resources of one push provider, with a region for each VRF. All hosts share it,
 // so a device on a shared segment is stored once.
+import { DAY_MS } from '../../time-units.ts';
 import type { Observation, ObservedAddress, ObservedState, ResourceKind } from '../resource.ts';
 import type { ListingId } from './events.ts';
 import { observationKey } from './key.ts';
@@ -7,7 +8,7 @@ import { observationKey } from './key.ts';
 /** The name of the provider. */
 export const AGENTS = 'ippool-agents';
 /** A sighting that is not repeated stops counting after this time; milliseconds. */
-export const LAPSE_MS = 86_400_000;
+export const LAPSE_MS = DAY_MS;
 
 /** An address that has answered with a MAC. */
 export interface SightedAddress extends ObservedAddress {

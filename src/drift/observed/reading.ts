@@ -1,4 +1,5 @@
 import type { Steps } from '../../collections/steps.ts';
+import { DAY_MS, HOUR_MS } from '../../time-units.ts';
 import type { Resource } from '../resource.ts';
 import type { ListingEvent, ListingId, ResourcesMarked } from './events.ts';
 import { listingKey } from './key.ts';
@@ -6,9 +7,9 @@ import { partsOf } from './parts.ts';
 import { type KnownListing, lastSeenIn, type Sighting, type Source } from './source.ts';
 
 /** How long a resource stays stale before it is forgotten; milliseconds. */
-export const FORGET_MS = 30 * 86_400_000;
+export const FORGET_MS = 30 * DAY_MS;
 /** How far `last_seen` may lag for a resource in partial listings, in milliseconds. Each update needs an event that names the resource. */
-export const SEEN_MS = 3_600_000;
+export const SEEN_MS = HOUR_MS;
 /** The cost of looking at a known resource; see {@link Steps}. */
 const VISIT = 4;
 

@@ -1,11 +1,11 @@
-import { HOUR_MS } from '../execution/timing.ts';
+import { DAY_MS, HOUR_MS } from '../../time-units.ts';
 import type { Origin } from '../records/events.ts';
 import type { ProposalEvent } from './events.ts';
 import { endOf, hasBegun, isOverdue } from './proposal.ts';
 import type { ProposalTable } from './table.ts';
 
 /** How long a proposal is kept after it has ended, in milliseconds. The audit log keeps it for longer. */
-const KEEP_MS = 30 * 86_400_000;
+const KEEP_MS = 30 * DAY_MS;
 /** The maximum number of ended proposals to keep in each of three groups: never begun, half done, and all others. */
 const MAX_KEPT = 1000;
 /** The maximum number of proposals to expire in one commit, so that the commit fits into one record of a cluster's log. */

@@ -1,4 +1,5 @@
 import { parseCidr, sizeOf } from '../../net/cidr.ts';
+import { DAY_SECONDS } from '../../time-units.ts';
 import type { DeleteSubnet, RemoveRange } from '../action.ts';
 import { SEVERITIES, type Severity } from '../kind.ts';
 import type { Action } from './events.ts';
@@ -12,7 +13,7 @@ export interface PolicySubject {
 }
 
 /** A proposal expires after a week, unless a policy sets another time. */
-const DEFAULT_EXPIRES_SECONDS = 7 * 86_400;
+const DEFAULT_EXPIRES_SECONDS = 7 * DAY_SECONDS;
 
 /**
  * Returns what the policies require of a proposal. The strictest matching policy wins, so that a broad policy never weakens a narrow one;

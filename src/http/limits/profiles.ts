@@ -1,4 +1,5 @@
 import type { RateClass } from '../../api/operations/operation.ts';
+import { HOUR_SECONDS } from '../../time-units.ts';
 
 /** A group of requests that share a quota: the operations of one rate class, or `login` for sign-ins and failed authentications. */
 export type LimitClass = RateClass | 'login';
@@ -11,8 +12,6 @@ export interface Quota {
 
 export type Quotas = Readonly<Partial<Record<LimitClass, Quota>>>;
 
-const HOUR = 3600;
-
 /** The values of --limits, besides `off`. */
 export const PROFILES = {
   /**
@@ -20,10 +19,10 @@ export const PROFILES = {
    * allows only half as many releases as allocations, which would leak half of the addresses.
    */
   dotmac: {
-    allocate: { requests: 110, seconds: HOUR },
-    reserve: { requests: 220, seconds: HOUR },
-    network: { requests: 12, seconds: HOUR },
-    bulk: { requests: 6, seconds: HOUR },
+    allocate: { requests: 110, seconds: HOUR_SECONDS },
+    reserve: { requests: 220, seconds: HOUR_SECONDS },
+    network: { requests: 12, seconds: HOUR_SECONDS },
+    bulk: { requests: 6, seconds: HOUR_SECONDS },
     login: { requests: 300, seconds: 60 },
   },
   /**

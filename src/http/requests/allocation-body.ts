@@ -6,6 +6,7 @@ import type { AllocationRow } from '../../service/transfer/imports.ts';
 import { changeMetadata, type MetadataChange } from '../../service/networks/networks.ts';
 import { macField, timeField } from '../../api/fields.ts';
 import type { AllocationRow as AllocationRowBody } from '../../api/schemas/imports.ts';
+import { HOUR_SECONDS } from '../../time-units.ts';
 import { tagsAndLabels } from './own-names.ts';
 import { blockOf, type RequestedBlock } from './requested-block.ts';
 
@@ -218,7 +219,7 @@ interface Durations {
 export function ttlOf({ ttl: ownTtl, ttl_hours, lease_time }: Durations): number | undefined {
   const ttl = ownTtl ?? lease_time;
   // Round before `Math.ceil`, because in floating point, 1.1 * 3600 is 3960.0000000000005.
-  const fromHours = ttl_hours ? Math.ceil(Number((ttl_hours * 3600).toFixed(6))) : undefined;
+  const fromHours = ttl_hours ? Math.ceil(Number((ttl_hours * HOUR_SECONDS).toFixed(6))) : undefined;
   const seconds = ttl === 0 ? undefined : (ttl ?? undefined);
   if (seconds !== undefined && fromHours !== undefined && seconds !== fromHours) {
     throw new PoolError('invalid_request', 'ttl and ttl_hours contradict each other: set only one', { field: 'ttl' });

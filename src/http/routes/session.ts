@@ -4,6 +4,7 @@ import { isPermitted } from '../../access/permissions.ts';
 import { PoolError } from '../../errors.ts';
 import { isLimited, type Scope } from '../../service/core/scope.ts';
 import type { UseCases } from '../../service/use-cases.ts';
+import { HOUR_SECONDS } from '../../time-units.ts';
 import type { Identify } from '../access.ts';
 import { prefixOf } from '../prefix.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
@@ -15,7 +16,7 @@ const ANY = 'GET /api/v1/health';
 /** Matches the secrets that `--admin-token-file` accepts, all of which are valid in a cookie. */
 const SECRET = /^Bearer ([\w~+/=-]{32,256})$/;
 /** How long a session with a token lasts: a working day. */
-const TOKEN_SESSION_S = 12 * 3600;
+const TOKEN_SESSION_S = 12 * HOUR_SECONDS;
 
 type Site = Pick<UseCases, 'providers' | 'reviews'>;
 

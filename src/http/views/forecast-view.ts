@@ -1,8 +1,8 @@
 import type { NetworkForecast as Body } from '../../api/schemas/forecast.ts';
 import { roundedCounts } from '../../net/count.ts';
 import { MIN_DAYS, type NetworkForecast } from '../../service/reports/usage.ts';
+import { DAY_MS } from '../../time-units.ts';
 
-const DAY_MS = 24 * 60 * 60 * 1000;
 const PERCENTS = [80, 95, 100] as const;
 /** How many days ahead the forecast reports the expected usage. */
 const HORIZONS = [30, 90, 180, 365] as const;

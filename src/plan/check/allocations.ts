@@ -4,10 +4,10 @@ import type { Allocation } from '../../pool/allocation/allocation.ts';
 import { AllocationIds } from '../../pool/allocation/allocation-id.ts';
 import { innerGateway } from '../../pool/network/network-shape.ts';
 import type { Network } from '../../pool/network/network.ts';
+import { DAY_MS } from '../../time-units.ts';
 import {
   amount,
   capacityOf,
-  DAY_MS,
   type Finding,
   findingOf,
   MAX_SUBJECTS,

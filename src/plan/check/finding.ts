@@ -66,8 +66,6 @@ export interface Finding {
 /** The maximum number of objects in one finding. A few are enough to show the problem. */
 export const MAX_SUBJECTS = 10;
 
-export const DAY_MS = 24 * 60 * 60 * 1000;
-
 /** What to do: in words, and as a command. */
 export type Remedy = readonly [remedy: string, command: string];
 

@@ -6,7 +6,8 @@ import type { Block } from '../../pool/tree/tree.ts';
 import { statusOf } from '../../pool/network/network-status.ts';
 import type { Reservation } from '../../pool/reservation/reservation.ts';
 import { blocksOf } from '../../pool/network/scattered.ts';
-import { amount, DAY_MS, type Finding, findingOf, type FindingSubject, subjectOf } from './finding.ts';
+import { DAY_MS } from '../../time-units.ts';
+import { amount, type Finding, findingOf, type FindingSubject, subjectOf } from './finding.ts';
 
 /** After this many days, a deprecated network should be empty, and a VM should be using the addresses reserved for it. */
 const LONG_DAYS = 30;

@@ -1,4 +1,5 @@
 import { parseRange } from '../../net/range.ts';
+import { HOUR_MS } from '../../time-units.ts';
 import type { IpAllocated, IpReleased, PoolEvent } from '../events/events.ts';
 
 /**
@@ -19,8 +20,6 @@ export interface HourOfUse {
 export type StoredHours = readonly [network: string, numbers: readonly number[]];
 /** {@link StoredHours} as JSON. */
 export type StoredUse = Readonly<Record<string, readonly number[]>>;
-
-const HOUR_MS = 60 * 60 * 1000;
 
 /** Returns the key under which a pool's usage is counted. A network's key is its ID. */
 export function poolKey(network: string, pool: string): string {

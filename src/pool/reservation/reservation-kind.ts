@@ -2,6 +2,7 @@
 // inference would be wrong, so that older nodes and importers can read all the others. Only this file interprets a reason, and its texts
 // must never change.
 import { parseRange } from '../../net/range.ts';
+import { DAY_SECONDS } from '../../time-units.ts';
 
 /** How the reason of each kind is worded. Host names follow `hold` and `host`, and a description precedes `preexisting`. */
 export const REASONS = {
@@ -67,7 +68,7 @@ export function hostsNamedIn(kind: 'hold' | 'host', reason: string): string[] {
  * How long setup reserves an address that it found in use. The expiry in the old DHCP server's lease file is unreliable, because that
  * server may keep renewing the lease until the site has moved to ippool.
  */
-const PREEXISTING_SECONDS = 7 * 86_400;
+const PREEXISTING_SECONDS = 7 * DAY_SECONDS;
 const SETUP_EVIDENCE = /^(guest agent|neighbor|ipconfig|lease|static host) of ([\da-f:]+|an unknown client) /;
 
 /** The request with which `ippool setup` reserves an address that it has found in use. */

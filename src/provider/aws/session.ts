@@ -1,3 +1,4 @@
+import { MINUTE_MS } from '../../time-units.ts';
 import { ProviderError } from '../error.ts';
 import { parseJson } from '../json.ts';
 import type { ProviderContext } from '../provider.ts';
@@ -27,7 +28,7 @@ export interface ClientOptions extends Transport {
  * How long the credentials of a role are reused. They are valid for an hour, the maximum for role chaining, and the remaining time must
  * outlast a listing with its retries.
  */
-const ROLE_REUSE_MS = 30 * 60_000;
+const ROLE_REUSE_MS = 30 * MINUTE_MS;
 
 /** The credentials of one provider, for its own account and for others. It keeps one small entry for each account. */
 export class Session {

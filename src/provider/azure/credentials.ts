@@ -1,6 +1,7 @@
 // https://learn.microsoft.com/entra/identity-platform/v2-oauth2-client-creds-grant-flow
 import * as Type from 'typebox';
 import { Check } from 'typebox/schema';
+import { MINUTE_MS } from '../../time-units.ts';
 import { ProviderError } from '../error.ts';
 import { parseJson } from '../json.ts';
 import { type Explanation, requestJson } from '../json-request.ts';
@@ -20,7 +21,7 @@ const Principal = Type.Object({
 const Token = Type.Object({ access_token: Type.String(), expires_in: Type.Number() });
 
 /** A token is renewed this long before it expires. */
-const MARGIN_MS = 5 * 60_000;
+const MARGIN_MS = 5 * MINUTE_MS;
 
 /** The token and connection settings for a request to the Azure Resource Manager. */
 export interface Access {

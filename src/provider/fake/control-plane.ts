@@ -1,4 +1,5 @@
 import type { Location, ObservedSubnet } from '../../drift/resource.ts';
+import { HOUR_MS } from '../../time-units.ts';
 import { ProviderError } from '../error.ts';
 import type { Receipt } from '../writer.ts';
 
@@ -48,7 +49,7 @@ export interface Effect {
 
 /** The maximum length of the call log. The oldest calls are dropped first. */
 const MAX_CALLS = 10_000;
-const MAX_STALE_MS = 3_600_000;
+const MAX_STALE_MS = HOUR_MS;
 
 /** Receives the write requests of a fake site. It logs them, and drops, delays, or hides them according to `faults`. */
 export class ControlPlane {

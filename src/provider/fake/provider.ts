@@ -1,11 +1,12 @@
 import type { Resource } from '../../drift/resource.ts';
+import { HOUR_MS } from '../../time-units.ts';
 import { ProviderError } from '../error.ts';
 import type { Capability, Listing, Provider, ProviderContext } from '../provider.ts';
 import type { FakeRequest, FakeSite } from './site.ts';
 import { fakeWriter } from './writer.ts';
 
 /** How long a checkpoint is valid, by the site's clock; milliseconds. */
-const CHECKPOINT_MS = 3_600_000;
+const CHECKPOINT_MS = HOUR_MS;
 
 /** Creates a provider that reads and changes a fake site, in the same way as the other providers use a real cloud. */
 export function fakeProvider(

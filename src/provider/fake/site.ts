@@ -1,4 +1,5 @@
 import type { Location, Resource, ResourceKind } from '../../drift/resource.ts';
+import { MINUTE_MS } from '../../time-units.ts';
 import { type Failure, ProviderError } from '../error.ts';
 import type { Page, ProviderAccount } from '../provider.ts';
 import { ControlPlane } from './control-plane.ts';
@@ -37,7 +38,7 @@ interface Shelf {
 }
 
 /** As in AWS, a request is refused if its signing time differs from the site's clock by more than this, in milliseconds. */
-const MAX_SKEW_MS = 5 * 60_000;
+const MAX_SKEW_MS = 5 * MINUTE_MS;
 
 /** A fake cloud in RAM, with the faults of real ones. It is for tests, and for trying discovery without a cloud. */
 export class FakeSite {

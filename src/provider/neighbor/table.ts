@@ -3,6 +3,7 @@ import * as Type from 'typebox';
 import type { Static } from 'typebox';
 import type { ObservedAddress, ObservedSubnet } from '../../drift/resource.ts';
 import { parseMac } from '../../net/mac.ts';
+import { HOUR_SECONDS } from '../../time-units.ts';
 import { canonicalAddress, canonicalCidrs } from '../canonical.ts';
 import { present } from '../present.ts';
 
@@ -42,7 +43,7 @@ type Neighbor = Static<typeof Neighbors>[number];
 /** The states of an entry that was learned from the wire (RFC 4861 section 7.3.2). The others have failed, or were set by hand. */
 const LEARNED: ReadonlySet<string> = new Set(['REACHABLE', 'STALE', 'DELAY', 'PROBE']);
 /** Older entries are ignored. The kernel keeps stale entries, even for months, while its table has fewer than 128 (gc_thresh1). */
-const MAX_AGE_SECONDS = 3600;
+const MAX_AGE_SECONDS = HOUR_SECONDS;
 /** The text between two entries. It cannot occur inside a JSON string, where the quotes would be escaped. */
 const NEXT_ENTRY = '},{"dst":';
 /** The length of one piece of the JSON, in characters: about a hundred entries. */

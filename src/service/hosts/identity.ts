@@ -4,6 +4,7 @@ import type { HostReported, RefusedMachine } from '../../system/hosts/events.ts'
 import type { Host, HostTable } from '../../system/hosts/table.ts';
 import type { Origin } from '../../pool/events/events.ts';
 import { shellWord } from '../../shell-quote.ts';
+import { HOUR_MS } from '../../time-units.ts';
 import type { Scope } from '../core/scope.ts';
 import type { SerialChanges } from '../core/serial-changes.ts';
 
@@ -12,7 +13,7 @@ const STORE_MS = 60_000;
 /** A refused machine counts as a problem for this long after its last stored request. Agents report every 30 s. Milliseconds. */
 const FORGET_MS = STORE_MS + 90_000;
 /** How long `host replace` accepts a refused machine. A joining machine asks only once, and its secret lasts an hour. */
-const REPLACE_MS = 3_600_000;
+const REPLACE_MS = HOUR_MS;
 
 /** The agent that sends a request. Older agents and other programs send only the name of the host. */
 export interface Agent {

@@ -6,6 +6,7 @@ import type { IpAllocated, IpCooling, IpReleased } from '../../pool/events/event
 import { isPoolEvent } from '../../pool/reducer.ts';
 import { snapshotPartsOf, stateOf } from '../../pool/snapshot/snapshot.ts';
 import type { History } from '../../store/history.ts';
+import { HOUR_MS } from '../../time-units.ts';
 
 type AddressEvent = IpAllocated | IpReleased | IpCooling;
 
@@ -18,7 +19,7 @@ interface Search {
 }
 
 /** At least this much history before the deletion is replayed, in case the cool-down was shortened just before it. */
-const RECENT_MS = 3_600_000;
+const RECENT_MS = HOUR_MS;
 const TYPES = [
   'ip_allocated',
   'ip_released',

@@ -3,6 +3,7 @@ import { BITS } from '../../net/address.ts';
 import { type Cidr, sizeOf } from '../../net/cidr.ts';
 import type { Allocation } from '../../pool/allocation/allocation.ts';
 import type { Network } from '../../pool/network/network.ts';
+import { DAY_MS, HOUR_MS } from '../../time-units.ts';
 
 /** For a network with more addresses than this, the map shows only the part that is in use. */
 const SHOWN_WHOLE = 2n ** 24n;
@@ -14,13 +15,12 @@ const LETTERS = 8;
 const LABELLED = 100;
 const A = 'A'.charCodeAt(0);
 
-const HOUR_MS = 60 * 60 * 1000;
 const AGES = [
   ['up to an hour', HOUR_MS],
-  ['up to a day', 24 * HOUR_MS],
-  ['up to a week', 7 * 24 * HOUR_MS],
-  ['up to a month', 30 * 24 * HOUR_MS],
-  ['up to a year', 365 * 24 * HOUR_MS],
+  ['up to a day', DAY_MS],
+  ['up to a week', 7 * DAY_MS],
+  ['up to a month', 30 * DAY_MS],
+  ['up to a year', 365 * DAY_MS],
   ['older', Infinity],
 ] as const;
 

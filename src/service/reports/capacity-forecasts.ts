@@ -1,5 +1,6 @@
 import type { TenantTable } from '../../access/tenant-table.ts';
 import type { Network } from '../../pool/network/network.ts';
+import { DAY_MS } from '../../time-units.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import { GLANCE, TimeSlicer } from '../../time-slicer.ts';
 import { isSelected, type SummaryFilter } from './summaries.ts';
@@ -38,7 +39,6 @@ export interface CapacityForecastsOptions {
 
 const MAX_NETWORKS = 10;
 const DAYS = 30;
-const DAY_MS = 24 * 60 * 60 * 1000;
 /** A result is reused for this many times as long as it took, so that forecasts take at most 1 % of the time of a large site. */
 const REUSE = 100;
 

@@ -1,5 +1,6 @@
 import { TopK } from '../../collections/top-k.ts';
 import type { Network } from '../../pool/network/network.ts';
+import { DAY_MS, HOUR_MS } from '../../time-units.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Usage } from './usage.ts';
 
@@ -13,8 +14,7 @@ export interface ExhaustionDate {
 /** The number of dates is limited, because a monitoring system stores each for weeks, and only the earliest matter for planning. */
 const MAX_DATES = 100;
 /** An hourly refresh is enough, because even a whole day of usage changes a forecast only slightly. */
-const REFRESH_MS = 60 * 60 * 1000;
-const DAY_MS = 24 * 60 * 60 * 1000;
+const REFRESH_MS = HOUR_MS;
 const SELF: Scope = { actor: 'ippool', requestId: 'forecast' };
 
 /** Caches the dates on which networks are forecast to be full, for the networks that fill up first. */

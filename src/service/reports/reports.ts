@@ -3,6 +3,7 @@ import { isPlaced, type Placement, rangeOf } from '../../net/placement.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Allocation } from '../../pool/allocation/allocation.ts';
 import type { Network } from '../../pool/network/network.ts';
+import { DAY_MS } from '../../time-units.ts';
 import { type NetworkStats, statsOf } from '../networks/network-stats.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import type { Scope } from '../core/scope.ts';
@@ -34,7 +35,6 @@ export interface ReportsOptions {
   readonly tenants: TenantTable;
 }
 
-const DAY_MS = 24 * 60 * 60 * 1000;
 /** The cost of reading one allocation, and of counting one network, in steps of the time slicer. */
 const [READ, COUNT] = [4, 20] as const;
 

@@ -7,6 +7,7 @@ import { hasMetadata } from '../../pool/network/metadata.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { countsOf, fullnessOf } from '../../pool/space/counts.ts';
 import { occupiedIn, type Strangers } from '../../pool/network/strangers.ts';
+import { DAY_MS } from '../../time-units.ts';
 import type { Containers } from '../networks/containers.ts';
 import { type NetworkStats, statsOf } from '../networks/network-stats.ts';
 import type { Scope } from '../core/scope.ts';
@@ -65,7 +66,6 @@ const MAX_FULL = 10;
 const MAX_CONTAINERS = 10;
 const MAX_GROUPS = 20;
 const MAX_EXPIRING = 1000;
-const DAY_MS = 24 * 60 * 60 * 1000;
 
 export interface SummariesOptions {
   readonly pool: AddressSpace;

@@ -5,6 +5,7 @@ import { type Forecast, forecast } from '../../plan/forecast.ts';
 import type { Metadata } from '../../pool/network/metadata.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { hourOf } from '../../pool/network/use-by-hour.ts';
+import { DAY_MS } from '../../time-units.ts';
 import { type UsageSource, poolsOf, reachableCapacity, wholeOf } from './usage-source.ts';
 import { HoursOfUse, type HoursOfUseOptions } from './hours-of-use.ts';
 import { daysOfTrend, type TrendBreak, trendBreaksSince } from './trend-breaks.ts';
@@ -77,7 +78,6 @@ export interface UsageOptions extends HoursOfUseOptions {
 
 /** 26 weeks. */
 const DAYS_OF_FORECAST = 182;
-const DAY_MS = 24 * 60 * 60 * 1000;
 /** The maximum steps in one response, about 10 MB of JSON. One step per group is always allowed, because no request can ask for less. */
 const MAX_STEPS = 100_000;
 /** The cost of listing one network, and of computing one step of its usage, in units of the time slicer. */

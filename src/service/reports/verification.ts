@@ -1,4 +1,4 @@
-import { DAY_MS, type FindingSubject, subjectOf } from '../../plan/check/finding.ts';
+import { type FindingSubject, subjectOf } from '../../plan/check/finding.ts';
 import type { Allocation } from '../../pool/allocation/allocation.ts';
 import { disputesIn } from '../../pool/reservation/disputes.ts';
 import { checkConsistency } from '../../pool/rules/consistency.ts';
@@ -7,6 +7,7 @@ import { statusOf } from '../../pool/network/network-status.ts';
 import { isSameVm } from '../../pool/owner/normalize.ts';
 import type { History } from '../../store/history.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
+import { DAY_MS } from '../../time-units.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';

@@ -13,6 +13,7 @@ import { declaredPosition } from '../../pool/allocation/declaration.ts';
 import type { PoolEvent } from '../../pool/events/events.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { Network } from '../../pool/network/network.ts';
+import { HOUR_MS } from '../../time-units.ts';
 import type { Forwarding } from '../allocations/forwarding.ts';
 import type { Listing } from '../allocations/listing.ts';
 import type { Scope } from '../core/scope.ts';
@@ -25,7 +26,7 @@ import type { Vm, VmAddress, VmFinder } from './vm.ts';
 export type AttachedNetworks = Pick<DeclaredNic, 'networks' | 'vrf' | 'pool'>;
 
 /** How long a detached address stays sticky if its network does not make it sticky, because a restart detaches and then attaches again. */
-const RESTART_MS = 3_600_000;
+const RESTART_MS = HOUR_MS;
 
 interface AttachmentsOptions {
   readonly finder: VmFinder;

@@ -1,4 +1,5 @@
 import { isUuid } from '../../pool/owner/uuid.ts';
+import { DAY_MS } from '../../time-units.ts';
 import { command, vrfFlagOf } from '../core/remedy.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
@@ -31,7 +32,7 @@ const MAX_ADDRESSES = 64;
 /** Warnings are limited because they are sent in an HTTP header, whose size is limited. */
 const MAX_WARNINGS = 4;
 /** After this time, a refused start no longer explains a missing address: the VM may have run and been deleted since. */
-const REFUSAL_MS = 86_400_000;
+const REFUSAL_MS = DAY_MS;
 
 interface Chain {
   readonly vmId: string;

@@ -5,6 +5,7 @@ import { guestIdOf } from '../../pool/owner/link.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { foldVm } from '../../pool/owner/uuid.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
+import { HOUR_MS } from '../../time-units.ts';
 import { command } from '../core/remedy.ts';
 import { isLimited } from '../core/scope.ts';
 import { describeVm, vmWithMac } from '../core/vm-words.ts';
@@ -15,7 +16,7 @@ import { ago, broken, brokenBy, type Finding, ifUnrepaired, ok, skipped, unknown
 import type { Sources, Subject } from './subject.ts';
 
 /** A sighting is renewed about once an hour; milliseconds. */
-const RECENT_MS = 2 * 3_600_000;
+const RECENT_MS = 2 * HOUR_MS;
 /** While a conflict lasts, an agent reports it at least every 90 s; milliseconds. */
 const REPORT_MS = 95_000;
 

@@ -1,3 +1,4 @@
+import { DAY_SECONDS, HOUR_SECONDS } from '../../time-units.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 
 /** The links of the chain, in their order. */
@@ -40,6 +41,8 @@ export function ifUnrepaired(remedy: string): string {
 export function ago(time: number, now: number): string {
   const seconds = Math.max(0, Math.round((now - time) / 1000));
   if (seconds < 120) return `${seconds} s ago`;
-  if (seconds < 7200) return `${Math.round(seconds / 60)} min ago`;
-  return seconds < 172_800 ? `${Math.round(seconds / 3600)} hours ago` : `${Math.round(seconds / 86_400)} days ago`;
+  if (seconds < 2 * HOUR_SECONDS) return `${Math.round(seconds / 60)} min ago`;
+  return seconds < 2 * DAY_SECONDS
+    ? `${Math.round(seconds / HOUR_SECONDS)} hours ago`
+    : `${Math.round(seconds / DAY_SECONDS)} days ago`;
 }

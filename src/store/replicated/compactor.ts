@@ -1,3 +1,4 @@
+import { DAY_MS } from '../../time-units.ts';
 import type { DomainEvent, ReducersSnapshot } from '../reducers.ts';
 import { ArchiveIndexer } from './archive-indexer.ts';
 import { packed } from './chunks.ts';
@@ -26,7 +27,6 @@ const HISTORY_BYTES = 1024 * 1024 * 1024;
 /** How long the other nodes leave the archiving of a segment to the node that ended it, in milliseconds. It is also the retry delay. */
 const DELAY_MS = 5000;
 /** The maximum age of a segment that has records, however small it is. History can be deleted only after its segment has ended. */
-const DAY_MS = 24 * 60 * 60 * 1000;
 
 export interface CompactorOptions extends LogStoreOptions {
   readonly fence: Fence;

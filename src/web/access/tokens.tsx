@@ -1,6 +1,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { TOKEN_ROLES } from '../../access/roles.ts';
 import type { Token } from '../../client/client.ts';
+import { HOUR_SECONDS } from '../../time-units.ts';
 import type { PageProps } from '../page.ts';
 import { Command, Dialog, Field, Time } from '../parts.tsx';
 import { setQuery } from '../route.ts';
@@ -187,7 +188,7 @@ interface RotateProps {
 
 function Rotate({ token, onClose, onSubmit }: RotateProps) {
   const [hours, setHours] = useState('0');
-  const seconds = Number(hours) * 3600;
+  const seconds = Number(hours) * HOUR_SECONDS;
   return (
     <Dialog
       title={`Replace the secret of ${token.name}`}

@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks';
 import type { Client, NetworkAllocation } from '../../client/client.ts';
+import { HOUR_SECONDS } from '../../time-units.ts';
 import { Command, Dialog, Field, Time } from '../parts.tsx';
 import { addressesOf } from './addresses.ts';
 import { DryRun, isGone } from './dry-run.tsx';
@@ -53,8 +54,8 @@ export function Release({ client, allocations, onClose }: FormProps) {
 
 function durationOf(seconds: number): string {
   if (seconds < 120) return `${seconds} s`;
-  if (seconds < 7200) return `${Math.round(seconds / 60)} min`;
-  return `${Math.round(seconds / 3600)} h`;
+  if (seconds < 2 * HOUR_SECONDS) return `${Math.round(seconds / 60)} min`;
+  return `${Math.round(seconds / HOUR_SECONDS)} h`;
 }
 
 export function Renew({ client, allocations, onClose }: FormProps) {

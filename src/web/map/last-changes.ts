@@ -1,13 +1,13 @@
 import type { AuditEntry, NetworkMap } from '../../client/client.ts';
 import { parseRange } from '../../net/range.ts';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../time-units.ts';
 import { Part } from './part.ts';
 
-const MINUTE_MS = 60_000;
 const AGES = [
   ['last minute', MINUTE_MS],
-  ['last hour', 60 * MINUTE_MS],
-  ['last day', 24 * 60 * MINUTE_MS],
-  ['last week', 7 * 24 * 60 * MINUTE_MS],
+  ['last hour', HOUR_MS],
+  ['last day', DAY_MS],
+  ['last week', 7 * DAY_MS],
   ['earlier', Infinity],
 ] as const;
 

@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks';
 import type { Network, NetworkForecast, NetworkUse } from '../../client/client.ts';
+import { DAY_MS, DAY_SECONDS, HOUR_SECONDS } from '../../time-units.ts';
 import type { Series } from '../chart/draw.ts';
 import { Plot } from '../chart/plot.tsx';
 import { colorsOf } from '../colors.ts';
@@ -8,7 +9,6 @@ import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
 import { amount, Command, isPlenty, Problem } from '../parts.tsx';
 
-const DAY_MS = 24 * 60 * 60 * 1000;
 /** Each period's days of history, maximum days of forecast, and label. */
 const PERIODS = [
   [7, 0, '7 days'],
@@ -51,7 +51,7 @@ export function UseOverTime({ client, network, reserved }: UseProps) {
   );
 }
 
-const STEP_SECONDS = { hour: 3600, day: 86_400, week: 7 * 86_400 } as const;
+const STEP_SECONDS = { hour: HOUR_SECONDS, day: DAY_SECONDS, week: 7 * DAY_SECONDS } as const;
 
 /** @param ahead how many days of the forecast to include */
 function seriesOf({ steps, step, capacity }: NetworkUse, forecast: NetworkForecast, ahead: number): Series {
@@ -66,7 +66,7 @@ function seriesOf({ steps, step, capacity }: NetworkUse, forecast: NetworkForeca
   const { allocated } = forecast;
   const points = forecast.expected
     .map(({ date, ...point }) => ({ time: secondsOf(date), ...point }))
-    .filter(({ time }) => time > now && time <= now + (ahead + 1) * 86_400);
+    .filter(({ time }) => time > now && time <= now + (ahead + 1) * DAY_SECONDS);
   const future = points.length === 0 ? [] : [{ time: now, allocated, low: allocated, high: allocated }, ...points];
   const none = past.map(() => null);
   return {

@@ -1,5 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import type { ClusterStatus, Summary, SummaryForecast } from '../../client/client.ts';
+import { DAY_MS } from '../../time-units.ts';
 import { formatDay, formatDayOfYear } from '../dates.ts';
 import { fillLook } from '../fill.tsx';
 import type { Loaded } from '../live.ts';
@@ -107,8 +108,6 @@ export function Created({ days }: Pick<SummaryForecast, 'days'>) {
     </Panel>
   );
 }
-
-const DAY_MS = 24 * 60 * 60 * 1000;
 
 /** The panel that shows, for each container, the share that its networks occupy and the share that is allocated. */
 export function Containers({ containers }: Pick<Summary, 'containers'>) {

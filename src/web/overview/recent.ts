@@ -1,5 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { Activity, AuditEntry } from '../../client/client.ts';
+import { MINUTE_MS } from '../../time-units.ts';
 import { entryOf } from '../entry.ts';
 import { take } from '../lists.ts';
 import type { PageProps } from '../page.ts';
@@ -14,7 +15,6 @@ export interface Recent {
 
 const SHOWN = 15;
 const MINUTES = 15;
-const MINUTE_MS = 60_000;
 /** How many audit entries are loaded at first and after a reconnection, and the most that are kept. */
 const PAST = 100;
 

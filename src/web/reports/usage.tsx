@@ -1,4 +1,5 @@
 import type { UseOfGroup } from '../../client/client.ts';
+import { DAY_MS } from '../../time-units.ts';
 import { useLoaded } from '../live.ts';
 import { Containers } from '../overview/panels.tsx';
 import { Shares } from '../overview/shares.tsx';
@@ -18,7 +19,6 @@ const GROUPINGS = {
   role: 'Role',
 } as const;
 const PERIODS = { 7: '7 days', 30: '30 days', 90: '90 days', 365: 'year' } as const;
-const DAY_MS = 24 * 60 * 60 * 1000;
 /** How many groups get their own line. The remaining groups share one more line. */
 const LINES = 5;
 

@@ -1,4 +1,5 @@
 // Converts between the API's settings and the texts in a form's fields.
+import { DAY_SECONDS, HOUR_SECONDS } from '../../time-units.ts';
 
 export interface Setting {
   /** Its name in the API. */
@@ -20,8 +21,8 @@ export interface Setting {
 export type Texts = Readonly<Partial<Record<string, string>>>;
 
 const UNITS = [
-  ['days', 86_400],
-  ['hours', 3600],
+  ['days', DAY_SECONDS],
+  ['hours', HOUR_SECONDS],
   ['minutes', 60],
   ['seconds', 1],
 ] as const;

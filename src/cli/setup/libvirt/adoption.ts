@@ -1,6 +1,7 @@
 import { isInRanges } from '../../../net/range.ts';
 import { canonicalAddress } from '../../../provider/canonical.ts';
 import { parseNetwork } from '../../../provider/libvirt/definition.ts';
+import { DAY_SECONDS } from '../../../time-units.ts';
 import type { UsedAddress } from '../addresses.ts';
 import type { NewSegment } from '../networks.ts';
 import type { Segment } from '../record.ts';
@@ -62,7 +63,7 @@ interface Sighting {
 }
 
 /** How long a neighbor's address is reserved. It may be a guest with a static configuration, or a device that has just left. */
-const NEIGHBOR_SECONDS = 86_400;
+const NEIGHBOR_SECONDS = DAY_SECONDS;
 
 /**
  * Returns the address of each NIC on a segment, and the other addresses that are in use. For a running VM, its lease takes precedence; for

@@ -9,12 +9,13 @@ import { decideUpdateNetwork } from '../../../pool/decide/network.ts';
 import type { Origin } from '../../../pool/events/events.ts';
 import type { Network } from '../../../pool/network/network.ts';
 import { statusOf } from '../../../pool/network/network-status.ts';
+import { DAY_MS } from '../../../time-units.ts';
 import { findLinkable, unlink } from '../drift/decide-link.ts';
 import { intentOf, RealizationChange, type Step } from './decide-change.ts';
 import { type RealizationOptions, SELF } from './options.ts';
 
 /** The interval between searches for the marks of deleted subnets, in milliseconds. */
-const FORGET_EVERY_MS = 86_400_000;
+const FORGET_EVERY_MS = DAY_MS;
 /** The maximum number of marks that one commit removes. */
 const MAX_FORGOTTEN = 500;
 

@@ -1,6 +1,7 @@
 import { open, rename, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PoolError } from '../../../errors.ts';
+import { DAY_MS } from '../../../time-units.ts';
 import type { DomainEvent } from '../../reducers.ts';
 import { indexName, isOutOfDescriptors, listFolder, type Numbered, segmentName, syncFolder } from '../folder.ts';
 import { recordsBackwards } from './file.ts';
@@ -15,7 +16,6 @@ export interface RetentionOptions {
   readonly auditRetentionMs?: number;
 }
 
-const DAY_MS = 24 * 60 * 60 * 1000;
 const RETENTION_MS = 400 * DAY_MS;
 /** Bytes per read when looking for the last record of a file. */
 const CHUNK = 1 << 16;
