@@ -55,7 +55,7 @@ const builtins = {
 
 /** The core of the command line, and small modules that a server shares with various commands. Every command loads all of them. */
 const COMMON = {
-  '.': ['marks', 'shell-quote', 'time-slicer', 'time-units'],
+  '.': ['marks', 'plural', 'shell-quote', 'time-slicer', 'time-units'],
   access: ['roles'],
   api: [
     'config-formats',

@@ -11,6 +11,7 @@ export const LAYERS = {
   'errors.ts': { imports: [] },
   'claim.ts': { imports: [] },
   'marks.ts': { imports: [] },
+  'plural.ts': { imports: [] },
   'retry.ts': { imports: [] },
   'shell-quote.ts': { imports: [] },
   'time-units.ts': { imports: [] },
@@ -265,7 +266,7 @@ export const LAYERS = {
 };
 
 /** The files that every part may import. They import nothing themselves. */
-export const BASICS = ['time-units.ts'];
+export const BASICS = ['plural.ts', 'time-units.ts'];
 
 /** The files that a part may import from a neighbor in its own layer. */
 export const NEIGHBORS = {

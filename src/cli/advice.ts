@@ -1,8 +1,8 @@
 import type { ApiError } from '../client/errors.ts';
 import type { ErrorCode } from '../errors.ts';
+import { plural } from '../plural.ts';
 import { shellWord } from '../shell-quote.ts';
 import type { Command } from './command.ts';
-import { plural } from './output/output.ts';
 
 // The service advises routes and JSON fields, which are of no use at a shell. For those errors, the command line writes its own
 // message from the code and the details. It never looks at the service's text, which may change.

@@ -1,7 +1,8 @@
 import type { Realization } from '../client/client.ts';
+import { plural } from '../plural.ts';
 import type { Flag } from './parse/flag.ts';
 import { defined, type Input, flagError } from './parse/input.ts';
-import { type Output, plural } from './output/output.ts';
+import type { Output } from './output/output.ts';
 import { printable } from './output/printable.ts';
 import { providerFlag } from './provider-flag.ts';
 

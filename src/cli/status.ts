@@ -9,6 +9,7 @@ import {
   type Summary,
 } from '../client/client.ts';
 import { hostMeantBy } from '../net/host-name.ts';
+import { plural } from '../plural.ts';
 import { shellWord } from '../shell-quote.ts';
 import { DAY_SECONDS, HOUR_SECONDS } from '../time-units.ts';
 import { AdvisedNames } from './advised-names.ts';
@@ -17,7 +18,6 @@ import { targetOf } from './connect/target.ts';
 import { EXIT_TRY_AGAIN } from './exit.ts';
 import { wrap } from './help/wrap.ts';
 import { readableCount, shortCount } from './output/count.ts';
-import { plural } from './output/output.ts';
 import { printable } from './output/printable.ts';
 import { describeSurvival, SINGLE_SERVER, survivalOf } from './survival.ts';
 

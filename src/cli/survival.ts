@@ -1,5 +1,6 @@
 // Whether a cluster would keep working if one of its nodes failed now.
 import type { ClusterStatus } from '../client/client.ts';
+import { inflect } from '../plural.ts';
 
 interface Survival {
   readonly survives: boolean;
@@ -27,7 +28,7 @@ function withOwnMembers({ members }: ClusterStatus): Survival {
   if (working > needed)
     return { survives: true, text: `${working} of ${voters.length} nodes work, and ${needed} are needed` };
   if (voters.length > 2) {
-    const text = `${down.join(', ')} ${down.length === 1 ? 'is' : 'are'} down, and ${needed} of the ${voters.length} nodes are needed`;
+    const text = `${down.join(', ')} ${inflect(down.length, 'is', 'are')} down, and ${needed} of the ${voters.length} nodes are needed`;
     return { survives: false, text };
   }
   const size = voters.length === 2 ? 'a cluster of two nodes fails if either does' : 'the cluster has only one node';

@@ -4,6 +4,7 @@ import type { Logger } from 'pino';
 import type { Config } from '../config/config.ts';
 import { clusterBackend } from '../config/cluster-backend.ts';
 import { readOwnAddresses } from '../dnsmasq/interfaces.ts';
+import { plural } from '../plural.ts';
 import { notify } from '../process/systemd.ts';
 import { packageVersion } from '../process/version.ts';
 import { countOf } from '../net/count.ts';
@@ -88,8 +89,8 @@ export function logReady(
   };
   const count = [...pool.networks].length;
   const what = network
-    ? `${describeNetwork(network)}, ${network.allocated} of ${network.allocated + network.available} ${network.subnets ? 'subnets' : 'addresses'} allocated${count > 1 ? `, and ${count - 1} more ${count === 2 ? 'network' : 'networks'}` : ''}`
-    : `no default network, ${count === 1 ? '1 other' : `${count} others`}`;
+    ? `${describeNetwork(network)}, ${network.allocated} of ${network.allocated + network.available} ${network.subnets ? 'subnets' : 'addresses'} allocated${count > 1 ? `, and ${plural(count - 1, 'more network')}` : ''}`
+    : `no default network, ${plural(count, 'other')}`;
   const shared = clusterBackend(config);
   const data = config.memory || shared ? null : resolve(config.data);
   if (data !== null && (statSync(data).mode & WORLD_WRITABLE) !== 0) {
@@ -102,6 +103,6 @@ export function logReady(
     config.notifySocket,
     log,
     'READY=1',
-    `STATUS=Allocating addresses of ${network?.cidrText ?? `${count} ${count === 1 ? 'network' : 'networks'}`} on ${url}`,
+    `STATUS=Allocating addresses of ${network?.cidrText ?? plural(count, 'network')} on ${url}`,
   );
 }

@@ -1,6 +1,7 @@
 import { isObject } from '../input/json.ts';
 import { type Address, parseAddress } from '../net/address.ts';
 import { type Cidr, contains, enclosingNetwork, formatCidr, overlaps, parseCidr } from '../net/cidr.ts';
+import { plural } from '../plural.ts';
 import { choiceError } from './choices.ts';
 import type { FileRows } from './file-rows.ts';
 import type { RowNote } from './totals.ts';
@@ -55,7 +56,7 @@ export function implyChosen(rows: FileRows, networks: readonly string[]): void {
 /** Says how many addresses lack a network, or returns undefined if no network is missing. */
 export function describeMissing({ outsideNetworks: { size }, suggestedNetworks }: FileRows): string | undefined {
   if (suggestedNetworks.length === 0) return undefined;
-  return `ippool has no network for ${size === 1 ? '1 address' : `${size} addresses`} of the file`;
+  return `ippool has no network for ${plural(size, 'address', 'addresses')} of the file`;
 }
 
 /** Keeps only the first note about a missing network; {@link describeMissing} counts them all. */

@@ -1,3 +1,4 @@
+import { inflect, plural } from '../plural.ts';
 import { LISTS, type ListName } from './export-records.ts';
 import { describePlace, type FileRows } from './file-rows.ts';
 import type { ImportStop } from './import-run.ts';
@@ -77,7 +78,7 @@ export function sentenceOf({ counts, unchanged }: Totals, leftOut: number, verb:
     ...(reservations === 0 ? [] : [plural(reservations, 'reservation')]),
     ...(accounts === 0 ? [] : [plural(accounts, 'account')]),
     plural(allocations, 'allocation'),
-    ...(released === 0 ? [] : [`${released} cooling or sticky ${released === 1 ? 'address' : 'addresses'}`]),
+    ...(released === 0 ? [] : [`${released} cooling or sticky ${inflect(released, 'address', 'addresses')}`]),
   ];
   const apart = [
     ...(unchanged === 0 ? [] : [`${unchanged} already there`]),
@@ -86,8 +87,4 @@ export function sentenceOf({ counts, unchanged }: Totals, leftOut: number, verb:
   const last = parts.pop() ?? '';
   const list = parts.length === 0 ? last : `${parts.join(', ')} and ${last}`;
   return `${verb} ${list}${apart.length === 0 ? '' : ` (${apart.join(', ')})`}`;
-}
-
-function plural(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`;
 }

@@ -6,6 +6,7 @@ import { formatOf, type TextFormat } from '../input/format.ts';
 import { textProblemOf } from '../input/other-kinds.ts';
 import { readPrintedTable } from '../input/printed-table.ts';
 import type { HeadingCounter, Table } from '../input/table.ts';
+import { inflect } from '../plural.ts';
 import { choiceError } from './choices.ts';
 import { ANY_LABEL, checkLabelField, labelKeyOf } from './label-columns.ts';
 import { isRvTools } from './rvtools.ts';
@@ -88,8 +89,7 @@ export function headingsOf(table: Table | undefined): string {
 export function warnOfUnused({ sheet, titles, remarks = [] }: Table, ignored: readonly string[], warn: Warn): void {
   const where = sheet === undefined ? '' : ` in sheet ${quoted(sheet)}`;
   const lines = titles.map(({ line }) => line).join(', ');
-  if (titles.length > 0)
-    warn(`Took line${titles.length === 1 ? '' : 's'} ${lines}${where} for a title above the header`);
+  if (titles.length > 0) warn(`Took ${inflect(titles.length, 'line')} ${lines}${where} for a title above the header`);
   for (const remark of remarks) warn(`Sheet ${quoted(sheet ?? '')}: ${remark}`);
   if (ignored.length > 0) warn(`Ignored unknown columns${where}: ${ignored.join(', ').slice(0, 1000)}`);
 }

@@ -3,6 +3,7 @@ import type { CreateSubnet, ProviderAction } from '../drift/action.ts';
 import { PoolError } from '../errors.ts';
 import { formatAddress } from '../net/address.ts';
 import { type Cidr, lastAddress, parseCidr } from '../net/cidr.ts';
+import { plural } from '../plural.ts';
 import { ProviderError } from './error.ts';
 
 /** @throws PoolError `invalid_request` with the message "`field` must be `rule`", unless `isValid` is true */
@@ -59,6 +60,6 @@ export function recheck(check: () => unknown): void {
 export function formatUsers(
   ...users: readonly (readonly [count: number, one: string, many: string])[]
 ): string | undefined {
-  const words = users.flatMap(([count, one, many]) => (count === 0 ? [] : `${count} ${count === 1 ? one : many}`));
+  const words = users.flatMap(([count, one, many]) => (count === 0 ? [] : plural(count, one, many)));
   return words.join(' and ') || undefined;
 }

@@ -2,6 +2,7 @@ import type { ComponentChildren } from 'preact';
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
 import { roundPercent } from '../api/percent.ts';
 import { ApiError, type NetworkStats } from '../client/client.ts';
+import { inflect } from '../plural.ts';
 import { shellQuoted } from '../shell-quote.ts';
 import { amount, freeAmount, isPlenty } from './amount.ts';
 import { copyText } from './clipboard.ts';
@@ -102,9 +103,9 @@ export function formatLabels(labels: Readonly<Record<string, string>> = {}): str
     .join(', ');
 }
 
-/** A count with its noun: `1 network`, `2 networks`. */
-export function counted(count: number, noun: string): string {
-  return `${amount(count)} ${noun}${count === 1 ? '' : 's'}`;
+/** Like `plural`, but formats the count with {@link amount}: `1 network`, `1,200 networks`. */
+export function counted(count: number, one: string, many?: string): string {
+  return `${amount(count)} ${inflect(count, one, many)}`;
 }
 
 /** Formats a percentage. It is rounded to 0 % or 100 % only if it is exactly that. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { PassThrough } from 'node:stream';
 import { describe, it } from 'node:test';
-import { Output, plural } from '../../src/cli/output/output.ts';
+import { Output } from '../../src/cli/output/output.ts';
 import type { Listed } from '../../src/cli/output/table.ts';
 import type { View } from '../../src/cli/output/view.ts';
 
@@ -142,14 +142,5 @@ describe('output.value', () => {
   it('prints the value as JSON', async () => {
     const text = await written((out) => out.value({ id: 'x' }, 'Done', [['ID', 'x']]), { format: 'json' });
     assert.deepEqual(JSON.parse(text), { id: 'x' });
-  });
-});
-
-describe('plural', () => {
-  it('distinguishes one from any other number', () => {
-    assert.deepEqual(
-      [0, 1, 2].map((count) => plural(count, 'row')),
-      ['0 rows', '1 row', '2 rows'],
-    );
   });
 });

@@ -1,6 +1,6 @@
 import type { Finding } from '../../client/client.ts';
+import { plural } from '../../plural.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
-import { plural } from '../output/output.ts';
 import type { Color, Listed } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 

@@ -1,11 +1,11 @@
 import { formatPlan, PLAN_FORMATS } from '../../api/plan-text.ts';
 import type { ListedPlan, Plan, SavedPlan } from '../../client/client.ts';
+import { plural } from '../../plural.ts';
 import type { Command, Context } from '../command.ts';
 import { EXIT_REFUSED } from '../exit.ts';
 import { defined } from '../parse/input.ts';
 import { confirm, PLACEMENT_FLAGS, placementIn } from '../realization.ts';
 import { IGNORE_FLAG, removeEach } from '../remove.ts';
-import { plural } from '../output/output.ts';
 import { printable } from '../output/printable.ts';
 import type { Listed } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';

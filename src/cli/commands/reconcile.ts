@@ -1,11 +1,11 @@
 import type { ReconcileResponse } from '../../client/client.ts';
+import { plural } from '../../plural.ts';
 import { incompleteListMessage } from '../advice.ts';
 import { ownerOf, VM_WIDTH } from '../allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { selectedHostOf } from '../host-flag.ts';
 import { readLiveVms } from '../live-file.ts';
 import { defined, flagError, missingInputError } from '../parse/input.ts';
-import { plural } from '../output/output.ts';
 import type { Listed } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 

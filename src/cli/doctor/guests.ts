@@ -2,7 +2,7 @@
 import type { Binding } from '../../agent/settings.ts';
 import type { AgentStatus } from '../../agent/status.ts';
 import { discover } from '../../dnsmasq/discover.ts';
-import { plural } from '../output/output.ts';
+import { plural } from '../../plural.ts';
 import { checksumUnit, hasChecksumRule, needsChecksums } from '../setup/checksums.ts';
 import { appArmorMode, appArmorSteps, seLinuxCommands } from '../setup/confinement.ts';
 import type { Programs } from '../setup/programs.ts';

@@ -1,5 +1,5 @@
 import type { Binding } from '../../agent/settings.ts';
-import { plural } from '../output/output.ts';
+import { plural } from '../../plural.ts';
 import type { AgentStatus } from '../setup/agent-status.ts';
 import { obstacleOn } from '../setup/filter.ts';
 import type { Programs } from '../setup/programs.ts';

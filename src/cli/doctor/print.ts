@@ -1,5 +1,6 @@
 import colors from 'picocolors';
-import { type Output, plural } from '../output/output.ts';
+import { plural } from '../../plural.ts';
+import type { Output } from '../output/output.ts';
 import { printable } from '../output/printable.ts';
 import { wrap } from '../help/wrap.ts';
 import { type Diagnosis, type Level, NOT_SET_UP } from './diagnosis.ts';

@@ -1,9 +1,9 @@
 import type { Client } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
+import { plural } from '../../plural.ts';
 import { shellWord } from '../../shell-quote.ts';
 import { DAY_MS } from '../../time-units.ts';
 import { isOurHealth } from '../connect/identify.ts';
-import { plural } from '../output/output.ts';
 import { connectionProblem } from './connection.ts';
 import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
 import { processUsing } from './folder.ts';

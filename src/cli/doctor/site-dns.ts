@@ -1,6 +1,6 @@
 import type { Client, DnsZone } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
-import { plural } from '../output/output.ts';
+import { plural } from '../../plural.ts';
 import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
 
 const ABOUT = 'DNS';

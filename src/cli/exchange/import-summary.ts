@@ -1,7 +1,8 @@
 import { statSync } from 'node:fs';
+import { plural } from '../../plural.ts';
 import { confirm } from '../confirm.ts';
 import { EXIT_REFUSED } from '../exit.ts';
-import { type Output, plural } from '../output/output.ts';
+import type { Output } from '../output/output.ts';
 import { oneLine } from '../output/printable.ts';
 import type { Listed } from '../output/table.ts';
 import { describePlace, type FileRows } from '../../importer/file-rows.ts';

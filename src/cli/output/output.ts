@@ -148,11 +148,6 @@ export class Output {
   }
 }
 
-/** `1 row`, `2 rows`. */
-export function plural(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`;
-}
-
 async function* firstOf<T>(items: Items<T>, limit: number): AsyncGenerator<T, void> {
   let left = limit;
   for await (const item of items) {

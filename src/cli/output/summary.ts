@@ -1,10 +1,10 @@
 import type { Summary } from '../../migration/checksum.ts';
-import { plural } from './output.ts';
+import { plural } from '../../plural.ts';
 
 /** Formats the counts and checksums of a store. Two stores that print the same lines have the same content. */
 export function factsOf(summary: Summary): (readonly [string, string])[] {
   const { networks, reservations, allocations, remembered: cooling, allocationsSum, othersSum, ...others } = summary;
-  const addresses = `${cooling} cooling ${cooling === 1 ? 'address' : 'addresses'}`;
+  const addresses = plural(cooling, 'cooling address', 'cooling addresses');
   return [
     ['Networks', `${networks}, with ${plural(reservations, 'reservation')} and ${addresses}`],
     ...Object.entries(others).map(([kind, count]) => [titleOf(kind), String(count)] as const),

@@ -1,3 +1,4 @@
+import { inflect } from '../../plural.ts';
 import type { ProviderAction, TagSubnet } from '../action.ts';
 
 /** What an action does, as a sentence for those who approve it. */
@@ -23,7 +24,7 @@ function changeOf(action: ProviderAction): string {
 
 function taggingOf({ tags = {}, untags = [] }: TagSubnet): string {
   const set = Object.entries(tags).map(([name, value]) => `${name}=${value}`);
-  const list = (all: readonly string[]) => `the ${all.length === 1 ? 'tag' : 'tags'} ${all.join(', ')}`;
+  const list = (all: readonly string[]) => `the ${inflect(all.length, 'tag')} ${all.join(', ')}`;
   if (set.length === 0) return `Remove ${list(untags)}`;
   return untags.length === 0 ? `Set ${list(set)}` : `Set ${list(set)} and remove ${list(untags)}`;
 }

@@ -1,4 +1,5 @@
 import type { SERVICE_OPERATIONS } from '../../api/operations/service.ts';
+import { plural } from '../../plural.ts';
 import type { Handlers } from '../endpoints.ts';
 import { AllocationRow, type ImportBody, type ImportResponse, NetworkRow } from '../../api/schemas/imports.ts';
 import { NetworkAllocation } from '../../api/schemas/allocations.ts';
@@ -65,7 +66,7 @@ export function importHandlers(
           );
       const { leftOut: left_out, refused, ...counts } = viewSummary(summary);
       if (refused.length > 0 && !dryRun) {
-        const rows = refused.length === 1 ? '1 row is' : `${refused.length} rows are`;
+        const rows = plural(refused.length, 'row is', 'rows are');
         throw new PoolError('import_refused', `Nothing was imported: ${rows} refused`, { refused });
       }
       if (!dryRun) accountCount = await accounts.restore(scope, accountSpecs, false);

@@ -1,19 +1,12 @@
 import { BITS } from '../../net/address.ts';
 import { formatCidr } from '../../net/cidr.ts';
+import { plural } from '../../plural.ts';
 import type { Allocation } from '../../pool/allocation/allocation.ts';
 import { AllocationIds } from '../../pool/allocation/allocation-id.ts';
 import { innerGateway } from '../../pool/network/network-shape.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { DAY_MS } from '../../time-units.ts';
-import {
-  amount,
-  capacityOf,
-  type Finding,
-  findingOf,
-  MAX_SUBJECTS,
-  type FindingSubject,
-  subjectOf,
-} from './finding.ts';
+import { capacityOf, type Finding, findingOf, MAX_SUBJECTS, type FindingSubject, subjectOf } from './finding.ts';
 import { ownSpanOf } from './name-hashes.ts';
 import { type Lack, LACKS, type Part } from './survey.ts';
 
@@ -51,13 +44,13 @@ export class AllocationCheck {
     const leases = sumOf('count') - withoutLease;
     const [nobody, ...unowned] = this.#firstWith('withoutOwner', parts);
     if (nobody) {
-      const problem = `${cidrText} has ${amount(withoutOwner, 'allocation')} without a VM, a host name, or a description`;
+      const problem = `${cidrText} has ${plural(withoutOwner, 'allocation')} without a VM, a host name, or a description`;
       const remedy = ['Find out who uses them', `ippool allocation edit ${nobody.at} --description WHO`] as const;
       found.push(findingOf('no_owner', [nobody, ...unowned], problem, remedy, { key: id }));
     }
     const [endless, ...unleased] = leases > withoutLease ? this.#firstWith('withoutLease', parts) : [];
     if (endless) {
-      const problem = `${cidrText} has ${amount(withoutLease, 'allocation')} without a lease, and ${leases} with one`;
+      const problem = `${cidrText} has ${plural(withoutLease, 'allocation')} without a lease, and ${leases} with one`;
       const remedy = [
         'Give them a lease if they should end',
         `ippool allocation renew ${endless.at} --ttl 24h`,

@@ -99,8 +99,3 @@ export function subnetFlagOf({ subnets }: Network): string {
 export function capacityOf({ allocated, available, released }: Network): bigint {
   return allocated + available + (released?.cooling ?? 0n);
 }
-
-/** Formats a count with its noun, such as `1 VM` or `2 VMs`. */
-export function amount(count: number | bigint, noun: string): string {
-  return `${count} ${noun}${Number(count) === 1 ? '' : 's'}`;
-}

@@ -1,5 +1,6 @@
 import { type Cidr, contains, parseCidr } from '../../net/cidr.ts';
 import { findRegisteredUse } from '../../net/special-use.ts';
+import { plural } from '../../plural.ts';
 import { disputesIn } from '../../pool/reservation/disputes.ts';
 import type { Network } from '../../pool/network/network.ts';
 import type { Block } from '../../pool/tree/tree.ts';
@@ -7,7 +8,7 @@ import { statusOf } from '../../pool/network/network-status.ts';
 import type { Reservation } from '../../pool/reservation/reservation.ts';
 import { blocksOf } from '../../pool/network/scattered.ts';
 import { DAY_MS } from '../../time-units.ts';
-import { amount, type Finding, findingOf, type FindingSubject, subjectOf } from './finding.ts';
+import { type Finding, findingOf, type FindingSubject, subjectOf } from './finding.ts';
 
 /** After this many days, a deprecated network should be empty, and a VM should be using the addresses reserved for it. */
 const LONG_DAYS = 30;
@@ -95,7 +96,7 @@ function checkDrain(network: Network, now: number): Finding | undefined {
   const { settings, updated_at, count, id, cidrText } = network;
   const days = Math.floor((now - updated_at) / DAY_MS);
   if (statusOf(settings) !== 'deprecated' || days < LONG_DAYS) return undefined;
-  const problem = `${cidrText} has been deprecated for at least ${days} days, and still has ${amount(count, 'allocation')}`;
+  const problem = `${cidrText} has been deprecated for at least ${days} days, and still has ${plural(count, 'allocation')}`;
   const remedy =
     count === 0
       ? (['Delete it', `ippool network delete ${id}`] as const)
@@ -112,7 +113,7 @@ function checkReservations(network: Network, now: number): Finding | undefined {
     return { kind: 'reservation', id, vrf: network.vrf, at };
   });
   if (!first) return undefined;
-  const problem = `${network.cidrText} has ${amount(old.length, 'reservation')} for VMs that have not used them for ${LONG_DAYS} days`;
+  const problem = `${network.cidrText} has ${plural(old.length, 'reservation')} for VMs that have not used them for ${LONG_DAYS} days`;
   return findingOf(
     'old_reservation',
     [first, ...others],

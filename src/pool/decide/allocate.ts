@@ -11,6 +11,7 @@
 import { BITS } from '../../net/address.ts';
 import { firstHost, lastHost } from '../../net/cidr.ts';
 import { firstAttemptIn, macOf } from '../../net/mac.ts';
+import { plural } from '../../plural.ts';
 import type { Allocation } from '../allocation/allocation.ts';
 import { allocationTime } from '../allocation/allocation-id.ts';
 import { PoolError } from '../../errors.ts';
@@ -209,7 +210,7 @@ export function refuseTooMany(
 ): void {
   const most = subnets?.countIn(assignable.space) ?? lastHost(cidr) - firstHost(cidr) + 1n;
   if (BigInt(count) <= most) return;
-  const text = `${field} is invalid: network ${cidrText} has at most ${most} ${most === 1n ? 'address' : 'addresses'}, but ${count} were requested`;
+  const text = `${field} is invalid: network ${cidrText} has at most ${plural(most, 'address', 'addresses')}, but ${count} were requested`;
   throw new PoolError('invalid_request', text, { field, network: id });
 }
 

@@ -5,6 +5,7 @@ import { formatRange, normalizeRanges, parseRange, type Range } from '../../net/
 import { findSpecialUse } from '../../net/special-use.ts';
 import { DEFAULT_VRF, isVrfName, VRF_RULE } from '../../net/vrf.ts';
 import { PoolError } from '../../errors.ts';
+import { plural } from '../../plural.ts';
 import type { Origin, PoolEvent } from '../events/events.ts';
 import type { NetworkSettings } from '../network/network-settings.ts';
 import { changeMetadata, type MetadataChange } from '../network/metadata.ts';
@@ -167,7 +168,7 @@ export function decideRemoveNetwork(
   releasedBefore = 0,
 ): PoolEvent[] {
   if (network.count > 0 && !(force && network.settings.drain)) {
-    const count = `has ${network.count} ${network.count === 1 ? 'allocation' : 'allocations'}`;
+    const count = `has ${plural(network.count, 'allocation')}`;
     const drain = `drain it (PATCH {"drain":true}, or ippool network update ${network.id} --drain)`;
     const text = force
       ? `${count} and is not drained: first ${drain}`

@@ -2,6 +2,7 @@ import { type CreateSubnet, MARK_TAG, type ProviderAction } from '../../drift/ac
 import type { ObservedSubnet } from '../../drift/resource.ts';
 import { formatAddress, parseAddress } from '../../net/address.ts';
 import { contains, firstHost, overlaps, parseCidr } from '../../net/cidr.ts';
+import { plural } from '../../plural.ts';
 import { ProviderError } from '../error.ts';
 import { present } from '../present.ts';
 import type { Call, Inspection, Writer } from '../writer.ts';
@@ -125,7 +126,7 @@ function usersOf(site: FakeSite, action: ProviderAction, subnet: ObservedSubnet)
     const address = parseAddress(each.ip);
     return each.subnet === subnet.id && (!range || (address && contains(range, address)));
   });
-  return length === 0 ? undefined : `${length} ${length === 1 ? 'address' : 'addresses'}`;
+  return length === 0 ? undefined : plural(length, 'address', 'addresses');
 }
 
 function gatewayOf({ gateway, cidr }: CreateSubnet): string {

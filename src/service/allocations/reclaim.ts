@@ -1,5 +1,6 @@
 import { mapStepwise } from '../../collections/steps.ts';
 import { digestOf } from '../../drift/digest.ts';
+import { inflect } from '../../plural.ts';
 import type { Allocation } from '../../pool/allocation/allocation.ts';
 import { decideRelease } from '../../pool/decide/release.ts';
 import { decideUpdate } from '../../pool/decide/update.ts';
@@ -283,7 +284,7 @@ function isOnHosts({ attributes: { host, migrating_to } }: Allocation, hosts: Re
 /** Advises against comparing the list of one host with the VMs of all. */
 export function unlistedHostsWarning(hosts: readonly string[]): string {
   const more = hosts.length > MAX_NAMED_HOSTS ? ` and ${hosts.length - MAX_NAMED_HOSTS} more` : '';
-  const names = `${hosts.length === 1 ? 'the host' : 'the hosts'} ${hosts.slice(0, MAX_NAMED_HOSTS).join(', ')}${more}`;
+  const names = `the ${inflect(hosts.length, 'host')} ${hosts.slice(0, MAX_NAMED_HOSTS).join(', ')}${more}`;
   return `The list names no VM of ${names}, so all VMs there count as missing. If the list covers only one host, name it with --host, or with host in the request`;
 }
 

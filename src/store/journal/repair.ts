@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { PoolError } from '../../errors.ts';
+import { plural } from '../../plural.ts';
 import { POSITION_GAP } from '../position.ts';
 import type { Reducers } from '../reducers.ts';
 import { Replay } from '../replay.ts';
@@ -114,7 +115,7 @@ async function prepare(
   const { lost, notes, replay } = salvage;
   const count = countsOf(replay.reducers).get('allocations') ?? 0;
   const stamp = time.replaceAll(':', '-');
-  const allocations = `${count} ${count === 1 ? 'allocation' : 'allocations'}`;
+  const allocations = plural(count, 'allocation');
   return {
     done: [`wrote a new generation with ${allocations}; the old files are saved as *.damaged-${stamp}`],
     lost,

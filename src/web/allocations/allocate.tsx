@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks';
 import type { BulkItem, Client } from '../../client/client.ts';
+import { plural } from '../../plural.ts';
 import { useLoaded } from '../live.ts';
 import { Command, Dialog, Field, Problem } from '../parts.tsx';
 import { useSettled } from './dry-run.tsx';
@@ -109,8 +110,8 @@ function Outcome({ client, requests }: { readonly client: Client; readonly reque
   }
   return (
     <p class="outcome" role="status">
-      {added === 1 ? '1 new address' : `${added} new addresses`}
-      {unchanged > 0 && `; ${unchanged} ${unchanged === 1 ? 'VM has one' : 'VMs have one'} already`}
+      {plural(added, 'new address', 'new addresses')}
+      {unchanged > 0 && `; ${plural(unchanged, 'VM has', 'VMs have')} one already`}
     </p>
   );
 }

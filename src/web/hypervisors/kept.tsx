@@ -1,16 +1,13 @@
 import { describeHold } from '../../api/hold-words.ts';
 import type { Hold, MissingVm } from '../../api/schemas/hosts.ts';
-import { amount } from '../parts.tsx';
+import { counted } from '../parts.tsx';
 
 /** Lists the held addresses of a hypervisor, each with the reason for its hold. */
 export function Holds({ holds }: { readonly holds: readonly Hold[] }) {
   return (
     <details class="below">
       <summary>
-        <small>
-          {amount(holds.length)} {holds.length === 1 ? 'address is' : 'addresses are'} held until the agent confirms the
-          release.
-        </small>
+        <small>{counted(holds.length, 'address is', 'addresses are')} held until the agent confirms the release.</small>
       </summary>
       {holds.map((hold) => (
         <small key={hold.id} class="below">
@@ -26,9 +23,7 @@ export function MissingVms({ vms }: { readonly vms: readonly MissingVm[] }) {
   return (
     <details class="below">
       <summary>
-        <small>
-          {amount(vms.length)} {vms.length === 1 ? 'VM is' : 'VMs are'} missing from the hypervisor.
-        </small>
+        <small>{counted(vms.length, 'VM is', 'VMs are')} missing from the hypervisor.</small>
       </summary>
       {vms.map(({ vm_id, remedy }) => (
         <small key={vm_id} class="below">

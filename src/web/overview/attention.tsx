@@ -1,6 +1,6 @@
 import { NEARLY_FULL } from '../../api/percent.ts';
 import type { ClusterStatus, Summary } from '../../client/client.ts';
-import { amount, counted } from '../parts.tsx';
+import { counted } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import type { FacetSelection } from './facets.tsx';
 
@@ -61,7 +61,7 @@ function concernsOf(
     found.push({ text: `Address conflict: ${problem}`, href, isUrgent: true });
   if (full > 0) found.push({ text: `${networks(full)} full`, href: fullest, isUrgent: true });
   if (hosts.out_of_step > 0) {
-    const text = `${counted(hosts.out_of_step, 'hypervisor')} ${hosts.out_of_step === 1 ? 'is' : 'are'} offline or out of step`;
+    const text = `${counted(hosts.out_of_step, 'hypervisor is', 'hypervisors are')} offline or out of step`;
     found.push({ text, href: linkTo('hypervisors'), isUrgent: true });
   }
   for (const name of refused_hosts)
@@ -70,24 +70,24 @@ function concernsOf(
   if (dead[0]) {
     const left = dead.reduce((sum, host) => sum + host.vms, 0);
     const where = dead.length === 1 ? `the dead hypervisor ${dead[0].name}` : counted(dead.length, 'dead hypervisor');
-    const text = `${counted(left, 'VM')} ${left === 1 ? 'is' : 'are'} left on ${where}`;
+    const text = `${counted(left, 'VM is', 'VMs are')} left on ${where}`;
     found.push({ text, href: linkTo('hypervisors'), isUrgent: true });
   }
   const otherDrift = critical_drift - address_conflicts.length;
   if (otherDrift > 0) found.push({ text: counted(otherDrift, 'critical drift'), href, isUrgent: true });
   if (nearly > full) found.push({ text: `${networks(nearly - full)} nearly full`, href: fullest, isUrgent: false });
   if (missing > 0) {
-    const text = missing === 1 ? '1 address of a VM that is gone' : `${amount(missing)} addresses of VMs that are gone`;
+    const text = counted(missing, 'address of a VM that is gone', 'addresses of VMs that are gone');
     found.push({ text, href: linkTo('allocations', undefined, { missing: 'true', vrf, account }), isUrgent: false });
   }
   if (pending_proposals > 0) {
-    const text = `${counted(pending_proposals, 'proposal')} ${pending_proposals === 1 ? 'waits' : 'wait'} for approval`;
+    const text = `${counted(pending_proposals, 'proposal waits', 'proposals wait')} for approval`;
     found.push({ text, href: linkTo('proposals', undefined, { status: 'pending' }), isUrgent: false });
   }
   return found;
 }
 
-const networks = (count: number) => `${amount(count)} ${count === 1 ? 'network is' : 'networks are'}`;
+const networks = (count: number) => counted(count, 'network is', 'networks are');
 
 function concernsOfCluster({ members, has_leader }: ClusterStatus): Concern[] {
   if (!has_leader) return [{ text: 'The cluster has no leader', isUrgent: true }];

@@ -1,4 +1,5 @@
 import type { Account, AccountRequest } from '../../../client/client.ts';
+import { plural } from '../../../plural.ts';
 import type { Command } from '../../command.ts';
 import { choicesOf, MAP_FLAG } from '../../exchange/read-flags.ts';
 import { METADATA_FLAGS, metadataIn } from '../../metadata.ts';
@@ -98,7 +99,7 @@ export const accountImport: Command = {
     await service.import({
       accounts: rows.map((row) => ({ ...defined({ labels: labels.get(row.key) }), ...row, created_at })),
     });
-    const text = `${rows.length} ${rows.length === 1 ? 'account' : 'accounts'} imported successfully`;
+    const text = `${plural(rows.length, 'account')} imported successfully`;
     await out.value({ accounts: rows.length }, text);
     return 0;
   },

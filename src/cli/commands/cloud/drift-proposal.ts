@@ -1,10 +1,11 @@
 import { DRIFT_ACTIONS } from '../../../api/drift-words.ts';
 import type { DriftProposalReport } from '../../../client/client.ts';
+import { plural } from '../../../plural.ts';
 import type { Command } from '../../command.ts';
 import { DRIFT_FILTER_FLAGS, driftFilterOf } from '../../drift-filter.ts';
 import { EXIT_REFUSED } from '../../exit.ts';
 import { defined } from '../../parse/input.ts';
-import { type Output, plural } from '../../output/output.ts';
+import type { Output } from '../../output/output.ts';
 import { APPLY_FLAGS, confirm } from '../../realization.ts';
 import { printable } from '../../output/printable.ts';
 

@@ -1,9 +1,9 @@
 import { DRIFT_KINDS, DRIFT_SEVERITIES, DRIFT_STATUSES, shownTagsOf } from '../../../api/drift-words.ts';
 import type { Drift } from '../../../client/client.ts';
+import { plural } from '../../../plural.ts';
 import type { Command } from '../../command.ts';
 import { DRIFT_FILTER_FLAGS, driftFilterOf } from '../../drift-filter.ts';
 import { missingInputError } from '../../parse/input.ts';
-import { plural } from '../../output/output.ts';
 import type { Color, Listed } from '../../output/table.ts';
 import { viewFlags } from '../../output/view.ts';
 

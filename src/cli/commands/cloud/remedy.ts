@@ -1,9 +1,9 @@
 import { REMEDIES } from '../../../api/drift-words.ts';
 import type { RemedyReport, RemedyResult } from '../../../client/client.ts';
+import { plural } from '../../../plural.ts';
 import type { Command } from '../../command.ts';
 import { DRIFT_FILTER_FLAGS, driftFilterOf } from '../../drift-filter.ts';
 import { EXIT_REFUSED } from '../../exit.ts';
-import { plural } from '../../output/output.ts';
 import type { Color, Listed } from '../../output/table.ts';
 
 type Remedy = (typeof REMEDIES)[number];
@@ -42,8 +42,7 @@ function resultsOf(isDryRun: boolean): Listed<RemedyResult> {
 function totalOf({ dry_run, applied, failed, further_addresses: addresses }: RemedyReport): string {
   const changes = plural(applied, 'change');
   if (!dry_run) return `${changes} applied${failed > 0 ? `, ${failed} failed` : ''}.`;
-  const further =
-    addresses > 0 ? `, and then allocates ${addresses} ${addresses === 1 ? 'address' : 'addresses'} in use` : '';
+  const further = addresses > 0 ? `, and then allocates ${plural(addresses, 'address', 'addresses')} in use` : '';
   return `Nothing was changed. --apply makes ${changes}${further}${failed > 0 ? `; ${failed} would fail` : ''}.`;
 }
 

@@ -1,6 +1,6 @@
+import { plural } from '../../../plural.ts';
 import type { Command } from '../../command.ts';
 import { flagError } from '../../parse/input.ts';
-import { plural } from '../../output/output.ts';
 
 const EXIT_DAMAGED = 65;
 
@@ -20,7 +20,7 @@ export const journalVerify: Command = {
       await out.line(`${damage ? 'DAMAGE' : 'note  '}  ${file} at byte ${offset}  [${rule}]  ${what}`);
     }
     const damages = findings.filter(({ damage }) => damage).length;
-    const verdict = damages === 0 ? 'sound' : `${damages} broken ${damages === 1 ? 'rule' : 'rules'}`;
+    const verdict = damages === 0 ? 'sound' : plural(damages, 'broken rule');
     const amounts = [
       plural(files, 'file'),
       plural(records, 'record'),

@@ -1,7 +1,7 @@
 import type { Conflict } from '../../../client/client.ts';
+import { plural } from '../../../plural.ts';
 import type { Command } from '../../command.ts';
 import { missingInputError } from '../../parse/input.ts';
-import { plural } from '../../output/output.ts';
 import type { Color, Listed } from '../../output/table.ts';
 import { viewFlags } from '../../output/view.ts';
 

@@ -1,5 +1,6 @@
 import { PoolError } from '../../../errors.ts';
-import { type Output, plural } from '../../output/output.ts';
+import { plural } from '../../../plural.ts';
+import type { Output } from '../../output/output.ts';
 import { printTable } from '../../output/print-table.ts';
 import type { Listed } from '../../output/table.ts';
 import { otherHostAdvice } from '../addresses.ts';

@@ -8,8 +8,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Network } from '../../../client/client.ts';
 import { formatCidr } from '../../../net/cidr.ts';
+import { plural } from '../../../plural.ts';
 import { parseNetwork } from '../../../provider/libvirt/definition.ts';
-import { plural } from '../../output/output.ts';
 import { flagError, type Input } from '../../parse/input.ts';
 import { bridgeNotes, bridgeSegment, guestSettings } from '../bridge.ts';
 import { configUpgradeSteps } from '../dnsmasq-config.ts';

@@ -7,6 +7,7 @@ import { subnetKey } from '../../../drift/realizations/table.ts';
 import type { DriftEvent } from '../../../drift/records/events.ts';
 import { invalid, PoolError } from '../../../errors.ts';
 import { refuseRenumbering } from '../../../plan/renumbering/decide.ts';
+import { plural } from '../../../plural.ts';
 import { decideRemoveNetwork, decideUpdateNetwork, type NetworkSpec } from '../../../pool/decide/network.ts';
 import type { Origin, PoolEvent } from '../../../pool/events/events.ts';
 import type { Network } from '../../../pool/network/network.ts';
@@ -90,7 +91,7 @@ export class RealizationChange {
       throw invalid('network', `${id} is not realized; delete it like any other network (ippool network delete ${id})`);
     if (known.phase === 'deleting' && isUnderWay(known)) return { events: [], also: [] };
     if (count > 0) {
-      const text = `Network ${id} has ${count} ${count === 1 ? 'allocation' : 'allocations'}: release them first`;
+      const text = `Network ${id} has ${plural(count, 'allocation')}: release them first`;
       throw new PoolError('network_in_use', text, { network: id });
     }
     refuseRenumbering(renumberings, [id]);

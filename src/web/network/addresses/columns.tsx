@@ -1,7 +1,7 @@
 import type { Client, ListedAddress, NetworkAllocation } from '../../../client/client.ts';
 import { Age } from '../../age.tsx';
 import { withSameOwner } from '../../allocations/same-owner.ts';
-import { amount, isPlenty, Time } from '../../parts.tsx';
+import { counted, isPlenty, Time } from '../../parts.tsx';
 import { linkTo } from '../../route.ts';
 import type { Column } from '../../table/column.ts';
 import { Editable } from '../../table/editable.tsx';
@@ -154,7 +154,7 @@ function Owner({
     return <>{`${reservation.reason}${reservation.vm_id === null ? '' : ` (for ${reservation.vm_id})`}`}</>;
   if (!cooling && last_seen) return <>Unknown device</>;
   if (!cooling && isPlenty(count)) return <>Free addresses</>;
-  if (!cooling) return <>{count === 1 ? '1 free address' : `${amount(count)} free addresses`}</>;
+  if (!cooling) return <>{counted(Number(count), 'free address', 'free addresses')}</>;
   return (
     <>
       Released{cooling.vm_id !== null && ` by ${cooling.vm_id}`}
