@@ -101,6 +101,7 @@ export const LAYERS = {
       'api/hidden-vm.ts',
       'api/vm-id.ts',
       'api/reconnect-words.ts',
+      'api/warning-limits.ts',
       'store/formats.ts',
       'shell-quote.ts',
       'marks.ts',
@@ -140,7 +141,7 @@ export const LAYERS = {
   'local-dhcp/': {
     imports: [
       ...['net/', 'access/tenant-table.ts', 'pool/', 'plan/', 'guest/', 'dnsmasq/', 'service/'],
-      ...['config/dnsmasq-settings.ts', 'store/delivered.ts', 'store/reducers.ts'],
+      ...['api/warning-limits.ts', 'config/dnsmasq-settings.ts', 'store/delivered.ts', 'store/reducers.ts'],
     ],
     node: true,
   },

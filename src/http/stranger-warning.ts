@@ -1,10 +1,9 @@
 import type { Context } from 'koa';
+import { WARNING_LIMITS } from '../api/warning-limits.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import type { Outcome } from '../service/allocations/allocations.ts';
 import type { ObservedStrangers } from '../service/cloud/sightings/strangers.ts';
 import { addWarnings } from './warning.ts';
-
-const MAX_WARNINGS = 10;
 
 /** Warns of the allocations in a response whose addresses another device was using. */
 export function warnOfStrangers(
@@ -16,7 +15,7 @@ export function warnOfStrangers(
   for (const result of results) {
     const text = 'allocation' in result ? strangers.warningFor(result) : undefined;
     if (text === undefined) continue;
-    if ([ctx.res.getHeader('Warning')].flat().length >= MAX_WARNINGS) return;
+    if ([ctx.res.getHeader('Warning')].flat().length >= WARNING_LIMITS.strangers) return;
     addWarnings(ctx, text);
   }
 }

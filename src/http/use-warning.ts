@@ -1,11 +1,9 @@
 import type { Context } from 'koa';
+import { limitWarnings, WARNING_LIMITS } from '../api/warning-limits.ts';
 import { type Cidr, formatCidr } from '../net/cidr.ts';
 import { findSpecialUse } from '../net/special-use.ts';
 import { addedRangeAdvice, type Network } from '../service/networks/networks.ts';
 import { addWarnings } from './warning.ts';
-
-/** The number of warnings is limited, because the headers of a response may take only a few KiB. */
-const MAX_WARNINGS = 10;
 
 /** Warns that a network has grown, but cannot use its added range yet. */
 export function warnOfGrowth(ctx: Context, { cidrText, reservationIndex }: Network): void {
@@ -38,8 +36,6 @@ export function warnOfUse(ctx: Context, networks: readonly Cidr[]): void {
     const use = findSpecialUse(cidr);
     return use ? [`${formatCidr(cidr)} overlaps ${use.cidr} (${use.name}): hosts may not accept its addresses`] : [];
   });
-  const rest = texts.length - MAX_WARNINGS;
-  const shown =
-    rest > 0 ? [...texts.slice(0, MAX_WARNINGS), `${rest} more networks overlap special-use ranges`] : texts;
-  addWarnings(ctx, ...shown);
+  const describeRest = (rest: number) => `${rest} more networks overlap special-use ranges`;
+  addWarnings(ctx, ...limitWarnings(texts, WARNING_LIMITS.specialUse, describeRest));
 }

@@ -1,4 +1,5 @@
 import { hostname } from 'node:os';
+import { WARNING_LIMITS } from '../api/warning-limits.ts';
 import type { DnsmasqSettings } from '../config/dnsmasq-settings.ts';
 import { Dnsmasq } from '../dnsmasq/dnsmasq.ts';
 import { type Fault, faultsOf } from '../dnsmasq/faults.ts';
@@ -20,8 +21,6 @@ const WAIT_MS = 3000;
 const SLOW = `dnsmasq has not confirmed the change within ${WAIT_MS / 1000} s. Repeat an allocation to wait again`;
 /** The warning for a token with limited scope, which must not learn the server's paths or other users' VMs. */
 const GENERIC = 'Ask the operator of ippool, whose log has the cause';
-/** The maximum number of warnings in a response, because the size of a header is limited. The log has all of them. */
-const MAX_WARNINGS = 4;
 
 const SCOPE: Scope = { actor: 'ippool', requestId: 'dnsmasq' };
 
@@ -118,7 +117,7 @@ export class DnsmasqSync implements LocalDhcp {
     const gaps = this.#gaps.filter((gap) => gap.networks.some((id) => affected.networks.has(id)));
     const texts = [...(problem === undefined ? [] : [problem]), ...gaps.map(({ text }) => text)];
     if (texts.length === 0) return undefined;
-    const shown = isLimited(scope) ? [GENERIC] : texts.slice(0, MAX_WARNINGS);
+    const shown = isLimited(scope) ? [GENERIC] : texts.slice(0, WARNING_LIMITS.dnsmasq);
     return ['DHCP and DNS may be out of date', ...shown].join('. ');
   };
 

@@ -11,7 +11,8 @@ import { isSameSession, loadSession, type Session } from './session.ts';
 
 /** The delay before a retry when the session could not be loaded, in milliseconds. */
 const RETRY_MS = 2000;
-const MAX_WARNINGS = 5;
+/** The console shows only this many of the most recent warnings. */
+const SHOWN_WARNINGS = 5;
 
 /** Whether a change affects the loaded data. @param activity the stream message that reports the change */
 export type Concerns = (change: Change, activity: Activity) => boolean;
@@ -103,7 +104,7 @@ export class Store {
 
   #warn(texts: readonly string[]): void {
     if (texts.length === 0) return;
-    this.warnings = [...new Set([...this.warnings, ...texts])].slice(-MAX_WARNINGS);
+    this.warnings = [...new Set([...this.warnings, ...texts])].slice(-SHOWN_WARNINGS);
     this.#onChange(this);
   }
 

@@ -1,3 +1,4 @@
+import { limitWarnings, WARNING_LIMITS } from '../../api/warning-limits.ts';
 import type { Steps } from '../../collections/steps.ts';
 import { dhcpObstacleOf, type GuestNetwork, nicIn } from '../../guest/dhcp.ts';
 import { describeNic } from '../../guest/guest.ts';
@@ -19,8 +20,6 @@ import { type GuestState, Preview } from './preview.ts';
 import { primaryIndexOf } from './primary.ts';
 import type { Vm, VmAddress, VmFinder, VmNic } from './vm.ts';
 
-/** Warnings are sent in a response header, whose size is limited. */
-const MAX_WARNINGS = 5;
 /** The cost of checking a network or a VM; see {@link Steps}. */
 const CHECK = 100;
 /** The cost of previewing an event. */
@@ -137,8 +136,7 @@ export class GuestWarnings {
         texts.push(...this.#ofVm(finder.assemble(vmId, all)));
       yield CHECK * all.length;
     }
-    const rest = texts.length - MAX_WARNINGS;
-    return [...texts.slice(0, MAX_WARNINGS), ...(rest > 0 ? [`Further warnings about settings: ${rest}`] : [])];
+    return limitWarnings(texts, WARNING_LIMITS.guestSettings, (rest) => `Further warnings about settings: ${rest}`);
   }
 
   #ofNetwork(scope: Scope, network: Network): string[] {

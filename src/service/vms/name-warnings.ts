@@ -1,3 +1,4 @@
+import { limitWarnings, WARNING_LIMITS } from '../../api/warning-limits.ts';
 import type { Steps } from '../../collections/steps.ts';
 import { isLabel } from '../../net/host-name.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
@@ -7,8 +8,6 @@ import { TimeSlicer } from '../../time-slicer.ts';
 import type { Scope } from '../core/scope.ts';
 import { hasDns, NameCheck, type NameCheckOptions, type NameChanges } from './name-check.ts';
 
-/** Warnings are sent in a response header, whose size is limited. */
-const MAX_WARNINGS = 3;
 /** In a decision with more events than this, the VMs are not looked up at once, but later, in time slices. */
 const FEW_EVENTS = 16;
 
@@ -103,7 +102,6 @@ export class NameWarnings {
       const networks = yield* this.#options.visibility.listNetworks(scope, vrf);
       yield* new NameCheck(this.#options, scope, networks, texts).run(changes);
     }
-    const rest = texts.size - MAX_WARNINGS;
-    return [...[...texts].slice(0, MAX_WARNINGS), ...(rest > 0 ? [`Further warnings about names: ${rest}`] : [])];
+    return limitWarnings([...texts], WARNING_LIMITS.names, (rest) => `Further warnings about names: ${rest}`);
   }
 }

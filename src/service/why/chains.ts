@@ -1,3 +1,4 @@
+import { WARNING_LIMITS } from '../../api/warning-limits.ts';
 import { isUuid } from '../../pool/owner/uuid.ts';
 import { DAY_MS } from '../../time-units.ts';
 import { command, vrfFlagOf } from '../core/remedy.ts';
@@ -29,8 +30,6 @@ import { type Sources, type Subject, subjectsOf } from './subject.ts';
 
 /** The maximum number of addresses that are checked, which is as many as a declaration can have. */
 const MAX_ADDRESSES = 64;
-/** Warnings are limited because they are sent in an HTTP header, whose size is limited. */
-const MAX_WARNINGS = 4;
 /** After this time, a refused start no longer explains a missing address: the VM may have run and been deleted since. */
 const REFUSAL_MS = DAY_MS;
 
@@ -101,7 +100,7 @@ export class Chains {
     const texts = findings.flatMap(({ status, text, remedy = '' }) =>
       status === 'broken' ? `DHCP will not serve this VM. ${text}. ${remedy}` : [],
     );
-    return [...new Set(texts)].slice(0, MAX_WARNINGS);
+    return [...new Set(texts)].slice(0, WARNING_LIMITS.unservedVm);
   }
 
   async #followAll(subjects: readonly Subject[]): Promise<Findings[]> {
