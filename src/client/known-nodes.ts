@@ -1,4 +1,5 @@
 // The nodes that an agent or a login has learned from the service.
+import { isLoopbackUrl } from '../api/join-secret.ts';
 import type { ServiceNodes } from '../api/schemas/cluster.ts';
 
 export interface KnownNode {
@@ -36,7 +37,7 @@ export function mergeNodes(known: readonly KnownNode[], answer: ServiceNodes, us
     const offered = [...(is_self ? [used] : []), ...urls.filter(canLearnFrom)];
     if (offered.length === 0) return former ? [former] : [];
     // Keep a known loopback URL, because other nodes do not list the loopback URL at which a machine reaches its own node.
-    const loopback = offered.some(isLoopback) ? [] : (former?.urls.filter(isLoopback) ?? []);
+    const loopback = offered.some(isLoopbackUrl) ? [] : (former?.urls.filter(isLoopbackUrl) ?? []);
     const proven = preferredUrls(known).filter((url) => offered.includes(url) || loopback.includes(url));
     const [first = used, ...rest] = new Set([...(is_self ? [used] : []), ...proven, ...offered]);
     return [{ name, urls: [first, ...rest] }];
@@ -50,8 +51,4 @@ export function mergeNodes(known: readonly KnownNode[], answer: ServiceNodes, us
     (old) => listed.find((node) => isReplacedBy(old, node)) ?? (absent.includes(old) ? old : []),
   );
   return [...new Set([...inFormerOrder, ...listed])];
-}
-
-function isLoopback(url: string): boolean {
-  return /^https:\/\/(?:127\.[\d.]+|localhost|\[::1\])(?::|$)/.test(url);
 }
