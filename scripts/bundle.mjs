@@ -76,6 +76,7 @@ const COMMON = {
   config: ['auto-tls', 'cluster-backend', 'input-file', 'node-folder'],
   net: ['cidr', 'hex', 'host-name', 'mac', 'netmask', 'placement', 'range', 'reverse-name', 'vrf'],
   pool: ['allocation/allocation', 'owner/nic-name', 'owner/uuid'],
+  process: ['replace-file'],
   provider: ['error', 'present'],
 };
 /** Files whose `import()` calls run only in a process that has already loaded the whole service. */

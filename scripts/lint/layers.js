@@ -181,7 +181,8 @@ export const LAYERS = {
     packages: ['koa', '@koa/router', 'typebox'],
     node: true,
   },
-  'client/': { imports: ['api/', 'retry.ts'], node: true },
+  // Only nodes-file.ts, which browsers never load, writes a file.
+  'client/': { imports: ['api/', 'retry.ts', 'process/replace-file.ts'], node: true },
   'agent/': {
     imports: [
       ...['net/', 'errors.ts', 'retry.ts', 'api/', 'client/', 'dnsmasq/', 'guest/', 'process/', 'pool/owner/uuid.ts'],
@@ -197,7 +198,16 @@ export const LAYERS = {
   },
   'etcd-member/': { imports: ['errors.ts', 'retry.ts', 'config/', 'store/'], node: true },
   'succession/': {
-    imports: ['errors.ts', 'retry.ts', 'api/', 'config/', 'system/', 'store/reducers.ts', 'process/folder.ts'],
+    imports: [
+      'errors.ts',
+      'retry.ts',
+      'api/',
+      'config/',
+      'system/',
+      'store/reducers.ts',
+      'process/folder.ts',
+      'process/replace-file.ts',
+    ],
     packages: ['async-mutex'],
     node: true,
   },

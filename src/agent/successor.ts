@@ -1,11 +1,12 @@
 // Keeps the agent with the service that has replaced its former one; see succession/file.ts.
 import { hash } from 'node:crypto';
-import { readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import type { Readable } from 'node:stream';
 import { RANK_HEADER } from '../api/succession.ts';
 import type { Fetch, FetchResponse } from '../client/fetch.ts';
 import { canLearnFrom } from '../client/known-nodes.ts';
 import { apiErrorOf } from '../client/response.ts';
+import { replaceFileSync } from '../process/replace-file.ts';
 import { readyNodes } from './failover.ts';
 import { type AgentNodes, successorPath } from './nodes.ts';
 import { type AgentSettings, serversOf } from './settings.ts';
@@ -74,8 +75,7 @@ export class SuccessorGuard {
   #save(): void {
     try {
       const text = JSON.stringify({ connection: this.#connection, rank: this.#rank });
-      writeFileSync(`${this.#path}.tmp`, `${text}\n`, { flush: true });
-      renameSync(`${this.#path}.tmp`, this.#path);
+      replaceFileSync(this.#path, `${text}\n`);
       this.#savedRank = this.#rank;
     } catch {
       // The next response triggers another attempt. An unwritable folder is already reported when the agent writes its other files.

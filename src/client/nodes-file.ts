@@ -1,5 +1,6 @@
 // The file that keeps the known nodes across restarts.
-import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync } from 'node:fs';
+import { replaceFileSync } from '../process/replace-file.ts';
 import { type KnownNode, preferredUrls } from './known-nodes.ts';
 
 const VERSION = 1;
@@ -27,15 +28,9 @@ export function saveNodes(path: string, given: readonly string[], nodes: readonl
     return;
   }
   if (JSON.stringify(readNodes(path, given)) === JSON.stringify(nodes)) return;
+  const text = JSON.stringify({ version: VERSION, given, nodes }, undefined, 2);
   // Several commands may save at the same time.
-  const temporary = `${path}.${process.pid}.tmp`;
-  try {
-    const text = JSON.stringify({ version: VERSION, given, nodes }, undefined, 2);
-    writeFileSync(temporary, `${text}\n`, { mode: 0o644, flush: true });
-    renameSync(temporary, path);
-  } finally {
-    rmSync(temporary, { force: true });
-  }
+  replaceFileSync(path, `${text}\n`, { mode: 0o644, isShared: true });
 }
 
 function hasUrls({ urls }: KnownNode): boolean {

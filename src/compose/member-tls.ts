@@ -1,5 +1,4 @@
 // The certificates of a node whose cluster file has `tls_auto`. The service's own CA signs them.
-import { rename, writeFile } from 'node:fs/promises';
 import { openAuthority } from '../auto-tls/authority.ts';
 import { RenewingCertificate } from '../auto-tls/renewing-certificate.ts';
 import { clientCertificate, keyText, newKey } from '../auto-tls/x509.ts';
@@ -7,6 +6,7 @@ import { hostsOf } from '../config/cluster-settings.ts';
 import { machineAddresses } from '../config/machine-names.ts';
 import type { MemberSettings } from '../config/member-settings.ts';
 import type { Tls } from '../config/tls.ts';
+import { replaceFile } from '../process/replace-file.ts';
 
 const CHECK_MS = 10_000;
 
@@ -46,8 +46,7 @@ export async function keepMemberCertificate(
     await certificate.changed();
     const text = [certificate.current.cert, certificate.current.key].join('');
     if (text === written) return;
-    await writeFile(`${tls.cert}.tmp`, text, { mode: 0o600 });
-    await rename(`${tls.cert}.tmp`, tls.cert);
+    await replaceFile(tls.cert, text, { mode: 0o600 });
     written = text;
   };
   await renew();

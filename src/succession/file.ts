@@ -9,11 +9,12 @@
  */
 
 import { readFileSync } from 'node:fs';
-import { mkdir, open, rename, rm, stat } from 'node:fs/promises';
+import { mkdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { SUCCESSION_FILE } from '../config/succession.ts';
 import { PoolError } from '../errors.ts';
 import { syncFolder, unwritableText } from '../process/folder.ts';
+import { replaceFile } from '../process/replace-file.ts';
 import type { Recovery, Succession } from '../system/events.ts';
 
 const VERSION = 1;
@@ -68,22 +69,13 @@ export function readSuccession(dir: string): SuccessionFile {
 
 /** Replaces the file atomically and durably. @throws PoolError `data_io` */
 export async function writeSuccession(dir: string, content: SuccessionFile): Promise<void> {
-  const path = join(dir, SUCCESSION_FILE);
-  const temporary = `${path}.${process.pid}.tmp`;
+  const text = `${JSON.stringify({ version: VERSION, ...content }, undefined, 2)}\n`;
   try {
     await mkdir(dir, { recursive: true, mode: 0o700 });
-    await rm(temporary, { force: true });
-    const file = await open(temporary, 'wx', 0o600);
-    try {
-      // The service must be able to read a file that root has written.
-      const { uid, gid } = await stat(dir);
-      if (process.geteuid?.() === 0 && uid !== 0) await file.chown(uid, gid);
-      await file.writeFile(`${JSON.stringify({ version: VERSION, ...content }, undefined, 2)}\n`);
-      await file.sync();
-    } finally {
-      await file.close();
-    }
-    await rename(temporary, path);
+    // The service must be able to read a file that root has written.
+    const { uid, gid } = await stat(dir);
+    const owner = process.geteuid?.() === 0 && uid !== 0 ? { uid, gid } : undefined;
+    await replaceFile(join(dir, SUCCESSION_FILE), text, { mode: 0o600, isShared: true, owner });
     await syncFolder(dir);
   } catch (cause) {
     throw new PoolError('data_io', unwritableText(SUCCESSION_FILE, dir, cause), {}, cause);

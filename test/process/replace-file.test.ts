@@ -1,0 +1,57 @@
+import assert from 'node:assert/strict';
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import { replaceFile, replaceFileSync } from '../../src/process/replace-file.ts';
+
+function setUp(t: TestContext) {
+  const folder = mkdtempSync(join(tmpdir(), 'replace-'));
+  t.after(() => rmSync(folder, { recursive: true }));
+  return { folder, path: join(folder, 'file') };
+}
+
+for (const replace of [replaceFile, replaceFileSync]) {
+  describe(replace.name, () => {
+    it('replaces the content and the mode, even if a crash has left a readable temporary file', async (t) => {
+      const { folder, path } = setUp(t);
+      for (const each of [path, `${path}.tmp`]) writeFileSync(each, 'old content', { mode: 0o644 });
+      await replace(path, 'new', { mode: 0o600 });
+      assert.equal(readFileSync(path, 'utf8'), 'new');
+      assert.equal(statSync(path).mode & 0o777, 0o600);
+      assert.deepEqual(readdirSync(folder), ['file']);
+    });
+
+    it('does not write through a link that has the name of the temporary file', async (t) => {
+      const { folder, path } = setUp(t);
+      const other = join(folder, 'other');
+      writeFileSync(other, 'other');
+      symlinkSync(other, `${path}.tmp`);
+      await replace(path, 'new');
+      assert.deepEqual([readFileSync(path, 'utf8'), readFileSync(other, 'utf8')], ['new', 'other']);
+    });
+
+    it('leaves the temporary files of other writers alone if the file is shared', async (t) => {
+      const { folder, path } = setUp(t);
+      writeFileSync(`${path}.tmp`, '');
+      await replace(path, 'new', { isShared: true });
+      assert.deepEqual(readdirSync(folder).sort(), ['file', 'file.tmp']);
+    });
+
+    it('reports a failure, and removes its temporary file', async (t) => {
+      const { folder, path } = setUp(t);
+      mkdirSync(path);
+      await assert.rejects(async () => replace(path, 'new'), { code: 'EISDIR', syscall: 'rename' });
+      assert.deepEqual(readdirSync(folder), ['file']);
+    });
+  });
+}
