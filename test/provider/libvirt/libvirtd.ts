@@ -1,4 +1,5 @@
 import { Chroot } from '../../support/programs/chroot.ts';
+import { CHEAPER_STARTS } from '../../support/programs/hypervisor.ts';
 import { quoted } from '../../support/programs/machine.ts';
 
 /** Debian's libvirtd with QEMU and dnsmasq, in a network namespace of its own. */
@@ -22,8 +23,7 @@ export class Libvirtd {
       mkdir -p /etc/libvirt /var/lib/misc
       printf 'auth_unix_ro = "none"\nauth_unix_rw = "none"\n' > /etc/libvirt/libvirtd.conf
       printf 'user = "root"\ngroup = "root"\nstdio_handler = "file"\nnamespaces = []\ncgroup_controllers = []\n' > /etc/libvirt/qemu.conf
-      # With this capability, libvirt asks QEMU for each of some 300 CPU features whenever a domain starts.
-      echo 'capability_filters = ["cpu-unavailable-features"]' >> /etc/libvirt/qemu.conf`);
+      ${CHEAPER_STARTS}`);
     await libvirtd.chroot.spawn('libvirtd', 'libvirtd');
     await libvirtd.chroot.until('virsh --connect qemu:///system net-list');
     return libvirtd;
