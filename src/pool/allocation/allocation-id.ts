@@ -33,7 +33,7 @@ interface Found<N> {
   readonly allocation: Allocation;
 }
 
-/** The part of a pool that finds allocations by their IDs. */
+/** The members of an address space that {@link findById} needs. */
 export interface IdLookup<N extends Searchable> {
   readonly hasStoredIds: boolean;
   networksAt(ip: string, vrf: string): readonly N[];

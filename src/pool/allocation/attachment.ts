@@ -14,7 +14,10 @@ export interface Attachment extends AttachmentReference {
 
 /** The fields that every CNI call provides to identify an attachment. */
 export interface AttachmentReference {
-  /** The VM to search first. The attachment may belong to another VM, which was named only in the call that created it. */
+  /**
+   * The VM whose allocations are searched first. The attachment may belong to another VM, if only the call that created the attachment
+   * named that VM.
+   */
   readonly vmId: string;
   /** The unique key of the attachment. The keys for one host and configuration have a common prefix. */
   readonly key: string;
@@ -23,8 +26,8 @@ export interface AttachmentReference {
 }
 
 /**
- * Removes all attachment marks. It is used when an allocation moves to another VM, so that the previous VM's attachments cannot release
- * it.
+ * The change that removes all attachment marks. It is also applied when an allocation moves to another VM, so that the previous VM's
+ * attachments cannot release the allocation.
  */
 export const DETACHED: MarksChange = { addedByCni: null, attachments: null, attachedGuest: null } as const;
 

@@ -1,8 +1,8 @@
 import type { AllocationMetadata } from '../network/metadata.ts';
 
 /**
- * With `run`, the script that created the allocation releases it when the VM's process ends. With `kept`, the script does not, because
- * the VM will resume.
+ * Whether the script that runs a VM releases its address. With `run`, the script releases the address when the VM's process ends. With
+ * `kept`, it does not, because the VM will resume later.
  */
 export type Lifetime = 'run' | 'kept';
 
@@ -21,17 +21,17 @@ export interface Attributes {
   readonly prefix_length?: number;
   /** When the owner was first missing from a reported list of existing VMs; milliseconds since 1970. */
   readonly missing_since?: number;
-  /** The hypervisor that runs the VM, if it reports that. */
+  /** The hypervisor that runs the VM, if a hypervisor has reported it. */
   readonly host?: string;
   /** The target hypervisor, during a live migration. */
   readonly migrating_to?: string;
   /** Rises with each start and move of the VM, so that a late request of an agent can be recognized. Users never see or set it. */
   readonly epoch?: number;
-  /** The UUID by which hosts know a VM that a user has given another ID, in lower case. */
+  /** The lower-case UUID of the VM's domain, if a user has entered the VM under another ID; see {@link ../owner/link.ts}. */
   readonly linked_uuid?: string;
   /** The name of the token that made the allocation, if that token has a quota. */
   readonly allocated_by?: string;
-  /** Whether other VMs may take over the address for a NIC of the same name, as in a failover. */
+  /** Whether the address may fail over: another VM may take it over for a NIC with the same name. */
   readonly floating?: true;
   /** See {@link ./lifetime.ts}. */
   readonly lifetime?: Lifetime;

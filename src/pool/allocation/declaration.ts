@@ -1,7 +1,8 @@
 import { markOf, type MarksChange } from '../../marks.ts';
 import type { Attributes } from './attributes.ts';
 
-// A declaration lists all NICs of a VM. It marks their allocations, because a later declaration may release only marked allocations.
+// A declaration is a request that lists all NICs of a VM. It sets marks (see ../../marks.ts) on the allocations of those NICs, because a
+// later declaration may release only allocations that have these marks.
 
 /** Removes the marks of a declaration. */
 export const UNDECLARED: MarksChange = { position: null, instance: null } as const;
@@ -11,7 +12,10 @@ export function declaredPosition({ meta }: Attributes): number | undefined {
   return markOf(meta, 'position');
 }
 
-/** The instance that declared an allocation last; undefined if no declaration has named one. */
+/**
+ * Returns the client instance, such as a Terraform resource, that last declared the allocation, or undefined if no declaration has named an
+ * instance.
+ */
 export function instanceOf({ meta }: Attributes): string | undefined {
   return markOf(meta, 'instance');
 }

@@ -4,8 +4,8 @@ import type { LocatedAllocation } from './located-allocation.ts';
 /*
  * The stored epoch of an address has three states:
  *
- *     absent     no agent has started the VM with it
- *     RETURNED   the same, but a user has given it back to the VM while it was held, so the former guest may still be running
+ *     absent     no agent has started the VM with this address
+ *     RETURNED   like absent, but a user gave the address back to the VM during a hold, so the former guest may still be running
  *     positive   the VM's last start or migration; see service/hosts/epoch.ts
  */
 

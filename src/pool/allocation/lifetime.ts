@@ -16,7 +16,10 @@ export function repeatedLifetime({ lifetime }: Attributes, requested?: Lifetime 
   return lifetime === undefined ? null : (requested ?? null);
 }
 
-/** The lifetime after an operator has moved or restored a VM, which must keep its address until the script runs it again. */
+/**
+ * Returns the lifetime after an operator has moved or restored a VM. `run` becomes `kept`, because the VM must keep its address until the
+ * script runs it again.
+ */
 export function pausedLifetime({ lifetime }: Attributes): Lifetime | undefined {
   return lifetime && 'kept';
 }

@@ -19,7 +19,7 @@ export interface CarveSpec {
   readonly cidr?: Cidr | undefined;
   readonly prefixLength: number;
   readonly strategy: CarveStrategy;
-  /** The settings that all blocks get. A container ignores those that concern addresses. */
+  /** The settings for all new blocks. A new container ignores the settings for allocating addresses. */
   readonly settings: Omit<NetworkSpec, 'cidr' | 'name' | 'vrf'>;
 }
 
@@ -52,7 +52,7 @@ export class PendingBlocks {
     this.#excluded = this.#blocks.length;
   }
 
-  /** Reverses {@link exclude}, for a pause in which others may read the free blocks. */
+  /** Reverses {@link exclude}. Call it before pausing, because other requests may read the free blocks in the meantime. */
   suspend(): void {
     for (const { free, cidr } of this.#blocks.slice(0, this.#excluded)) free.add(cidr);
     this.#excluded = 0;
@@ -66,14 +66,14 @@ export class PendingBlocks {
   }
 }
 
-/** The cost of deciding about one block; see {@link Steps}. */
+/** The approximate time to decide the event for one block, in the units of {@link Steps}. */
 const ADD = 120;
 /** The maximum number of free blocks that an error lists. */
 const NAMED = 10;
-/** An IPv6 network for hosts has this prefix length, however few hosts it has (RFC 4291, section 2.5.1). */
+/** An IPv6 network for hosts is a /64, even if it has only a few hosts (RFC 4291, section 2.5.1). */
 const HOSTS_IPV6 = 64;
 
-/** Numbers of host addresses at the beginning and at the end of a network. */
+/** How many host addresses are set aside at the beginning and at the end of a network. */
 export interface Ends {
   readonly first: number;
   readonly last: number;
@@ -87,17 +87,20 @@ export interface Overhead extends Pick<NetworkSpec, 'gateway' | 'subnet_length' 
   readonly provider?: Ends | undefined;
 }
 
-/** How many addresses a new network has for VMs; negative if it cannot even hold its overhead. */
+/**
+ * Returns how many addresses a new network would have for VMs. The result is negative if the gateway and the reserved addresses do not fit.
+ */
 function hostsIn(cidr: Cidr, { defaultGateway, provider, ...spec }: Overhead): bigint {
   if (spec.subnet_length && cidr.family === 4) {
-    // Count the subnets lost at each end. `reserve_first` begins after the network address, and `reserve_last` ends before the broadcast.
+    // Each VM has a subnet, so count the subnets that the reserved addresses touch at each end. `reserve_first` begins after the network
+    // address, and `reserve_last` ends before the broadcast address.
     const size = 2 ** (32 - spec.subnet_length);
     const lost = [spec.reserve_first, spec.reserve_last].map((count) => (count ? Math.floor(count / size) + 1 : 0));
     return lost.reduce((rest, count) => rest - BigInt(count), sizeOf(cidr) / BigInt(size));
   }
   const own = gatewayOrDefault(spec, sizeOf(cidr), defaultGateway);
   const gateway = own ?? (provider && 'first'); // a cloud provider puts a router in every subnet
-  // The reserved addresses, the provider's addresses, and the gateway all count from the same end, so take the maximum.
+  // At each end, the reserved addresses, the provider's addresses, and the gateway overlap, so take their maximum instead of their sum.
   const first = Math.max(spec.reserve_first ?? 0, provider?.first ?? 0, gateway === 'first' ? 1 : 0);
   const last = Math.max(spec.reserve_last ?? 0, provider?.last ?? 0, gateway === 'last' ? 1 : 0);
   const between = typeof gateway === 'object' ? 1 : 0;

@@ -46,7 +46,7 @@ export function withFixedMac<T extends Attributes>(network: Network, { offset, l
   throw new PoolError('address_reserved', `ip ${ip} has the fixed MAC ${mac}: ${remedy}`, details);
 }
 
-/** How fixed MACs steer the choice of an address. */
+/** The restrictions that a network's fixed MACs place on the choice of an address for one request. */
 export interface MacChoice {
   /** The offset whose fixed MAC is the MAC of the requesting NIC. */
   readonly own: bigint | undefined;
@@ -54,7 +54,11 @@ export interface MacChoice {
   readonly findObstacle: FindObstacle;
 }
 
-/** @param requested the MAC in the request. Without one, the MAC of the NIC's other addresses in the VRF is used, if any. */
+/**
+ * Returns how fixed MACs restrict the addresses for a request, or undefined if the network has no fixed MACs.
+ *
+ * @param requested the MAC in the request. Without one, the MAC of the NIC's other addresses in the VRF is used, if any.
+ */
 export function macChoiceIn(
   pool: AddressSpace,
   network: Network,
@@ -93,7 +97,10 @@ export function refuseUnsuitable(network: Network, { findObstacle }: MacChoice, 
   throw new PoolError('address_reserved', text, { field: 'mac', ip, network: network.id });
 }
 
-/** Orders the networks of one NIC so that an address with a fixed MAC is chosen first, and the others can share its MAC. */
+/**
+ * Sorts the networks of one NIC so that those with fixed MACs come first. The NIC's other addresses can then use the fixed MAC that it
+ * gets.
+ */
 export function fixedMacsFirst<T extends { readonly network: Network }>(parts: readonly T[]): T[] {
   return [...parts].sort((a, b) => Number(hasFixedMacs(b.network)) - Number(hasFixedMacs(a.network)));
 }
@@ -127,7 +134,7 @@ export function refuseOtherMacs(network: Network, meta: Metadata = {}): void {
   }
 }
 
-/** The offsets with a fixed MAC, in order. */
+/** Returns the addresses that have a fixed MAC, as offsets in ascending order, each with its MAC. */
 export function fixedIn(network: Network, meta = network.settings.meta): (Span & { readonly mac: string })[] {
   const spans = Object.entries(meta?.fixed_macs ?? {}).flatMap(([ip, mac]) => {
     const offset = network.offsetOf(ip);

@@ -12,7 +12,8 @@ import { recordsOutsideRanges } from './outside-ranges.ts';
 export const NAMED = 100;
 
 /**
- * Refuses a change of a network that would leave no place for an allocation or reservation, because running VMs use those addresses.
+ * Refuses a new CIDR, gateway, or ranges if an existing allocation or reservation would no longer fit, because running VMs use those
+ * addresses.
  *
  * @param keepsAllocations whether allocations may stay outside the new ranges
  * @throws PoolError `network_in_use`
@@ -76,7 +77,7 @@ export function reservationsOutside({ reservations, origin }: Network, cidr: Cid
   });
 }
 
-/** Builds the error for a change of a network that some allocations prevent. */
+/** Builds the `network_in_use` error, which lists the allocations that prevent a change of the network. */
 export function inUseError(network: Network, allocations: Iterable<Allocation>, what: string): PoolError {
   const named: { ip: string; vm_id: string }[] = [];
   for (const { offset, vm_id } of allocations) {

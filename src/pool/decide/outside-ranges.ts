@@ -14,17 +14,19 @@ export interface Claimant {
 }
 
 /**
- * Whether addresses outside a network's ranges may be allocated, to record that a guest uses them. This is not the case in a scattered
- * network, where the rest of the CIDR belongs to somebody else, or if each VM has its own subnet.
+ * Whether an address outside the network's ranges may be allocated, to record that a guest uses it. Two kinds of network do not allow this:
+ * a scattered network (see ../network/scattered.ts), where the rest of the CIDR belongs to somebody else, and a network in which each VM
+ * has its own subnet.
  */
 export function recordsOutsideRanges({ cidr, settings }: Pick<Network, 'cidr' | 'settings'>): boolean {
   return !isScattered(cidr, settings) && settings.subnet_length === undefined;
 }
 
 /**
- * Returns why an owner cannot have a span outside the ranges, such as "reserved: printer", or undefined if it can. Inside the ranges,
- * reservations protect the addresses of hypervisors, and exclusions protect the gateways of other networks. Outside the ranges there are
- * none, so this function looks those addresses up.
+ * Returns why an owner cannot have a span outside the ranges, such as "reserved: printer", or undefined if it can.
+ *
+ * Inside the ranges, the addresses of hypervisors are protected by reservations, and the gateways of other networks by exclusions. Outside
+ * the ranges they have no such protection, so this function checks for them directly.
  *
  * @param span must lie entirely inside one reservation, or outside all reservations
  */

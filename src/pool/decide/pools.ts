@@ -5,7 +5,10 @@ import { formatRange, parseRange, type Range } from '../../net/range.ts';
 import type { PoolSettings } from '../network/pool-settings.ts';
 import { placeShares } from './shares.ts';
 
-/** A requested pool, with either a range or a percentage share of the network. For an undefined or null setting, the network's applies. */
+/**
+ * A requested pool, with either a range or a percentage share of the network. If one of its settings is undefined or null, the network's
+ * setting applies.
+ */
 export type PoolSpec = {
   readonly name: string;
   readonly range?: Range | undefined;
@@ -15,8 +18,8 @@ export type PoolSpec = {
 };
 
 /**
- * Returns the pools that a network will have after a request. A pool that is requested as a share gets the first part of the network that
- * no other pool uses, and stays there when the request is repeated.
+ * Returns the pools that a network will have after a request. A pool that is requested as a percentage is placed in the first gap between
+ * other pools that is large enough, and keeps that place when the request is repeated.
  *
  * @param specs the requested pools, or undefined to keep the current pools
  * @param assignable returns the addresses that count towards a share

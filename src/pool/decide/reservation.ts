@@ -15,14 +15,15 @@ export interface ReservationSpec {
   readonly range: Range;
   readonly reason: string;
   readonly responsible?: string | undefined;
-  /** Undefined if the addresses are reserved for nobody. */
+  /** The only owner that may get the addresses. If undefined, no owner may get them. */
   readonly owner: Owner | undefined;
   /** Milliseconds since 1970, or undefined if the reservation never expires. */
   readonly expires_at: number | undefined;
 }
 
 /**
- * Reserves addresses for one owner, or for nobody. The range may include holds for the owner's VM, and the hypervisors' own addresses.
+ * Reserves addresses for one owner, or withholds them from all owners. The range must not overlap other reservations, except holds for the
+ * owner's VM and the hypervisors' own addresses.
  *
  * @throws PoolError `invalid_address` outside the network; `reservation_overlap`; `address_taken` if an address is allocated to another
  * owner

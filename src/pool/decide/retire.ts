@@ -16,8 +16,9 @@ interface Change {
 }
 
 /**
- * Sets `retired` in new settings. It adds the former network and broadcast addresses, and the gateways, next hops, and servers that are
- * no longer announced, and it drops the entries that are no longer in effect.
+ * Returns the new settings of a network with an updated `retired` list; see {@link ../space/retired.ts}. If the network has allocations,
+ * the list gains the addresses that their guests may still rely on: the former network and broadcast addresses, and the gateways, next
+ * hops, and servers that are no longer announced. Entries that are no longer in effect are dropped.
  */
 export function withRetired<After extends NetworkUpdated | NetworkPart>(
   after: After,

@@ -13,7 +13,7 @@ interface SharedSpace {
   readonly hosts: Span;
   /** The addresses that count towards a share, without the gateway, exclusions, and the like. The spans are sorted and merged. */
   readonly assignable: readonly Span[];
-  /** The pools that have a range. */
+  /** The addresses of the pools that are requested with an explicit range instead of a share. */
   readonly fixed: readonly Span[];
 }
 
@@ -41,8 +41,9 @@ export function placeShares(shares: readonly Share[], space: SharedSpace): Layou
 }
 
 /**
- * Computes the size of each share. It rounds the running total instead of each share, so that shares that add up to 100% leave nothing
- * over. The last share also absorbs the rounding errors of pools that were once requested as shares and now have ranges.
+ * Computes the number of addresses in each share. It rounds the running total instead of each share, so that no address is left over if the
+ * shares add up to 100%. Some pools with a range may have been shares before, and were rounded then; the last share makes up for those
+ * rounding errors too.
  */
 function withSizes(shares: readonly Share[], { hosts, assignable, fixed }: SharedSpace): SizedShare[] {
   const total = countIn(assignable, hosts);

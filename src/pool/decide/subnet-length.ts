@@ -49,7 +49,12 @@ export function refuseSubnetConflict(shape: NetworkShape): void {
   if (conflict) throw new PoolError('invalid_request', conflict[1], { field: conflict[0] });
 }
 
-/** Refuses a request for anything but the VM's address of one subnet. @throws PoolError `invalid_request`, `invalid_address` */
+/**
+ * In a network with a subnet for each VM, refuses a request for a range, for a prefix, or for an address other than the VM's address in its
+ * subnet.
+ *
+ * @throws PoolError `invalid_request`, `invalid_address`
+ */
 export function refuseOtherThanSubnet(
   network: Network,
   subnets: Subnets,
@@ -72,7 +77,8 @@ export function refuseOtherThanSubnet(
 }
 
 /**
- * Guests have configured their prefix length and gateway, so `subnet_length` changes only while no guest may have an address.
+ * Refuses to change `subnet_length` while an address is allocated or cooling, because a guest may still be configured with the old prefix
+ * length and gateway.
  *
  * @param now milliseconds since 1970
  * @throws PoolError `network_in_use`

@@ -1,7 +1,7 @@
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { NetworksReshaped } from './events.ts';
 
-/** A network that an event is about. */
+/** A network that a split, merge, or move creates or replaces. */
 export interface AffectedNetwork {
   readonly network: string;
   readonly vrf: string;
@@ -14,7 +14,7 @@ export type Move = NetworksReshaped & { readonly to_vrf: string };
 
 const NONE: readonly AffectedNetwork[] = [];
 
-/** Whether an event of any family splits, merges, or moves networks. */
+/** Whether an event splits, merges, or moves networks. It accepts events of any reducer, not only the pool's. */
 export function isReshape(event: { readonly type: string }): event is NetworksReshaped {
   return event.type === 'networks_reshaped';
 }
@@ -24,8 +24,8 @@ export function isMove(event: { readonly type: string }): event is Move {
 }
 
 /**
- * The networks that an event is about in addition to its own `network`, `vrf`, and `cidr`: the results of a split, merge, or move,
- * and the networks that a merge absorbs. A filter that matches one of them matches the event.
+ * Returns the networks that an event affects besides its own `network`: the results of a split, merge, or move, and the networks that a
+ * merge absorbs. An event filter that matches any of these networks matches the event.
  */
 export function otherNetworksOf(event: { readonly type: string }): readonly AffectedNetwork[] {
   if (!isReshape(event)) return NONE;

@@ -5,8 +5,8 @@ export const SNAPSHOT_ACTOR = 'snapshot';
 const NOBODY: ReadonlySet<string> = new Set(['', 'anonymous', 'ippool', SNAPSHOT_ACTOR]);
 
 /**
- * Returns who added a network or container, from the actor of its event, which snapshots preserve. Returns undefined for an anonymous or
- * internal actor.
+ * Returns the creator of a network or container: the actor of the event that added it, which snapshots preserve. Returns undefined for an
+ * anonymous or internal actor.
  */
 export function creatorOf({ actor }: Pick<Origin, 'actor'>): string | undefined {
   return NOBODY.has(actor) ? undefined : actor;

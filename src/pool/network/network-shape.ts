@@ -18,7 +18,7 @@ export function formatGateway({ cidr, gateway }: Pick<NetworkShape, 'cidr' | 'ga
   return gateway === undefined ? undefined : formatAddress(cidr.family, gateway);
 }
 
-/** The gateway, unless it lies outside the network and therefore has no offset. */
+/** Returns the gateway if it lies inside the network. A gateway outside the network has no offset. */
 export function innerGateway({ cidr, gateway }: Pick<NetworkShape, 'cidr' | 'gateway'>): bigint | undefined {
   return gateway !== undefined && contains(cidr, { family: cidr.family, value: gateway }) ? gateway : undefined;
 }

@@ -15,7 +15,7 @@ export interface PoolSettings {
   /** The minimum and maximum lease, in seconds. */
   readonly min_ttl?: number;
   readonly max_ttl?: number;
-  /** See {@link ./network-settings.ts NetworkSettings}. */
+  /** Overrides the network's `cooldown_seconds`; see {@link ./network-settings.ts NetworkSettings}. */
   readonly cooldown_seconds?: number;
   /** The maximum number of allocated addresses in the pool. */
   readonly max_addresses?: number;

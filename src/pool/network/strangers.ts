@@ -4,8 +4,8 @@ import { skipping } from '../space/skipping.ts';
 import type { Searchable } from '../space/strategy.ts';
 
 /**
- * Tracks the unallocated addresses at which an unknown device (a "stranger") was seen. It only influences which address is chosen; the
- * stored state and replay never depend on it.
+ * Tracks "sightings": unallocated addresses at which an unknown device (a "stranger") was seen. Sightings only influence which address is
+ * chosen; the stored state and replay never depend on them.
  */
 export interface Strangers {
   /** Whether there are no sightings at all. Every allocation reads this property. */
@@ -20,7 +20,10 @@ export interface Strangers {
   findWithheld(network: Network, span: Span, mac: string | undefined): bigint | undefined;
   /** Whether a credible sighting shows that a MAC other than `mac` uses the address. */
   hasOtherMac(network: Network, offset: bigint, mac: string): boolean;
-  /** Whether any stored sighting, however old or doubtful, shows a device other than the previous owner and this MAC. */
+  /**
+   * Whether a device other than the address's previous owner, and with a MAC other than `mac`, was seen at the address. Old and doubtful
+   * sightings count too.
+   */
   hasSeenOther(network: Network, offset: bigint, mac: string | undefined): boolean;
   /** Returns the names of the hypervisors that have one of their own addresses in the span. */
   hostsIn?(network: Network, span: Span): string[];
@@ -34,13 +37,13 @@ export interface Strangers {
   };
 }
 
-/** The offsets that are free in the pool, but that guests use as static addresses. Statistics count them as allocated. */
+/** Returns the offsets that are not allocated, but that guests use as static addresses. Statistics count them as allocated. */
 export function occupiedIn(network: Network, strangers: Strangers | undefined): bigint[] {
   const offsets = strangers?.configured?.all(network) ?? [];
   return offsets.length === 0 ? offsets : [...new Set(offsets)].filter((offset) => network.free.has(offset));
 }
 
-/** The free offsets that can be suggested to a client, because nothing was seen at them. */
+/** Returns the free offsets that can be suggested to a client, because no unknown device was seen at them. */
 export function unsuspectedIn(network: Network, strangers: Strangers | undefined): Searchable {
   return !strangers || strangers.isEmpty
     ? network.free

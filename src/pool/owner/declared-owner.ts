@@ -3,16 +3,19 @@ import type { Owner } from '../events/events.ts';
 import type { Network } from '../network/network.ts';
 import { spellingsOf, storedOwner } from './normalize.ts';
 
-/** Like {@link storedOwner}, but first replaces the UUID of a linked domain with the ID of its VM. */
+/**
+ * Like {@link storedOwner}, but if `owner.vm_id` is the UUID of a linked domain (see {@link ./link.ts}), first replaces it with the ID of
+ * the linked VM.
+ */
 export function linkedOwner(network: Network, owner: Owner): Owner {
   const linked = network.linkedTo(owner.vm_id)[0];
   return storedOwner(network, linked ? { ...owner, vm_id: linked.vm_id } : owner);
 }
 
 /**
- * Resolves the owner in a hook's request. A hook leaves a VM's first NIC unnamed and names the others after their MACs, whereas a
- * declaration chooses its own NIC names. So if no allocation exists under the hook's name, the owner is the declared NIC with the same
- * MAC or, for the unnamed NIC, the first declared NIC.
+ * Resolves the owner in a hook's request to an existing NIC of the VM. A hook leaves a VM's first NIC unnamed and names the others after
+ * their MACs, whereas a declaration of the VM chooses its own NIC names. So if no allocation exists under the hook's name, this returns the
+ * declared NIC with the same MAC. For the unnamed NIC, it falls back to the first declared NIC, unless their MACs differ.
  *
  * @param mac the NIC's MAC, if the hook knows it
  */

@@ -23,7 +23,10 @@ export function isOfGuest(allocation: Allocation, guestId: string): boolean {
   return isSameVm(guestIdOf(allocation), guestId);
 }
 
-/** Whether an address stays allocated when its domain or NIC is deleted, because a user has entered it. */
+/**
+ * Whether a linked address stays allocated when its domain or NIC is deleted. It does if a user entered or declared it, and not if only an
+ * agent added it.
+ */
 export function outlivesDomain(attributes: Attributes): boolean {
   if (attributes.linked_uuid === undefined) return false;
   return !markOf(attributes.meta, 'addedByAgent') || declaredPosition(attributes) !== undefined;

@@ -9,8 +9,8 @@ import type { Network } from '../network/network.ts';
 // How a repair handles the pool's events when records around them have been lost; see ../../store/reducers.ts.
 
 /**
- * Returns the events that the lost records must have contained for `event` to be valid, followed by `event` itself. Returns an empty list
- * if no events can make it valid.
+ * Makes an event valid again after earlier records were lost. Returns the events that those records must have contained, followed by
+ * `event` itself, or an empty list if no events can make it valid.
  */
 export function overrule(pool: AddressSpace, event: PoolEvent): PoolEvent[] {
   const network = 'network' in event ? pool.find(event.network) : undefined;

@@ -14,7 +14,7 @@ import { DISPUTE_PREFIX } from './reservation-kind.ts';
 interface Dispute extends Span {
   /** The ID of the reservation. */
   readonly id: string;
-  /** Completes a sentence that begins with the address. */
+  /** A description of the problem, worded to follow the address: "is allocated to …". */
   readonly problem: string;
   readonly remedy: string;
   /** The CLI command that ends the dispute in favor of the VM that has the allocation. */

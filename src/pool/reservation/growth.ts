@@ -1,4 +1,5 @@
-// The reservations of a network that has grown while DHCP served it. From 10.1.0.0/24 to 10.1.0.0/23:
+// When a network is enlarged while DHCP serves it, ippool reserves the added range and the former network or broadcast address (the
+// "former end"), because hosts and guests still have the old netmask. For example, from 10.1.0.0/24 to 10.1.0.0/23:
 //
 //     10.1.0.1 ─────── 10.1.0.254   10.1.0.255   10.1.1.0 ─────── 10.1.1.254
 //     as before                     former end   added range

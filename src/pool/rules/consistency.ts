@@ -59,7 +59,10 @@ function checkIndexes(network: Network, allocation: Allocation): Inconsistency |
   return isMissing ? { kind: 'lost', first, last, problem: 'has a lease that will never be released' } : undefined;
 }
 
-/** Checks the offset `first`. Returns an inconsistency, or the last offset up to which the state is the same. */
+/**
+ * Checks that the assignable offset `first` is either free or in use, and not both free and cooling. Returns an inconsistency, or the last
+ * offset of the run that has the same state.
+ */
 function checkSpan(network: Network, first: bigint, end: bigint): Inconsistency | { readonly last: bigint } {
   const { free, freeSpace, released } = network;
   if (free.has(first)) {

@@ -112,8 +112,8 @@ function badPlace(
       if (owned) return `${ip} is allocated to ${who}, but ${network.ipAt(owned.offset)} belongs to ${owned.vm_id}`;
       const other = network.byOwner(event);
       if (other) return `${ip} is allocated to ${who}, which has ${network.ipAt(other.offset)} already`;
-      // Exclusions do not count: an address that is excluded later stays with its owner. A delegated prefix may begin with the
-      // network address.
+      // An excluded address is valid here, because an allocation is kept when its address is excluded later. A delegated prefix may begin
+      // with the network address.
       const isHost = network.assignable.isForHosts({ first: offset, last }, event.prefix_length !== undefined);
       return isHost ? undefined : `${ip} is or includes the network, broadcast, or gateway address`;
     }

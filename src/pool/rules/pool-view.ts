@@ -5,8 +5,8 @@ import type { Reservation } from '../reservation/reservation.ts';
 import type { Assignable } from '../space/assignable.ts';
 import type { Tree } from '../tree/tree.ts';
 
-// Everything that the invariants may read. The stored state provides it during replay, and an overlay provides it while the gate
-// checks a commit. A rule that needs more does not compile until both can answer.
+// These interfaces list everything that the invariants may read. During replay, the stored state implements them; while the gate checks a
+// commit, an overlay does. So a rule that reads anything else does not compile until both provide it.
 
 export interface NetworkView extends Pick<
   Network,

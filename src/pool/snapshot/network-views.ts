@@ -9,7 +9,7 @@ interface Reader<T> {
 interface View {
   /** Indexed by {@link Network.sequence}, and 1 once that network has been captured. Networks added later lie beyond the array's end. */
   readonly isCaptured: Uint8Array;
-  /** Weak, because a reader may stop at any time. */
+  /** The reference is weak, because a reader may be abandoned before it has finished. */
   readonly reader: WeakRef<Reader<unknown>>;
 }
 

@@ -41,7 +41,7 @@ const NONE: readonly never[] = [];
 /** The maximum number of spans that an update replaces in place. They become the arguments of one call, and must fit on the stack. */
 const MAX_REPLACED = 10_000;
 
-/** A copy for long-term storage: a list that was built with `push` has room for 16 more entries. */
+/** Copies a list to save memory before it is stored: an array that was built with `push` has spare capacity for 16 more entries. */
 const trimmed = <T>(list: readonly T[]): readonly T[] => (list.length === 0 ? NONE : list.slice());
 
 /** The addresses that are assignable to one particular owner, including those that are reserved for it. */
@@ -57,7 +57,7 @@ export type AssignableTo = Pick<Assignable, 'space' | 'firstUnassignable' | 'nex
 export class Assignable {
   /** All offsets of the network. */
   readonly space: Span;
-  /** See {@link ./retired.ts}. Like announced addresses, they are allocated only on request. */
+  /** Former gateways and the like, which are allocated only on request; see {@link ./retired.ts}. */
   readonly retired: readonly Span[];
   readonly subnets: Subnets | undefined;
   readonly #spans: Span[];
@@ -118,7 +118,10 @@ export class Assignable {
     return this.#spans;
   }
 
-  /** The number of addresses in a span that VMs could have, whatever the settings and reservations. */
+  /**
+   * Returns the number of addresses in a span or, with per-VM subnets, the number of subnets. It ignores ranges, exclusions, and
+   * reservations.
+   */
   sizeOf(span: Span): bigint {
     return this.subnets?.countIn(span) ?? span.last - span.first + 1n;
   }
@@ -147,7 +150,7 @@ export class Assignable {
    */
   update({ first, last }: Span, overlapping: (span: Span) => readonly Reservation[]): boolean {
     if (!this.#isDisjoint) return false;
-    // A hold divides the reservation around it, so the spans on both sides may change too.
+    // Include the adjacent reserved spans, because a hold inside a reservation splits that reservation into a span on each side.
     const window = {
       first: this.reservedAt(first - 1n)?.first ?? first,
       last: this.reservedAt(last + 1n)?.last ?? last,
@@ -218,7 +221,7 @@ export class Assignable {
     return this.#reservations.find(({ first, last }) => offset >= first && offset <= last);
   }
 
-  /** The assignable addresses as an owner sees them: including those that are reserved for it. */
+  /** Returns the addresses that are assignable to this owner: those that any owner may get, plus those reserved for it. */
   to(owner: Owner): AssignableTo {
     return this.including(this.reservedFor(owner));
   }
@@ -227,7 +230,8 @@ export class Assignable {
   including(own: readonly ReservedSpan[]): AssignableTo {
     if (own.length === 0) return this;
     const { first } = this.space;
-    // Use the general method in two rare cases: reservations overlap, or a prefix's reservation includes the network address.
+    // Build a whole new object, which is slower, in two rare cases: reservations overlap, or a prefix's reservation includes the network
+    // address.
     if (!this.#isDisjoint || own.some((one) => one.first <= first)) return this.#omitting(own);
     const gateway = this.#gateway === undefined ? [] : [{ first: this.#gateway, last: this.#gateway }];
     const opened = own.flatMap((one) => {
@@ -297,8 +301,8 @@ export class Assignable {
   }
 
   /**
-   * Returns the last offset up to which {@link unassignableAt} is certain to give the same answer as at `offset`. With per-VM subnets,
-   * this applies to the VMs' addresses.
+   * Returns the end of a run of offsets, beginning at `offset`, for which {@link unassignableAt} gives the same answer. With per-VM
+   * subnets, only the answers for the VMs' own addresses are the same.
    */
   lastAlike(offset: bigint): bigint {
     const gateway = this.#gateway === undefined ? NONE : [{ first: this.#gateway, last: this.#gateway }];
@@ -319,8 +323,8 @@ export class Assignable {
   }
 
   /**
-   * Whether a span excludes the broadcast address, the gateway and, unless it is a prefix, the network address. With subnets, it must be
-   * the address of one VM.
+   * Whether a span may be allocated to a host: it must not include the broadcast address or the gateway, and only a prefix may include the
+   * network address. With per-VM subnets, it must be the address of one VM.
    */
   isForHosts({ first, last }: Span, isPrefix: boolean): boolean {
     if (this.subnets?.isVm({ first, last }) === false) return false;
@@ -328,7 +332,7 @@ export class Assignable {
     return this.#gateway === undefined || this.#gateway < first || this.#gateway > last;
   }
 
-  /** The offsets at which {@link isForHosts} is true for any kind of allocation, as sorted and merged spans. */
+  /** The offsets other than the network, broadcast, and gateway addresses, as sorted and merged spans; see {@link isForHosts}. */
   get hostSpans(): Span[] {
     return subtractSpans(
       [this.#hosts],

@@ -14,8 +14,8 @@ import { StickySpace } from './sticky-space.ts';
 /** How many extra stale entries are tolerated before a queue is compacted. */
 const SPARE = 1024;
 /**
- * The maximum number of sticky spans in a network, about 10 MB in a snapshot. Without a limit, VMs that always have new IDs would each
- * add a span.
+ * The maximum number of sticky spans in a network, which take about 10 MB in a snapshot. Without a limit, a workload that gives every VM a
+ * new ID would add a span for each VM.
  */
 export const MAX_STICKY = 65_536;
 
@@ -33,7 +33,7 @@ export class Cooldown {
   readonly #byOwner: HashIndex;
   #coolingEnds = new FlatQueue<CoolingSpan>();
   #stickyEnds = new FlatQueue<CoolingSpan>();
-  /** Which free addresses previous owners may return to. */
+  /** Tracks the addresses that are sticky for their previous owners. */
   readonly sticky: StickySpace;
   #addresses = 0n;
 
@@ -82,7 +82,7 @@ export class Cooldown {
   returnable(): CoolingSpan[] {
     const returnable: CoolingSpan[] = [];
     for (const cooling of this.#returnable.values()) {
-      // If another owner got the address early, it is no longer cooling.
+      // If another owner got the address before its cool-down ended, report the span as no longer cooling.
       const isEnded = cooling.cooling_until > 0 && !this.#isCooling(cooling);
       returnable.push(isEnded ? { ...cooling, cooling_until: 0 } : cooling);
     }
@@ -203,7 +203,10 @@ export class Cooldown {
     if (cooling) this.sticky.delete(cooling);
   }
 
-  /** Removes the sticky spans that end first if there are too many. Cooling spans stay; the network limits their number. */
+  /**
+   * Enforces {@link MAX_STICKY} by dropping the sticky spans that end first. Spans that are still cooling are kept; the size of the network
+   * limits their number.
+   */
   #limit(): void {
     while (this.sticky.size > MAX_STICKY) {
       const oldest = this.#stickyEnds.peek();

@@ -2,12 +2,15 @@ import type { Interval } from '../../collections/intervals.ts';
 import { ownBounds } from '../../collections/own-bounds.ts';
 import { SortedIntervals } from '../../collections/sorted-intervals.ts';
 
-/** Limits how long one search spends on sorting. */
+/** The maximum number of unsorted earmarks, which limits the time that one search spends on sorting. */
 const MAX_UNSORTED = 256;
 
-/** The offsets of pending decisions. Most earmarks are removed before any search, so they are sorted only on demand. */
+/**
+ * Stores earmarks: the offsets that decisions have chosen, but whose events are not durable yet. Most earmarks are removed before any
+ * search, so they are sorted only on demand.
+ */
 export class EarmarkTable {
-  /** By first offset. */
+  /** The earmarks that have not been sorted yet, by their first offset. */
   readonly #unsorted = new Map<bigint, Interval>();
   readonly #sorted = new SortedIntervals<Interval>(ownBounds());
 

@@ -7,7 +7,7 @@ import { EarmarkTable } from './earmark-table.ts';
 import { makeAddressSet, SubnetOffsets } from './subnet-offsets.ts';
 import { clipSpans, joinSpans, type Span, spanAt, subtractSpans } from '../../collections/span.ts';
 
-/** Offsets that are not free. */
+/** A run of offsets that are not free, because they are allocated, cooling, or earmarked. */
 interface Claim {
   readonly offset: bigint;
   readonly last: bigint;
@@ -54,7 +54,7 @@ export class FreeSpace {
     let available = this.#free.count;
     if (!this.#earmarks) return available;
     for (const { offset, last } of this.#earmarks.sorted().values()) {
-      // An earmarked offset may already be allocated, or may have been cooling before; it then does not count as free.
+      // Count an earmarked offset as available only if it is neither allocated nor cooling.
       if (offset === last) {
         // Single addresses get a fast path, because an import earmarks tens of thousands of them.
         const claim = this.#allocations.spanAt(offset) ?? this.#released()?.at(offset);
@@ -135,7 +135,8 @@ export class FreeSpace {
     const isResized = first !== before.space.first || last !== before.space.last;
     this.#assignable = assignable;
     if (assignable.subnets?.length !== before.subnets?.length) {
-      // The network has no allocations or cool-downs now, but a decision that lost a race with this change may still have an earmark.
+      // The subnet length has changed, so rebuild the free set. The network has no allocations or cool-downs now, but a decision that lost
+      // a race with this change may still have an earmark.
       this.#free = undefined;
       for (const earmark of this.#earmarks?.sorted().values() ?? []) this.take(earmark);
       return;

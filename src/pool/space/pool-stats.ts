@@ -5,7 +5,7 @@ import type { NetworkPool } from './network-pools.ts';
 /** The name that reports use for the addresses outside all pools. No pool can have this name. */
 const OUTSIDE = '(outside)';
 
-/** The utilization of a pool. The addresses in `total` that no other field counts are reserved, excluded, or the gateway. */
+/** The utilization of a pool. `total` also includes the gateway and the reserved and excluded addresses, which no other field counts. */
 export interface PoolStats {
   readonly name: string;
   readonly total: bigint;

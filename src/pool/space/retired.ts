@@ -1,20 +1,21 @@
 import type { Allocation } from '../allocation/allocation.ts';
 import type { Retired } from '../network/network-settings.ts';
 
-/** The allocations of the network in the order of their addresses, from an offset on. */
+/** Iterates over the network's allocations in address order, starting at an offset. */
 type AllocationsFrom = (offset?: bigint) => Iterable<Allocation>;
 
 /**
- * Tracks which retired addresses are in effect. A retirement is in effect as long as an allocation from before it remains. This class
- * remembers only the lowest such allocation, and continues the search from there when that allocation is released.
+ * Tracks which retired addresses (see {@link Retired}) are still in effect. An address stays retired as long as any allocation from before
+ * its retirement remains. This class remembers only the lowest such allocation, and searches on from there when that allocation is
+ * released.
  */
 export class RetiredAddresses {
   readonly #all: readonly Retired[];
   readonly #allocationsFrom: AllocationsFrom;
-  /** Maps the time of each retirement to the offset of the lowest allocation that is at least as old. */
+  /** Maps the time of each retirement to the lowest offset that was allocated at or before that time. */
   readonly #lowest = new Map<number, bigint | undefined>();
 
-  /** @param previous the object that this one replaces, whose results save a search */
+  /** @param previous the object that this one replaces; the search resumes at the offsets that it found */
   constructor(all: readonly Retired[], allocationsFrom: AllocationsFrom, previous?: RetiredAddresses) {
     this.#all = all;
     this.#allocationsFrom = allocationsFrom;

@@ -4,7 +4,7 @@ import type { Searchable } from './strategy.ts';
 /** Returns the offset after which a search must continue, or undefined if the span may be used. */
 export type FindObstacle = (span: Span) => bigint | undefined;
 
-/** A view of free offsets whose searches pass over obstacles. */
+/** Returns a view of the free offsets whose searches skip everything that `findObstacle` rejects. */
 export function skipping(free: Searchable, findObstacle: FindObstacle | undefined): Searchable {
   if (!findObstacle) return free;
   const nextRun = (from: bigint, count: bigint) => {

@@ -10,7 +10,10 @@ export function makeAddressSet(subnets: Subnets | undefined, span: Span): Offset
     : makeOffsets(span.first, span.last - span.first + 1n);
 }
 
-/** A set whose only possible members are the offsets of VMs, with one entry for each subnet. Its runs consist of whole subnets. */
+/**
+ * A set of offsets for a network with per-VM subnets. Only the VM's address of each subnet can be a member, so the set stores one entry for
+ * each subnet. A run of members covers whole subnets.
+ */
 export class SubnetOffsets implements Offsets {
   readonly #subnets: Subnets;
   readonly #space: Span;

@@ -11,7 +11,7 @@ export class LeaseExpiry {
   readonly #expiryAt: (offset: bigint) => number | undefined;
   readonly #at: (offset: bigint) => Allocation | undefined;
   #count = 0;
-  /** Duplicate expiries that the last compaction could not remove: the same offset got the same expiry twice. */
+  /** The number of duplicate entries that the last compaction left in the queue. They arise when an offset gets the same expiry twice. */
   #duplicates = 0;
 
   /**
@@ -28,7 +28,7 @@ export class LeaseExpiry {
     return this.#count;
   }
 
-  /** Call it when the allocation at an offset is added, changed, or removed. `before` and `now` are its old and new expiry. */
+  /** Updates the queue after the allocation at an offset was added, changed, or removed. `before` and `now` are its old and new expiry. */
   change(offset: bigint, before: number | undefined, now: number | undefined): void {
     if (before === now) return;
     if (before !== undefined) this.#count--;

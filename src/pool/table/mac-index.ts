@@ -2,7 +2,7 @@ import { HashIndex } from '../../collections/hash-index.ts';
 import type { Allocation } from '../allocation/allocation.ts';
 import type { AllocationRecords } from './allocation-records.ts';
 
-/** The records of one network by their MACs. */
+/** Indexes the allocation records of one network by MAC. */
 export class MacIndex {
   readonly #records: AllocationRecords;
   readonly #index: HashIndex;

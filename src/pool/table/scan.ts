@@ -5,12 +5,12 @@ import type { RecordPredicate } from './record-cursor.ts';
 
 /** Skipping this many records costs one unit of work, which is the time to inspect one record. */
 const SKIPPED = 8;
-/** The minimum units of work for a batch, because finding a single record in a large network may take a scan of 1,024 addresses. */
+/** The minimum units of work that are counted for a batch. Even a batch with one record may take a scan of 1,024 addresses to find. */
 const BATCH = 32;
 /** After this many units of work, the scan yields so that the caller can pause. */
 const STEP = 1000;
 
-/** Yields allocations in address order, and between them numbers: the units of work done, so that the caller can pause. */
+/** Yields allocations in address order. Between them it yields numbers, the units of work done, at which the caller can pause. */
 export type Scan = Generator<Allocation | number, void, void>;
 
 /** The records of a network in the order of their addresses. */
@@ -21,8 +21,8 @@ interface Table {
 }
 
 /**
- * Yields the allocations in a span that match a predicate, which tests each at most once. The table may change between two steps; the
- * scan then continues with the first allocation that begins after the previous one.
+ * Yields the allocations in a span that match a predicate. Each allocation is tested at most once. The table may change between two steps;
+ * the scan then continues with the first allocation that begins after the previous one.
  */
 export function* scan(
   table: Table,

@@ -2,14 +2,14 @@ import { HashIndex } from '../../collections/hash-index.ts';
 import { foldVm } from '../owner/uuid.ts';
 
 /**
- * The networks in which each VM, and each MAC, has an allocation. An entry takes 11 to 13 bytes: the hash of the VM's ID or of the MAC,
- * and a number that stands for the network. The network's own indexes then find the allocations.
+ * Maps each VM and each MAC to the networks in which it has an allocation. An entry takes 11 to 13 bytes: the hash of the VM's ID or of the
+ * MAC, and a number that stands for the network. The network's own indexes then find the allocations.
  */
 export class VmIndex {
   readonly #vms: HashIndex;
   readonly #macs: HashIndex;
   readonly #numbers = new Map<string, number>();
-  /** The ID of each network, at its number minus 1. */
+  /** The network IDs. The network with the number `n` is at index `n - 1`. */
   readonly #ids: string[] = [];
 
   /** @param seed the hash seed */

@@ -6,13 +6,13 @@ import { randomBelow } from '../space/strategy.ts';
 
 export const CARVE_STRATEGIES = ['best', 'first', 'largest', 'sparse', 'random'] as const;
 /**
- * Where a block is carved:
+ * The strategies for placing a new block in a container's free space:
  *
  * - `best`: from the smallest free block that has room, so that large ones stay whole
  * - `first`: at the lowest address
  * - `largest`: at the beginning of the free space around the largest free block
- * - `sparse`: in the largest free block, so that each has room to grow
- * - `random`: at the first free place from a random one on
+ * - `sparse`: in the largest free block, so that every new block has room to grow
+ * - `random`: at the first free position at or after a random address
  */
 export type CarveStrategy = (typeof CARVE_STRATEGIES)[number];
 

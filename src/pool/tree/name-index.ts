@@ -16,7 +16,7 @@ export class NameIndex<T extends Named> {
     if (name !== undefined) this.#found.set(name, [...this.get(name), value]);
   }
 
-  /** Call it before the name changes. */
+  /** Removes an entry. To rename an entry, call this method before the change and {@link add} afterwards. */
   delete(value: T): void {
     const { name } = value.settings;
     if (name === undefined) return;

@@ -25,7 +25,10 @@ export type Block = Container | Network;
 
 type Place = Pick<Block, 'kind' | 'vrf' | 'cidr'>;
 
-/** The position at which an iteration resumes: an address, and the shortest prefix length of the containers to visit at that address. */
+/**
+ * The position at which an iteration over the tree resumes. Several containers may begin at `address`, so `shortest` skips the larger ones,
+ * which were already visited: it is the shortest prefix length still to visit there.
+ */
 export interface TreePlace {
   readonly address: bigint;
   readonly shortest: number;
