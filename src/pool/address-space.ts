@@ -38,17 +38,20 @@ import { VmIndex } from './table/vm-index.ts';
 import { isContainerEvent, Tree } from './tree/tree.ts';
 
 /**
- * Up to this many networks, a VM is found by searching each network. That is as fast as a global index, which costs time and memory for
- * every allocation.
+ * Up to this many networks, a VM is found by searching each network. For so few, that is as fast as a global index, and it saves the time
+ * and memory that the index costs for every allocation.
  */
 const FEW_NETWORKS = 8;
-/** The cost of creating a network; see {@link Steps}. */
+/** The approximate time to create a network, in the units of {@link Steps}. */
 const MAKE = 40;
 
-/** The networks of all VRFs with their allocations. Only {@link apply} changes the state, apart from the passing of time. */
+/**
+ * The networks of all VRFs with their allocations. Only {@link apply} changes the state, except that {@link advance} ends periods that have
+ * expired.
+ */
 export class AddressSpace {
   readonly #networks = new NetworkIndex();
-  /** The containers, and the networks and containers inside them. */
+  /** The hierarchy of containers and networks. */
   readonly tree = new Tree(this.#networks);
   readonly deleted = new DeletedBlocks();
   readonly timed = new DueNetworks(nextExpiry);
@@ -60,9 +63,9 @@ export class AddressSpace {
   readonly #seed: number;
   #time = 0;
   #added = 0;
-  /** See {@link prepare}. */
+  /** The networks that {@link prepare} has built in advance for a split, merge, or move. */
   #prepared: Replacement | undefined;
-  /** See {@link prepareAdditions}. */
+  /** The networks that {@link prepareAdditions} has built in advance, by the event that will add each. */
   readonly #additions = new WeakMap<PoolEvent, Network | undefined>();
 
   /** @param seed the seed for hashing owners and IDs; it should be random if clients choose them */
@@ -86,14 +89,14 @@ export class AddressSpace {
   }
 
   /**
-   * Yields the result of `capture` for each network as it was at the time of this call, however late it is read; see
-   * {@link NetworkViews}.
+   * Yields the result of `capture` for each network. The results show the networks as they were at the time of this call, even if the
+   * caller reads them later; see {@link NetworkViews}.
    */
   view<T>(networks: Iterable<Network>, capture: (network: Network) => T): Generator<T, void, void> {
     return this.#views.open(networks, this.#added, capture);
   }
 
-  /** How many networks have been added: the {@link Network.sequence} of the next one. */
+  /** The number of networks added so far, which is also the {@link Network.sequence} that the next network gets. */
   get added(): number {
     return this.#added;
   }
@@ -140,7 +143,7 @@ export class AddressSpace {
     return this.#networks.overlapping(cidr, vrf, except);
   }
 
-  /** How much is allocated on a host, or by a token with a quota. */
+  /** Returns the total of the addresses and prefixes that are allocated on the host `name`, or by the token `name` if it has a quota. */
   amountOf(fact: TallyFact, name: string): Readonly<Amount> {
     return this.#records.tally.of(fact, name);
   }
@@ -150,17 +153,17 @@ export class AddressSpace {
     return this.#records.tally.namesOf('host');
   }
 
-  /** How much is allocated in the networks of a VRF. */
+  /** Returns the total of the addresses and prefixes that are allocated in the networks of a VRF. */
   amountIn(vrf: string): Readonly<Amount> {
     return this.#records.tally.inVrf(vrf);
   }
 
-  /** How many addresses belong to VMs that no longer exist, as far as a list of live VMs has shown. */
+  /** The number of allocated addresses whose VM was missing from a reported list of existing VMs. */
   get missing(): bigint {
     return this.#records.tally.all.missing;
   }
 
-  /** Whether any allocation has an id that is not derived. */
+  /** Whether any allocation has a stored ID, instead of one derived from its address and time; see {@link ./allocation/derived-id.ts}. */
   get hasStoredIds(): boolean {
     return this.#records.storedIds > 0;
   }
@@ -175,7 +178,10 @@ export class AddressSpace {
     return undefined;
   }
 
-  /** The allocations of a VM in all networks, in the order in which the networks were added. A linked UUID finds them too. */
+  /**
+   * Returns a VM's allocations in all networks, in the order in which the networks were added. `vmId` may also be the UUID of the domain
+   * that the VM is linked to; see {@link ./owner/link.ts}.
+   */
   ofVm(vmId: string): LocatedAllocation[] {
     const ids = this.#records.vms?.networksOf(vmId);
     const networks = ids?.flatMap((id) => this.#networks.get(id) ?? []).sort((a, b) => a.sequence - b.sequence);
@@ -193,17 +199,17 @@ export class AddressSpace {
     return this.ofVm(guestId).filter(({ allocation }) => isOfGuest(allocation, guestId));
   }
 
-  /** False only if no allocation is linked. */
+  /** Whether any allocation may have a `linked_uuid`. It stays true after the last such allocation is gone. */
   get mayHaveLinks(): boolean {
     return this.#records.hasLinks;
   }
 
-  /** False only if no allocation has aliases or a PTR name. */
+  /** Whether any allocation may have DNS aliases or a PTR name. It stays true after the last such allocation is gone. */
   get mayHaveFurtherNames(): boolean {
     return this.#records.hasFurtherNames;
   }
 
-  /** Whether the domain of any network begins with a DNS label. */
+  /** Whether `label` is the first label of any network's DNS domain, as `lab` is in `lab.example.com`. */
   beginsDomain(label: string): boolean {
     return this.#networks.beginsDomain(label);
   }
@@ -350,7 +356,8 @@ export class AddressSpace {
     const replacement = prepared ?? this.#replacementFor(event);
     if (!prepared) finish(replacement.fill());
     const { before, parts } = replacement;
-    // If the parts were prepared in advance, their retired addresses carry an earlier time, so take the settings from the event.
+    // Parts that were prepared in advance carry the time of the preparation in `settings.retired`. Replace their settings with the event's,
+    // which has the time of the commit.
     for (const [index, stated] of event.parts.entries()) {
       const part = parts[index];
       if (part && (stated.retired ?? part.settings.retired))

@@ -109,8 +109,9 @@ class PoolOffline {
   }
 
   /**
-   * Cool-downs and the restore periods of deleted networks end without an event, so two replays may differ in them. Snapshots of earlier
-   * releases lack the latest event time, and each network's timestamps and creator.
+   * Normalizes a snapshot event so that two replays of one history can be compared. Cool-downs and restorable deletions are left out,
+   * because they end without an event. The latest event time, and each network's timestamps and creator, are ignored because snapshots of
+   * earlier releases lack them.
    */
   afterReplay(event: PoolEvent): PoolEvent | undefined {
     if (event.type === 'ip_remembered' || event.type === 'time_told' || isDeletion(event)) return undefined;
@@ -118,7 +119,10 @@ class PoolOffline {
     return isBlock ? { ...event, at: 0, updated_at: 0, actor: SNAPSHOT_ACTOR } : event;
   }
 
-  /** Each node of a cluster has its own cursor, and `requested` affects only the cursor. */
+  /**
+   * Normalizes a snapshot event so that a state can be compared with its copy in another store. Search cursors are left out, because each
+   * node of a cluster has its own, and so is `requested`, which affects only the cursor.
+   */
   afterMove(event: PoolEvent): PoolEvent | undefined {
     if (event.type === 'cursor_moved') return undefined;
     if (event.type !== 'ip_allocated') return event;

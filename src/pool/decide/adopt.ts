@@ -55,13 +55,14 @@ export function decideAdopt(
     const text = `${owner.vm_id} already has ${has} in network ${network.id}: release it first, or specify another nic`;
     throw new PoolError('address_mismatch', text, { field: 'vm_id', network: network.id, ip: has, vm_id: owner.vm_id });
   }
-  // An operator's `force` overrides another VM's reservation. A failover of a floating address is automatic, so it does not.
+  // An operator's `force` overrides a reservation for another VM. A failover of a floating address must respect the reservation even with
+  // `force`, because it happens automatically.
   if (!force || attributes.floating) refuseReserved(network, allocation, owner);
   // The declaration marks belong to the previous owner. Remove them, so that a declaration of the new owner does not release the address.
   const undeclared = merge(allocation.attributes, {
     meta: { marks: UNDECLARED, ...leftBehind(allocation, owner, attributes) },
   });
-  // The attachments, the epoch, and the link describe the previous VM.
+  // When the allocation moves to another VM, clear its CNI attachments, epoch, and linked UUID, because they describe the previous VM.
   const detached = isSameVm(vm_id, owner.vm_id) ? {} : { epoch: null, linked_uuid: null, meta: { marks: DETACHED } };
   // Clear `missing_since`, because the new owner exists even if the previous one was missing from a list of live VMs.
   const change = { ...attributes, missing_since: null, host: report?.host ?? null, migrating_to: null, lifetime: null };
@@ -76,8 +77,9 @@ export function decideAdopt(
 }
 
 /**
- * Returns the metadata to clear in a transfer. `primary` stays only with the same VM and MAC. Aliases and the PTR name move from one VM
- * to another only if the host name stays the same or the address is floating.
+ * Returns the metadata to clear when an allocation is transferred. `primary` is cleared unless both the VM and the MAC stay the same. When
+ * the allocation moves from one VM to another, its aliases and PTR name are also cleared, unless the host name stays the same or the
+ * address is floating.
  */
 function leftBehind({ vm_id, attributes }: Allocation, owner: Owner, change: AttributesSpec): MetadataChange {
   const { mac, hostname } = merge(attributes, change);

@@ -56,7 +56,7 @@ export interface AllocationSpec {
   readonly pool?: string | undefined;
   /** The host on which the VM runs. If undefined, the stored host stays unchanged. */
   readonly report?: HostReport | undefined;
-  /** Whether the address is already in use and is only being recorded. This is allowed even if the network is not active. */
+  /** Whether the request only records an address that is already in use. Such a request is allowed even if the network is not active. */
   readonly isInUse?: boolean;
   /** Allows `ip` to lie outside the network's ranges, because a guest already uses it; see {@link ../network/ranges.ts}. */
   readonly outsideRanges?: boolean | undefined;
@@ -99,7 +99,7 @@ export function decideAllocate(
   const { owner, ip } = spec;
   const isPrefix = spec.prefixLength !== undefined;
   const standsFor = (host: string) => {
-    // Count `auto` as a MAC, and take the VM's host from the report.
+    // `withoutNulls` drops `mac: 'auto'`, which must count as a MAC here. The VM's host comes from the report.
     const mac = spec.attributes.mac ?? undefined;
     const placed = { ...(mac !== undefined && { mac }), ...(spec.report && { host: spec.report.host }) };
     return standsForHost(host, owner.vm_id, { ...withoutNulls(spec.attributes), ...placed });
@@ -160,8 +160,8 @@ export function decideAllocate(
 }
 
 /**
- * Returns the owner to use when choosing the address. The holds of a linked VM are stored under its domain's UUID, so that UUID is needed
- * to get a held address back.
+ * Returns the owner to use when choosing the address. An address that is held for a linked VM (see ../owner/link.ts) is reserved under the
+ * UUID of the VM's domain. If such a hold matches the request, that UUID replaces the VM ID, so that the VM can get the address back.
  */
 function claimantOf(network: Network, { owner, ip, attributes: { linked_uuid } }: AllocationSpec): Owner {
   if (!linked_uuid) return owner;
@@ -172,9 +172,10 @@ function claimantOf(network: Network, { owner, ip, attributes: { linked_uuid } }
 }
 
 /**
- * Removes `prefixLength` from a request if it only repeats the network's own prefix length. Responses include that length with an
- * ordinary address (`fd00::5`, count 1, /64), and clients may send them back. Only the whole network could be a prefix of that length, so
- * together with a count, or with an address inside the network, it does not ask for a prefix.
+ * Removes `prefixLength` from a request that only echoes it from a response (`fd00::5`, count 1, /64), and does not ask for a prefix.
+ *
+ * The network's `subnet_length` is always removed. The prefix length of the network itself, or the one that its guests get, is removed if
+ * the request has a count, or names an address other than the network's first. Such a request cannot mean the whole network.
  */
 export function withoutOwnLength<Spec extends AllocationSpec>(network: Network, spec: Spec): Spec {
   const { ip, count, prefixLength } = spec;
@@ -223,7 +224,10 @@ function resolvePool({ id, pools }: Network, name: string): NetworkPool {
   throw new PoolError('invalid_request', text, { field: 'pool', network: id });
 }
 
-/** Records that an allocation ends a cool-down early. The usage history needs this, because it has already counted the whole cool-down. */
+/**
+ * Returns the `was_cooling_until` field if the allocation ends a cool-down early. The usage history needs the field, because it counted the
+ * whole cool-down in advance.
+ */
 function endedCooling(
   { cooldown }: Network,
   { offset, last }: Placement,

@@ -26,8 +26,9 @@ export function isOnHost({ host, migrating_to }: Attributes, name: string): bool
 }
 
 /**
- * Whether an allocation represents the host `name` itself, and so may have that host's own address. This is the case if it is named after
- * the host, as in an inventory, or if it floats between machines that configure it themselves, as with keepalived.
+ * Whether an allocation represents the hypervisor `name` itself instead of a guest, and so may use that hypervisor's own address. There are
+ * two cases: the allocation is named after the hypervisor, as in an inventory; or it is a floating address that the machines configure
+ * themselves, as with keepalived.
  */
 export function standsForHost(name: string, vm_id: string, attributes: Attributes): boolean {
   const { floating, mac, host, hostname } = attributes;
@@ -36,10 +37,10 @@ export function standsForHost(name: string, vm_id: string, attributes: Attribute
   return !isOnHost(attributes, name) && [vm_id, hostname].map(labelOf).includes(labelOf(name));
 }
 
-/** The change that a report makes to an allocation. */
+/** Returns the change of `host` and `migrating_to` that follows from a hypervisor's report. */
 export function hostChange({ host, migrating_to }: Attributes, report: HostReport | undefined): AttributesSpec {
   if (!report) return {};
-  if (report.migrating !== false && migrating_to === report.host) return {}; // it starts on the target while it still runs on the source
+  if (report.migrating !== false && migrating_to === report.host) return {}; // the VM starts on the target, but still runs on the source
   if (report.migrating && host !== undefined && host !== report.host) return { migrating_to: report.host };
   return { host: report.host, migrating_to: null };
 }

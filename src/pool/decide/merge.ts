@@ -54,7 +54,10 @@ export function decideMerge(pool: AddressSpace, network: Network, spec: MergeSpe
   throw inUseError(shared.network, [shared.allocation], what);
 }
 
-/** Like {@link decideMerge}, but skips the check for shared owners, which is fast only after the event has been prepared. */
+/**
+ * Like {@link decideMerge}, but does not check whether an owner has addresses in two of the networks. That check is fast only after
+ * `AddressSpace.prepare` has run for the event.
+ */
 export function draftMerge(pool: AddressSpace, network: Network, spec: MergeSpec, origin: Origin): NetworksReshaped[] {
   const { id, vrf, vrfField, cidr, cidrText, settings } = network;
   if (spec.prefixLength === cidr.prefixLength) return [];
@@ -122,7 +125,7 @@ function refuseDifference(network: Network, other: Network): void {
   const { id, cidrText } = other;
   const [a, b] = [network, other].map(({ settings: { meta, ...rest } }): Readonly<Record<string, unknown>> => {
     const isShared = ({ via }: Route) => !isInside(network.cidr, via) && !isInside(other.cidr, via);
-    // Ignore the mark with DotMac's network name: like the networks' own names, it may differ.
+    // Ignore the mark that holds the network's name in the DotMac API. Like `name`, it may differ between the networks.
     const stored = Object.entries(changeLabels(meta, { marks: { dotmacName: null } }));
     const marks = Object.fromEntries(stored.filter(([label]) => isMarkLabel(label)));
     return { ...rest, ...meta, ...marks, labels: userLabelsOf(meta), routes: meta?.routes?.filter(isShared) ?? [] };

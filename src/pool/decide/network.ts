@@ -56,7 +56,7 @@ export interface NetworkSpec extends LifecycleSpec, TagsChange {
   readonly expires_at?: number | null | undefined;
   /** Turning this on does not affect allocations that already share a MAC. */
   readonly unique_mac?: boolean | undefined;
-  /** Existing allocations above the limit are kept. Null removes the limit. */
+  /** The maximum number of allocated addresses, or null for no limit. Lowering it does not release existing allocations. */
   readonly max_addresses?: number | null | undefined;
   readonly max_prefixes?: number | null | undefined;
   /** The complete list of pools, which replaces the current list. */
@@ -182,7 +182,8 @@ export function decideRemoveNetwork(
   }
   const { id, vrfField, cidrText: cidr } = network;
   const kept = restorableFor(network, keepMs, origin)?.kept;
-  // Only a drained network can be deleted with allocations. Their number lets a restore tell whether the history has all of them.
+  // Record how many allocations the deletion releases, so that a restore can tell whether it has found all of them in the history. Only a
+  // drained network can be deleted with allocations.
   const count = network.settings.drain ? { allocations: releasedBefore + released.length } : undefined;
   const restorable = kept && { kept: { ...kept, ...count } };
   return [...released, { type: 'network_removed', network: id, ...vrfField, cidr, ...restorable, ...origin }];

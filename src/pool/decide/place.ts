@@ -24,11 +24,11 @@ interface Need extends Claimant {
   /** Whether a prefix is requested. A prefix is aligned to a multiple of `size`, and may include the network address. */
   readonly isPrefix: boolean;
   /**
-   * The requested pool. If undefined, a requested or reserved address may be in any pool, and others come from
+   * The requested pool. If undefined, an address that is requested or reserved may be in any pool, and any other address comes from
    * {@link NetworkPools.usual}.
    */
   readonly pool: NetworkPool | undefined;
-  /** Whether the requested address moves between VMs that have the same NIC name. */
+  /** Whether the requested address is floating: it may fail over between VMs that have the same NIC name. */
   readonly isFloating?: boolean;
   /** Whether the requested address may lie outside the ranges. */
   readonly outsideRanges?: boolean | undefined;
@@ -36,7 +36,7 @@ interface Need extends Claimant {
   readonly strangers?: Strangers | undefined;
   /** The MAC in the request, which may be `auto`. */
   readonly mac?: string | null | undefined;
-  /** Undefined if the network has no fixed MACs. */
+  /** How fixed MACs restrict the choice; undefined if the network has no fixed MACs. */
   readonly macChoice?: MacChoice | undefined;
 }
 
@@ -49,9 +49,11 @@ export interface Placement {
 }
 
 /**
- * Chooses the addresses for an allocation. It tries, in order: the requested address, an address reserved for the owner, the address
- * whose fixed MAC the NIC has, the owner's previous address, and the strategy's choice. An address that a user has replaced is still
- * reserved for its owner, but comes last, because choosing it would undo the replacement.
+ * Chooses the addresses for an allocation. It tries, in order: the requested address, an address reserved for the owner, the address whose
+ * fixed MAC is the NIC's MAC, the owner's previous address, and the strategy's choice.
+ *
+ * After a user has replaced an owner's address, the old address may stay reserved for the owner, as a `former_address`. It is tried last,
+ * because choosing it would undo the replacement.
  */
 export function findPlace(network: Network, need: Need, strategy: Strategy, now: number): Placement {
   const { owner, ip, size } = need;
@@ -59,7 +61,7 @@ export function findPlace(network: Network, need: Need, strategy: Strategy, now:
   const assignable = network.requestable.to(owner);
   const region = need.pool ?? network.pools?.usual;
   const previous = previousOf(network, assignable, need, now);
-  // If a user has replaced the owner's address, the user chose the newer address, so it may be in any pool.
+  // If the owner has a `former_address` reservation, a user chose `previous` as the replacement. So accept it outside the default pool too.
   const wasChosen = previous !== undefined && network.assignable.reservedFor(owner).some(isReplaced);
   const isNear =
     previous !== undefined && isIn(wasChosen ? need.pool : region, { first: previous, last: previous + size - 1n });
@@ -90,8 +92,8 @@ function fixedFor(network: Network, assignable: AssignableTo, { owner, pool, mac
 }
 
 /**
- * Whether an owner's previous address now requires a different MAC, or is used by another device. If the request has no MAC, a sighting
- * is ignored, because the device may be the owner itself.
+ * Whether an owner should not get its previous address back, because the address now has another fixed MAC, or another device uses it. If
+ * the request has no MAC, a device that was seen at the address is ignored, because it may be the owner itself.
  */
 function isLost(network: Network, { strangers, mac, macChoice, size }: Need, previous: bigint): boolean {
   const span = { first: previous, last: previous + size - 1n };
@@ -107,8 +109,8 @@ function isLost(network: Network, { strangers, mac, macChoice, size }: Need, pre
 }
 
 /**
- * Returns the owner's previous address outside the ranges, while it is sticky, cooling, or held. A router may have leased that address to
- * another device in the meantime, so any sighting of another device rules it out.
+ * Returns the owner's previous address if it lies outside the ranges and is still sticky, cooling, or held. A router may have leased that
+ * address to someone else in the meantime, so it is not returned if any other device was seen there.
  */
 function previousOutsideRanges(network: Network, need: Need, now: number): bigint | undefined {
   const { owner, size, isPrefix, pool, strangers, mac } = need;
@@ -125,8 +127,8 @@ function previousOutsideRanges(network: Network, need: Need, now: number): bigin
 }
 
 /**
- * Chooses addresses while avoiding unknown devices. An address with a doubtful sighting is used only as a last resort, and an address with
- * a credible sighting is never used.
+ * Chooses addresses at which no unknown device was seen; see {@link Strangers}. If none is free, it accepts an address whose sighting is
+ * doubtful, but never an address whose sighting is credible.
  */
 function chooseAround(
   strangers: Strangers,
@@ -247,7 +249,10 @@ function isConfigured(network: Network, offset: bigint, { strangers, mac, size }
   return size === 1n && strangers?.configured?.isFor(network, offset, mac ?? undefined) === true;
 }
 
-/** A guest may still be using an address that is held for its VM, so any NIC of that VM may ask for it. */
+/**
+ * Returns the hold at an offset if it is for the owner's VM. Any NIC of that VM may request the address, because the guest may still be
+ * using it.
+ */
 function heldForVm(network: Network, offset: bigint, { vm_id }: Owner): ReservedSpan | undefined {
   const span = network.requestable.reservedAt(offset);
   const { held_for, owner } = span?.reservation ?? {};
@@ -266,7 +271,8 @@ function ownOfHost(network: Network, offset: bigint, { owner, standsFor }: Need)
 }
 
 /**
- * Refuses addresses outside the requested pool, and a range that crosses a pool boundary, because it must count against one pool's quota.
+ * Refuses addresses outside the requested pool. Also refuses a range that crosses a pool boundary, because an allocation must count against
+ * the quota of a single pool.
  */
 function refuseBorder(network: Network, span: Span, pool: NetworkPool | undefined): void {
   if (!network.pools || isIn(pool ?? network.pools.regionAt(span.first), span)) return;
@@ -278,7 +284,7 @@ function refuseBorder(network: Network, span: Span, pool: NetworkPool | undefine
   throw new PoolError('invalid_address', `${what} not ${where}`, { field: 'ip', ip, network: network.id });
 }
 
-/** @param isHeld whether the address is held for the owner's VM */
+/** Throws `address_reserved` if the owner may not request an address in the span. @param isHeld whether it is held for the owner's VM */
 function refuseUnassignable(network: Network, assignable: AssignableTo, span: Span, need: Need, isHeld: boolean): void {
   for (let first = assignable.firstUnassignable(span, need.isPrefix); first !== undefined;) {
     const reason = assignable.unassignableAt(first);
@@ -341,8 +347,8 @@ function isClaimed(network: Network, span: Span, owner?: Owner): boolean {
 }
 
 /**
- * Returns the last offset of an allocation, earmark, or other owner's cool-down that overlaps the span. A search continues after that
- * offset instead of at the next address, because the obstacle may be a whole delegated prefix.
+ * Returns the last offset of an allocation, a pending allocation (earmark), or another owner's cool-down that overlaps the span. The caller
+ * continues its search after that offset, instead of trying each address, because the obstacle may be a whole delegated prefix.
  */
 function endOfClaim(network: Network, span: Span, owner?: Owner): bigint | undefined {
   const taken = network.freeSpace.earmarkIn(span) ?? network.within(span);
@@ -372,7 +378,7 @@ function returnableTo(network: Network, { owner, size, isPrefix }: Need, now: nu
   return sticky_until > now || (cooling_until > now && network.cooldown.at(offset) === cooling) ? cooling : undefined;
 }
 
-/** The first assignable address of the span that has been cooling longest. */
+/** If `cooldown_policy` is `oldest`, returns the first assignable address of the span that has been cooling longest. */
 function oldestCooling(
   network: Network,
   region: Region | undefined,

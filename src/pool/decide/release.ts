@@ -11,7 +11,7 @@ export function decideRelease(
   origin: Origin,
 ): PoolEvent[] {
   const { cooldown_seconds, sticky_seconds } = coolingAt(network, allocation.offset);
-  // Two allocations of an address need different times, because their ids are derived from them.
+  // Date the release after the allocation. The next allocation of this address then gets a different time, and so a different derived ID.
   const at = Math.max(origin.at, allocation.allocated_at + 1);
   const until = (seconds: number) => at + seconds * 1000;
   const gone = reason === 'network_removed';

@@ -56,7 +56,7 @@ export interface ReservationToRestore {
   readonly expires_at: number | undefined;
 }
 
-/** An address, or the addresses up to `end_ip`. */
+/** A single address, or the range from `ip` to `end_ip` inclusive. */
 interface Place {
   readonly ip: string;
   readonly end_ip?: string | undefined;
@@ -71,7 +71,7 @@ export interface AllocationToRestore extends Owner, Attributes, Place {
 export interface ReleasedToRestore extends Owner, Place {
   readonly cooling_until?: number | undefined;
   readonly sticky_until?: number | undefined;
-  /** Set if the owner has had another address since. */
+  /** Set if the owner has had another address since this release, and so does not get this address back automatically. */
   readonly superseded?: true | undefined;
 }
 
@@ -204,8 +204,8 @@ function storedIdOf(spec: AllocationToRestore, derived: DerivedId): { readonly i
 }
 
 /**
- * Limits an imported allocation time to `now`. A future time would end all leases, because the allocation's release gets a still later
- * time, and the service's time never goes back.
+ * Limits an imported allocation time to `now`. With a future time, the allocation's release would be dated in the future too. The service's
+ * clock never goes back, so it would jump to that time, and leases would expire early.
  *
  * @throws PoolError `invalid_request` if the time is before 1970, or further in the future than clock skew can explain
  */

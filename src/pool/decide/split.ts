@@ -15,14 +15,17 @@ import { PREFIX_LENGTHS } from './network-validation.ts';
 import { gatewayIn } from './network.ts';
 import { refuseSubnetConflict } from './subnet-length.ts';
 
-/** The maximum number of networks in a split or merge. One record in a shared store must hold all parts with their settings. */
+/**
+ * The maximum number of networks in a split or merge. It is limited because all resulting networks and their settings must fit into one
+ * record of a cluster's log.
+ */
 export const MAX_PARTS = 256;
 
 export interface SplitSpec {
   readonly prefixLength: number;
   /**
-   * The gateway for the parts that get none otherwise, or null for no gateway. It may be undefined only if the network has no gateway, or
-   * if the parts share its on-link gateway.
+   * The gateway for each part that contains neither an address from `gateways` nor the network's gateway; null means no gateway. It may be
+   * undefined only if the network has no gateway, or if the parts share its on-link gateway.
    */
   readonly gateway?: 'first' | 'last' | null | undefined;
   /** Explicit gateways. Each applies to the part that contains it. */
@@ -30,8 +33,9 @@ export interface SplitSpec {
 }
 
 /**
- * Splits a network into smaller networks of equal size. The first keeps the ID and the name, and each takes over the contents at its
- * addresses. If the network already has the requested size, no event is returned, so the request is idempotent.
+ * Splits a network into smaller networks ("parts") of equal size. The first part keeps the ID and the name, and each part takes over the
+ * allocations and reservations inside its CIDR. If the network already has the requested size, no event is returned, so the request is
+ * idempotent.
  *
  * @param idOf makes the id of a new network
  * @throws PoolError `invalid_request`; `network_in_use` if an allocation, reservation, or pool would not fit into one part
@@ -102,7 +106,8 @@ function refuseDivided(network: Network, size: bigint): void {
 }
 
 /**
- * Returns the gateway of a part: a requested address in it, or the network's gateway if that lies in it, or else as `spec.gateway` says.
+ * Returns the gateway of a part. It prefers an address from `spec.gateways` inside the part, then the network's gateway if it lies inside
+ * the part, and then `spec.gateway`.
  */
 function gatewayOf({ gateway, gatewayText = '', settings }: Network, part: Cidr, spec: SplitSpec): bigint | undefined {
   const requested = spec.gateways?.find((each) => contains(part, each))?.value;
@@ -141,7 +146,7 @@ function settingsIn(
   const poolsOfPart = pools.filter(({ range }) => inPart([range]).length > 0);
   return {
     ...rest,
-    // A part that gets none of the ranges is excluded entirely, because no ranges would mean that all its addresses can be allocated.
+    // If none of the ranges overlaps this part, exclude the whole part, because a network without ranges allocates all of its addresses.
     excluded: ranges && rangesOfPart.length === 0 ? [formatRange(whole)] : inPart(excluded),
     ...(rangesOfPart.length > 0 && { ranges: rangesOfPart }),
     ...(poolsOfPart.length > 0 && { pools: poolsOfPart }),

@@ -18,7 +18,7 @@ export interface Owner {
   readonly vm_id: string;
   /** "" for the first NIC, which is usually the only one. */
   readonly nic: string;
-  /** Identifies an owner without a VM: the idempotency key of its request. */
+  /** The idempotency key of the request, which identifies an owner that has no VM. */
   readonly key?: string | undefined;
 }
 
@@ -69,7 +69,10 @@ export interface Restorable {
 export interface NetworkRemoved extends Origin, InNetwork {
   readonly type: 'network_removed';
   readonly cidr: string;
-  /** Absent if the network cannot be restored. A snapshot begins with the removal events of everything that can be restored. */
+  /**
+   * The data for restoring the network; absent if it cannot be restored. A snapshot preserves this data by beginning with the removal
+   * events of all networks and containers that can still be restored.
+   */
   readonly kept?: Restorable;
 }
 
@@ -124,7 +127,7 @@ export interface ContainerRemoved extends Origin, InNetwork {
 
 export type ContainerEvent = ContainerChanged | ContainerRemoved;
 
-/** Reserves addresses for one owner, or for nobody. */
+/** Reserves addresses for one owner or, without `vm_id`, withholds them from all owners. */
 export interface ReservationAdded extends Origin, InNetwork {
   readonly type: 'reservation_added';
   readonly reservation: string;
@@ -134,7 +137,10 @@ export interface ReservationAdded extends Origin, InNetwork {
   readonly kind?: ReservationKind;
   /** The responsible person or team. */
   readonly owner?: string;
-  /** Makes the reservation a hold for these hosts. Read it with `heldForOf`, because older holds lack it. */
+  /**
+   * If present, the reservation is a hold: the agents of these hosts may still serve the address. Read it with `heldForOf`, because older
+   * holds lack this field.
+   */
   readonly held_for?: readonly string[];
   /** The MACs to which those hosts may have served the address. */
   readonly held_macs?: readonly string[];
@@ -155,7 +161,7 @@ export interface ReservationRemoved extends Origin, InNetwork {
   readonly reason: 'removed' | 'expired';
 }
 
-/** An address, or the addresses up to `end_ip`. */
+/** A single address, or the range from `ip` to `end_ip` inclusive. */
 interface Place extends InNetwork {
   readonly ip: string;
   readonly end_ip?: string;
@@ -163,7 +169,7 @@ interface Place extends InNetwork {
   readonly pool?: string;
 }
 
-/** The ID of an allocation, as all its events carry it. */
+/** The ID field, which all events of an allocation share. */
 interface Identity {
   /**
    * The stored ID. If it is absent, the ID is derived from the allocation's VRF, first address, and time; see
@@ -179,7 +185,7 @@ interface Identity {
 export interface IpAllocated extends Origin, Owner, Attributes, Place, Identity {
   readonly type: 'ip_allocated';
   /**
-   * Set if ippool chose the network from several that the request selects. The owner must get only one address across all of them; see
+   * Set if the request matched several networks and ippool chose this one. The owner must get only one address across all of them; see
    * {@link ../rules/claims.ts}.
    */
   readonly selected?: true;
@@ -229,7 +235,7 @@ export interface IpCooling extends Partial<Origin>, Owner, Place {
   readonly type: 'ip_remembered';
   readonly cooling_until?: number;
   readonly sticky_until?: number;
-  /** Set if the owner has had another address since, and so gets this address back only by requesting it. */
+  /** Set if the owner has had another address since the release. It then gets this address back only by requesting it. */
   readonly superseded?: true;
 }
 
@@ -240,8 +246,8 @@ export interface CursorMoved extends Partial<Origin>, InNetwork {
 }
 
 /**
- * Only in snapshots: the latest time of any event, including events that the snapshot no longer needs. It reveals a clock
- * that was set back.
+ * Written only by snapshots: the time of the latest event, even if the snapshot no longer contains that event. It lets the service detect
+ * that the system clock was set back.
  */
 export interface TimePassed {
   readonly type: 'time_told';

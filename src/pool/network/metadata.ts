@@ -25,7 +25,7 @@ export interface GuestMetadata {
   readonly domain?: string;
   readonly mtu?: number;
   readonly routes?: readonly Route[];
-  /** The gateway may lie outside the network. */
+  /** Whether the gateway may lie outside the network's CIDR. */
   readonly gateway_on_link?: boolean;
   /** Guests get a /32 or /128, and reach even their neighbors through the gateway. */
   readonly point_to_point?: boolean;
@@ -33,7 +33,7 @@ export interface GuestMetadata {
   readonly ntp_servers?: readonly string[];
   readonly dhcp_lease_seconds?: number;
   readonly boot_server?: string;
-  /** For BIOS, and for UEFI unless `boot_file_uefi` is set. */
+  /** The network boot file for BIOS clients, and for UEFI clients unless `boot_file_uefi` is set. */
   readonly boot_file?: string;
   readonly boot_file_uefi?: string;
 }
@@ -63,18 +63,18 @@ export function guestMetadataOf(meta: Metadata = {}): GuestMetadata {
 export interface AllocationMetadata extends Pick<Metadata, 'role' | 'purpose' | 'environment' | 'labels'> {
   /** Whether this allocation's network provides the VM's default route. */
   readonly primary?: boolean;
-  /** Further DNS names in the domain of its network. */
+  /** Additional DNS names for the address, in the network's domain. */
   readonly aliases?: readonly string[];
-  /** The name in its PTR record, which may be in any domain. */
+  /** The name in the address's PTR record, which may be in any domain. */
   readonly ptr?: string;
 }
 
 type AnyMetadata = Metadata & AllocationMetadata;
 
 export interface Route {
-  /** A CIDR. */
+  /** The destination, as a CIDR. */
   readonly to: string;
-  /** An address. */
+  /** The address of the next hop. */
   readonly via: string;
 }
 

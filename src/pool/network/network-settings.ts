@@ -18,9 +18,9 @@ export type CooldownPolicy = (typeof COOLDOWN_POLICIES)[number];
 export interface NetworkSettings extends Lifecycle {
   readonly excluded: readonly string[];
   readonly strategy: StrategyName;
-  /** Addresses are allocated only from these ranges; absent: from the whole network. */
+  /** The ranges from which addresses are allocated. If absent, the whole network is used. */
   readonly ranges?: readonly string[];
-  /** Each VM gets a subnet with this prefix length; see net/subnets.ts. Absent: VMs share the network. */
+  /** If set, each VM gets its own subnet with this prefix length; see net/subnets.ts. Otherwise all VMs share the network. */
   readonly subnet_length?: number;
   readonly name?: string;
   readonly description?: string;
@@ -43,7 +43,10 @@ export interface NetworkSettings extends Lifecycle {
   readonly pools?: readonly PoolSettings[];
   /** Only for the network `default`: the last values of the `serve` flags that configure it; see compose/start-settings.ts. */
   readonly flags?: Readonly<Record<string, string>>;
-  /** Addresses that are allocated only on request while older allocations remain. Users do not set it; see decide/retire.ts. */
+  /**
+   * Former gateways, servers, and the like, which older guests may still rely on. While an allocation from before the change remains, such
+   * an address is allocated only on request. Users do not set this field; see decide/retire.ts.
+   */
   readonly retired?: readonly Retired[];
   readonly meta?: Metadata;
 }

@@ -7,7 +7,10 @@ export const NETWORK_STATUSES = ['planned', 'active', 'reserved', 'blocked', 'de
  */
 export type NetworkStatus = (typeof NETWORK_STATUSES)[number];
 
-/** A status as it is stored in settings and events. Earlier releases know only `drain`, which is enough to stop them from allocating. */
+/**
+ * A status as it is stored in settings and events. Earlier releases ignore `status`, but they understand `drain`, which stops them from
+ * allocating.
+ */
 export interface Lifecycle {
   /** Set for every status except `active`. */
   readonly drain?: true;

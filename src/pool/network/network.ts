@@ -26,7 +26,7 @@ import { type NetworkPool, type NetworkPools, poolsOf } from '../space/network-p
 import { isExistingPool, rangesOf } from './ranges.ts';
 import { RetiredAddresses } from '../space/retired.ts';
 
-/** The cost of discarding an allocation; see {@link Steps}. */
+/** The approximate time to discard one allocation, in the units of {@link Steps}. */
 const DISCARD = 10;
 const NO_RESERVATIONS: ReadonlyMap<string, Reservation> = new Map();
 const EMPTY_INDEX: Network['reservationIndex'] = new ReservationIndex();
@@ -50,12 +50,15 @@ export class Network {
   readonly origin: bigint;
   created_at = 0;
   updated_at = 0;
-  /** See {@link ./creator.ts}. */
+  /** The actor who added the network, if known; see {@link ./creator.ts}. */
   created_by: string | undefined;
   /** Increases in the order in which this process has added the networks. */
   sequence = 0;
   readonly cursor = new SearchCursor();
-  /** The same object as {@link cooldown}, but undefined until that has been created. */
+  /**
+   * The released addresses, or undefined until they are first needed. Unlike {@link cooldown}, reading this field does not create the
+   * object.
+   */
   released: Cooldown | undefined;
   readonly pendingMacs = new PendingMacs();
   #shape: NetworkShape;
@@ -71,7 +74,7 @@ export class Network {
   #retired: RetiredAddresses | undefined;
   /** The cache of {@link requestable}, which is valid while `base` is the current {@link assignable}. */
   #requestable: { readonly base: Assignable; readonly value: Assignable } | undefined;
-  /** See {@link allocatedOutsideRanges}; undefined until it is read. */
+  /** The cache of {@link allocatedOutsideRanges}; undefined until that is first read. */
   #outsideRanges: bigint | undefined;
 
   /**
@@ -111,7 +114,8 @@ export class Network {
   }
 
   /**
-   * The addresses that a request may ask for explicitly: the assignable addresses, plus the `existing-N` pools; see {@link ./ranges.ts}.
+   * The addresses that a request may ask for explicitly: the assignable addresses, plus the pools named `existing-N` that an older setup
+   * created; see {@link ./ranges.ts}.
    */
   get requestable(): Assignable {
     const { assignable: base, settings } = this;
@@ -120,7 +124,7 @@ export class Network {
     return this.#requestable.value;
   }
 
-  /** Undefined unless each VM gets a subnet. */
+  /** The layout of the per-VM subnets, or undefined if the VMs share the network. */
   get subnets(): Subnets | undefined {
     return this.freeSpace.assignable.subnets;
   }
@@ -153,7 +157,7 @@ export class Network {
     return this.#allocations.addresses;
   }
 
-  /** The number of allocated addresses that lie outside the ranges. They do not make the network any fuller. */
+  /** The number of allocated addresses that lie outside the ranges. They do not count towards the network's utilization. */
   get allocatedOutsideRanges(): bigint {
     const { settings, assignable } = this;
     if ((settings.ranges ?? settings.pools) === undefined) return 0n;
@@ -309,7 +313,7 @@ export class Network {
     return this.#allocations.snapshotView();
   }
 
-  /** Adds an allocation, or replaces the one of the same owner and address. */
+  /** Adds an allocation, or replaces the existing allocation with the same owner and address. */
   put(allocation: Allocation): void {
     const isNew = this.#allocations.put(allocation);
     if (isNew) this.#countOutsideRanges(allocation, 1n);
@@ -325,7 +329,10 @@ export class Network {
     if (!this.assignable.isInRanges({ first: offset, last: offset })) this.#outsideRanges += sign * size;
   }
 
-  /** Makes earlier owners lose their sticky claim on a newly allocated address outside the ranges: only its last owner may get it back. */
+  /**
+   * When an address outside the network's ranges is allocated, drops all earlier sticky claims on it. After its next release, only the new
+   * owner can get it back.
+   */
   #supersedeOutsideRanges(released: Cooldown, { offset: first, last }: Allocation): void {
     if (this.assignable.isInRanges({ first, last }) || released.sticky.endIn({ first, last }) === undefined) return;
     released.forgetWhere((span) => span.first <= last && span.last >= first);
@@ -364,9 +371,9 @@ export class Network {
   }
 
   /**
-   * Restores released addresses, for example from a snapshot.
+   * Records addresses as cooling or sticky, for example when a snapshot is loaded.
    *
-   * @param isSuperseded whether the owner has had another address since, so that they are not sticky
+   * @param isSuperseded whether the owner has had another address since the release; the addresses then only cool down, and are not sticky
    */
   cool(cooling: CoolingSpan, isSuperseded: boolean): void {
     if (isSuperseded) this.cooldown.cool(cooling);
@@ -379,7 +386,10 @@ export class Network {
     for (const cooled of this.released?.expire(now) ?? []) this.freeSpace.release(cooled);
   }
 
-  /** Changes the CIDR, gateway, or settings. Allocations stay, assignable or not; released addresses outside the CIDR are forgotten. */
+  /**
+   * Changes the CIDR, gateway, or settings. All allocations are kept, even if their addresses are no longer assignable. Released addresses
+   * outside the new CIDR are forgotten.
+   */
   reshape(shape: NetworkShape, updated_at: number): void {
     const before = this.#shape;
     const { assignable } = this;
@@ -394,7 +404,7 @@ export class Network {
     if (cidrText !== this.cidrText) this.#resize(cidrText);
     else if (!hasSameAssignable(before, shape)) this.freeSpace.setAssignable(this.#makeAssignable());
     this.#allocations.pools = poolsOf(this);
-    // A user who narrows the ranges wants the rest for something else, so released addresses there must not return to their owners.
+    // A user who narrows the ranges wants the removed addresses for something else, so they must not return to their previous owners.
     if (assignable !== this.assignable)
       this.released?.forgetWhere((span) => assignable.isInRanges(span) && !this.assignable.isInRanges(span));
   }

@@ -11,7 +11,7 @@ import type { Network } from './network.ts';
 import { cursorAt, regionsOf } from '../space/network-pools.ts';
 import { foldVm } from '../owner/uuid.ts';
 
-// The costs of reading and of copying an allocation; see {@link Steps}.
+// The approximate times to read and to copy one allocation, in the units of {@link Steps}.
 const READ = 6;
 const COPY = 16;
 
@@ -40,7 +40,7 @@ export function misplacedIn(network: Network, parts: readonly Part[], limit: num
   });
   const misplaced: Allocation[] = [];
   let at = 0;
-  // Only allocations at non-host addresses, or at the last address of a part, can be misplaced.
+  // Examine only the allocations that touch a non-host address or the last address of a part, because no others can be misplaced.
   const others = subtractSpans([network.assignable.space], joinSpans(spaces.flatMap(({ hostSpans }) => hostSpans)));
   const ends = spaces.map(({ space: { last } }) => ({ first: last, last }));
   for (const allocation of network.touching(joinSpans([...others, ...ends]))) {
@@ -97,7 +97,8 @@ export function* copyContents(from: Network, parts: readonly Network[]): Steps {
     for (const cooling of returnable) yield cool(cooling, false);
     for (const allocation of from.allocations(first)) {
       if (allocation.offset > last) break;
-      // Another node may have allocated across two parts since the decision. The copy is then stale, and will be discarded.
+      // Skip an allocation that spans two parts, which another node may have made since the decision. This copy is then stale, and will be
+      // discarded.
       if (allocation.offset < first || allocation.last > last) continue;
       const { offset, allocated_at, attributes } = allocation;
       // After a move, store the ID that clients know, because it may be derived from the former VRF.

@@ -7,8 +7,8 @@ import { blockAt } from '../tree/blocks.ts';
 type Settings = Pick<NetworkSettings, 'ranges' | 'meta'>;
 
 /**
- * Whether a network is only a set of scattered addresses, listed in its ranges. No guest sees its CIDR, which may be as wide as
- * 0.0.0.0/0.
+ * Whether a network is only a set of scattered IPv4 addresses, listed in its ranges. Its guests each get a /32 and never see the network's
+ * CIDR, which may therefore be as wide as 0.0.0.0/0.
  */
 export function isScattered({ family }: Cidr, { ranges, meta }: Settings): boolean {
   return family === 4 && ranges !== undefined && meta?.point_to_point === true;
@@ -25,7 +25,10 @@ export function blocksOf(cidr: Cidr, settings: Settings): Cidr[] {
   });
 }
 
-/** If several networks contain an address, drops the scattered networks whose ranges exclude it, so that the address is not ambiguous. */
+/**
+ * Filters the networks whose CIDR contains an address. If there are several, it drops each scattered network whose ranges do not include
+ * the address, so that a wide CIDR does not make the address ambiguous.
+ */
 export function withoutMereCovers(networks: readonly Network[], ip: string): readonly Network[] {
   if (networks.length < 2) return networks;
   return networks.filter((network) => {

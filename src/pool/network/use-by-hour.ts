@@ -14,11 +14,11 @@ export interface HourOfUse {
 }
 
 /**
- * A network's ID, and four numbers for each hour with a change: the hours since the previous entry (since 1970 for the first entry),
- * followed by the three fields of {@link HourOfUse}.
+ * The stored form of a network's usage: its ID, and a flat list with four numbers for each hour that had a change. The first number is the
+ * hours since the previous entry (or since 1970), and the other three are the fields of {@link HourOfUse}.
  */
 export type StoredHours = readonly [network: string, numbers: readonly number[]];
-/** {@link StoredHours} as JSON. */
+/** The {@link StoredHours} of several networks as a JSON object, keyed by network ID. */
 export type StoredUse = Readonly<Record<string, readonly number[]>>;
 
 /** Returns the key under which a pool's usage is counted. A network's key is its ID. */
@@ -41,7 +41,7 @@ export class UseByHour implements Iterable<StoredHours> {
   /** The hour of the oldest event, or Infinity if there has been none. */
   first = Infinity;
 
-  /** @param event an event of any reducer, not only the pool's */
+  /** Counts an event. @param event may belong to any reducer, not only to the pool's */
   add(event: { readonly type: string; readonly at?: number }): void {
     const change = event as PoolEvent;
     if (event.at !== undefined) this.first = Math.min(this.first, hourOf(event.at));
@@ -65,7 +65,7 @@ export class UseByHour implements Iterable<StoredHours> {
     }
   }
 
-  /** The hours of a network, oldest first. */
+  /** Yields the hours in which a network's usage changed, oldest first. */
   *of(network: string): Generator<readonly [hour: number, HourOfUse]> {
     const numbers = this.#networks.get(network) ?? [];
     for (let at = 0; at < numbers.length; at += 4) {

@@ -18,7 +18,7 @@ export class NetworkOverlay implements NetworkView {
   readonly id: string;
   readonly vrf: string;
   readonly origin: bigint;
-  /** The stored network, or undefined if the events add this one. */
+  /** The stored network that this overlay modifies, or undefined if the events add the network. */
   readonly base: NetworkView | undefined;
   cidr: Cidr;
   gatewayText: string | undefined;

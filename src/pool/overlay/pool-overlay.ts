@@ -18,8 +18,8 @@ interface Located {
 }
 
 /**
- * The pool as it would be after the events of one commit, so that each event can be checked against the ones before it. The stored
- * pool never changes. The overlay follows only what the invariants read: it knows nothing of attributes, cool-downs, or free space.
+ * The pool as it would be after the events of one commit, so that each event can be checked against the ones before it. The stored pool
+ * never changes. The overlay tracks only the state that the invariants read, and ignores attributes, cool-downs, and free space.
  */
 export class PoolOverlay implements PoolView {
   readonly tree: TreeOverlay;
@@ -81,7 +81,7 @@ export class PoolOverlay implements PoolView {
     return violationIn(this, event);
   }
 
-  /** Applies an event that has no violation. */
+  /** Applies an event that {@link violation} has accepted. */
   apply(event: PoolEvent): void {
     this.#previous = event.type;
     if (event.type === 'time_told') return;

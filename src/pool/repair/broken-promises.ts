@@ -17,7 +17,7 @@ import type {
 import type { Network } from '../network/network.ts';
 import { violation } from '../rules/invariants.ts';
 
-/** An allocation that a client was told about, and that a stale change then removed or overwrote. */
+/** An allocation that a client was told about, and that a stale change (see {@link ./tolerance.ts}) then removed or overwrote. */
 interface Promised extends Owner, Attributes, Pick<IpAllocated, 'ip' | 'end_ip' | 'id'> {
   readonly allocated_at: number;
 }
@@ -80,7 +80,10 @@ export class BrokenPromises {
     }
   }
 
-  /** Adds a promise, unless the owner already has one in this network: the first has the attributes from before they were overwritten. */
+  /**
+   * Adds a promise, unless the owner already has one in this network. The earlier promise is kept, because it has the attributes from
+   * before they were overwritten.
+   */
   #add(network: Network, promised: Promised): void {
     if (!this.#in(network.id).some((other) => sameOwner(other, promised))) this.#promises.set(promised, network.vrf);
   }
@@ -116,7 +119,10 @@ function promiseOf(network: Network, allocation: Allocation): Promised {
   };
 }
 
-/** The ways to keep a promise, the best first: restore its attributes, allocate it again, or reserve it and report a dispute. */
+/**
+ * Returns the events that could fulfill a promise, the best first: restore the allocation's attributes, allocate the address again, or
+ * reserve it as a dispute; see {@link ../reservation/disputes.ts}.
+ */
 function candidatesFor(network: Network, promised: Promised, origin: Origin): PoolEvent[] {
   const { ip, end_ip, id, allocated_at } = promised;
   const attributes = attributesOf(promised);

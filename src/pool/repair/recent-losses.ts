@@ -1,10 +1,15 @@
 import { ownerKey } from '../allocation/allocation.ts';
 import type { InNetwork, IpAdopted, IpReleased, IpUpdated, Owner } from '../events/events.ts';
 
-/** The size of the ring buffer. A loss must stay in it even if a bulk release lies between two commits that were in flight together. */
+/**
+ * How many releases and takeovers are remembered. Replay must still find the one that made a later event stale, even if a bulk release was
+ * recorded between the two.
+ */
 export const REMEMBERED_LOSSES = 65_536;
 
-/** An address that an owner lost. That owner is `from` for a takeover, and the event's own owner for a release. */
+/**
+ * A release or takeover, by which an owner lost an address. That owner is `from` for a takeover, and the event's own owner for a release.
+ */
 interface Loss extends Owner, InNetwork {
   readonly ip: string;
   readonly from?: Owner;
@@ -22,7 +27,10 @@ export class RecentLosses {
     this.#ring[this.#count++ % REMEMBERED_LOSSES] = loss;
   }
 
-  /** Whether the owner that an event expects at its address has recently lost that address. */
+  /**
+   * Whether a remembered release or takeover explains why an event is stale: it took the address from the owner that the event expects
+   * there.
+   */
   explains(event: IpUpdated | IpAdopted | IpReleased): boolean {
     const owner = loserOf(event);
     return this.#ring.some((loss) => loss.ip === event.ip && loss.vrf === event.vrf && loserOf(loss) === owner);

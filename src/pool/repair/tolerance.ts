@@ -8,7 +8,10 @@ import { RecentLosses } from './recent-losses.ts';
 import { violation } from '../rules/invariants.ts';
 import { isUuid } from '../owner/uuid.ts';
 
-/** How long after a snapshot's time a change may have been decided, if it was in flight together with the snapshot's last commit. */
+/**
+ * How long two commits are assumed to have been in flight together, at most. A change that is this close to a snapshot's time may have
+ * collided with a commit inside the snapshot.
+ */
 const IN_FLIGHT_MS = 10_000;
 
 /**
@@ -23,10 +26,10 @@ const IN_FLIGHT_MS = 10_000;
 export class PoolTolerance {
   readonly #pool: AddressSpace;
   readonly #promises: BrokenPromises;
-  /** The VMs with a second address. */
+  /** The IDs of the VMs that got a second address for one NIC (case 2 above). */
   readonly #doubled = new Set<string>();
   readonly #losses = new RecentLosses();
-  /** The time of the pool in the snapshot with which the replay began, if any. */
+  /** The time of the latest event in the snapshot from which the replay started, or undefined if it started without a snapshot. */
   #snapshotTime: number | undefined;
 
   constructor(pool: AddressSpace) {
@@ -63,7 +66,10 @@ export class PoolTolerance {
     yield* this.#promises.corrections(origin);
   }
 
-  /** Whether a snapshot may lie between a stale change and the commit that it collided with. */
+  /**
+   * Whether the commit that made this change stale may be inside the snapshot. Replay then has not seen that commit, so it is not in
+   * `#losses`.
+   */
   #maySpanSnapshot(event: IpUpdated | IpAdopted | IpReleased, current: Allocation | undefined): boolean {
     const time = this.#snapshotTime;
     if (time === undefined || Math.max(event.at, this.#pool.time) > time + IN_FLIGHT_MS) return false;
@@ -90,10 +96,11 @@ export class PoolTolerance {
 function isStale(network: Network, event: IpUpdated | IpAdopted | IpReleased): boolean {
   const [first, last] = [network.offsetOf(event.ip), network.offsetOf(event.end_ip ?? event.ip)];
   if (first === undefined || last === undefined || event.vrf !== network.vrfField?.vrf) return false;
-  // The versions with this bug always locked the new owner of a takeover, so a conflict with that owner is a different fault.
+  // The ippool versions that wrote stale changes always locked the new owner of a takeover. If that owner already has another address, the
+  // event is invalid for a different reason, and is not tolerated.
   const own = event.type === 'ip_adopted' ? network.byOwner(event) : undefined;
   if (own && own.offset !== first) return false;
-  // The ippool versions with this bug always wrote `allocated_at`, except in updates.
+  // Those versions also always wrote `allocated_at`, except in updates.
   if (event.allocated_at === undefined && event.type !== 'ip_updated') return false;
   const current = network.within({ first, last });
   if (!current) return true;

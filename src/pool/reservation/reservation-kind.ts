@@ -4,19 +4,24 @@
 import { parseRange } from '../../net/range.ts';
 import { DAY_SECONDS } from '../../time-units.ts';
 
-/** How the reason of each kind is worded. Host names follow `hold` and `host`, and a description precedes `preexisting`. */
+/**
+ * The `reason` text of each kind. For `hold` and `host`, host names are appended to it. For `preexisting`, a description is put before it.
+ */
 export const REASONS = {
-  /** Agents may still serve the address to its previous owner. */
+  /** A hold keeps a released address from other VMs, because agents may still serve it to its previous owner. */
   hold: 'Held until these hosts have stopped serving it: ',
   /** A host's own address. It may overlap any other reservation. */
   host: 'In use by the host itself: ',
-  /** ippool removes it when every host has the new netmask. */
+  /** The addresses that a resize has added. ippool removes the reservation when every host has the new netmask. */
   added_range: 'Added by a resize, and reserved until every host serves it',
-  /** A user removes it, because ippool cannot tell whether a guest or a router still has the old netmask. */
+  /**
+   * The network or broadcast address from before a resize. A user must remove the reservation, because ippool cannot tell whether a guest
+   * or a router still has the old netmask.
+   */
   former_end: 'Former network or broadcast address, unreachable with the old netmask',
-  /** The address was replaced while no agent watched its guest. */
+  /** A VM's address was replaced while no agent was watching its guest, so the guest may still be using the old address. */
   former_address: 'Former address, which the guest may still be using',
-  /** A NetBox client has added a new gateway, and has yet to delete this one. */
+  /** The old gateway, after a NetBox client has added a new gateway and before it deletes the old one. */
   previous_gateway: 'Previous gateway (NetBox API)',
   /** Setup found the address in use. Setup on another host may later allocate it to the VM that uses it. */
   preexisting: 'before ippool served the network',

@@ -2,7 +2,7 @@ import type { Owner } from '../events/events.ts';
 import { clipSpans, type Span, subtractSpans } from '../../collections/span.ts';
 import { hostsNamedIn, type ReservationKind } from './reservation-kind.ts';
 
-/** Addresses that are reserved for one owner, or for nobody. */
+/** Addresses that are reserved for one owner, or withheld from all owners. */
 export interface Reservation extends Span {
   readonly id: string;
   readonly kind: ReservationKind;
@@ -16,7 +16,7 @@ export interface Reservation extends Span {
   readonly held_macs?: readonly string[] | undefined;
   /** For a hold: the token whose quota the hold counts against. */
   readonly charged_to?: string | undefined;
-  /** Undefined if the addresses are reserved for nobody. */
+  /** The only owner that may get the addresses. If undefined, no owner may get them. */
   readonly owner: Owner | undefined;
   /** Milliseconds since 1970, or undefined if the reservation never expires. */
   readonly expires_at: number | undefined;
@@ -24,7 +24,9 @@ export interface Reservation extends Span {
   readonly created_at: number;
 }
 
-/** A whole reservation, or a piece of one that remains between holds and host addresses. */
+/**
+ * The addresses at which one reservation applies: all of its addresses, or a part of them if holds or hosts' own addresses lie inside it.
+ */
 export interface ReservedSpan extends Span {
   readonly reservation: Reservation;
 }
@@ -55,7 +57,10 @@ export function reservedSpansOf(reservations: Iterable<Reservation>): ReservedSp
   return spans.sort(byFirst);
 }
 
-/** Omits each reservation of a host's address that another reservation also covers. The input order does not affect which are kept. */
+/**
+ * Omits each reservation of a host's own address if another reservation also covers that address. The result does not depend on the input
+ * order.
+ */
 export function withoutCoveredHosts(all: readonly Reservation[]): Reservation[] {
   const endOf = ({ expires_at = Number.MAX_SAFE_INTEGER }: Reservation) => expires_at;
   const outranks = (a: Reservation, b: Reservation) =>

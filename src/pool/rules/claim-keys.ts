@@ -10,14 +10,17 @@ import type { Network } from '../network/network.ts';
 
 /** The aspect that allocations in a network depend on: its CIDR, gateway, ranges, exclusions, reservations, and drain flag. */
 export const shapeOf = (network: string) => `shape/${network}`;
-/** The aspect for the fixed MACs of a network. */
+/** Returns the aspect that stands for the fixed MACs of a network. */
 export const fixedMacsOf = (network: string) => `fixed-macs/${network}`;
-/** The aspect for the set of networks and containers in a VRF. */
+/** Returns the aspect that stands for the set of networks and containers in a VRF. */
 export const networksOf = (vrf: string) => `networks/${vrf}`;
-/** The aspect for the existence of a container with this ID. */
+/** Returns the aspect that stands for the container with this ID. */
 export const containerOf = (id: string) => `container/${id}`;
 
-/** Returns the quota aspects that an allocation changes, so that concurrent allocations cannot exceed a quota. */
+/**
+ * Returns the aspects of the quotas that an allocation counts against. Changing them makes concurrent allocations conflict, so that they
+ * cannot exceed a quota together.
+ */
 export type LimitsOf = (allocated: {
   readonly id: string;
   readonly vrf: string;
@@ -40,7 +43,7 @@ export function spanOf({
   return [first, end_ip === ip ? first : encode(end_ip)];
 }
 
-/** An invalid address becomes 0. The rules of replay refuse its event. */
+/** Encodes an address for a claim. An invalid address becomes 0, which is harmless because the invariants refuse its event. */
 function encode(ip: string): EncodedAddress {
   return parseIPv4(ip) ?? parseIPv6(ip)?.toString() ?? 0;
 }

@@ -33,7 +33,7 @@ import { foldVm } from '../owner/uuid.ts';
 /** Derives the claims of a commit from its events; see {@link ../../claim.ts}. @param pool the state on which the commit was decided */
 export function requirementsOf(pool: AddressSpace, events: readonly PoolEvent[], limitsOf?: LimitsOf): Requirements {
   const [first] = events;
-  // The gate refuses a commit that combines this event with others.
+  // A split, merge, or move is the only event here, because the gate refuses a commit that combines it with others.
   if (first?.type === 'networks_reshaped') return reshapeRequirements(pool, first, limitsOf);
   const draft = new Draft(pool, limitsOf);
   for (const event of events) draft.add(event);
@@ -61,9 +61,12 @@ class Draft {
   readonly #pool: AddressSpace;
   readonly #limitsOf: LimitsOf | undefined;
   readonly #same = new Set<string>();
-  /** The networks that the commit itself adds. No other commit can know them yet. */
+  /** The networks that this commit adds. Events in them need almost no claims, because no other commit can refer to these networks yet. */
   #added: Set<string> | undefined;
-  /** The keys that the commit itself frees. They are still owned when the claims are tested. */
+  /**
+   * The owner keys and IDs that this commit frees. It must not claim them as unused, because they are still in use when the claims are
+   * tested.
+   */
   #freed: Set<string> | undefined;
   /** The addresses that the commit itself releases. */
   readonly #released: (Span & { readonly network: string })[] = [];
@@ -91,11 +94,12 @@ class Draft {
       if (event.type === 'ip_allocated') this.#own(IDS, event.id);
       return;
     }
-    // Two declarations of one VM may involve different networks, in which case no other claim would make them conflict.
+    // Make concurrent declarations of one VM conflict. If they involve different networks, no other claim would.
     if (isDeclared(event)) this.#change(`vm/${foldVm(event.vm_id)}`);
-    // Two VMs must not be linked to one domain at the same time.
+    // Make concurrent links to one domain conflict, so that two VMs cannot both be linked to it.
     if ('linked_uuid' in event) this.#change(`vm/${event.linked_uuid}`);
-    // Two domains must not take the same new VM ID, which comes from the host names of their addresses, at the same time.
+    // Make concurrent adoptions under one VM ID conflict. Two domains could choose the same new ID, because it comes from the host names of
+    // their addresses.
     if (event.type === 'ip_adopted' && 'linked_uuid' in event) this.#change(`vm/${foldVm(event.vm_id)}`);
     switch (event.type) {
       case 'ip_allocated':
@@ -177,13 +181,13 @@ class Draft {
     const offset = stored?.pools && stored.offsetOf(event.ip);
     const pool = offset === undefined ? undefined : stored?.pools?.at(offset)?.settings;
     if (pool?.max_addresses !== undefined) this.#change(`pool/${network}/${pool.name}`);
-    // An address that the commit itself has released is still allocated when its claims are tested.
+    // If this commit has released the address itself, the address is still allocated when the claims are tested, and `take` would fail.
     if (this.#releases(network, span)) this.claims.push(['clear', network, first, last]);
     else this.claims.push(spanClaim('take', network, span));
     this.#own(IDS, event.id);
     const owner = ownerKey(event);
     this.#ownOwner(event, event.requested ? stored : undefined);
-    // Another node may choose another network for the same owner at the same time.
+    // Make concurrent allocations for this owner conflict, because another node may choose a different network for it at the same time.
     if (event.selected && owner !== undefined) this.#change(`selected/${foldCapitals(owner)}`);
     this.#ownMac(event);
   }
@@ -207,7 +211,10 @@ class Draft {
     else this.#own(OWNERS + event.network, ownerKey(event));
   }
 
-  /** In a network with unique MACs, no other VM may have this MAC. VMs that already share it may keep it. */
+  /**
+   * In a network with `unique_mac`, claims that no other VM has the event's MAC. If VMs already share that MAC, nothing is claimed, so that
+   * they can keep it.
+   */
   #ownMac(event: IpAllocated | IpUpdated | IpAdopted): void {
     const network = this.#pool.find(event.network);
     if (!network?.settings.unique_mac || event.mac === undefined || event.vm_id === '') return;
@@ -254,7 +261,10 @@ class Draft {
     }
   }
 
-  /** Forbids new allocations at the addresses that the network will no longer assign. */
+  /**
+   * Claims that the allocations are unchanged at all addresses that the network will no longer assign, so that a concurrent allocation
+   * there conflicts.
+   */
   #freezeOutside(network: Network, assignable: Assignable): void {
     const { base } = network.cidr;
     let next = base;

@@ -10,10 +10,13 @@ import { innerGateway } from '../network/network-shape.ts';
 import type { AddressSpace } from '../address-space.ts';
 
 /**
- * Returns the claims of a split, merge, or move. An allocation belongs to whichever part contains its address, so a concurrent allocation
- * or release does not affect a split, unless it lies at a gateway or at the boundary between two parts. A merge or move allows no
- * concurrent change at all: an owner could get an address in two of the merged networks, and a concurrent event would name the former
- * VRF.
+ * Returns the claims of a split, merge, or move.
+ *
+ * A split tolerates concurrent allocations and releases, because an allocation simply belongs to the part that contains its address. Only
+ * those at a gateway, or at the boundary between two parts, conflict with it.
+ *
+ * A merge or move conflicts with every concurrent change. During a merge, an owner could get an address in two of the networks. During a
+ * move, a concurrent event would name the former VRF.
  */
 export function reshapeRequirements(pool: AddressSpace, event: NetworksReshaped, limitsOf?: LimitsOf): Requirements {
   const { network: id, vrf = DEFAULT_VRF, to_vrf = vrf, merged = [], parts, actor } = event;

@@ -19,7 +19,8 @@ export function reshapeViolation(pool: AddressSpace, event: NetworksReshaped): s
   }
   if (event.parts[0]?.network !== id) return `network ${id} has no part`;
   const parts: Part[] = [];
-  // The parts must not conflict with each other, or with any network other than those that they replace.
+  // Add the parts to an empty address space to check them against each other. They also must not overlap any network that they do not
+  // replace.
   const others = new AddressSpace();
   for (const part of event.parts) {
     const isKnown = part.network !== id && (pool.find(part.network) ?? pool.tree.find(part.network)) !== undefined;

@@ -90,7 +90,10 @@ function networkRecord(event: NetworkAdded): object {
   });
 }
 
-/** Includes the fields that every network must have, so that an earlier release's import error names the unknown field `kind`. */
+/**
+ * Exports a container. The record includes `excluded` and `strategy`, which only networks need, so that an import into an earlier release
+ * complains about the unknown field `kind` instead of about missing fields.
+ */
 function containerRecord({
   id,
   vrfField,
@@ -145,7 +148,7 @@ function reservationRecord(event: ReservationAdded): object {
 
 function allocationRecord(event: IpAllocated, id: string): object {
   const { ip, end_ip, at } = event;
-  // An export contains neither tokens nor hosts, so it omits what refers to them.
+  // Omit `allocated_by` and `epoch`, because they refer to tokens and hosts, which an export does not contain.
   const { expires_at, missing_since, allocated_by: _, epoch: __, meta, ...attributes } = attributesOf(event);
   return defined({
     id,

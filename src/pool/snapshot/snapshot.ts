@@ -58,7 +58,7 @@ export function snapshotOf(pool: AddressSpace): Iterable<PoolEvent> {
 }
 
 /**
- * Builds a new address space from these events alone. A request that adds something builds its response from this, because another node
+ * Builds a new address space from these events alone. A request that adds something uses the result for its response, because another node
  * may already have removed the new object from the shared state.
  */
 export function stateOf(events: readonly PoolEvent[]): AddressSpace {

@@ -8,7 +8,7 @@ import type { PoolSettings } from '../network/pool-settings.ts';
 import { SearchCursor } from './search-cursor.ts';
 import type { StrategyName } from './strategy.ts';
 
-/** The parts of a network that its pools need. */
+/** The members of a network that this file reads. */
 interface Network extends NetworkShape {
   /** The address of offset 0. */
   readonly origin: bigint;
@@ -81,7 +81,7 @@ export class NetworkPools {
   readonly all: readonly NetworkPool[];
   readonly remainder: Region;
   readonly #network: Network;
-  /** The part of the remainder that is assignable, apart from reservations. */
+  /** The offsets outside all pools that would be assignable if there were no reservations. */
   readonly #usable: readonly Span[];
   readonly #inOrder: readonly NetworkPool[];
 
@@ -103,9 +103,11 @@ export class NetworkPools {
   }
 
   /**
-   * The default region, for a request that names no pool: the addresses outside all pools, or the first pool if none of those is usable.
-   * Addresses that a resize has added do not count as usable while they are reserved; otherwise no new VM could start until all hosts
-   * serve them. Retired addresses do not count either.
+   * The default region, for a request that names no pool. It consists of the addresses outside all pools or, if none of them is usable, of
+   * the first pool.
+   *
+   * Retired addresses do not count as usable. Neither do addresses that a resize has added, while they are still reserved; otherwise no new
+   * VM could start until all hosts serve them.
    */
   get usual(): Region {
     const { fromGrowth } = this.#network.reservationIndex;

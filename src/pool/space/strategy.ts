@@ -16,12 +16,12 @@ export interface Strategy {
 export const STRATEGY_NAMES = ['round-robin', 'lowest', 'random'] as const;
 export type StrategyName = (typeof STRATEGY_NAMES)[number];
 
-/** The next free offset after the cursor, so that a released address is reused as late as possible. */
+/** Chooses the next free offset after the cursor, so that a released address is reused as late as possible. */
 export const roundRobin: Strategy = {
   start: ({ first, last }, cursor) => (cursor === undefined || cursor >= last ? first : cursor + 1n),
 };
 
-/** The lowest free offset. */
+/** Chooses the lowest free offset. */
 export const lowest: Strategy = {
   start: ({ first }) => first,
 };
@@ -95,7 +95,7 @@ function fitWithin(
   const end = spans.at(-1)?.last ?? from;
   let at: bigint | undefined = from;
   for (const { first, last } of clipSpans(spans, from, end)) {
-    if (last < at) continue; // the last search has shown that nothing before it fits
+    if (last < at) continue; // the previous search found no fitting run before `at`
     at = runWithin(free, first > at ? first : at, end, fit);
     if (at === undefined) return undefined;
     if (at >= first && at + fit.count - 1n <= last) return at;

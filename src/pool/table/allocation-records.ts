@@ -23,8 +23,8 @@ const NUMBERS: readonly string[] = ['expires_at', 'ttl', 'prefix_length', 'missi
 const JSONS: readonly string[] = ['tags', 'floating', 'meta'] satisfies Fact[];
 
 /**
- * Allocations as bytes, each in a slot of a {@link SlabAllocator} and identified by the number of the slot: 48 bytes with a
- * VM id of 17 characters, a host name of 14, and an address of a /8; 56 bytes in an IPv6 network.
+ * Stores each allocation as bytes in a slot of a {@link SlabAllocator}; the slot's number is its record number. With a VM ID of 17
+ * characters and a host name of 14, a record takes 48 bytes in an IPv4 /8, and 56 bytes in an IPv6 network.
  *
  *     0              8      9
  *     | allocated_at | head | offset | vm_id | fact, text | fact, text | … | 0 |
@@ -48,7 +48,7 @@ export class AllocationRecords implements Bounds<number> {
   /** One cursor is shared by all scans, which is safe because testing a record is synchronous. */
   readonly cursor = new RecordCursor(this.#slabs, this);
   readonly #writer = new ByteWriter();
-  /** The facts of the record that is being written, as bits. */
+  /** A bit mask of the facts that the record being written has so far. */
   #written = 0;
   readonly #reader = new ByteReader();
   /** Indexes the allocations that have a stored ID. */
@@ -98,7 +98,7 @@ export class AllocationRecords implements Bounds<number> {
       this.#write('network', network);
     }
     for (const name in attributes) {
-      const value = attributes[name as keyof Attributes]; // an allocation has only these
+      const value = attributes[name as keyof Attributes]; // `attributesOf` has dropped all other fields
       this.#write(name as keyof Attributes, typeof value === 'object' ? JSON.stringify(value) : String(value));
     }
     writer.bytes[8] = head;
@@ -121,14 +121,14 @@ export class AllocationRecords implements Bounds<number> {
   }
 
   /**
-   * Yields the records that may contain a pattern, in batches of at most a few thousand. A match may lie in bytes that are not searchable
-   * text.
+   * Yields the records that may contain a pattern, in batches of at most a few thousand. There may be false positives, because the pattern
+   * can also match bytes that are not text.
    */
   containing(pattern: BytePattern): Iterable<number[]> {
     return this.#slabs.containing(pattern);
   }
 
-  /** Whether a number may refer to a record, and so is safe to read. */
+  /** Whether a record number is safe to read. The record may have been freed or reused. */
   has(record: number): boolean {
     return this.#slabs.has(record);
   }

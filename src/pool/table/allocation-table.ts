@@ -54,20 +54,20 @@ export class AllocationTable {
   // Each index is created on first use, because many networks stay empty.
   #byAddress: Intervals<number> | undefined;
   #byOwner: HashIndex | undefined;
-  /** Indexes by VM ID the allocations that have a NIC name. Allocations without a NIC name are found through `#byOwner`. */
+  /** Indexes the allocations that have a NIC name, by VM ID. Allocations without a NIC name are found through `#byOwner`. */
   #byVm: HashIndex | undefined;
   #byLink: HashIndex | undefined;
   #macs: MacIndex | undefined;
   #leases: LeaseExpiry | undefined;
   readonly #seed: number;
-  /** Snapshots that are being read; weak, because a reader may stop at any time. */
+  /** The snapshot views that are being read. The references are weak, because a reader may abandon its view. */
   #views: readonly WeakRef<SnapshotView>[] = NONE;
   #watchers: ((offset: bigint) => void)[] | undefined;
   #addresses = 0n;
   readonly #amount = new Amount();
   /**
-   * The total of the network's VRF. It is undefined while the network is not in the address space, and its allocations then count in no
-   * total.
+   * The total of the network's VRF, which this table updates. It is undefined while the network is not in the address space; the table then
+   * updates no global totals.
    */
   #total: Amount | undefined;
   /** The global index in which this table maintains its VMs and MACs. */
@@ -146,7 +146,7 @@ export class AllocationTable {
     return first ? [first, ...others] : others;
   }
 
-  /** The allocations that are linked to a domain. */
+  /** Returns the allocations whose `linked_uuid` is this UUID; see {@link ../owner/link.ts}. */
   linkedTo(uuid: string): readonly Allocation[] {
     return this.#byLink?.all(foldVm(uuid)).map((record) => this.#records.read(record)) ?? NONE;
   }
@@ -194,8 +194,8 @@ export class AllocationTable {
   }
 
   /**
-   * Counts this table's allocations in the total of a VRF, or in none if `vrf` is undefined. The other totals need no update, because a
-   * network with allocations enters or leaves the address space only in exchange for networks with the same allocations.
+   * Counts this table's allocations in the total of a VRF, or in no total if `vrf` is undefined. The totals by host and token need no
+   * update: a network that has allocations is added or removed only in a split, merge, or move, which keeps all allocations.
    */
   countIn(vrf: string | undefined): void {
     this.#total?.addAll(this.#amount, -1n);
@@ -218,13 +218,13 @@ export class AllocationTable {
     return this.#byAddress?.batch(offset) ?? NONE;
   }
 
-  /** The interval of the allocation that {@link at} returns. */
+  /** Like {@link at}, but returns only the first and last offset, without creating an allocation object. */
   spanAt(offset: bigint): Interval | undefined {
     const record = this.#byAddress?.get(offset);
     return record === undefined ? undefined : this.#intervalOf(record);
   }
 
-  /** The intervals of the allocations that {@link from} returns. */
+  /** Like {@link from}, but yields only the first and last offsets, without creating allocation objects. */
   *spansFrom(offset: bigint): Generator<Interval, void, void> {
     for (const record of this.#recordsFrom(offset)) yield this.#intervalOf(record);
   }
@@ -255,7 +255,7 @@ export class AllocationTable {
     };
   }
 
-  /** Adds an allocation, or replaces the one of the same owner and address. @returns whether it is new */
+  /** Adds an allocation, or replaces the existing allocation with the same owner and address. @returns whether the allocation is new */
   put(allocation: Allocation): boolean {
     const { offset, size, attributes } = allocation;
     const record = this.#beginningAt(offset);
@@ -295,7 +295,10 @@ export class AllocationTable {
     this.#byAddress &&= resizeIntervals(this.#byAddress, space.first, space.last - space.first + 1n, this.#records);
   }
 
-  /** Searches again at each step, because the index may be replaced and a record reused between two steps. */
+  /**
+   * Yields the records from an offset on. It searches the index again at each step, because between two steps the index may be replaced, or
+   * a record number reused.
+   */
   *#recordsFrom(offset: bigint): Generator<number, void, void> {
     for (let record = this.#byAddress?.next(offset); record !== undefined;) {
       const last = this.#records.last(record);

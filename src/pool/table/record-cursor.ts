@@ -5,7 +5,7 @@ import { type Fact, FACTS, NUMBER_OF, OFFSET_LENGTH, WIDE } from './record-forma
 
 const ZERO = 0x30;
 const UNKNOWN = -1;
-/** The cost of building the search filter of a block, in the units of {@link RecordCursor.work}. */
+/** The cost of building the search filter for one block of the {@link SlabAllocator}, in the units of {@link RecordCursor.work}. */
 const FILTER = 2000;
 
 interface Records {
@@ -37,7 +37,7 @@ export class RecordCursor {
   #bytes = new Uint8Array(0);
   /** The start and end position of each text: first the VM ID, and then the facts, indexed by their numbers. */
   readonly #bounds = new Int32Array(2 * (FACTS.length + 1));
-  /** A record whose block has no search filter yet. */
+  /** A record in a block that has no search filter yet. {@link find} may build that filter before it returns. */
   #unindexed: number | undefined;
 
   constructor(slabs: SlabAllocator, records: Records) {
@@ -57,8 +57,8 @@ export class RecordCursor {
       this.work++;
       if (predicate(this)) break;
     }
-    // Build at most one filter per call, so that the call stays short, and only for a long search, which found nothing in the rest of the
-    // batch.
+    // Build a filter only if the search reached the end of the batch without a match, which indicates a long search. Build at most one per
+    // call, so that the call stays short.
     if (this.#unindexed !== undefined && at === records.length) {
       slabs.index(this.#unindexed);
       this.work += FILTER;
@@ -109,16 +109,16 @@ export class RecordCursor {
   }
 
   /**
-   * The combined {@link facts} of all records in this record's block. These may belong to any network, so skipping based on them reveals
-   * something about other networks.
+   * The combined {@link facts} of all records that share this record's block of memory. Those records may belong to any network, so a
+   * search that skips blocks by this mask reveals something about other networks.
    */
   get factsNearby(): number {
     return this.#slabs.marksOf(this.#record);
   }
 
   /**
-   * Whether this record's block may contain the pattern. It is false only if the record neither {@link contains} the pattern nor
-   * {@link isWide}. Like {@link factsNearby}, the result depends on other records.
+   * Whether any record in this record's block may contain the pattern. If the result is false, neither {@link contains} nor {@link isWide}
+   * is true for this record. Like {@link factsNearby}, the result depends on other records.
    */
   isNear(pattern: BytePattern): boolean {
     if ((this.factsNearby & WIDE) !== 0) return true;

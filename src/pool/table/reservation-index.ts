@@ -18,7 +18,7 @@ export class ReservationIndex {
   readonly #addressesByHost = new SetMap<string, Reservation>();
   #fromGrowth: readonly Reservation[] = [];
 
-  /** See {@link ../reservation/growth.ts}. */
+  /** The reservations that ippool made when the network was enlarged; see {@link ../reservation/growth.ts}. */
   get fromGrowth(): readonly Reservation[] {
     return this.#fromGrowth;
   }

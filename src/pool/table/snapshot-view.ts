@@ -22,7 +22,7 @@ export class SnapshotView implements Iterable<Allocation> {
   readonly #onEnd: () => void;
   /** The first offsets of the allocations that were added, changed, or removed since the view was opened. */
   #changed: SparseOffsets | undefined;
-  /** The previous allocations at these offsets. */
+  /** The allocations that were at the `#changed` offsets when the view was opened. */
   #previous: SortedIntervals<Allocation> | undefined;
   /** All allocations that begin before this offset have been read. */
   #position = START;
@@ -33,7 +33,11 @@ export class SnapshotView implements Iterable<Allocation> {
     this.#onEnd = onEnd;
   }
 
-  /** Call it before the allocation at an offset is added, changed, or removed. @param previous the allocation before the change */
+  /**
+   * Saves an allocation for this view. Call it before the allocation at an offset is added, changed, or removed.
+   *
+   * @param previous the allocation before the change
+   */
   keep(offset: bigint, previous: Allocation | undefined): void {
     if (offset < this.#position || this.#changed?.has(offset)) return;
     (this.#changed ??= new SparseOffsets(START, 2n * FAR)).add(offset, offset);

@@ -4,7 +4,7 @@ import { FreeBlocks } from './free-blocks.ts';
 import type { Block, Tree } from './tree.ts';
 
 export const BLOCK_STATUSES = ['free', 'partial', 'used'] as const;
-/** Whether a block can be carved. In a `partial` block, only smaller blocks can. */
+/** Whether a block of a container is available for a new network. In a `partial` block, only smaller blocks are available. */
 export type BlockStatus = (typeof BLOCK_STATUSES)[number];
 
 /** A block inside a container, its status, and the first {@link HOLDERS} children that overlap it. */
@@ -18,7 +18,7 @@ export interface BlockFilter {
   /** The size of the blocks to list. If undefined, the list has the children, and the free space as the fewest possible CIDRs. */
   readonly prefixLength?: number | undefined;
   readonly status?: BlockStatus | undefined;
-  /** Blocks that count as used although they belong to no child. */
+  /** Additional blocks that count as used, although no network or container in the tree has them. */
   readonly occupied?: readonly Cidr[];
 }
 
@@ -45,7 +45,7 @@ export function* blocksOf(
       if (!next) return;
       if (next.base > at) at = next.base;
     }
-    // Find the region at this address that is uniformly free or occupied, or that belongs to one child.
+    // Find the largest region at this address with a single status: a part of a free block, or one child of the container.
     const gap = tree.free(container).at(at);
     const region = gap ? uniformPart(gap, at, inUse) : tree.childAt(container, at)?.cidr;
     if (!region) return; // unreachable: an address is either free or in a child

@@ -19,7 +19,7 @@ export class MetadataIndex<T extends Described> {
     }
   }
 
-  /** Call it before the metadata changes. */
+  /** Removes an entry. To change an entry's metadata, call this method before the change and {@link add} afterwards. */
   delete(value: T): void {
     for (const fact of factsOf(value.settings.meta)) {
       const found = this.#found.get(fact);

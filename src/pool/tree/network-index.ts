@@ -20,7 +20,7 @@ export class NetworkIndex {
   readonly #metadata = new MetadataIndex<Network>();
   /** How many networks have a domain that begins with each DNS label, in lower case. */
   readonly #domains = new Map<string, number>();
-  /** By VRF: a row for IPv4, and one for IPv6. */
+  /** For each VRF, its IPv4 networks and its IPv6 networks. */
   readonly #rows = new Map<string, Readonly<Record<4 | 6, Row>>>();
 
   get vrfs(): Iterable<string> {
