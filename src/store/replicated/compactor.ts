@@ -27,6 +27,7 @@ const HISTORY_BYTES = 1024 * 1024 * 1024;
 /** How long the other nodes leave the archiving of a segment to the node that ended it, in milliseconds. It is also the retry delay. */
 const DELAY_MS = 5000;
 /** The maximum age of a segment that has records, however small it is. History can be deleted only after its segment has ended. */
+const SEGMENT_MS = DAY_MS;
 
 export interface CompactorOptions extends LogStoreOptions {
   readonly fence: Fence;
@@ -86,7 +87,7 @@ export class Compactor {
   /** Ends the open segment if it is older than a day, or if all nodes support a newer format. Called about every second. */
   review(): void {
     const { replica, commonFormat, clock } = this.#options;
-    const isOld = clock() - this.#since > DAY_MS && (replica.segments.at(-1)?.bytes ?? 0) > 0;
+    const isOld = clock() - this.#since > SEGMENT_MS && (replica.segments.at(-1)?.bytes ?? 0) > 0;
     if (isOld || commonFormat() > replica.format) this.#endSegment();
   }
 
