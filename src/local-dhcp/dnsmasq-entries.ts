@@ -14,7 +14,7 @@ import { networkIdsOf } from '../service/core/network-events.ts';
 import { Visibility } from '../service/core/visibility.ts';
 import { isSharedMac, ServedNetworks } from '../service/hosts/served.ts';
 import { guestNicOf, guestNetworkOf } from '../service/vms/guest-settings.ts';
-import { Realms } from '../service/vms/realms.ts';
+import { Realms } from '../service/core/realms.ts';
 import { VmFinder } from '../service/vms/vm.ts';
 import type { DomainEvent } from '../store/reducers.ts';
 

@@ -83,7 +83,7 @@ import { VmAddresses } from './allocations/vm-addresses.ts';
 import { type VmUseCases, vmUseCases } from './vms/use-cases.ts';
 import { GuestWarnings } from './vms/guest-warnings.ts';
 import { VmFinder } from './vms/vm.ts';
-import { Realms } from './vms/realms.ts';
+import { Realms } from './core/realms.ts';
 import { AgentGuard } from './holds/agent-guard.ts';
 import { MissedRenewals } from './hosts/missed-renewals.ts';
 import { type HostUseCases, hostUseCases } from './hosts/use-cases.ts';

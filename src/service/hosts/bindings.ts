@@ -10,7 +10,7 @@ import { isForDhcp } from '../../pool/network/network-settings.ts';
 import type { Host } from '../../system/hosts/table.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Visibility } from '../core/visibility.ts';
-import type { Realms } from '../vms/realms.ts';
+import type { Realms } from '../core/realms.ts';
 
 /** The networks that one dnsmasq of a host is to serve. */
 export interface BindingRequest {

@@ -6,7 +6,7 @@ import { isSameVm, storedOwner } from '../../pool/owner/normalize.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { decideHold, type HeldAddress, heldOfVm } from '../holds/held-addresses.ts';
 import { placedOn } from '../holds/serving-hosts.ts';
-import type { Realms } from '../vms/realms.ts';
+import type { Realms } from '../core/realms.ts';
 import { keptBy, possiblyRunningOn } from './holds.ts';
 import { MacUsers } from './mac-users.ts';
 import { heirsOf } from './peers.ts';

@@ -11,7 +11,7 @@ import { findDisputeOf } from '../holds/disputed-addresses.ts';
 import { type HeldAddress, heldFor, heldOfVm } from '../holds/held-addresses.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Visibility } from '../core/visibility.ts';
-import type { Realms } from '../vms/realms.ts';
+import type { Realms } from '../core/realms.ts';
 import { epochOf, type Vm, type VmFinder } from '../vms/vm.ts';
 import { guardedNetworksOf, networksOf } from './bindings.ts';
 import { exemptIdsOf } from './filter/exemptions.ts';

@@ -19,7 +19,7 @@ import { type ChangeOptions, commitOnLatest } from './commit.ts';
 import type { Declaration, DeclaredNic } from './declaration.ts';
 import { Draft } from './draft.ts';
 import { isStranded, placementOf, refuseReleaseInMigration, refuseReplacementInMigration } from './placement.ts';
-import { type Realms, severalRealmsError } from './realms.ts';
+import { type Realms, severalRealmsError } from '../core/realms.ts';
 import type { Released, Replacement, Replacer } from './replacer.ts';
 import { type Slot, type SlotMatcher, withPredecessors } from './slots.ts';
 import { isSameAllocation, macsOf, type Vm, type VmFinder, vmNotFoundError, type VmReference } from './vm.ts';

@@ -11,7 +11,7 @@ import type { Transactions } from '../core/transactions.ts';
 import { affectedOf } from './changes.ts';
 import { type ChangeOptions, commitOnLatest } from './commit.ts';
 import { livingRivalOf } from './placement.ts';
-import { type Realms, severalRealmsError } from './realms.ts';
+import { type Realms, severalRealmsError } from '../core/realms.ts';
 import { factsOf, type Vm, type VmFinder, vmNotFoundError, type VmReference } from './vm.ts';
 
 interface Move extends VmReference {

@@ -8,7 +8,7 @@ import type { Transactions } from '../core/transactions.ts';
 import { affectedOf, type Declared } from './changes.ts';
 import { type ChangeOptions, commitOnLatest } from './commit.ts';
 import { refuseReplacementInMigration } from './placement.ts';
-import { type Realms, severalRealmsError } from './realms.ts';
+import { type Realms, severalRealmsError } from '../core/realms.ts';
 import { isFixedAddress, type Replaced, type Replacer } from './replacer.ts';
 import { type VmFinder, vmNotFoundError, type VmReference } from './vm.ts';
 

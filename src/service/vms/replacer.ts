@@ -21,7 +21,7 @@ import { newId } from '../core/id.ts';
 import type { Quotas } from '../core/quotas.ts';
 import type { Scope } from '../core/scope.ts';
 import { decideReallocation } from './reallocation.ts';
-import type { Realms } from './realms.ts';
+import type { Realms } from '../core/realms.ts';
 import { isLinked, type Vm, type VmFinder } from './vm.ts';
 
 /** A new address for an allocation. */

@@ -20,7 +20,7 @@ import { affectedOf } from './changes.ts';
 import { type ChangeOptions, commitOnLatest } from './commit.ts';
 import { type DeletionSource, findLastDeletion, isSameDeletion, withoutDeletedHosts } from './last-deletion.ts';
 import { decideReallocation } from './reallocation.ts';
-import type { Realms } from './realms.ts';
+import type { Realms } from '../core/realms.ts';
 import type { Vm, VmFinder, VmReference } from './vm.ts';
 
 /** How many addresses a message names. */

@@ -13,7 +13,7 @@ import { VmDirectory } from './directory.ts';
 import { VmMoves } from './moves.ts';
 import { VmNaming } from './naming.ts';
 import { Readdressing } from './readdressing.ts';
-import { Realms } from './realms.ts';
+import { Realms } from '../core/realms.ts';
 import { Replacer } from './replacer.ts';
 import { VmRestores } from './restores.ts';
 import { SlotMatcher } from './slots.ts';

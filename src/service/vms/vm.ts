@@ -1,6 +1,6 @@
 /*
  * This folder has the use cases that treat a VM as a whole. A `Vm` is not stored: `VmFinder`, in this file, assembles it from the
- * allocations that have the same ID. Tenants choose IDs independently, so an ID identifies a VM only within a realm (realms.ts).
+ * allocations that have the same ID. Tenants choose IDs independently, so an ID identifies a VM only within a realm (../core/realms.ts).
  *
  * The main change is a `Declaration`, which lists all NICs that a VM should have. `VmChanges` (changes.ts) matches it with the existing
  * allocations (slots.ts), determines the VM's host (placement.ts), and collects the events in a `Draft` (draft.ts) for one commit.
@@ -19,7 +19,7 @@ import type { LocatedAllocation } from '../../pool/allocation/located-allocation
 import type { Scope } from '../core/scope.ts';
 import type { Visibility } from '../core/visibility.ts';
 import { namesOf, type VmNames } from './names.ts';
-import type { Realms } from './realms.ts';
+import type { Realms } from '../core/realms.ts';
 
 /** A view of the allocations that have the same `vm_id`. It is never stored. */
 export interface Vm extends VmNames {

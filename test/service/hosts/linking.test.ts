@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { TenantTable } from '../../../src/access/tenant-table.ts';
 import { Visibility } from '../../../src/service/core/visibility.ts';
 import { allocationsToLink } from '../../../src/service/hosts/linking.ts';
-import { Realms } from '../../../src/service/vms/realms.ts';
+import { Realms } from '../../../src/service/core/realms.ts';
 import { VmFinder } from '../../../src/service/vms/vm.ts';
 import { MemoryStore } from '../../../src/store/memory.ts';
 import { IP, ipsOf, OTHER, REFUSED, ROW, start, UUID } from './entered.ts';
