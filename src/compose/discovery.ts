@@ -8,7 +8,7 @@ import { samplesOf } from '../http/metrics/histograms.ts';
 import type { Metric } from '../http/metrics/sample.ts';
 import type { Spans } from './spans.ts';
 import type { CallOutcome } from '../provider/calls.ts';
-import type { ProviderAccess } from '../service/cloud/discovery/use-cases.ts';
+import type { ProviderAccess } from '../service/cloud/discovery/connections.ts';
 
 /** The statistics of the calls to one operation of one provider. */
 interface Measured {

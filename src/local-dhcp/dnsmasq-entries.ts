@@ -50,7 +50,8 @@ export class DnsmasqEntries {
     this.#options = options;
     this.#files = files;
     const { pool, tenants } = options;
-    this.#finder = new VmFinder({ ...options, visibility: new Visibility(pool, tenants), realms: new Realms(tenants) });
+    const state = { pool, visibility: new Visibility(pool, tenants), realms: new Realms(tenants) };
+    this.#finder = new VmFinder(state, options.renumberings);
     this.#served = new ServedNetworks([], options.renumberings);
   }
 

@@ -1,34 +1,25 @@
-import type { TenantTable } from '../access/tenant-table.ts';
-import type { AddressSpace } from '../pool/address-space.ts';
 import type { Origin, PoolEvent } from '../pool/events/events.ts';
-import type { HostTable } from '../system/hosts/table.ts';
 import type { RealizationGuard } from './cloud/realization/guard.ts';
 import type { DecisionChecks } from './core/checks.ts';
 import { type Affected, type Decision, hasEvents } from './core/decision.ts';
 import { refuseFirstUse, refuseGrowth } from './core/heap-limit.ts';
 import { refuseExposedGateways } from './core/outside-gateways.ts';
-import type { Quotas } from './core/quotas.ts';
 import type { Scope } from './core/scope.ts';
 import { refuseForeignDomains } from './core/tenant-domains.ts';
-import type { Visibility } from './core/visibility.ts';
 import type { AgentGuard } from './holds/agent-guard.ts';
 import type { GrowthGuard } from './holds/growth-guard.ts';
 import { JoinLimits } from './holds/join-limits.ts';
 import { refuseForeignVms } from './holds/vm-ownership.ts';
-import type { MissedRenewals } from './hosts/missed-renewals.ts';
+import { MissedRenewals } from './hosts/missed-renewals.ts';
 import type { RenumberingMirror } from './planning/renumbering-mirror.ts';
 import type { GuestWarnings } from './vms/guest-warnings.ts';
+import type { CoreState } from './core/state.ts';
+import type { HoldOptions } from './holds/options.ts';
 
 export interface PoliciesOptions {
-  readonly pool: AddressSpace;
-  readonly visibility: Visibility;
-  readonly tenants: TenantTable;
-  readonly hosts: HostTable;
-  readonly quotas: Quotas;
   readonly mirror: RenumberingMirror;
   readonly guard: RealizationGuard;
   readonly agents: AgentGuard;
-  readonly renewals: MissedRenewals;
   readonly growth: GrowthGuard;
   readonly guestWarnings: GuestWarnings;
   /** Returns the fraction of the heap's limit that is in use, from 0 to 1. If this is absent, the heap is not watched. */
@@ -37,18 +28,22 @@ export interface PoliciesOptions {
 
 /** The checks of all features, in the order in which every decision about the pool passes them. */
 export class Policies implements DecisionChecks {
+  readonly #state: CoreState;
   readonly #options: PoliciesOptions;
+  readonly #renewals: MissedRenewals;
   readonly #joinLimits: JoinLimits;
 
-  constructor(options: PoliciesOptions) {
+  constructor(state: HoldOptions, options: PoliciesOptions) {
+    this.#state = state;
     this.#options = options;
-    this.#joinLimits = new JoinLimits(options);
+    this.#renewals = new MissedRenewals(state);
+    this.#joinLimits = new JoinLimits(state);
   }
 
   /** Adds the locks that the policies need: the same owners in the other network of a renumbering, and each quota. */
   widen(scope: Scope, own: Affected): Affected {
     const affected = this.#options.mirror.withPartners(own);
-    const quotas = this.#options.quotas.lockKeysOf(scope, affected.networks);
+    const quotas = this.#state.quotas.lockKeysOf(scope, affected.networks);
     return quotas.length === 0 ? affected : { networks: affected.networks, owners: [...affected.owners, ...quotas] };
   }
 
@@ -56,18 +51,18 @@ export class Policies implements DecisionChecks {
    * Adds lease extensions and holds to an expiry, because an agent may have been unable to renew a lease and may still serve its address.
    */
   runExpiry(releases: readonly PoolEvent[], origin: Origin): readonly PoolEvent[] {
-    const { agents, renewals } = this.#options;
-    return agents.protect(renewals.extend(releases, origin), origin);
+    return this.#options.agents.protect(this.#renewals.extend(releases, origin), origin);
   }
 
   /** The order matters: each step sees the events that earlier steps have added, so a mirrored release gets its hold too. */
   run<T>(scope: Scope, decided: Decision<T>, origin: Origin): Decision<T> {
     if (!hasEvents(decided)) return decided;
-    const { pool, guard, mirror, agents, growth, visibility, quotas, heapShare } = this.#options;
-    refuseForeignVms(this.#options, scope, decided);
+    const { pool, visibility, quotas } = this.#state;
+    const { guard, mirror, agents, growth, heapShare } = this.#options;
+    refuseForeignVms(this.#state, scope, decided);
     this.#joinLimits.check(scope, decided);
-    refuseForeignDomains(this.#options, scope, decided.events);
-    refuseExposedGateways(this.#options, scope, decided.events);
+    refuseForeignDomains(this.#state, scope, decided.events);
+    refuseExposedGateways(this.#state, scope, decided.events);
     const decision = guard.permit(scope, decided);
     let events = mirror.withMirroredEvents(scope, decision.events, origin);
     events = agents.protect(events, origin, decision.assurances);

@@ -2,8 +2,11 @@
  * The service layer contains the use cases that HTTP and the other protocols call. This file creates them and connects them: `useCases`
  * returns `UseCases`, which requests call, together with `BackgroundTasks`, which the server runs by itself.
  *
- * A use case takes a `Scope`, which describes the caller, and looks up networks through `Visibility`. It commits changes of the pool
- * through `Transactions`, which runs the checks of policies.ts, and other changes through `SerialChanges`.
+ * The constructor of a use case takes the `Core`, which holds the state and the services that all rooms share. A room whose use cases
+ * share more than that extends the core once, in its options.ts.
+ *
+ * A method of a use case takes a `Scope`, which describes the caller, and looks up networks through `Visibility`. It commits changes of the
+ * pool through `Transactions`, which runs the checks of policies.ts, and other changes through `SerialChanges`.
  */
 
 import type { TokenTable } from '../access/token-table.ts';
@@ -13,7 +16,7 @@ import { DriftRecords } from '../drift/records/records.ts';
 import { PlanTable } from '../plan/plan-table.ts';
 import type { AddressSpace } from '../pool/address-space.ts';
 import type { Reducers } from '../store/reducers.ts';
-import type { ReadOnlyStore, Store } from '../store/store.ts';
+import type { Store } from '../store/store.ts';
 import { Accounts } from './access/accounts.ts';
 import { AddressCounts } from './reports/address-counts.ts';
 import { Allocations } from './allocations/allocations.ts';
@@ -30,14 +33,8 @@ import { Containers } from './networks/containers.ts';
 import { DeletedNetworks } from './networks/deleted-networks.ts';
 import { Deletions } from './networks/deletions.ts';
 import { Destructions } from './access/destructions.ts';
-import {
-  discoveryCases,
-  type DiscoveryTasks,
-  type DiscoveryUseCases,
-  type ProviderAccess,
-} from './cloud/discovery/use-cases.ts';
-import { type DriftTasks, type DriftUseCases, driftUseCases } from './cloud/drift/use-cases.ts';
-import { type ExecutionTasks, type ExecutionUseCases, executionUseCases } from './cloud/execution/use-cases.ts';
+import { type CloudTasks, type CloudUseCases, cloudUseCases } from './cloud/use-cases.ts';
+import type { ProviderAccess } from './cloud/discovery/connections.ts';
 import { endsKeptBy } from './cloud/realization/provider-ends.ts';
 import { type SightingUseCases, sightingUseCases } from './cloud/sightings/use-cases.ts';
 import { withoutCommit } from './core/dry-run.ts';
@@ -53,7 +50,6 @@ import { Networks } from './networks/networks.ts';
 import type { AllocationCounters } from './allocations/counters.ts';
 import { type OvnUseCases, ovnUseCases } from './ovn/use-cases.ts';
 import { Plans } from './planning/plans.ts';
-import { type ProposalTasks, type ProposalUseCases, proposalUseCases } from './cloud/proposals/use-cases.ts';
 import { RenumberingMirror } from './planning/renumbering-mirror.ts';
 import { Transactions, type TransactionsOptions } from './core/transactions.ts';
 import { THRESHOLDS, type Thresholds } from './core/thresholds.ts';
@@ -63,10 +59,8 @@ import { avoidingDisputes } from './holds/disputed-addresses.ts';
 import { avoidingStatic } from './holds/static-addresses.ts';
 import { GrowthGuard } from './holds/growth-guard.ts';
 import { Gate, type GateOptions } from './core/gate.ts';
-import { NameWarnings } from './vms/name-warnings.ts';
 import { Quotas } from './core/quotas.ts';
 import { RealizationGuard } from './cloud/realization/guard.ts';
-import { type RealizationTasks, type RealizationUseCases, realizationUseCases } from './cloud/realization/use-cases.ts';
 import { Reclaim } from './allocations/reclaim.ts';
 import { Recommendations } from './reports/recommendations.ts';
 import { RenumberingJob } from './planning/renumbering-job.ts';
@@ -85,7 +79,6 @@ import { GuestWarnings } from './vms/guest-warnings.ts';
 import { VmFinder } from './vms/vm.ts';
 import { Realms } from './core/realms.ts';
 import { AgentGuard } from './holds/agent-guard.ts';
-import { MissedRenewals } from './hosts/missed-renewals.ts';
 import { type HostUseCases, hostUseCases } from './hosts/use-cases.ts';
 import { HostTable } from '../system/hosts/table.ts';
 import { Webhooks } from './history/webhooks.ts';
@@ -96,21 +89,16 @@ import { Visibility } from './core/visibility.ts';
 import { AllocationWaitQueue } from './allocations/wait-queue.ts';
 import { Chains } from './why/chains.ts';
 import type { Sources } from './why/subject.ts';
-import type { GuestReportsOptions } from './hosts/guest-reports.ts';
+import type { Core } from './core/core.ts';
+import type { CoreState } from './core/state.ts';
+import type { HostOptions } from './hosts/options.ts';
+import type { PlanningOptions } from './planning/options.ts';
+import { OwnerChanges } from './cloud/sightings/owner-changes.ts';
 
 export { RuleSwitches } from '../plan/check/switches.ts';
 
 /** All use cases of the service, for HTTP and other protocols. */
-export interface UseCases
-  extends
-    DiscoveryUseCases,
-    DriftUseCases,
-    ExecutionUseCases,
-    ProposalUseCases,
-    RealizationUseCases,
-    SightingUseCases,
-    VmUseCases,
-    HostUseCases {
+export interface UseCases extends CloudUseCases, SightingUseCases, VmUseCases, HostUseCases {
   readonly allocations: Allocations;
   /** Dry-run versions of these use cases, which return the result but commit nothing. */
   readonly dryAllocations: Pick<Allocations, 'adopt' | 'update' | 'renew' | 'releaseById'>;
@@ -154,7 +142,7 @@ export interface UseCases
 }
 
 /** The background jobs and counters of the server, which work without a request. */
-export interface BackgroundTasks extends DiscoveryTasks, DriftTasks, ExecutionTasks, ProposalTasks, RealizationTasks {
+export interface BackgroundTasks extends CloudTasks {
   readonly clockCorrection: ClockCorrection;
   readonly changes: SerialChanges;
   readonly gate: Gate;
@@ -180,7 +168,7 @@ export interface UseCasesOptions {
   readonly feed: Feed;
   readonly applier?: GateOptions['applier'];
   readonly log?: GateOptions['log'];
-  readonly warn?: GuestReportsOptions['warn'];
+  readonly warn?: HostOptions['warn'];
   readonly siteDns?: Sources['siteDns'];
   readonly onCommit?: TransactionsOptions['onCommit'];
   readonly localDhcp?: LocalDhcp | undefined;
@@ -210,223 +198,163 @@ export interface UseCasesOptions {
 
 /** Wires the use cases to a pool and the store that makes its events durable. */
 export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks & { readonly ovn: OvnUseCases } {
-  const { pool, tokens, reducers, position, feed, clock, random, providerAccess: access } = options;
-  const store: ReadOnlyStore = options.store;
-  const { system = new SystemState(), plans = new PlanTable(), observed = new Observed() } = options;
-  const { records = new DriftRecords(), proposalTable: table = new ProposalTable() } = options;
-  const { defaultGateway, atOnce, keepDeletedMs, timeoutMs, checks: settings, replicas, schedules } = options;
-  const { largeCommit, batch: batchSize } = options.thresholds ?? THRESHOLDS;
-  const batch = Math.min(batchSize, atOnce ?? Infinity);
-  const visibility = new Visibility(pool, tokens.tenants);
-  const quotas = new Quotas(pool, tokens);
+  const { pool, tokens, store, reducers, feed, position, clock, random, applier, log } = options;
+  const { system = new SystemState(), plans = new PlanTable(), hosts = new HostTable() } = options;
+  const { observed = new Observed(), records = new DriftRecords() } = options;
+  const { proposalTable: table = new ProposalTable(), providerAccess: access = {}, hasSignIn = true } = options;
+  const { localDhcp, siteDns, warn, heapShare, onCommit, timeoutMs, atOnce, keepDeletedMs, defaultGateway } = options;
+  const { thresholds = THRESHOLDS, schedules } = options;
+  const { tenants } = tokens;
   const { renumberings } = plans;
-  const guard = new RealizationGuard({ pool, table, observed, records });
+  const visibility = new Visibility(pool, tenants);
+  const state: CoreState = {
+    pool,
+    tokens,
+    tenants,
+    system,
+    store,
+    history: store.history,
+    feed,
+    position,
+    clock,
+    random,
+    visibility,
+    quotas: new Quotas(pool, tokens),
+    realms: new Realms(tenants),
+  };
+
+  // Every decision passes these checks, so they are created before the transactions.
+  const holding = { ...state, hosts, localDhcp };
+  const agents = new AgentGuard(holding);
+  const growth = new GrowthGuard(holding);
+  const guard = new RealizationGuard(state, { table, observed, records });
   const mirror = new RenumberingMirror(pool, visibility, renumberings);
-  const { hosts = new HostTable() } = options;
-  const guarded = { pool, hosts, realms: new Realms(tokens.tenants) };
-  const agents = new AgentGuard({ ...guarded, store });
-  const { heapShare, onCommit, localDhcp, applier, log } = options;
-  const growth = new GrowthGuard({ pool, hosts, store, localDhcp });
-  const gate = new Gate({ store: options.store, reducers, applier, log });
-  const vmFinder = new VmFinder({ pool, visibility, renumberings, realms: new Realms(tokens.tenants) });
-  const guestWarnings = new GuestWarnings({
-    visibility,
-    hosts,
-    growth,
-    finder: vmFinder,
-    names: new NameWarnings({
-      pool,
-      visibility,
-      hosts,
-      finder: vmFinder,
-      tenants: tokens.tenants,
-      siteDns: options.siteDns,
-    }),
-  });
-  const checks = new Policies({
-    pool,
-    hosts,
-    renewals: new MissedRenewals(guarded, options.clock),
-    visibility,
-    tenants: tokens.tenants,
-    quotas,
-    mirror,
-    guard,
-    agents,
-    growth,
-    guestWarnings,
-    heapShare,
-  });
-  const transactions = new Transactions({
-    pool,
-    visibility,
+  const finder = new VmFinder(state, renumberings);
+  const guestWarnings = new GuestWarnings({ ...state, hosts, finder, growth, siteDns });
+  const checks = new Policies(holding, { mirror, guard, agents, growth, guestWarnings, heapShare });
+
+  const batch = Math.min(thresholds.batch, atOnce ?? Infinity);
+  const gate = new Gate({ store, reducers, applier, log });
+  const transactions = new Transactions(state, {
     checks,
     gate,
-    store,
-    clock,
-    thresholds: { largeCommit, batch },
+    thresholds: { largeCommit: thresholds.largeCommit, batch },
     onCommit,
     timeoutMs,
   });
-  const allocating = { pool, transactions, visibility, forwarding: new Forwarding(renumberings, visibility), random };
-  const renumbering = { ...allocating, renumberings, tenants: tokens.tenants, tokens, hosts, quotas };
-  const allocations = new Allocations({ ...allocating, store });
-  const events = new Events({ feed, history: store.history, transactions, visibility });
   const changes = new SerialChanges(gate, transactions, heapShare);
-  const listing = new Listing(allocating);
-  const containers = new Containers({ pool, transactions, visibility, random, keepDeletedMs });
-  const networks = new Networks({
-    pool,
-    transactions,
-    visibility,
-    random,
-    defaultGateway,
-    atOnce: batch,
-    keepDeletedMs,
-  });
-  const usage = new Usage({ history: store.history, position, transactions, visibility, tenants: tokens.tenants });
-  const reports = new Reports({ pool, transactions, visibility, tenants: tokens.tenants });
-  const verification = new Verification({ transactions, visibility, history: store.history, replicas });
-  const destructions = new Destructions({ table, transactions, changes, random });
-  const deleted = new DeletedNetworks({
-    pool,
-    transactions,
-    visibility,
-    quotas,
-    history: store.history,
-    atOnce: batch,
-  });
-  const reclaim = new Reclaim({ pool, transactions, visibility, destructions, atOnce: batch });
-  const { counters } = allocations;
-  const discovering = discoveryCases({ observed, system, changes, transactions, reclaim, counters, random, access });
-  const { connections } = discovering;
-  const shared = { pool, table, observed, connections, changes, transactions, random };
-  const proposing = proposalUseCases({
-    ...shared,
-    hasSignIn: options.hasSignIn ?? true,
-    findWait: (proposal) => executing.executor.findWait(proposal),
-  });
-  const seeing = sightingUseCases({ pool, hosts, observed, records, changes, now: () => transactions.now() }, feed);
+  const now = () => transactions.now();
+  const ownerChanges = new OwnerChanges(feed, observed);
+  const seeing = sightingUseCases({ pool, changes, now, hosts, observed, records, ownerChanges });
+  const { sightings } = seeing;
   pool.strangers = avoidingStatic(avoidingDisputes(seeing.strangers, hosts), hosts);
-  const comparing = { ...allocating, observed, records, changes, checks, destructions, keepDeletedMs, position };
-  const {
-    options: drift,
-    occupancy,
-    ...drifting
-  } = driftUseCases({ ...comparing, realizations: table.realizations, wire: seeing.sightings });
-  const realizing = realizationUseCases(
-    { ...drift, ...proposing, observed, table, renumberings, connections, guard },
-    drifting.drifts,
-  );
-  const advising = { occupancy, realized: table.realizations.all };
-  const healthChecks = new Checks({
-    ...advising,
-    hosts,
-    transactions,
-    visibility,
-    tenants: tokens.tenants,
-    settings,
-    random,
+  const core: Core = { ...state, transactions, changes, checks, now, batch, keepDeletedMs, defaultGateway };
+
+  // Other use cases depend on these.
+  const forwarding = new Forwarding(renumberings, visibility);
+  const allocations = new Allocations(core, forwarding);
+  const { counters } = allocations;
+  const listing = new Listing(core, forwarding);
+  const destructions = new Destructions(core, table);
+  const reclaim = new Reclaim(core, destructions);
+  const networks = new Networks(core);
+  const containers = new Containers(core);
+  const deleted = new DeletedNetworks(core);
+  const events = new Events(core);
+  const usage = new Usage(core);
+  const reports = new Reports(core);
+  const verification = new Verification(core, options.replicas);
+
+  const { cases: cloud, occupancy } = cloudUseCases(core, {
+    observed,
+    records,
+    table,
+    renumberings,
+    sightings,
+    guard,
+    destructions,
+    reclaim,
+    counters,
+    access,
+    hasSignIn,
   });
-  const providerEnds = (provider: string | undefined) => endsKeptBy(observed, provider);
-  const executing = executionUseCases({ ...shared, ...discovering, ...proposing, ...realizing, clock });
-  const { finder, realms, ...vms } = vmUseCases({ ...renumbering, listing, counters, agents, history: store.history });
-  const hosting = {
-    ...renumbering,
-    ...vms,
-    finder,
-    realms,
-    changes,
-    feed,
-    agents,
+  const realized = table.realizations.all;
+  const healthChecks = new Checks(core, { occupancy, realized, hosts, settings: options.checks });
+  const vms = vmUseCases({ ...core, hosts, finder, agents, forwarding, listing, counters });
+  const { vmChanges, vmDirectory } = vms;
+  const { lastHostOf } = sightings;
+  const serving = hostUseCases({ ...core, hosts, renumberings, finder, vmChanges, agents, growth, lastHostOf, warn });
+  const planning: PlanningOptions = {
+    ...core,
+    plans,
+    renumberings,
+    hosts,
+    localDhcp,
     growth,
-    isShared: store.isShared === true,
+    occupancy,
+    endsKeptBy: (provider) => endsKeptBy(observed, provider),
+    realizations: cloud.realizations,
   };
-  const { warn, siteDns } = options;
-  const serving = hostUseCases({ ...hosting, warn, history: store.history, lastHostOf: seeing.sightings.lastHostOf });
+
   return {
-    allocations,
-    dryAllocations: new Allocations({ ...allocating, store, transactions: withoutCommit(transactions) }),
-    listing,
-    guestWarnings,
-    addressList: new AddressList({ transactions, strangersIn: (network) => seeing.sightings.strangersIn(network) }),
-    search: new SearchService({ pool, transactions, visibility }),
-    vms: new VmAddresses({ pool, transactions, visibility, tenants: tokens.tenants }),
+    ...cloud,
+    ...seeing,
     ...vms,
     ...serving,
+    allocations,
+    dryAllocations: new Allocations(core, forwarding, withoutCommit(transactions)),
+    bulk: new Bulk(core, { allocations, forwarding, atOnce, batch: thresholds.batch }),
+    networkPicker: new NetworkPicker(core, forwarding, counters),
+    waitQueue: new AllocationWaitQueue(core),
+    reservations: new Reservations(core),
+    vms: new VmAddresses(core),
+    listing,
+    reclaim,
+    counters,
+    guestWarnings,
     chains: new Chains({
-      ...hosting,
-      history: store.history,
+      ...core,
+      hosts,
+      renumberings,
+      finder,
+      vmDirectory,
       statuses: serving.hosts,
-      sightings: seeing.sightings,
+      sightings,
       localDhcp,
       siteDns,
     }),
-    bulk: new Bulk({ ...allocating, allocations, atOnce, batch: batchSize }),
     networks,
     containers,
     deleted,
     deletions: new Deletions({ networks, containers, deleted, destructions }),
-    networkPicker: new NetworkPicker(allocating, counters),
-    waitQueue: new AllocationWaitQueue({ feed, visibility }),
-    carving: new Carving({
-      occupancy,
-      endsKeptBy: providerEnds,
-      pool,
-      transactions,
-      visibility,
-      random,
-      defaultGateway,
-    }),
-    plans: new Plans({
-      ...allocating,
-      ...realizing,
-      plans,
-      changes,
-      occupancy,
-      endsKeptBy: providerEnds,
-      defaultGateway,
-    }),
-    renumberings: new Renumberings(renumbering),
-    renumberingJob: new RenumberingJob(renumbering, batch),
-    reshaping: new Reshaping({ ...renumbering, checks, growth, hosts, localDhcp, defaultGateway }),
-    reservations: new Reservations({ transactions, visibility, store, random }),
-    history: new HistoryService({ pool, history: store.history, listing, transactions, visibility }),
-    usage,
-    forecasts: new CapacityForecasts({ usage, tenants: tokens.tenants, now: () => transactions.now() }),
-    summaries: new Summaries({ pool, containers, tenants: tokens.tenants, now: () => transactions.now() }),
-    vmCounts: new VmCounts({
-      pool,
-      visibility,
-      tenants: tokens.tenants,
-      allocationsOf: (scope, vmId) => finder.visible(scope, { vmId }),
-      position,
-      now: () => transactions.now(),
-    }),
-    checks: healthChecks,
-    recommendations: new Recommendations({ ...renumbering, ...advising, system, checks: healthChecks, changes }),
-    ...drifting,
-    ...seeing,
-    ...realizing,
-    verification,
-    reports,
-    jobs: new Jobs({ system, changes, transactions, visibility, networks, reports, verification, schedules }),
-    reclaim,
-    ...discovering,
-    ...proposing,
-    ...executing,
-    ovn: ovnUseCases({ ...allocating, keepDeletedMs }),
-    imports: new Imports({ ...allocating, atOnce, destructions, realized: table.realizations.all }),
-    exports: new Exports({ reducers, transactions, visibility }),
-    backups: new Backups({ reducers, store, position, transactions }),
-    tokens: new Tokens({ tokens, store, transactions, changes, visibility, random }),
-    addressCounts: new AddressCounts({ pool, visibility, tenants: tokens.tenants }),
-    counters,
+    carving: new Carving(core, planning),
+    plans: new Plans(planning),
+    renumberings: new Renumberings(planning),
+    renumberingJob: new RenumberingJob(planning),
+    reshaping: new Reshaping(planning),
+    search: new SearchService(core),
+    addressList: new AddressList(core, (network) => sightings.strangersIn(network)),
+    history: new HistoryService(core, listing),
     events,
-    accounts: new Accounts({ system, changes, visibility }),
-    webhooks: new Webhooks({ system, events, changes, random }),
+    webhooks: new Webhooks(core, events),
+    usage,
+    reports,
+    verification,
+    checks: healthChecks,
+    forecasts: new CapacityForecasts(core, usage),
+    summaries: new Summaries(core, containers),
+    addressCounts: new AddressCounts(core),
+    vmCounts: new VmCounts(core, (scope, vmId) => finder.visible(scope, { vmId })),
+    recommendations: new Recommendations(core, { renumberings, occupancy, realized, checks: healthChecks }),
+    jobs: new Jobs(core, { networks, reports, verification, schedules }),
+    imports: new Imports({ ...core, atOnce, destructions, realized }),
+    exports: new Exports(core, reducers),
+    backups: new Backups(core, reducers),
+    tokens: new Tokens(core),
+    accounts: new Accounts(core),
+    ovn: ovnUseCases(core, forwarding),
     changes,
     gate,
-    clockCorrection: new ClockCorrection({ pool, transactions, clock }),
+    clockCorrection: new ClockCorrection(core),
   };
 }

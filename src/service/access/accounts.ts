@@ -5,30 +5,22 @@ import {
   decideSetAccount,
 } from '../../system/decide-account.ts';
 import type { AccountSet, Origin } from '../../system/events.ts';
-import type { SystemState } from '../../system/state.ts';
 import { isLimited, requireWholeSite, type Scope } from '../core/scope.ts';
-import type { SerialChanges } from '../core/serial-changes.ts';
-import type { Visibility } from '../core/visibility.ts';
+import type { Core } from '../core/core.ts';
 
 export type { AccountSet, AccountSpec };
 
-export interface AccountsOptions {
-  readonly system: SystemState;
-  readonly changes: SerialChanges;
-  readonly visibility: Visibility;
-}
-
 /** The use cases of accounts. The `account` field of a network refers to an account by its key. */
 export class Accounts {
-  readonly #options: AccountsOptions;
+  readonly #core: Core;
 
-  constructor(options: AccountsOptions) {
-    this.#options = options;
+  constructor(core: Core) {
+    this.#core = core;
   }
 
   /** Returns the accounts, sorted by key. A limited scope sees only the accounts that its networks use. */
   list(scope: Scope): AccountSet[] {
-    const { system, visibility } = this.#options;
+    const { system, visibility } = this.#core;
     const all = [...system.accounts.values()].sort((a, b) => (a.account < b.account ? -1 : 1));
     if (!isLimited(scope)) return all;
     const used = new Set(visibility.blocks(scope).map(({ settings }) => settings.meta?.account));
@@ -45,7 +37,7 @@ export class Accounts {
   /** Adds an account, or replaces all of its fields. */
   async set(scope: Scope, spec: AccountSpec): Promise<AccountSet> {
     requireWholeSite(scope, 'accounts');
-    const { system, changes } = this.#options;
+    const { system, changes } = this.#core;
     const [event] = await changes.run(scope, (origin) => decideSetAccount(system, spec, origin));
     return event ?? (system.accounts.get(spec.key) as AccountSet);
   }
@@ -54,7 +46,7 @@ export class Accounts {
   async restore(scope: Scope, specs: readonly AccountSpec[], dryRun: boolean): Promise<number> {
     if (specs.length === 0) return 0;
     requireWholeSite(scope, 'accounts');
-    const { system, changes } = this.#options;
+    const { system, changes } = this.#core;
     const decide = (origin: Origin) => specs.flatMap((spec) => decideSetAccount(system, spec, origin));
     if (dryRun) return decide({ at: 0, actor: scope.actor, request_id: scope.requestId }).length;
     return (await changes.run(scope, decide)).length;
@@ -63,6 +55,6 @@ export class Accounts {
   /** Removes an account. Networks that refer to it keep its key. @throws PoolError `account_not_found` */
   async remove(scope: Scope, key: string): Promise<void> {
     requireWholeSite(scope, 'accounts');
-    await this.#options.changes.run(scope, (origin) => decideRemoveAccount(this.#options.system, key, origin));
+    await this.#core.changes.run(scope, (origin) => decideRemoveAccount(this.#core.system, key, origin));
   }
 }

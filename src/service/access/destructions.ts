@@ -8,8 +8,7 @@ import type { Deletion } from '../../pool/network/deleted.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import { newId, newUuid } from '../core/id.ts';
 import { isLimited, peopleOf, type Scope } from '../core/scope.ts';
-import type { SerialChanges } from '../core/serial-changes.ts';
-import type { Transactions } from '../core/transactions.ts';
+import type { Core } from '../core/core.ts';
 
 /**
  * Throws if a destructive action needs an approval that it does not have. A request calls it before it changes anything.
@@ -17,14 +16,6 @@ import type { Transactions } from '../core/transactions.ts';
  * @param description the action in words, for approvers
  */
 export type Permit = (action: Destruction, description: string) => void;
-
-interface DestructionOptions {
-  readonly table: ProposalTable;
-  readonly transactions: Transactions;
-  readonly changes: SerialChanges;
-  /** Uniform in [0, 1). */
-  readonly random: () => number;
-}
 
 /** The maximum number of addresses that a description lists. */
 const MAX_NAMED = 20;
@@ -40,10 +31,12 @@ class Unapproved extends Error {
 
 /** Makes ippool's own destructive operations wait for approval, where a policy requires it. */
 export class Destructions {
-  readonly #options: DestructionOptions;
+  readonly #core: Core;
+  readonly #table: ProposalTable;
 
-  constructor(options: DestructionOptions) {
-    this.#options = options;
+  constructor(core: Core, table: ProposalTable) {
+    this.#core = core;
+    this.#table = table;
   }
 
   /**
@@ -53,11 +46,11 @@ export class Destructions {
    * @throws PoolError `approval_required`, with the proposal; `forbidden` instead for a limited scope; the errors of `request`
    */
   async run<T>(scope: Scope, request: (permit: Permit) => Promise<T>): Promise<T> {
-    const { table, transactions, changes } = this.#options;
+    const { transactions, changes } = this.#core;
     await transactions.latest();
     let used: Proposal | undefined;
     const permit: Permit = (action, description) => {
-      const open = isLimited(scope) ? undefined : findOpen(table, action, transactions.now());
+      const open = isLimited(scope) ? undefined : findOpen(this.#table, action, transactions.now());
       if (this.needsApproval(action) && !(open && isApprovalOf(open, action)))
         throw new Unapproved(action, description);
       used ??= open;
@@ -66,25 +59,25 @@ export class Destructions {
       throw error instanceof Unapproved ? await this.#propose(scope, error) : error;
     });
     const spent = used;
-    if (spent) await changes.run(scope, (origin) => decideSpend(table, spent, origin));
+    if (spent) await changes.run(scope, (origin) => decideSpend(this.#table, spent, origin));
     return result;
   }
 
   /** Whether a policy requires approval for a destruction. */
   needsApproval(action: Destruction): boolean {
-    const { table, transactions } = this.#options;
+    const { transactions } = this.#core;
     const isFree = action.size === 0 && action.kind !== 'purge_network';
-    return !isFree && termsOf(table.policies, { action }, transactions.now()).required > 0;
+    return !isFree && termsOf(this.#table.policies, { action }, transactions.now()).required > 0;
   }
 
   /** Returns when the open proposal for a destruction was made, in milliseconds since 1970, or undefined if there is none. */
   proposedAt(action: Pick<Destruction, 'kind' | 'subject'>): number | undefined {
-    const { table, transactions } = this.#options;
-    return findOpen(table, action, transactions.now())?.made.at;
+    const { transactions } = this.#core;
+    return findOpen(this.#table, action, transactions.now())?.made.at;
   }
 
   async #propose(scope: Scope, { action, message: description }: Unapproved): Promise<PoolError> {
-    const { table, changes, random } = this.#options;
+    const { changes, random } = this.#core;
     if (isLimited(scope)) {
       const text =
         'This change requires approval, and a token that is limited to certain networks cannot create a proposal: ask an operator';
@@ -95,7 +88,7 @@ export class Destructions {
     const draft = { ...ids, action, description, calls: [], ...(people && { people }) };
     let proposal: Proposal | undefined;
     await changes.run(scope, (origin) => {
-      const decision = decideProposeDestruction(table, draft, origin);
+      const decision = decideProposeDestruction(this.#table, draft, origin);
       proposal = decision.proposal;
       return decision.events;
     });

@@ -1,46 +1,33 @@
 import { decideAddToken, decideRevokeToken, decideRotateToken, type TokenSpec } from '../../access/decide.ts';
 import { decideRemoveTenant, decideSetTenant, type TenantSpec } from '../../access/decide-tenant.ts';
 import type { AccessEvent, Origin, TenantSet } from '../../access/events.ts';
-import type { Token, TokenTable } from '../../access/token-table.ts';
+import type { Token } from '../../access/token-table.ts';
 import { PoolError } from '../../errors.ts';
-import type { ReadOnlyStore } from '../../store/store.ts';
 import { newId } from '../core/id.ts';
 import { peopleOf, type Scope } from '../core/scope.ts';
-import type { SerialChanges } from '../core/serial-changes.ts';
-import type { Transactions } from '../core/transactions.ts';
-import type { Visibility } from '../core/visibility.ts';
+import type { Core } from '../core/core.ts';
 
 export type { TenantSet, Token };
 
 /** Like {@link TokenSpec}, but each network may be given by its ID, name, or CIDR. */
 export type TokenRequest = Omit<TokenSpec, 'people'>;
 
-export interface TokensOptions {
-  readonly tokens: TokenTable;
-  readonly store: ReadOnlyStore;
-  readonly transactions: Transactions;
-  readonly changes: SerialChanges;
-  readonly visibility: Visibility;
-  /** Uniform in [0, 1). */
-  readonly random: () => number;
-}
-
 /** The use cases of tokens and tenants. They handle only the digests of secrets, never the secrets themselves. */
 export class Tokens {
-  readonly #options: TokensOptions;
+  readonly #core: Core;
 
-  constructor(options: TokensOptions) {
-    this.#options = options;
+  constructor(core: Core) {
+    this.#core = core;
   }
 
   async list(): Promise<Token[]> {
-    await this.#options.store.barrier();
-    return [...this.#options.tokens];
+    await this.#core.store.barrier();
+    return [...this.#core.tokens];
   }
 
   /** @throws PoolError `invalid_request`, `network_not_found`, `ambiguous_vrf`, `token_exists`, `last_admin` */
   async add(scope: Scope, { networks: names, ...spec }: TokenRequest): Promise<Token> {
-    const { tokens, transactions, visibility, random } = this.#options;
+    const { tokens, transactions, visibility, random } = this.#core;
     await transactions.latest();
     const networks = names?.map((name) => visibility.resolveNetwork(scope, name).id);
     await this.#change(scope, (origin) => {
@@ -57,7 +44,7 @@ export class Tokens {
    */
   async rotate(scope: Scope, text: string, digest: string, graceMs: number): Promise<Token> {
     const [event] = await this.#change(scope, (origin) =>
-      decideRotateToken(this.#options.tokens, text, digest, graceMs, origin, peopleOf(scope)),
+      decideRotateToken(this.#core.tokens, text, digest, graceMs, origin, peopleOf(scope)),
     );
     return this.#named(event?.name ?? text);
   }
@@ -66,17 +53,17 @@ export class Tokens {
   async revoke(scope: Scope, text: string): Promise<void> {
     // A caller without a role has direct access to the data folder and could delete it anyway, so it may revoke the last token.
     const mayOpen = scope.role === undefined;
-    await this.#change(scope, (origin) => decideRevokeToken(this.#options.tokens, text, mayOpen, origin));
+    await this.#change(scope, (origin) => decideRevokeToken(this.#core.tokens, text, mayOpen, origin));
   }
 
   /** Returns the key that encrypts event IDs for a limited caller, or undefined if the caller has none. */
   idKeyOf({ actor, tenant }: Scope): string | undefined {
-    return this.#options.tokens.idKeyOf(actor, tenant);
+    return this.#core.tokens.idKeyOf(actor, tenant);
   }
 
   async tenants(): Promise<TenantSet[]> {
-    await this.#options.store.barrier();
-    return [...this.#options.tokens.tenants];
+    await this.#core.store.barrier();
+    return [...this.#core.tokens.tenants];
   }
 
   /**
@@ -85,7 +72,7 @@ export class Tokens {
    * @throws PoolError `network_not_found`, `ambiguous_vrf`, `tenant_conflict`
    */
   async setTenant(scope: Scope, { networks: names, ...spec }: TenantSpec): Promise<TenantSet> {
-    const { tokens, transactions, visibility } = this.#options;
+    const { tokens, transactions, visibility } = this.#core;
     await transactions.latest();
     const networks = names.map((name) => visibility.resolveNetwork(scope, name).id);
     const [event] = await this.#change(scope, (origin) => decideSetTenant(tokens, { ...spec, networks }, origin));
@@ -96,7 +83,7 @@ export class Tokens {
 
   /** @throws PoolError `tenant_not_found`, `tenant_conflict` while it has tokens */
   async removeTenant(scope: Scope, name: string): Promise<void> {
-    await this.#change(scope, (origin) => decideRemoveTenant(this.#options.tokens, name, origin));
+    await this.#change(scope, (origin) => decideRemoveTenant(this.#core.tokens, name, origin));
   }
 
   /**
@@ -106,18 +93,18 @@ export class Tokens {
    * @param until when the ID token is refused anyway; milliseconds since 1970
    */
   async signOut(scope: Scope, session: string, until: number): Promise<void> {
-    const { signOuts } = this.#options.tokens;
+    const { signOuts } = this.#core.tokens;
     await this.#change(scope, (origin) =>
       signOuts.has(session) ? [] : [{ type: 'signed_out', name: scope.actor, session, until, ...origin }],
     );
   }
 
   #change(scope: Scope, decide: (origin: Origin) => AccessEvent[]): Promise<AccessEvent[]> {
-    return this.#options.changes.run(scope, decide);
+    return this.#core.changes.run(scope, decide);
   }
 
   #named(name: string): Token {
-    const token = [...this.#options.tokens].find((one) => one.name === name);
+    const token = [...this.#core.tokens].find((one) => one.name === name);
     if (!token) throw new PoolError('conflict', `The token ${name} was revoked by a concurrent request`);
     return token;
   }

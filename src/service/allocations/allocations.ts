@@ -24,11 +24,9 @@ import type { Origin, Owner, PoolEvent } from '../../pool/events/events.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import { storedOwner } from '../../pool/owner/normalize.ts';
 import { supports } from '../../store/formats.ts';
-import type { Store } from '../../store/store.ts';
 import { type Affected, affectedBy, type Decision, type Earmark } from '../core/decision.ts';
 import { type Precondition, required } from '../core/precondition.ts';
 import type { Scope } from '../core/scope.ts';
-import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
 import { AllocationCounters } from './counters.ts';
 import type { Forwarding } from './forwarding.ts';
@@ -40,24 +38,12 @@ import { allocationAfter, decidePart, partOf } from './allocation-request.ts';
 import type { AllocationRequest, AllocationResult, RequestPart, NetworkReference } from './request-types.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import { isDual, partsOf, lockKeysOf, lockKeysOfPart, withIndex } from './request-parts.ts';
+import type { Core } from '../core/core.ts';
+import type { ReadOnlyStore } from '../../store/store.ts';
 
 export type { Outcome } from './allocation-request.ts';
 export type { AllocationRequest, AllocationResult } from './request-types.ts';
 export { invalidAddressError, notFoundError } from './address-errors.ts';
-
-export interface AllocationsOptions {
-  readonly pool: AddressSpace;
-  readonly transactions: Transactions;
-  readonly visibility: Visibility;
-  readonly forwarding: Forwarding;
-  /** Uniform in [0, 1). */
-  readonly random: () => number;
-}
-
-interface OwnOptions extends Omit<AllocationsOptions, 'transactions'> {
-  readonly transactions: Committing;
-  readonly store: Pick<Store, 'sharedFormat'>;
-}
 
 /** A release takes place only if all of these hold. */
 export interface ReleaseConditions {
@@ -80,9 +66,11 @@ export class Allocations {
   readonly #visibility: Visibility;
   readonly #forwarding: Forwarding;
   readonly #random: () => number;
-  readonly #store: OwnOptions['store'];
+  readonly #store: ReadOnlyStore;
 
-  constructor({ pool, transactions, visibility, forwarding, random, store }: OwnOptions) {
+  /** @param transactions replaces those of the core, for a dry run */
+  constructor(core: Core, forwarding: Forwarding, transactions: Committing = core.transactions) {
+    const { pool, visibility, random, store } = core;
     this.#store = store;
     this.#pool = pool;
     this.#visibility = visibility;

@@ -2,7 +2,7 @@ import { PoolError } from '../../errors.ts';
 import type { PoolEvent } from '../../pool/events/events.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import { nextSlice } from '../../time-slicer.ts';
-import type { Allocations, AllocationsOptions } from './allocations.ts';
+import type { Allocations } from './allocations.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Forwarding } from './forwarding.ts';
@@ -11,12 +11,14 @@ import type { LockKey } from '../core/inflight.ts';
 import { decidePart, type Outcome, partOf } from './allocation-request.ts';
 import type { AllocationRequest, AllocationResult, RequestPart } from './request-types.ts';
 import { lockKeysOf } from './request-parts.ts';
+import type { Core } from '../core/core.ts';
 
 /** The maximum number of attempts to commit a slice of requests together. After that, the requests are handled one by one. */
 const ATTEMPTS = 8;
 
-export interface BulkOptions extends AllocationsOptions {
+export interface BulkOptions {
   readonly allocations: Allocations;
+  readonly forwarding: Forwarding;
   /** The maximum number of allocations that one commit may change. Defaults to `batch`. */
   readonly atOnce: number | undefined;
   /** The number of requests in a slice, which is decided between two turns of the event loop. */
@@ -33,7 +35,7 @@ export class Bulk {
   readonly #batch: number;
   readonly #isTogether: boolean;
 
-  constructor({ pool, transactions, forwarding, random, allocations, batch, atOnce = batch }: BulkOptions) {
+  constructor({ pool, transactions, random }: Core, { forwarding, allocations, batch, atOnce = batch }: BulkOptions) {
     this.#pool = pool;
     this.#forwarding = forwarding;
     this.#transactions = transactions;

@@ -9,7 +9,7 @@ import { hasMetadata } from '../../pool/network/metadata.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { PoolError } from '../../errors.ts';
 import type { NetworkReference } from './request-types.ts';
-import { type AllocationsOptions, invalidAddressError, notFoundError } from './allocations.ts';
+import { invalidAddressError, notFoundError } from './allocations.ts';
 import { mentions } from '../core/mentions.ts';
 import type { Forwarding } from './forwarding.ts';
 import { listedWithoutOwner } from './hidden-owners.ts';
@@ -24,6 +24,7 @@ import type { Scope } from '../core/scope.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
+import type { Core } from '../core/core.ts';
 
 /** The filter of a list: an allocation must match every member. */
 export interface ListFilter extends Placement, ContentFilter {
@@ -52,7 +53,7 @@ export class Listing {
   readonly #visibility: Visibility;
   readonly #forwarding: Forwarding;
 
-  constructor({ transactions, visibility, forwarding }: Omit<AllocationsOptions, 'pool' | 'random'>) {
+  constructor({ transactions, visibility }: Core, forwarding: Forwarding) {
     this.#forwarding = forwarding;
     this.#visibility = visibility;
     this.#transactions = transactions;

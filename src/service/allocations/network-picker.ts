@@ -6,12 +6,13 @@ import type { Network } from '../../pool/network/network.ts';
 import { byPosition } from '../../pool/tree/network-order.ts';
 import { decidePart, partOf } from './allocation-request.ts';
 import type { AllocationRequest, AllocationResult, RequestPart } from './request-types.ts';
-import type { AllocationsOptions } from './allocations.ts';
 import type { AllocationCounters } from './counters.ts';
 import type { Decision } from '../core/decision.ts';
 import { refuseFull } from '../core/quotas.ts';
 import { lockKeysOf } from './request-parts.ts';
 import type { Scope } from '../core/scope.ts';
+import type { Core } from '../core/core.ts';
+import type { Forwarding } from './forwarding.ts';
 
 /** Selects the networks that an address may come from. A network must match every field. */
 export interface NetworkSelector extends MetadataFilter {
@@ -23,11 +24,13 @@ const MAX_CANDIDATES = 1000;
 
 /** Chooses the network of an allocation. */
 export class NetworkPicker {
-  readonly #options: AllocationsOptions;
+  readonly #core: Core;
+  readonly #forwarding: Forwarding;
   readonly #counters: AllocationCounters;
 
-  constructor(options: AllocationsOptions, counters: AllocationCounters) {
-    this.#options = options;
+  constructor(core: Core, forwarding: Forwarding, counters: AllocationCounters) {
+    this.#core = core;
+    this.#forwarding = forwarding;
     this.#counters = counters;
   }
 
@@ -39,16 +42,18 @@ export class NetworkPicker {
    * @throws PoolError `network_not_found` when none matches, and as {@link Allocations.allocate}
    */
   async allocate(scope: Scope, selector: NetworkSelector, request: AllocationRequest): Promise<AllocationResult> {
-    const { pool, transactions, forwarding, random } = this.#options;
+    const { pool, transactions, random } = this.#core;
     const affected = () => {
       const matching = this.#matching(scope, selector, request);
-      const parts = matching.map(({ id }, index) => partOf(forwarding, scope, { ...request, network: id }, index));
+      const parts = matching.map(({ id }, index) =>
+        partOf(this.#forwarding, scope, { ...request, network: id }, index),
+      );
       const networks = [...new Set(parts.map(({ network }) => network))]; // a renumbering may forward to others
       return { networks, owners: [...new Set(parts.flatMap((part) => lockKeysOf([part])))], parts };
     };
     try {
       const result = await transactions.commit(scope, affected, (origin, _earmark, { networks, parts }) => {
-        const current = forwarding.findCurrent(networks, request.owner);
+        const current = this.#forwarding.findCurrent(networks, request.owner);
         const own = parts.find(({ network }) => network === current);
         const decide = (part: RequestPart) => {
           const decision = decidePart(pool, part, undefined, random, origin);
@@ -68,7 +73,7 @@ export class NetworkPicker {
   }
 
   #matching(scope: Scope, { family, ...filter }: NetworkSelector, { vrf, pool }: AllocationRequest): Network[] {
-    const matching = this.#options.visibility.networks(scope, vrf, filter).filter((network) => {
+    const matching = this.#core.visibility.networks(scope, vrf, filter).filter((network) => {
       return (
         (family ?? network.cidr.family) === network.cidr.family && (pool === undefined || network.pools?.named(pool))
       );

@@ -16,6 +16,7 @@ import { TimeSlicer } from '../../time-slicer.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
 import { ownerLockKey } from '../core/inflight.ts';
+import type { Core } from '../core/core.ts';
 
 export interface ReclaimRequest {
   /** The ID, name, or CIDR of the network to compare, or undefined for all networks. */
@@ -86,20 +87,12 @@ export class Reclaim {
   readonly #transactions: Transactions;
   readonly #visibility: Visibility;
   readonly #destructions: Destructions;
-  readonly #atOnce: number;
+  readonly #batch: number;
 
-  /** @param options `atOnce`: the most allocations that one commit may change */
-  constructor(options: {
-    readonly pool: AddressSpace;
-    readonly transactions: Transactions;
-    readonly visibility: Visibility;
-    readonly destructions: Destructions;
-    readonly atOnce: number;
-  }) {
-    const { pool, transactions, visibility, destructions, atOnce } = options;
+  constructor({ pool, transactions, visibility, batch }: Core, destructions: Destructions) {
     this.#destructions = destructions;
     this.#visibility = visibility;
-    this.#atOnce = atOnce;
+    this.#batch = batch;
     this.#pool = pool;
     this.#transactions = transactions;
   }
@@ -150,8 +143,8 @@ export class Reclaim {
       permit(action, describeRelease('whose VMs no longer exist', ips));
     }
     const found: Missing[] = [];
-    for (let i = 0; i < missing.length; i += this.#atOnce) {
-      const some = missing.slice(i, i + this.#atOnce);
+    for (let i = 0; i < missing.length; i += this.#batch) {
+      const some = missing.slice(i, i + this.#batch);
       const now = this.#transactions.now();
       found.push(
         ...(unsafe === undefined
@@ -162,7 +155,7 @@ export class Reclaim {
     }
     const result = { checked, missing: found, withoutHost, unlistedHosts };
     if (unsafe !== undefined) return { ...result, unsafe };
-    for (let i = 0; i < back.length; i += this.#atOnce) await this.#clear(scope, back.slice(i, i + this.#atOnce));
+    for (let i = 0; i < back.length; i += this.#batch) await this.#clear(scope, back.slice(i, i + this.#batch));
     return result;
   }
 

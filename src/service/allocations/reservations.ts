@@ -11,13 +11,14 @@ import { reservationOf } from '../../pool/events/event-records.ts';
 import type { Reservation } from '../../pool/reservation/reservation.ts';
 import { kindOf } from '../../pool/reservation/reservation-kind.ts';
 import { supports } from '../../store/formats.ts';
-import type { Store } from '../../store/store.ts';
 import { newId } from '../core/id.ts';
 import { decideIf, type Precondition } from '../core/precondition.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
 import { reservedWithoutOwner } from './hidden-owners.ts';
+import type { Core } from '../core/core.ts';
+import type { ReadOnlyStore } from '../../store/store.ts';
 
 export type { Reservation };
 
@@ -33,22 +34,14 @@ export interface LocatedReservation {
   readonly reservation: Reservation;
 }
 
-export interface ReservationsOptions {
-  readonly transactions: Transactions;
-  readonly visibility: Visibility;
-  readonly store: Pick<Store, 'sharedFormat'>;
-  /** Uniform in [0, 1). */
-  readonly random: () => number;
-}
-
 /** The use cases of reservations. A network is named by its id, name, or CIDR. */
 export class Reservations {
   readonly #transactions: Transactions;
   readonly #visibility: Visibility;
-  readonly #store: ReservationsOptions['store'];
+  readonly #store: ReadOnlyStore;
   readonly #random: () => number;
 
-  constructor({ transactions, visibility, store, random }: ReservationsOptions) {
+  constructor({ transactions, visibility, store, random }: Core) {
     this.#transactions = transactions;
     this.#visibility = visibility;
     this.#store = store;

@@ -11,13 +11,7 @@ import type { LocatedAllocation } from '../../pool/allocation/located-allocation
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
-
-interface VmAddressesOptions {
-  readonly pool: AddressSpace;
-  readonly transactions: Transactions;
-  readonly visibility: Visibility;
-  readonly tenants: TenantTable;
-}
+import type { Core } from '../core/core.ts';
 
 interface VmRelease extends ReleaseConditions {
   readonly vmId: string;
@@ -31,7 +25,7 @@ export class VmAddresses {
   readonly #visibility: Visibility;
   readonly #tenants: TenantTable;
 
-  constructor({ pool, transactions, visibility, tenants }: VmAddressesOptions) {
+  constructor({ pool, transactions, visibility, tenants }: Core) {
     this.#tenants = tenants;
     this.#pool = pool;
     this.#transactions = transactions;

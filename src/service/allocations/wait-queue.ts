@@ -6,6 +6,7 @@ import type { Scope } from '../core/scope.ts';
 import type { NetworkSelector } from './network-picker.ts';
 import type { Visibility } from '../core/visibility.ts';
 import { sleep } from '../../retry.ts';
+import type { Core } from '../core/core.ts';
 
 /** The maximum number of requests that wait on one node. Each uses a connection and a few kilobytes. */
 const MAX_WAITERS = 1000;
@@ -45,7 +46,7 @@ export class AllocationWaitQueue {
   #subscription: Subscription | undefined;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor({ feed, visibility }: { readonly feed: Feed; readonly visibility: Visibility }) {
+  constructor({ feed, visibility }: Core) {
     this.#feed = feed;
     this.#visibility = visibility;
   }

@@ -1,26 +1,19 @@
 import { type ClockSet, decideClockSet } from '../../pool/repair/clock-set.ts';
-import type { AddressSpace } from '../../pool/address-space.ts';
-import { type Clock, FIRST_SET } from './clock.ts';
+import { FIRST_SET } from './clock.ts';
 import type { DecideExclusive } from './decision.ts';
 import { ALL } from './inflight.ts';
 import type { Scope } from './scope.ts';
-import type { Transactions } from './transactions.ts';
-
-export interface ClockCorrectionOptions {
-  readonly pool: AddressSpace;
-  readonly transactions: Transactions;
-  readonly clock: Clock;
-}
+import type { Core } from './core.ts';
 
 /**
  * Restarts the leases, reservations, and cool-downs that began while the wall clock was unset, once the clock has been set. Otherwise a
  * one-hour lease from 1970 would expire when the clock jumps to today.
  */
 export class ClockCorrection {
-  readonly #options: ClockCorrectionOptions;
+  readonly #core: Core;
 
-  constructor(options: ClockCorrectionOptions) {
-    this.#options = options;
+  constructor(core: Core) {
+    this.#core = core;
   }
 
   /**
@@ -31,7 +24,7 @@ export class ClockCorrection {
    * @throws PoolError if the correction cannot be committed
    */
   async run(scope: Scope): Promise<{ readonly now: number; readonly begun: number } | undefined> {
-    const { pool, transactions, clock } = this.#options;
+    const { pool, transactions, clock } = this.#core;
     const { jump } = clock;
     if (!jump) return undefined;
     const { from, to: now } = jump;

@@ -8,12 +8,7 @@ import type { NetworkPart, NetworkUpdated, PoolEvent } from '../../pool/events/e
 import { formatGateway, innerGateway, type NetworkShape } from '../../pool/network/network-shape.ts';
 import { Assignable } from '../../pool/space/assignable.ts';
 import type { Scope } from './scope.ts';
-import type { Visibility } from './visibility.ts';
-
-interface Options {
-  readonly pool: AddressSpace;
-  readonly visibility: Visibility;
-}
+import type { CoreState } from './state.ts';
 
 /** A network as it is after a commit. */
 interface Shape extends NetworkShape {
@@ -27,7 +22,7 @@ interface Shape extends NetworkShape {
  *
  * @throws PoolError `network_overlap`; `forbidden` if the caller may not use the space around its network
  */
-export function refuseExposedGateways(options: Options, scope: Scope, events: readonly PoolEvent[]): void {
+export function refuseExposedGateways(options: CoreState, scope: Scope, events: readonly PoolEvent[]): void {
   if (!events.some(setsShape)) return;
   const { pool, visibility } = options;
   const existing = [...pool.matching({ gateway_on_link: true })];

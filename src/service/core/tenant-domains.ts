@@ -1,15 +1,9 @@
-import type { TenantTable } from '../../access/tenant-table.ts';
 import { PoolError } from '../../errors.ts';
 import { dnsName, isInDomain } from '../../net/host-name.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
-import type { AddressSpace } from '../../pool/address-space.ts';
 import type { PoolEvent } from '../../pool/events/events.ts';
 import { isLimited, type Scope } from './scope.ts';
-
-export interface TenantDomainsOptions {
-  readonly pool: AddressSpace;
-  readonly tenants: TenantTable;
-}
+import type { CoreState } from './state.ts';
 
 /**
  * Keeps a limited caller from choosing a domain that overlaps one of another tenant. One DNS server serves one VRF, so only the
@@ -17,7 +11,7 @@ export interface TenantDomainsOptions {
  *
  * @throws PoolError `forbidden`
  */
-export function refuseForeignDomains(options: TenantDomainsOptions, scope: Scope, events: readonly PoolEvent[]): void {
+export function refuseForeignDomains(options: CoreState, scope: Scope, events: readonly PoolEvent[]): void {
   if (!isLimited(scope)) return;
   for (const event of events) {
     if (event.type === 'network_added' || event.type === 'network_updated')
@@ -28,7 +22,7 @@ export function refuseForeignDomains(options: TenantDomainsOptions, scope: Scope
   }
 }
 
-function refuseOverlap({ pool, tenants }: TenantDomainsOptions, id: string, vrf = DEFAULT_VRF, text?: string): void {
+function refuseOverlap({ pool, tenants }: CoreState, id: string, vrf = DEFAULT_VRF, text?: string): void {
   const domain = dnsName(text);
   if (domain === undefined || tenants.ownerOf(vrf) !== undefined) return;
   const tenant = tenants.nameOf({ id, vrf });

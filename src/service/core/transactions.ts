@@ -14,11 +14,9 @@ import { PoolError } from '../../errors.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import type { NetworksReshaped, Origin } from '../../pool/events/events.ts';
 import type { Network } from '../../pool/network/network.ts';
-import type { ReadOnlyStore } from '../../store/store.ts';
 import { type IsAbandoned, TimeSlicer } from '../../time-slicer.ts';
 import { Attempts, LocalConflict } from './attempts.ts';
 import type { DecisionChecks } from './checks.ts';
-import type { Clock } from './clock.ts';
 import { unavailable, withTimeout } from './deadline.ts';
 import { type Affected, allEventsOf, type Decide, type DecideExclusive, type Decision, hasEvents } from './decision.ts';
 import { Earmarks } from './earmarks.ts';
@@ -29,15 +27,11 @@ import { networksChangedBy } from './network-events.ts';
 import type { Scope } from './scope.ts';
 import { isStaleError, networksToSweep } from './stale-errors.ts';
 import type { Thresholds } from './thresholds.ts';
-import type { Visibility } from './visibility.ts';
+import type { CoreState } from './state.ts';
 
 export interface TransactionsOptions {
-  readonly pool: AddressSpace;
-  readonly visibility: Visibility;
   readonly checks: DecisionChecks;
   readonly gate: Gate;
-  readonly store: ReadOnlyStore;
-  readonly clock: Clock;
   readonly thresholds: Thresholds;
   /** Called when a transaction has succeeded, even without events, with the IDs of the networks that it has affected. */
   readonly onCommit?: ((scope: Scope, networks: readonly string[]) => void) | undefined;
@@ -65,14 +59,16 @@ interface Run {
  * commit.
  */
 export class Transactions {
+  readonly #state: CoreState;
   readonly #options: TransactionsOptions;
   readonly #inFlight = new InFlight();
   readonly #expiry: Expiry;
 
-  constructor(options: TransactionsOptions) {
+  constructor(state: CoreState, options: TransactionsOptions) {
+    this.#state = state;
     this.#options = options;
     this.#expiry = new Expiry({
-      pool: options.pool,
+      pool: state.pool,
       inFlight: this.#inFlight,
       checks: options.checks,
       gate: options.gate,
@@ -88,33 +84,33 @@ export class Transactions {
    * at once.
    */
   now(): number {
-    const { store, clock, pool } = this.#options;
+    const { store, clock, pool } = this.#state;
     if (!store.isShared) clock.notBefore(pool.time);
     return clock.now();
   }
 
   /** The state as this node has it at this instant. It may be out of date in a cluster, or contain part of a large commit. */
   local(): AddressSpace {
-    this.#options.pool.advance(this.now());
-    return this.#options.pool;
+    this.#state.pool.advance(this.now());
+    return this.#state.pool;
   }
 
   /** As {@link local}, but waits until a large commit is fully applied. The state then matches the feed until the next `await`. */
   async applied(): Promise<AddressSpace> {
-    const { backlog } = this.#options.store;
+    const { backlog } = this.#state.store;
     while (backlog?.pending) await backlog.pending;
     return this.local();
   }
 
   /** As {@link applied}, with everything that any node had committed before this call. */
   async latest(): Promise<AddressSpace> {
-    await this.#options.store.barrier();
+    await this.#state.store.barrier();
     return this.applied();
   }
 
   /** As {@link Visibility.resolveNetwork}, but also finds a network that another node added a moment ago. */
   async resolveNetwork(scope: Scope, text: string, vrf?: string): Promise<Network> {
-    const { visibility } = this.#options;
+    const { visibility } = this.#state;
     this.local();
     const [known, another] = visibility.named(scope, text, vrf);
     if (known && !another) return known;
@@ -151,14 +147,14 @@ export class Transactions {
   commitExclusive<T>(scope: Scope, id: () => string, decide: DecideExclusive<T>, draft?: Draft): Promise<T> {
     // On a single server, the first decision is final: the state is current once the network is closed and its expired leases are released.
     // So a long decision need not be repeated.
-    return this.#run(scope, !this.#options.store.isShared, (run) =>
+    return this.#run(scope, !this.#state.store.isShared, (run) =>
       this.#inFlight.exclusively((access) => this.#attemptExclusive(run, access, id, decide, draft)),
     );
   }
 
   /** Whether a change with this many parts or events should be processed in slices; see {@link inSlices}. */
   isLarge(count: number): boolean {
-    return count > this.#options.thresholds.largeCommit && !this.#options.store.isShared;
+    return count > this.#options.thresholds.largeCommit && !this.#state.store.isShared;
   }
 
   /**
@@ -166,7 +162,7 @@ export class Transactions {
    * for it, and its claims must describe the state on which it has decided.
    */
   inSlices<T>(steps: Steps<T>, isAbandoned?: IsAbandoned): T | Promise<T> {
-    return this.#options.store.isShared ? finish(steps) : new TimeSlicer(isAbandoned).run(steps);
+    return this.#state.store.isShared ? finish(steps) : new TimeSlicer(isAbandoned).run(steps);
   }
 
   /** Runs the steps of a long read while this node changes no network or container. Allocations do not wait for it. */
@@ -199,7 +195,8 @@ export class Transactions {
    * @param attempt resolves with undefined if it had to wait and has decided nothing
    */
   #run<T>(scope: Scope, isFinal: boolean, attempt: (run: Run) => Promise<Decision<T> | undefined>): Promise<T> {
-    const { store, visibility, timeoutMs } = this.#options;
+    const { store, visibility } = this.#state;
+    const { timeoutMs } = this.#options;
     return withTimeout(timeoutMs, async (isLate) => {
       const run = { scope, isLate, isFinal, hasConflicted: false };
       for (const attempts = new Attempts(); !isLate();) {
@@ -224,7 +221,8 @@ export class Transactions {
     affected: () => A,
     decide: Decide<T, A>,
   ): Promise<Decision<T> | undefined> {
-    const { pool, checks, gate, onCommit } = this.#options;
+    const { pool } = this.#state;
+    const { checks, gate, onCommit } = this.#options;
     // A large commit may be half applied, so even the networks of this change cannot be looked up yet.
     if (this.#inFlight.allClosed) return this.#inFlight.allClosed.then(nothing);
     const own = affected();
@@ -234,7 +232,7 @@ export class Transactions {
     const now = this.now();
     const expired = this.#expiry.expiredOf(all, now);
     if (expired.length > 0) {
-      if (this.#isAway && !gate.isFull) throw unavailable(this.#options.store.health().reason);
+      if (this.#isAway && !gate.isFull) throw unavailable(this.#state.store.health().reason);
       return this.#expiry.release(expired, all).then(nothing);
     }
     const origin = this.#origin(run.scope, now);
@@ -282,7 +280,8 @@ export class Transactions {
     decide: DecideExclusive<T>,
     draft: Draft | undefined,
   ): Promise<Decision<T> | undefined> {
-    const { pool, checks, onCommit } = this.#options;
+    const { pool } = this.#state;
+    const { checks, onCommit } = this.#options;
     const network = id();
     // Allocations in other networks could keep overtaking a change that conflicts with them, for example over a quota.
     const closed = hasConflicted ? ALL : network;
@@ -316,13 +315,14 @@ export class Transactions {
 
   /** Yields the networks with expired leases. @param id the ID of the only network to consider, or {@link ALL} */
   *#expiredIn(id: string): Generator<Network, void, void> {
-    for (const each of id === ALL ? this.#expiry.dueNetworks() : [this.#options.pool.find(id)])
+    for (const each of id === ALL ? this.#expiry.dueNetworks() : [this.#state.pool.find(id)])
       if (each && this.#expiry.hasExpired(each)) yield each;
   }
 
   /** Commits an exclusive decision, and returns the IDs of the networks that it has changed. */
   async #write(decision: Decision<unknown>, closed: string): Promise<string[]> {
-    const { pool, gate } = this.#options;
+    const { pool } = this.#state;
+    const { gate } = this.#options;
     const events = allEventsOf(decision);
     // A commit may be applied in slices only while no other decision can see half of it.
     if (closed !== ALL || !this.isLarge(events.length)) {
@@ -338,12 +338,12 @@ export class Transactions {
 
   /** Whether a shared store is known to be unreachable, so that waiting for it again would only repeat the error. */
   get #isAway(): boolean {
-    const { store } = this.#options;
+    const { store } = this.#state;
     return store.isShared === true && !store.health().writable;
   }
 
   #origin({ actor, requestId }: Scope, now = this.now()): Origin {
-    return { at: Math.max(now, this.#options.pool.time), actor, request_id: requestId };
+    return { at: Math.max(now, this.#state.pool.time), actor, request_id: requestId };
   }
 }
 

@@ -4,13 +4,12 @@ import type { Placement } from '../../net/placement.ts';
 import { isPoolEvent } from '../../pool/reducer.ts';
 import type { Delivered } from '../../store/delivered.ts';
 import type { DomainEvent } from '../../store/reducers.ts';
-import { type History, isBehind, isLocated, type Recorded, type Where } from '../../store/history.ts';
+import { isBehind, isLocated, type Recorded, type Where } from '../../store/history.ts';
 import { type IsAbandoned, TimeSlicer } from '../../time-slicer.ts';
-import type { Feed, Subscription } from '../core/feed.ts';
+import type { Subscription } from '../core/feed.ts';
 import { isPlacedEvent } from './past-filter.ts';
 import type { Scope } from '../core/scope.ts';
-import type { Transactions } from '../core/transactions.ts';
-import type { Visibility } from '../core/visibility.ts';
+import type { Core } from '../core/core.ts';
 
 /** Selects events. An event must match all fields that are set. */
 export interface EventFilter extends Placement {
@@ -57,13 +56,6 @@ export interface EventPosition {
   readonly where?: Where | undefined;
 }
 
-export interface EventsOptions {
-  readonly feed: Feed;
-  readonly history: History;
-  readonly transactions: Transactions;
-  readonly visibility: Visibility;
-}
-
 /** Matches network IDs. An ID is accepted even if its network was removed, so that its events can still be requested. */
 const NETWORK_ID = /^(?:default|net[-_]\w+)$/;
 /** The cost of testing an event, in steps of the time slicer. */
@@ -71,10 +63,10 @@ const SELECT = 2;
 
 /** Lists past events, oldest first, and streams new ones. The audit log has the same events with the same IDs. */
 export class Events {
-  readonly #options: EventsOptions;
+  readonly #core: Core;
 
-  constructor(options: EventsOptions) {
-    this.#options = options;
+  constructor(core: Core) {
+    this.#core = core;
   }
 
   /**
@@ -90,7 +82,7 @@ export class Events {
 
   /** Returns a predicate for the events that match a filter and that the caller may see. */
   selects(scope: Scope, { network, vrf, tenant, types, ...placement }: EventFilter): Selects {
-    const { visibility } = this.#options;
+    const { visibility } = this.#core;
     const wanted = types && new Set(types);
     const location = { ...(network !== undefined && { network }), ...(vrf !== undefined && { vrf }) };
     return (event) => {
@@ -104,7 +96,7 @@ export class Events {
 
   /** Returns the part of the history that contains all events that a caller wants and may see, so that nothing else is read. */
   where(scope: Scope, { network, tenant, types }: EventFilter): Where {
-    const { visibility } = this.#options;
+    const { visibility } = this.#core;
     const within = visibility.within(scope) ?? visibility.within({ tenant });
     return { ...(network !== undefined && { network }), ...(within && { within }), ...(types && { types }) };
   }
@@ -112,9 +104,9 @@ export class Events {
   /** The events up to now. @throws PoolError `position_gone` */
   async *list(selects: Selects, start: EventStart, isAbandoned?: IsAbandoned): AsyncGenerator<Recorded> {
     const { after, position, where } = await this.begin(start);
-    if (position !== undefined) await this.#options.feed.reached(position);
+    if (position !== undefined) await this.#core.feed.reached(position);
     const slicer = new TimeSlicer(isAbandoned);
-    for await (const delivered of this.#options.history.after(position, where)) {
+    for await (const delivered of this.#core.history.after(position, where)) {
       for (let place = 0; place < delivered.events.length; place++) {
         const recorded = this.#recorded(delivered, place, selects, after);
         if (recorded) yield recorded;
@@ -125,7 +117,7 @@ export class Events {
 
   /** Sends events to a listener until the subscription is closed. @param from if undefined, only new events are sent */
   subscribe(selects: Selects, from: EventPosition | undefined, listener: EventListener): Subscription {
-    const { feed } = this.#options;
+    const { feed } = this.#core;
     return feed.subscribe(
       {
         name: listener.name,
@@ -140,23 +132,23 @@ export class Events {
 
   /** Returns the ID of the newest event, or undefined if there is none. */
   newest(): string | undefined {
-    const { last } = this.#options.feed;
-    return last && this.#options.history.idOf(last, last.events.length - 1);
+    const { last } = this.#core.feed;
+    return last && this.#core.history.idOf(last, last.events.length - 1);
   }
 
   /** Yields the events of a type, newest first, without any check of visibility. */
   ofType(type: string): AsyncIterable<Recorded> {
-    return this.#options.history.search({ types: [type] });
+    return this.#core.history.search({ types: [type] });
   }
 
   /** Whether a text has the form of an id of this store. */
   isId(text: string): boolean {
-    return this.#options.history.isId(text);
+    return this.#core.history.isId(text);
   }
 
   /** Returns the event with an ID, or undefined if the history does not have it. */
   async byId(id: string): Promise<Recorded | undefined> {
-    const { history } = this.#options;
+    const { history } = this.#core;
     if (!history.isId(id)) return undefined;
     try {
       for await (const delivered of history.after(history.positionBefore(id))) {
@@ -171,7 +163,7 @@ export class Events {
   }
 
   async begin({ after, since, where }: EventStart): Promise<EventPosition> {
-    const { history } = this.#options;
+    const { history } = this.#core;
     if (after !== undefined) return { after, position: history.positionBefore(after), where };
     if (since !== undefined) {
       const { types: _, ...networks } = where ?? {}; // an event of any type marks the time
@@ -197,13 +189,13 @@ export class Events {
   #recorded(delivered: Delivered, place: number, selects: Selects, after: string | undefined): Recorded | undefined {
     const event = delivered.events[place];
     if (!event || !selects(event)) return undefined;
-    const id = this.#options.history.idOf(delivered, place);
+    const id = this.#core.history.idOf(delivered, place);
     return after === undefined || isBehind(id, after) ? { id, event } : undefined;
   }
 
   async #networkOf(scope: Scope, text: string, vrf: string | undefined): Promise<string> {
     try {
-      return (await this.#options.transactions.resolveNetwork(scope, text, vrf)).id;
+      return (await this.#core.transactions.resolveNetwork(scope, text, vrf)).id;
     } catch (error) {
       if (error instanceof PoolError && error.code === 'network_not_found' && NETWORK_ID.test(text)) return text;
       throw error;

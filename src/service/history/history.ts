@@ -30,6 +30,7 @@ import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
 import { boundsOf, type Current, type HistoryFilter, type Tenure, BOUNDARY_EVENTS } from './tenure.ts';
 import { TenureWalk } from './tenure-walk.ts';
+import type { Core } from '../core/core.ts';
 
 export { resourceOf } from '../../pool/events/event-subject.ts';
 export { isMove, isReshape } from '../../pool/events/reshape-event.ts';
@@ -50,14 +51,6 @@ const ALIASES: ReadonlyMap<string, string> = new Map([
   ['network_deleted', 'network_removed'],
 ]);
 
-export interface HistoryServiceOptions {
-  readonly pool: AddressSpace;
-  readonly history: History;
-  readonly listing: Listing;
-  readonly transactions: Transactions;
-  readonly visibility: Visibility;
-}
-
 /** The use cases that read the history. */
 export class HistoryService {
   readonly #pool: AddressSpace;
@@ -67,7 +60,7 @@ export class HistoryService {
   readonly #visibility: Visibility;
   readonly #ids = new AllocationIds();
 
-  constructor({ pool, history, listing, transactions, visibility }: HistoryServiceOptions) {
+  constructor({ pool, history, transactions, visibility }: Core, listing: Listing) {
     this.#pool = pool;
     this.#history = history;
     this.#listing = listing;

@@ -1,21 +1,13 @@
 import { decideAddWebhook, decideRemoveWebhook, requireWebhook, type WebhookSpec } from '../../system/decide.ts';
-import type { SystemState, Webhook } from '../../system/state.ts';
+import type { Webhook } from '../../system/state.ts';
 import type { EventPosition, Events } from './events.ts';
 import type { WebhookAdvanced, WebhookFailed } from '../../system/events.ts';
 import type { Recorded } from '../../store/history.ts';
 import { newId } from '../core/id.ts';
 import type { Scope } from '../core/scope.ts';
-import type { SerialChanges } from '../core/serial-changes.ts';
+import type { Core } from '../core/core.ts';
 
 export type { Webhook, WebhookSpec };
-
-export interface WebhooksOptions {
-  readonly system: SystemState;
-  readonly events: Events;
-  readonly changes: SerialChanges;
-  /** Uniform in [0, 1). */
-  readonly random: () => number;
-}
 
 const SELF: Scope = { actor: 'ippool', requestId: 'webhook' };
 const GAP =
@@ -28,46 +20,48 @@ export function goneOf({ failed }: Webhook): WebhookFailed | undefined {
 
 /** The use cases of webhooks, and the stored progress of their deliveries. The sending itself is done in src/webhooks/. */
 export class Webhooks {
-  readonly #options: WebhooksOptions;
+  readonly #core: Core;
+  readonly #events: Events;
 
-  constructor(options: WebhooksOptions) {
-    this.#options = options;
+  constructor(core: Core, events: Events) {
+    this.#core = core;
+    this.#events = events;
   }
 
   list(): Webhook[] {
-    return [...this.#options.system.webhooks.values()];
+    return [...this.#core.system.webhooks.values()];
   }
 
   /** @param text its id or its URL. @throws PoolError `webhook_not_found` */
   get(text: string): Webhook {
-    const { system } = this.#options;
+    const { system } = this.#core;
     const { webhook } = requireWebhook(system, text);
     return system.webhooks.get(webhook) as Webhook;
   }
 
   /** Adds a webhook, which receives the events from now on. @throws PoolError `webhook_exists`, `quota_exceeded` */
   async add(scope: Scope, spec: WebhookSpec): Promise<Webhook> {
-    const { system, events, changes, random } = this.#options;
+    const { system, changes, random } = this.#core;
     await changes.run(scope, (origin) =>
-      decideAddWebhook(system, newId('hook', random), spec, events.newest(), origin),
+      decideAddWebhook(system, newId('hook', random), spec, this.#events.newest(), origin),
     );
     return this.get(spec.url);
   }
 
   /** @throws PoolError `webhook_not_found` */
   async remove(scope: Scope, text: string): Promise<void> {
-    await this.#options.changes.run(scope, (origin) => decideRemoveWebhook(this.#options.system, text, origin));
+    await this.#core.changes.run(scope, (origin) => decideRemoveWebhook(this.#core.system, text, origin));
   }
 
   /** Records that a webhook has received all events up to this one. */
   async advance(webhook: string, { id: after, event }: Recorded): Promise<void> {
     const time = event.at === undefined ? {} : { after_at: event.at };
-    await this.#options.changes.run(SELF, ({ at }) => [{ type: 'webhook_advanced', at, webhook, after, ...time }]);
+    await this.#core.changes.run(SELF, ({ at }) => [{ type: 'webhook_advanced', at, webhook, after, ...time }]);
   }
 
   /** Remembers an event that a webhook did not get. */
   async fail(webhook: string, event: string, failure: Pick<WebhookFailed, 'reason' | 'gone'>): Promise<void> {
-    await this.#options.changes.run(SELF, ({ at }) => [{ type: 'webhook_failed', at, webhook, event, ...failure }]);
+    await this.#core.changes.run(SELF, ({ at }) => [{ type: 'webhook_failed', at, webhook, event, ...failure }]);
   }
 
   /**
@@ -75,18 +69,17 @@ export class Webhooks {
    * with the oldest event that it may have missed. A restore renumbers the events, so that event is found by its time.
    */
   async resume({ added, after = '' }: Webhook): Promise<EventPosition> {
-    const { events } = this.#options;
     const { webhook } = added;
     await this.fail(webhook, `gap-after-${after}`, { reason: GAP });
-    for await (const { event } of events.ofType('webhook_advanced')) {
+    for await (const { event } of this.#events.ofType('webhook_advanced')) {
       const advanced = event as WebhookAdvanced;
-      if (advanced.webhook === webhook) return events.begin({ since: advanced.after_at ?? added.at });
+      if (advanced.webhook === webhook) return this.#events.begin({ since: advanced.after_at ?? added.at });
     }
-    return events.begin({ since: added.at });
+    return this.#events.begin({ since: added.at });
   }
 
   /** Clears the recorded failure of an event after the event was resent successfully. */
   async resent(webhook: string, event: string): Promise<void> {
-    await this.#options.changes.run(SELF, ({ at }) => [{ type: 'webhook_resent', at, webhook, event }]);
+    await this.#core.changes.run(SELF, ({ at }) => [{ type: 'webhook_resent', at, webhook, event }]);
   }
 }

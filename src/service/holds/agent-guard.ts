@@ -7,7 +7,6 @@ import { heldForOf } from '../../pool/reservation/hold.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { hostOf, type Reservation } from '../../pool/reservation/reservation.ts';
 import { supports } from '../../store/formats.ts';
-import type { Store } from '../../store/store.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { awaitedError } from './awaited-hosts.ts';
 import { CommitHolds } from './commit-holds.ts';
@@ -16,12 +15,11 @@ import { refuseDisputed } from './disputed-addresses.ts';
 import { type HeldAddress, heldIn, holdOf, isReservedByUser } from './held-addresses.ts';
 import { decideExposed, withoutExposed } from './host-addresses.ts';
 import { withInheritedLinks } from './inherited-links.ts';
-import { isHostless, ServingHosts, type ServingHostsOptions } from './serving-hosts.ts';
+import { isHostless, ServingHosts } from './serving-hosts.ts';
 import { refuseStatic } from './static-addresses.ts';
-
-export interface AgentGuardOptions extends ServingHostsOptions {
-  readonly store: Pick<Store, 'sharedFormat'>;
-}
+import type { HoldOptions } from './options.ts';
+import type { ReadOnlyStore } from '../../store/store.ts';
+import type { Realms } from '../core/realms.ts';
 
 /**
  * Agents keep serving addresses, and start VMs, while they cannot reach the service. This guard sees every change of the pool, and
@@ -35,11 +33,11 @@ export interface AgentGuardOptions extends ServingHostsOptions {
 export class AgentGuard {
   readonly #pool: AddressSpace;
   readonly #hosts: HostTable;
-  readonly #store: AgentGuardOptions['store'];
+  readonly #store: ReadOnlyStore;
   readonly #serving: ServingHosts;
-  readonly #realms: AgentGuardOptions['realms'];
+  readonly #realms: Realms;
 
-  constructor(options: AgentGuardOptions) {
+  constructor(options: HoldOptions) {
     this.#pool = options.pool;
     this.#hosts = options.hosts;
     this.#store = options.store;

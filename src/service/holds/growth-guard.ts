@@ -4,7 +4,6 @@ import { formatAddress } from '../../net/address.ts';
 import { type Cidr, contains, firstHost, lastAddress, lastHost, parseCidr } from '../../net/cidr.ts';
 import { formatRange, normalizeRanges, parseRange } from '../../net/range.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
-import type { AddressSpace } from '../../pool/address-space.ts';
 import { decideUnreserve } from '../../pool/decide/reservation.ts';
 import { withRetired } from '../../pool/decide/retire.ts';
 import type {
@@ -19,14 +18,9 @@ import { isAddedRange } from '../../pool/reservation/growth.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { REASONS } from '../../pool/reservation/reservation-kind.ts';
 import { supports } from '../../store/formats.ts';
-import type { Store } from '../../store/store.ts';
-import { dhcpServersOf, type DhcpServersOptions, isReady } from './dhcp-servers.ts';
+import { dhcpServersOf, isReady } from './dhcp-servers.ts';
 import { newId, numbersFrom } from '../core/id.ts';
-
-interface GrowthGuardOptions extends DhcpServersOptions {
-  readonly pool: AddressSpace;
-  readonly store: Pick<Store, 'sharedFormat'>;
-}
+import type { HoldOptions } from './options.ts';
 
 /**
  * When a served network grows, its bridges, dnsmasq processes, and guests still have the old netmask. This guard sees every change of
@@ -36,9 +30,9 @@ interface GrowthGuardOptions extends DhcpServersOptions {
  * In any network, it also retires the addresses that older guests still know, such as a former gateway.
  */
 export class GrowthGuard {
-  readonly #options: GrowthGuardOptions;
+  readonly #options: HoldOptions;
 
-  constructor(options: GrowthGuardOptions) {
+  constructor(options: HoldOptions) {
     this.#options = options;
   }
 

@@ -1,10 +1,10 @@
 import type { PoolEvent } from '../../pool/events/events.ts';
 import { isSameVm } from '../../pool/owner/normalize.ts';
-import type { ServingHostsOptions } from './serving-hosts.ts';
+import type { CoreState } from '../core/state.ts';
 
 /** Adds the VM's link to each new address of a linked VM, from whichever use case, so that the VM's host serves that address too. */
 export function withInheritedLinks(
-  { pool, realms }: Pick<ServingHostsOptions, 'pool' | 'realms'>,
+  { pool, realms }: Pick<CoreState, 'pool' | 'realms'>,
   events: readonly PoolEvent[],
 ): readonly PoolEvent[] {
   if (!pool.mayHaveLinks) return events;

@@ -13,11 +13,8 @@ import { isOneAddress } from '../../pool/reservation/reservation-kind.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import type { Decision } from '../core/decision.ts';
 import type { Scope } from '../core/scope.ts';
-import { allocationsOf, isHeldElsewhere, type VmOwnershipOptions } from './vm-ownership.ts';
-
-interface Options extends VmOwnershipOptions {
-  readonly hosts: HostTable;
-}
+import { allocationsOf, isHeldElsewhere } from './vm-ownership.ts';
+import type { HoldOptions } from './options.ts';
 
 /**
  * The maximum number of addresses that a joining host may exclude from a shared network. The service cannot check that they are the host's
@@ -27,11 +24,11 @@ const MAX_OWN_ADDRESSES = 4n;
 
 /** Limits a join token to the changes that are needed to adopt the VMs of its own host. `Visibility` limits what the token can read. */
 export class JoinLimits {
-  readonly #options: Options;
+  readonly #options: HoldOptions;
   /** The ranges that each token has excluded in each shared network, as seen by this node since it started. A token lasts an hour. */
   readonly #excluded = new Map<string, Range[]>();
 
-  constructor(options: Options) {
+  constructor(options: HoldOptions) {
     this.#options = options;
   }
 
@@ -69,7 +66,7 @@ export class JoinLimits {
   }
 }
 
-function isAdoption(options: Options, scope: Scope, host: string, event: PoolEvent): boolean {
+function isAdoption(options: HoldOptions, scope: Scope, host: string, event: PoolEvent): boolean {
   const network = 'network' in event ? options.pool.find(event.network) : undefined;
   if (!network) return false;
   const isHere = (place: { readonly host?: string | undefined; readonly migrating_to?: string | undefined }) =>

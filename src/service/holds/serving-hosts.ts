@@ -1,23 +1,15 @@
-import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Allocation } from '../../pool/allocation/allocation.ts';
 import type { Attributes } from '../../pool/events/events.ts';
 import { guestIdOf } from '../../pool/owner/link.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { Network } from '../../pool/network/network.ts';
-import type { HostTable } from '../../system/hosts/table.ts';
-
-export interface ServingHostsOptions {
-  readonly pool: AddressSpace;
-  readonly hosts: HostTable;
-  /** Networks with the same key share their VM IDs. */
-  readonly realms: { keyOf(network: Network): string };
-}
+import type { HoldOptions } from './options.ts';
 
 /** Knows which agents may have given an address to a guest. */
 export class ServingHosts {
-  readonly #options: ServingHostsOptions;
+  readonly #options: HoldOptions;
 
-  constructor(options: ServingHostsOptions) {
+  constructor(options: HoldOptions) {
     this.#options = options;
   }
 

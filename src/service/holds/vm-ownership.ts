@@ -1,4 +1,3 @@
-import type { TenantTable } from '../../access/tenant-table.ts';
 import { PoolError } from '../../errors.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import { allocationAt } from '../../pool/events/event-records.ts';
@@ -9,15 +8,9 @@ import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { Decision } from '../core/decision.ts';
 import { heldOfVm } from './held-addresses.ts';
 import type { Scope } from '../core/scope.ts';
-import type { Visibility } from '../core/visibility.ts';
+import type { CoreState } from '../core/state.ts';
 
 type VmEvent = IpAllocated | IpAdopted | IpUpdated;
-
-export interface VmOwnershipOptions {
-  readonly pool: AddressSpace;
-  readonly visibility: Visibility;
-  readonly tenants: TenantTable;
-}
 
 /**
  * Lets a host's token give an address only to a new VM, or to a VM that is already on that host. Otherwise the host could take over any VM,
@@ -25,7 +18,7 @@ export interface VmOwnershipOptions {
  *
  * @throws PoolError `host_mismatch`, `forbidden`
  */
-export function refuseForeignVms(options: VmOwnershipOptions, scope: Scope, decision: Decision<unknown>): void {
+export function refuseForeignVms(options: CoreState, scope: Scope, decision: Decision<unknown>): void {
   const { host } = scope;
   // Only the routes of agents set `assurances`. Those routes have their own check, which lets a host take over a VM whose MAC it knows.
   if (host === undefined || decision.assurances) return;
@@ -62,7 +55,7 @@ export function isHeldElsewhere(pool: AddressSpace, { network: id, vm_id }: VmEv
 }
 
 /** Returns the existing allocations of an event's VM. Networks that the scope cannot see are left out, so that they stay secret. */
-export function allocationsOf({ pool, visibility, tenants }: VmOwnershipOptions, scope: Scope, event: VmEvent) {
+export function allocationsOf({ pool, visibility, tenants }: CoreState, scope: Scope, event: VmEvent) {
   const { network: id, vrf = DEFAULT_VRF, vm_id, at } = event;
   const tenant = tenants.nameOf({ id, vrf });
   return pool.ofVm(vm_id).filter(({ network, allocation }) => {

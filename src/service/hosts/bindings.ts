@@ -4,13 +4,12 @@ import { contains, overlaps, parseCidr } from '../../net/cidr.ts';
 import { dnsName } from '../../net/host-name.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { isUnderWay } from '../../plan/renumbering/events.ts';
-import type { RenumberingTable } from '../../plan/renumbering/table.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { isForDhcp } from '../../pool/network/network-settings.ts';
 import type { Host } from '../../system/hosts/table.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Visibility } from '../core/visibility.ts';
-import type { Realms } from '../core/realms.ts';
+import type { HostOptions } from './options.ts';
 
 /** The networks that one dnsmasq of a host is to serve. */
 export interface BindingRequest {
@@ -32,15 +31,9 @@ export interface ResolvedBinding {
   readonly problems: readonly string[];
 }
 
-export interface BindingOptions {
-  readonly visibility: Visibility;
-  readonly renumberings: RenumberingTable;
-  readonly realms: Realms;
-}
-
 /** @param served the networks that the host has served until now */
 export function resolveBinding(
-  { visibility, renumberings, realms }: BindingOptions,
+  { visibility, renumberings, realms }: HostOptions,
   scope: Scope,
   { vrf = DEFAULT_VRF, networks: texts }: BindingRequest,
   served: readonly Network[],

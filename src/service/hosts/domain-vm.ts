@@ -9,8 +9,9 @@ import type { Scope } from '../core/scope.ts';
 import type { Declaration } from '../vms/declaration.ts';
 import { isLinked } from '../vms/vm.ts';
 import { type Domain, networksOfNics } from './domain.ts';
-import { allocationsToLink, type LinkingOptions, type Match, matchesOf, refuseOtherHost } from './linking.ts';
+import { allocationsToLink, type Match, matchesOf, refuseOtherHost } from './linking.ts';
 import { addressesToClaim, vmIdFor } from './unowned.ts';
+import type { HostOptions } from './options.ts';
 
 export interface DomainVm {
   /** How a declaration names the VM. */
@@ -26,7 +27,7 @@ export interface DomainVm {
 }
 
 /** @throws PoolError `host_mismatch`, `mac_taken` */
-export function vmOf(options: LinkingOptions, scope: Scope, domain: Domain): DomainVm {
+export function vmOf(options: HostOptions, scope: Scope, domain: Domain): DomainVm {
   const own = ownAllocationsOf(options, scope, domain);
   const joining = allocationsToLink(options, scope, domain, own);
   const allocations = [...own, ...joining];
@@ -42,7 +43,7 @@ export function vmOf(options: LinkingOptions, scope: Scope, domain: Domain): Dom
 
 /** Keeps the allocations that are in the realm of a reported NIC. */
 export function inRealmsOf(
-  { realms }: LinkingOptions,
+  { realms }: HostOptions,
   { nics }: Domain,
   all: readonly LocatedAllocation[],
 ): LocatedAllocation[] {
@@ -51,7 +52,7 @@ export function inRealmsOf(
 }
 
 /** The same ID in another tenant's networks is another VM, unless the host already serves those addresses to this domain. */
-function ownAllocationsOf(options: LinkingOptions, scope: Scope, domain: Domain): LocatedAllocation[] {
+function ownAllocationsOf(options: HostOptions, scope: Scope, domain: Domain): LocatedAllocation[] {
   const { finder, realms } = options;
   const { id, local, nics } = domain;
   const networks = [...networksOfNics(nics), ...local.allocationsOf(id).map(({ network }) => network)];
@@ -89,7 +90,7 @@ function refuseUserId({ id, local }: Domain, all: readonly LocatedAllocation[]):
  * @throws PoolError `host_mismatch`
  */
 function refuseNamesake(
-  { realms }: LinkingOptions,
+  { realms }: HostOptions,
   linked: readonly LocatedAllocation[],
   namesakes: readonly LocatedAllocation[],
 ): void {

@@ -4,7 +4,8 @@ import type { Network } from '../../pool/network/network.ts';
 import type { Scope } from '../core/scope.ts';
 import { findResized } from './bindings.ts';
 import type { LastStart } from './holds.ts';
-import type { LocalVms, LocalVmsOptions } from './local-vm.ts';
+import type { LocalVms } from './local-vm.ts';
+import type { HostOptions } from './options.ts';
 
 /** A NIC as a hypervisor knows it: by its MAC. */
 interface LocalNic {
@@ -64,12 +65,7 @@ export interface DomainPast {
 }
 
 /** @throws PoolError `network_not_found` */
-export function domainOf(
-  { visibility }: LocalVmsOptions,
-  scope: Scope,
-  local: LocalVms,
-  request: LocalRequest,
-): Domain {
+export function domainOf({ visibility }: HostOptions, scope: Scope, local: LocalVms, request: LocalRequest): Domain {
   const nics = request.nics.map((nic) => {
     const vrf = nic.vrf ?? DEFAULT_VRF;
     const current = (text: string) =>

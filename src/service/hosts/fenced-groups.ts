@@ -3,10 +3,8 @@ import { guestIdOf } from '../../pool/owner/link.ts';
 import { foldVm, isUuid } from '../../pool/owner/uuid.ts';
 import type { FencedGroupEvent, FencedGroupSet } from '../../system/hosts/fenced-groups.ts';
 import { requireWholeSite, type Scope } from '../core/scope.ts';
-import type { Transactions } from '../core/transactions.ts';
-import type { VmFinder } from '../vms/vm.ts';
 import { requireHost } from './access.ts';
-import type { IdentityOptions } from './identity.ts';
+import type { HostOptions } from './options.ts';
 
 interface FencedGroup {
   readonly name: string;
@@ -14,13 +12,11 @@ interface FencedGroup {
   readonly vms: string[];
 }
 
-type FencedGroupsOptions = IdentityOptions & { readonly finder: VmFinder; readonly transactions: Transactions };
-
 /** The use cases of fenced groups. takeovers.ts applies them to starts. */
 export class FencedGroups {
-  readonly #options: FencedGroupsOptions;
+  readonly #options: HostOptions;
 
-  constructor(options: FencedGroupsOptions) {
+  constructor(options: HostOptions) {
     this.#options = options;
   }
 

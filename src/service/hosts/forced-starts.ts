@@ -4,12 +4,11 @@ import { isSameVm } from '../../pool/owner/normalize.ts';
 import { foldVm } from '../../pool/owner/uuid.ts';
 import type { StartForced } from '../../system/hosts/forced-start.ts';
 import type { Scope } from '../core/scope.ts';
-import type { Transactions } from '../core/transactions.ts';
-import type { Visibility } from '../core/visibility.ts';
 import { requireRegistered } from './access.ts';
 import { networksOf } from './bindings.ts';
-import type { Agent, IdentityOptions } from './identity.ts';
+import type { Agent } from './identity.ts';
 import { conflictAt } from './lost-holds.ts';
+import type { HostOptions } from './options.ts';
 
 /** A guest whose start was forced, as its host knows it. */
 interface ForcedGuest {
@@ -21,19 +20,14 @@ interface ForcedGuest {
 
 type Conflicts = Pick<StartForced, 'disputed' | 'other_host'>;
 
-interface ForcedStartsOptions extends IdentityOptions {
-  readonly transactions: Transactions;
-  readonly visibility: Visibility;
-}
-
 /**
  * Handles reports of forced starts. A report may be days late, so it never moves an address. All methods throw the errors of {@link
  * requireRegistered}.
  */
 export class ForcedStarts {
-  readonly #options: ForcedStartsOptions;
+  readonly #options: HostOptions;
 
-  constructor(options: ForcedStartsOptions) {
+  constructor(options: HostOptions) {
     this.#options = options;
   }
 

@@ -4,11 +4,10 @@ import type { Origin } from '../../pool/events/events.ts';
 import { foldVm } from '../../pool/owner/uuid.ts';
 import type { DhcpFault, GuestAddress, GuestsReported, RefusedStart } from '../../system/hosts/guests.ts';
 import type { Scope } from '../core/scope.ts';
-import type { Visibility } from '../core/visibility.ts';
-import type { AgentGuard } from '../holds/agent-guard.ts';
 import { requireRegistered } from './access.ts';
 import type { LocalRequest } from './domain.ts';
-import type { Agent, IdentityOptions } from './identity.ts';
+import type { Agent } from './identity.ts';
+import type { HostOptions } from './options.ts';
 
 /** Each report checks this many stored addresses, and removes the obsolete ones. That is twice as many as a report can add. */
 const SWEEP = 400;
@@ -32,17 +31,11 @@ interface Report {
   readonly refusals?: readonly (Omit<RefusedStart, 'at'> & { readonly age: number })[];
 }
 
-export interface GuestReportsOptions extends IdentityOptions {
-  readonly visibility: Visibility;
-  readonly agents: AgentGuard;
-  readonly warn?: ((facts: object, message: string) => void) | undefined;
-}
-
 /** Stores the state of each host's guests and its refused starts, so that every node can explain a VM. */
 export class GuestReports {
-  readonly #options: GuestReportsOptions;
+  readonly #options: HostOptions;
 
-  constructor(options: GuestReportsOptions) {
+  constructor(options: HostOptions) {
     this.#options = options;
   }
 

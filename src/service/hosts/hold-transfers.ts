@@ -1,21 +1,13 @@
-import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Attributes, Origin, PoolEvent } from '../../pool/events/events.ts';
 import { isOfGuest } from '../../pool/owner/link.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { isSameVm, storedOwner } from '../../pool/owner/normalize.ts';
-import type { HostTable } from '../../system/hosts/table.ts';
 import { decideHold, type HeldAddress, heldOfVm } from '../holds/held-addresses.ts';
 import { placedOn } from '../holds/serving-hosts.ts';
-import type { Realms } from '../core/realms.ts';
 import { keptBy, possiblyRunningOn } from './holds.ts';
 import { MacUsers } from './mac-users.ts';
 import { heirsOf } from './peers.ts';
-
-export interface HoldTransfersOptions {
-  readonly pool: AddressSpace;
-  readonly hosts: HostTable;
-  readonly realms: Realms;
-}
+import type { HostOptions } from './options.ts';
 
 /**
  * Removes one host from its holds, within one decision. A hold follows its VM: a guest that migrates takes an old address along in its
@@ -26,13 +18,13 @@ export interface HoldTransfersOptions {
  * would otherwise end. The inherited hold has no MACs, so it cannot pass back.
  */
 export class HoldTransfers {
-  readonly #options: HoldTransfersOptions;
+  readonly #options: HostOptions;
   readonly #host: string;
   readonly #macUsers: MacUsers;
   /** The networks that have reservations, collected at first use. */
   #reserving: Network[] | undefined;
 
-  constructor(options: HoldTransfersOptions, host: string) {
+  constructor(options: HostOptions, host: string) {
     this.#options = options;
     this.#host = host;
     this.#macUsers = new MacUsers(options.hosts);

@@ -10,21 +10,21 @@ import type { LocatedAllocation } from '../../pool/allocation/located-allocation
 import { foldVm } from '../../pool/owner/uuid.ts';
 import type { Assurances } from '../core/decision.ts';
 import type { Scope } from '../core/scope.ts';
-import { affectedOf, type VmChanges } from '../vms/changes.ts';
+import { affectedOf } from '../vms/changes.ts';
 import { isLinked, isSameAllocation } from '../vms/vm.ts';
 import { requireHost, requireRegistered } from './access.ts';
 import { hasKeptAllAddresses } from './address-history.ts';
 import { domainOf, type LocalRequest } from './domain.ts';
 import { nextEpoch, staleRequestError } from './epoch.ts';
 import type { GuestReports } from './guest-reports.ts';
-import { type Agent, type IdentityOptions, recordingConflicts } from './identity.ts';
+import { type Agent, recordingConflicts } from './identity.ts';
 import { findLastStart } from './last-start.ts';
 import { readLinkHistory, refuseUnchecked } from './link-history.ts';
 import { declarationFor } from './local-declaration.ts';
 import { type LocalVm, LocalVms, renewalOf } from './local-vm.ts';
 import { decideLostHolds, type RequestedAddress } from './lost-holds.ts';
-import type { LocalDeclarationOptions } from './situation.ts';
 import { Takeovers } from './takeovers.ts';
+import type { HostOptions } from './options.ts';
 
 /** Names the VM that an agent changes. */
 interface Subject {
@@ -49,17 +49,13 @@ interface LocalRelease extends Subject {
   readonly mac: string | undefined;
 }
 
-export interface HostVmsOptions extends LocalDeclarationOptions, IdentityOptions {
-  readonly vmChanges: VmChanges;
-}
-
 /** The use cases with which an agent reports the VMs of its host. All methods throw the errors of {@link requireRegistered}. */
 export class HostVms {
-  readonly #options: HostVmsOptions;
+  readonly #options: HostOptions;
   readonly #reports: GuestReports;
   readonly #takeovers: Takeovers;
 
-  constructor(options: HostVmsOptions, reports: GuestReports) {
+  constructor(options: HostOptions, reports: GuestReports) {
     this.#reports = reports;
     this.#takeovers = new Takeovers(options);
     this.#options = options;
@@ -211,7 +207,7 @@ function decideChange(
 }
 
 function decideRemoval(
-  { hosts }: IdentityOptions,
+  { hosts }: HostOptions,
   host: string,
   all: readonly LocatedAllocation[],
   { vmId, mac }: LocalRelease,

@@ -6,59 +6,31 @@ import { factsOf, type RecordPredicate } from '../../pool/table/record-cursor.ts
 import type { HostEvent } from '../../system/hosts/events.ts';
 import type { Host } from '../../system/hosts/table.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
-import type { AgentGuard } from '../holds/agent-guard.ts';
 import { type Dispute, disputesIn, withoutDisputed } from '../holds/disputed-addresses.ts';
-import type { GrowthGuard } from '../holds/growth-guard.ts';
 import { heldFor, holdOf } from '../holds/held-addresses.ts';
 import { decideHostAddresses, decideLostAddresses, type HostAddresses } from '../holds/host-addresses.ts';
 import { ALL } from '../core/inflight.ts';
 import { requireWholeSite, type Scope } from '../core/scope.ts';
 import { requireAccess, requireHost, requireRegistered } from './access.ts';
-import {
-  type BindingOptions,
-  guardedNetworksOf,
-  networksOf,
-  resolveBinding,
-  type ResolvedBinding,
-} from './bindings.ts';
+import { guardedNetworksOf, networksOf, resolveBinding, type ResolvedBinding } from './bindings.ts';
 import type { GuardedRanges } from './filter/guarded-ranges.ts';
-import { HoldTransfers, type HoldTransfersOptions } from './hold-transfers.ts';
-import {
-  type Agent,
-  decideReplacement,
-  type IdentityOptions,
-  recordingConflicts,
-  refuseOtherMachine,
-} from './identity.ts';
+import { HoldTransfers } from './hold-transfers.ts';
+import { type Agent, decideReplacement, recordingConflicts, refuseOtherMachine } from './identity.ts';
 import { decideHoldsAfterDisputes } from './lost-holds.ts';
 import { decideAwaitedHeirs, decideInheritance, peerStatesOf } from './peers.ts';
 import { type AgentReport, decideReport, recoveryAfter, refuseLateReport } from './report.ts';
 import { defaultResolversOf, otherResolversOf } from './resolvers.ts';
-import { type HostStatus, statusOf, type StatusOptions } from './status.ts';
-
-/*
- * This folder is the service's side of the agents' API. A host is a hypervisor with an agent, a domain is a guest as the hypervisor
- * knows it, and a realm is a set of networks that share their VM IDs.
- *
- * `Hosts`, in this file, takes each agent's periodic report, which also confirms holds. `HostVms` takes the reports about single VMs:
- * domain-vm.ts finds the VM that a domain stands for, start-terms.ts and recovery-terms.ts decide whether it may run on the host, and
- * local-declaration.ts turns the report into a declaration. `LocalVms` is the pool as one host sees it. feed/ streams changes to the
- * agents, and filter/ supports their port filters.
- */
-
-export type HostsOptions = BindingOptions &
-  HoldTransfersOptions &
-  IdentityOptions &
-  StatusOptions & { readonly agents: AgentGuard; readonly growth: GrowthGuard };
+import { type HostStatus, statusOf } from './status.ts';
+import type { HostOptions } from './options.ts';
 
 /** The use cases of hosts: the reports of their agents, and what an operator does about a host that is gone. */
 export class Hosts {
-  readonly #options: HostsOptions;
+  readonly #options: HostOptions;
   readonly #guarded: GuardedRanges;
   /** When this node last got a report of each host; milliseconds since 1970. */
   readonly #seen = new Map<string, number>();
 
-  constructor(options: HostsOptions, guarded: GuardedRanges) {
+  constructor(options: HostOptions, guarded: GuardedRanges) {
     this.#guarded = guarded;
     this.#options = options;
   }

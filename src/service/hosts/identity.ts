@@ -1,12 +1,12 @@
 import { isSameMachine } from '../../api/machine.ts';
 import { PoolError } from '../../errors.ts';
 import type { HostReported, RefusedMachine } from '../../system/hosts/events.ts';
-import type { Host, HostTable } from '../../system/hosts/table.ts';
+import type { Host } from '../../system/hosts/table.ts';
 import type { Origin } from '../../pool/events/events.ts';
 import { shellWord } from '../../shell-quote.ts';
 import { HOUR_MS } from '../../time-units.ts';
 import type { Scope } from '../core/scope.ts';
-import type { SerialChanges } from '../core/serial-changes.ts';
+import type { HostOptions } from './options.ts';
 
 /** The minimum interval between two stored records of a refused machine's requests; milliseconds. */
 const STORE_MS = 60_000;
@@ -21,11 +21,6 @@ export interface Agent {
   readonly version?: string | undefined;
   /** The fingerprints that identify the agent's machine; see {@link isSameMachine}. */
   readonly machine?: readonly string[] | undefined;
-}
-
-export interface IdentityOptions {
-  readonly hosts: HostTable;
-  readonly changes: SerialChanges;
 }
 
 /**
@@ -46,7 +41,7 @@ export function refuseOtherMachine(host: Host | undefined, agent: Agent): void {
 
 /** Runs the request of an agent. If its machine is refused, this stores the fact, so that every node can report it. */
 export async function recordingConflicts<T>(
-  { hosts, changes }: IdentityOptions,
+  { hosts, changes }: HostOptions,
   scope: Scope,
   agent: Agent,
   request: () => Promise<T>,

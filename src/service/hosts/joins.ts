@@ -8,7 +8,7 @@ import {
 } from '../../access/decide-join.ts';
 import { resolveToken } from '../../access/decide.ts';
 import type { Origin, TokenEvent } from '../../access/events.ts';
-import type { Token, TokenTable } from '../../access/token-table.ts';
+import type { Token } from '../../access/token-table.ts';
 import { isSameMachine } from '../../api/machine.ts';
 import { PoolError } from '../../errors.ts';
 import type { Network } from '../../pool/network/network.ts';
@@ -17,18 +17,9 @@ import type { HostSettings } from '../../system/hosts/events.ts';
 import type { Host } from '../../system/hosts/table.ts';
 import { newId } from '../core/id.ts';
 import { peopleOf, type Scope } from '../core/scope.ts';
-import type { Transactions } from '../core/transactions.ts';
-import type { Visibility } from '../core/visibility.ts';
 import { guardedNetworksOf } from './bindings.ts';
-import { type Agent, type IdentityOptions, recordingConflicts } from './identity.ts';
-
-export interface JoinsOptions extends IdentityOptions {
-  readonly tokens: TokenTable;
-  readonly transactions: Transactions;
-  readonly visibility: Visibility;
-  /** Uniform in [0, 1). */
-  readonly random: () => number;
-}
+import { type Agent, recordingConflicts } from './identity.ts';
+import type { HostOptions } from './options.ts';
 
 interface JoinTokenRequest {
   /** Each network by ID, name, or CIDR. Defaults to the current networks of a known host. */
@@ -50,9 +41,9 @@ interface OtherHost extends HostSettings {
 
 /** The use cases of joining; see {@link ../../access/decide-join.ts}. */
 export class Joins {
-  readonly #options: JoinsOptions;
+  readonly #options: HostOptions;
 
-  constructor(options: JoinsOptions) {
+  constructor(options: HostOptions) {
     this.#options = options;
   }
 

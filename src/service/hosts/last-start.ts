@@ -9,7 +9,7 @@ import { heldOfVm } from '../holds/held-addresses.ts';
 import { placedOn } from '../holds/serving-hosts.ts';
 import { type Domain, type LocalRequest, networksOfNics } from './domain.ts';
 import { formerHostsOf, type LastStart } from './holds.ts';
-import type { LinkingOptions } from './linking.ts';
+import type { HostOptions } from './options.ts';
 
 type Trace = IpAllocated | IpUpdated | IpReleased | StartForced;
 
@@ -17,7 +17,7 @@ const TYPES: readonly Trace['type'][] = ['ip_allocated', 'ip_updated', 'ip_relea
 
 /** Finds a VM's last start in the history. It searches only if none of the VM's addresses has an epoch, and another host has a hold. */
 export async function findLastStart(
-  options: LinkingOptions,
+  options: HostOptions,
   scope: Scope,
   domain: Domain,
   { reason, force }: LocalRequest,
@@ -34,7 +34,7 @@ export async function findLastStart(
 }
 
 async function searchLastStart(
-  { history }: LinkingOptions,
+  { history }: HostOptions,
   { id, nics }: Domain,
 ): Promise<Omit<LastStart, 'holdIds'> | undefined> {
   const networkIds = networksOfNics(nics).map((network) => network.id);

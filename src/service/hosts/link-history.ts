@@ -11,8 +11,9 @@ import { foldVm, isUuid } from '../../pool/owner/uuid.ts';
 import type { Scope } from '../core/scope.ts';
 import { isSameAllocation } from '../vms/vm.ts';
 import type { Domain, DomainPast } from './domain.ts';
-import { hasDomain, type LinkingOptions, linkRefusal, type Match, matchesOf } from './linking.ts';
+import { hasDomain, linkRefusal, type Match, matchesOf } from './linking.ts';
 import { addressesToClaim } from './unowned.ts';
+import type { HostOptions } from './options.ts';
 
 interface LinkHistory {
   /** The allocations that matched the domain's MACs when the history was read. */
@@ -21,7 +22,7 @@ interface LinkHistory {
 }
 
 /** @throws PoolError `mac_taken` */
-export async function readLinkHistory(options: LinkingOptions, scope: Scope, domain: Domain): Promise<LinkHistory> {
+export async function readLinkHistory(options: HostOptions, scope: Scope, domain: Domain): Promise<LinkHistory> {
   const checked = candidatesOf(scope, domain);
   if (!domain.force && !domain.isRestored) for (const match of checked) await refuseReusedMac(options, domain, match);
   const wereLinked = await Promise.all(matchesOf(scope, domain).map((match) => wasLinked(options, domain, match)));
@@ -53,7 +54,7 @@ function candidatesOf(scope: Scope, domain: Domain): Match[] {
  * Refuses a link if the MAC matches only because it was reused. A derived or fixed MAC comes with its address, so the next VM with that
  * address gets the MAC of a domain that may still exist. Any other MAC was entered by a user, who means this domain.
  */
-async function refuseReusedMac({ history }: LinkingOptions, domain: Domain, match: Match): Promise<void> {
+async function refuseReusedMac({ history }: HostOptions, domain: Domain, match: Match): Promise<void> {
   const { network, allocation, mac } = match;
   if (!mayBeDerived(mac) && fixedMacAt(network, allocation.offset) !== mac) return;
   const uuid = foldVm(domain.id);
@@ -74,7 +75,7 @@ async function refuseReusedMac({ history }: LinkingOptions, domain: Domain, matc
   );
 }
 
-async function wasLinked({ history }: LinkingOptions, { id }: Domain, match: Match): Promise<boolean> {
+async function wasLinked({ history }: HostOptions, { id }: Domain, match: Match): Promise<boolean> {
   const { network, allocation } = match;
   if (hasDomain(match) || allocation.attributes.host !== undefined) return false;
   const where = { network: network.id, ip: network.ipAt(allocation.offset), since: allocation.allocated_at };
@@ -90,7 +91,7 @@ async function wasLinked({ history }: LinkingOptions, { id }: Domain, match: Mat
  * They are recognized by their actor, because a host's token has the name of its host.
  */
 async function madeByHosts(
-  { finder, history }: LinkingOptions,
+  { finder, history }: HostOptions,
   scope: Scope,
   { id }: Domain,
 ): Promise<LocatedAllocation[]> {
@@ -109,7 +110,7 @@ async function madeByHosts(
 }
 
 async function hostsOfPredecessor(
-  options: LinkingOptions,
+  options: HostOptions,
   taken: readonly Match[],
 ): Promise<DomainPast['hostsOfPredecessor']> {
   const lastHosts = await Promise.all(taken.map((match) => lastHostOfDomain(options, match)));
@@ -118,7 +119,7 @@ async function hostsOfPredecessor(
 }
 
 /** Whether a host was deleted. Being unknown is not enough: a host that never had an agent is unknown too, but its domains may exist. */
-async function isDeletedHost({ history, hosts }: LinkingOptions, name: string): Promise<boolean> {
+async function isDeletedHost({ history, hosts }: HostOptions, name: string): Promise<boolean> {
   if (hosts.all.has(name)) return false;
   for await (const { event } of history.search({ types: ['host_removed'] }))
     if ('name' in event && event.name === name) return true;
@@ -127,7 +128,7 @@ async function isDeletedHost({ history, hosts }: LinkingOptions, name: string): 
 
 /** Returns the host that a VM had after its last start, link, or migration. A later move by a user does not move the domain. */
 async function lastHostOfDomain(
-  { history }: LinkingOptions,
+  { history }: HostOptions,
   { network, allocation, mac }: Match,
 ): Promise<string | undefined> {
   const { vm_id, attributes } = allocation;

@@ -3,23 +3,15 @@ import { PoolError } from '../../errors.ts';
 import { hasStarted } from '../../pool/allocation/epoch.ts';
 import { guestIdOf, isOfGuest } from '../../pool/owner/link.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
-import type { Network } from '../../pool/network/network.ts';
 import { isSameVm } from '../../pool/owner/normalize.ts';
 import { isUuid } from '../../pool/owner/uuid.ts';
-import type { History } from '../../store/history.ts';
 import { command, vrfFlagOf } from '../core/remedy.ts';
 import { heldAt, heldOfVm } from '../holds/held-addresses.ts';
 import type { Scope } from '../core/scope.ts';
 import { livingRivalOf } from '../vms/placement.ts';
 import { isLinked, isSameAllocation } from '../vms/vm.ts';
 import type { Domain } from './domain.ts';
-import type { LocalVmsOptions } from './local-vm.ts';
-
-export interface LinkingOptions extends LocalVmsOptions {
-  readonly history: Pick<History, 'search'>;
-  /** The host on which a MAC was last seen as a local guest, if that is known. */
-  readonly lastHostOf?: ((network: Network, mac: string) => string | undefined) | undefined;
-}
+import type { HostOptions } from './options.ts';
 
 /** An allocation that has one of a domain's MACs, but does not belong to that domain yet. */
 export interface Match extends LocatedAllocation {
@@ -57,7 +49,7 @@ export function matchesOf(scope: Scope, { id, local, nics }: Domain): Match[] {
  * @throws PoolError `mac_taken` if a MAC matches, but the VM must not be linked
  */
 export function allocationsToLink(
-  options: LinkingOptions,
+  options: HostOptions,
   scope: Scope,
   domain: Domain,
   own: readonly LocatedAllocation[],
@@ -118,7 +110,7 @@ function refuseOtherDomain(
 
 /** Whether the VM's former domain was lost with its host, so that a new domain may take its place. */
 function isPredecessorGone(
-  { hosts }: LinkingOptions,
+  { hosts }: HostOptions,
   { local, force, past }: Domain,
   joining: readonly LocatedAllocation[],
 ): boolean {
@@ -139,7 +131,7 @@ function isPredecessorGone(
 
 /** @throws PoolError `mac_taken` if the VM is entered for another host, or its MAC was last seen there */
 export function refuseOtherHost(
-  { hosts, lastHostOf }: LinkingOptions,
+  { hosts, lastHostOf }: HostOptions,
   { local: { name }, force }: Domain,
   matches: readonly Match[],
   all: readonly LocatedAllocation[],

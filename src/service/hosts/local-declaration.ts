@@ -8,8 +8,9 @@ import { type Domain, type LocalRequest, networksOfNics } from './domain.ts';
 import { type DomainVm, vmOf } from './domain-vm.ts';
 import { nameNics } from './nic-names.ts';
 import { termsOfRecovery } from './recovery-terms.ts';
-import { type LocalDeclarationOptions, type Situation, situationOf } from './situation.ts';
+import { type Situation, situationOf } from './situation.ts';
 import { refuseAwaited, refuseAwaitedClaim, termsOfAttachment, termsOfMigration, termsOfStart } from './start-terms.ts';
+import type { HostOptions } from './options.ts';
 
 const TERMS_BY_REASON = {
   start: termsOfStart,
@@ -23,12 +24,7 @@ const TERMS_BY_REASON = {
  *
  * @throws PoolError `agents_pending`, `host_mismatch`, `stale_request`, `address_reserved`, `invalid_request`, `mac_taken`
  */
-export function declarationFor(
-  options: LocalDeclarationOptions,
-  scope: Scope,
-  domain: Domain,
-  request: LocalRequest,
-): Declaration {
+export function declarationFor(options: HostOptions, scope: Scope, domain: Domain, request: LocalRequest): Declaration {
   const { hostname, reason } = request;
   const unserved = networksOfNics(domain.nics).find((network) => !isForDhcp(network));
   if (unserved) throw notForDhcpError(unserved);
@@ -43,7 +39,7 @@ export function declarationFor(
 }
 
 /** Whether a NIC's static address replaces its current address. It does unless a user entered that address, which a host must not free. */
-function followsConfiguration({ hosts }: LocalDeclarationOptions, { request, nics, existing, vm }: Situation): boolean {
+function followsConfiguration({ hosts }: HostOptions, { request, nics, existing, vm }: Situation): boolean {
   const isEntered = vm.joining.length > 0 || existing.some(({ allocation }) => outlivesDomain(allocation.attributes));
   if (request.reason !== 'start' || isEntered) return false;
   const requested = nics.flatMap(({ ips = [], ...nic }) => ips.map((ip) => ({ ...nic, ip })));

@@ -1,23 +1,20 @@
-import type { RenumberingTable } from '../../plan/renumbering/table.ts';
 import { isOnHost } from '../../pool/decide/host.ts';
 import { declaredPosition } from '../../pool/allocation/declaration.ts';
 import { hasStarted } from '../../pool/allocation/epoch.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { isSameVm } from '../../pool/owner/normalize.ts';
-import type { Host, HostTable } from '../../system/hosts/table.ts';
-import type { AgentGuard } from '../holds/agent-guard.ts';
+import type { Host } from '../../system/hosts/table.ts';
 import { findDisputeOf } from '../holds/disputed-addresses.ts';
 import { type HeldAddress, heldFor, heldOfVm } from '../holds/held-addresses.ts';
 import type { Scope } from '../core/scope.ts';
-import type { Visibility } from '../core/visibility.ts';
-import type { Realms } from '../core/realms.ts';
-import { epochOf, type Vm, type VmFinder } from '../vms/vm.ts';
+import { epochOf, type Vm } from '../vms/vm.ts';
 import { guardedNetworksOf, networksOf } from './bindings.ts';
 import { exemptIdsOf } from './filter/exemptions.ts';
 import { type Permissions, permissionsOf } from './filter/permissions.ts';
 import { formerHostsOf } from './holds.ts';
 import { type ServedAddress, ServedNetworks } from './served.ts';
+import type { HostOptions } from './options.ts';
 
 interface LocalAddress extends LocatedAllocation, ServedAddress {
   readonly mac: string;
@@ -46,15 +43,6 @@ export interface LocalVm {
   readonly isExempt: boolean;
 }
 
-export interface LocalVmsOptions {
-  readonly hosts: HostTable;
-  readonly agents: AgentGuard;
-  readonly finder: VmFinder;
-  readonly realms: Realms;
-  readonly visibility: Visibility;
-  readonly renumberings: RenumberingTable;
-}
-
 /** The part of the pool that concerns one host. It is valid until a network changes. */
 export class LocalVms {
   readonly name: string;
@@ -62,12 +50,12 @@ export class LocalVms {
   /** See {@link guardedNetworksOf}. */
   readonly guarded: readonly Network[];
   readonly hasFilter: boolean;
-  readonly #options: LocalVmsOptions;
+  readonly #options: HostOptions;
   readonly #scope: Scope;
   /** The tenants of the served networks. Undefined stands for the networks that belong to no tenant. */
   readonly #tenants: ReadonlySet<string | undefined>;
 
-  constructor(options: LocalVmsOptions, scope: Scope, host: Host) {
+  constructor(options: HostOptions, scope: Scope, host: Host) {
     const networks = networksOf(options.visibility, scope, host);
     this.name = host.report.name;
     this.served = new ServedNetworks(networks, options.renumberings);

@@ -4,9 +4,9 @@ import { decideUpdate } from '../../pool/decide/update.ts';
 import { allocationAt } from '../../pool/events/event-records.ts';
 import type { Origin, PoolEvent } from '../../pool/events/events.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
-import type { Clock } from '../core/clock.ts';
-import { ServingHosts, type ServingHostsOptions } from '../holds/serving-hosts.ts';
+import { ServingHosts } from '../holds/serving-hosts.ts';
 import { renewalOf } from './local-vm.ts';
+import type { HoldOptions } from '../holds/options.ts';
 
 /** How long agents have to reconnect and renew their leases after the service has started; milliseconds. */
 const GRACE_MS = 60_000;
@@ -16,14 +16,15 @@ const GRACE_MS = 60_000;
  * guest, which is held, but the VM would lose its ID and its names.
  */
 export class MissedRenewals {
-  readonly #options: ServingHostsOptions;
+  readonly #options: HoldOptions;
   readonly #serving: ServingHosts;
   /** How long the service has been running; milliseconds. */
   readonly #uptime: () => number;
   /** The end of the grace period. It is set at the first expiry, because loading the data may take longer than the grace period. */
   #graceEnd: number | undefined;
 
-  constructor(options: ServingHostsOptions, clock: Clock) {
+  constructor(options: HoldOptions) {
+    const { clock } = options;
     const start = clock.elapsed();
     this.#options = options;
     this.#serving = new ServingHosts(options);

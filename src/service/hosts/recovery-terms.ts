@@ -11,10 +11,11 @@ import type { Scope } from '../core/scope.ts';
 import { heldAt, isReservedByUser } from '../holds/held-addresses.ts';
 import type { ResolvedNic } from './domain.ts';
 import { staleRequestError } from './epoch.ts';
-import type { LocalDeclarationOptions, Situation, Terms } from './situation.ts';
+import type { Situation, Terms } from './situation.ts';
+import type { HostOptions } from './options.ts';
 
 /** A recovery is not a start, so it keeps the epoch that the agent remembers. After a restore, the host with the higher epoch wins. */
-export function termsOfRecovery({ hosts }: LocalDeclarationOptions, _scope: Scope, situation: Situation): Terms {
+export function termsOfRecovery({ hosts }: HostOptions, _scope: Scope, situation: Situation): Terms {
   const { local, request, nics, holders, isOrphan, stored } = situation;
   const { vmId, epoch: sent } = request;
   const lead = sent === undefined || stored === undefined ? 0 : sent - stored;

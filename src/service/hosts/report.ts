@@ -1,5 +1,4 @@
 import { PoolError } from '../../errors.ts';
-import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Origin } from '../../pool/events/events.ts';
 import type { Network } from '../../pool/network/network.ts';
 import type {
@@ -13,18 +12,12 @@ import type {
   SubnetNeed,
 } from '../../system/hosts/events.ts';
 import type { FilterTriggered } from '../../system/hosts/filter.ts';
-import type { Host, HostTable } from '../../system/hosts/table.ts';
-import type { AgentGuard } from '../holds/agent-guard.ts';
+import type { Host } from '../../system/hosts/table.ts';
 import type { BindingRequest, ResolvedBinding } from './bindings.ts';
 import { decideTriggers, isCredible } from './filter/findings.ts';
 import { type Agent, refusedMachineOf } from './identity.ts';
 import { STORE_MS } from './status.ts';
-
-interface ReportOptions {
-  readonly hosts: HostTable;
-  readonly pool: AddressSpace;
-  readonly agents: AgentGuard;
-}
+import type { HostOptions } from './options.ts';
 
 /** What an agent says about its host, every 30 s and after each change. */
 export interface AgentReport {
@@ -88,7 +81,7 @@ export function recoveryAfter(
 
 /** Stores a report if anything has changed, or if the last stored report is too old to show that the host is alive. */
 export function decideReport(
-  options: ReportOptions,
+  options: HostOptions,
   { host: name, version, machine: marks }: Agent,
   report: AgentReport,
   bindings: readonly ResolvedBinding[],
@@ -177,7 +170,7 @@ export function decideReport(
  * @param isRecovering whether guests of the host may have addresses that a restored backup lacks
  */
 function formerNetworksOf(
-  { pool, agents }: ReportOptions,
+  { pool, agents }: HostOptions,
   before: HostReported,
   current: readonly string[],
   isRecovering: boolean,

@@ -6,17 +6,12 @@ import { isUuid } from '../../pool/owner/uuid.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { command } from '../core/remedy.ts';
 import type { Scope } from '../core/scope.ts';
-import type { Transactions } from '../core/transactions.ts';
 import type { Declaration } from '../vms/declaration.ts';
 import { epochOf, isSameAllocation } from '../vms/vm.ts';
 import type { Domain, LocalRequest, ResolvedNic } from './domain.ts';
 import { type DomainVm, inRealmsOf, vmOf } from './domain-vm.ts';
-import type { LinkingOptions } from './linking.ts';
 import { belongsTo, type LocalVms } from './local-vm.ts';
-
-export interface LocalDeclarationOptions extends LinkingOptions {
-  readonly transactions: Transactions;
-}
+import type { HostOptions } from './options.ts';
 
 /** A request, and what the pool knows about its VM. */
 export interface Situation {
@@ -38,7 +33,7 @@ export interface Situation {
 export type Terms = Pick<Declaration, 'report' | 'source' | 'force' | 'epoch' | 'outsideRanges'>;
 
 /** @throws PoolError as {@link vmOf} */
-export function situationOf(options: LinkingOptions, scope: Scope, domain: Domain, request: LocalRequest): Situation {
+export function situationOf(options: HostOptions, scope: Scope, domain: Domain, request: LocalRequest): Situation {
   const { hosts, agents } = options;
   const { id, local, nics } = domain;
   const vm = vmOf(options, scope, domain);

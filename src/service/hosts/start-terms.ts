@@ -11,15 +11,16 @@ import { placementOf } from '../vms/placement.ts';
 import { type Domain, networksOfNics } from './domain.ts';
 import { nextEpoch, staleRequestError } from './epoch.ts';
 import { formerHostsOf, hasUnansweredHold } from './holds.ts';
-import type { LocalDeclarationOptions, Situation, Terms } from './situation.ts';
+import type { Situation, Terms } from './situation.ts';
+import type { HostOptions } from './options.ts';
 
-export function termsOfStart(options: LocalDeclarationOptions, scope: Scope, situation: Situation): Terms {
+export function termsOfStart(options: HostOptions, scope: Scope, situation: Situation): Terms {
   if (!situation.request.force) refuseSecondStart(options.hosts, situation);
   return inNextEpoch(options, scope, situation, termsOnHost(situation));
 }
 
 /** A hypervisor may report the NICs of a start, or of an incoming migration, one by one. */
-export function termsOfAttachment(options: LocalDeclarationOptions, scope: Scope, situation: Situation): Terms {
+export function termsOfAttachment(options: HostOptions, scope: Scope, situation: Situation): Terms {
   const { local, existing } = situation;
   const isIncoming = existing.some(({ allocation }) => allocation.attributes.migrating_to === local.name);
   return isIncoming
@@ -27,7 +28,7 @@ export function termsOfAttachment(options: LocalDeclarationOptions, scope: Scope
     : termsOfStart(options, scope, situation);
 }
 
-export function termsOfMigration(options: LocalDeclarationOptions, scope: Scope, situation: Situation): Terms {
+export function termsOfMigration(options: HostOptions, scope: Scope, situation: Situation): Terms {
   const source = situation.request.force ? undefined : sourceOfMigration(options.hosts, situation);
   const report = { host: situation.local.name, migrating: true };
   return inNextEpoch(options, scope, situation, { ...termsOnHost(situation), report, source });
@@ -39,7 +40,7 @@ function termsOnHost({ local, request, isOrphan }: Situation): Terms {
 
 /** @throws PoolError `stale_request` if the VM has started or moved since the agent last saw it */
 function inNextEpoch(
-  { transactions }: LocalDeclarationOptions,
+  { transactions }: HostOptions,
   scope: Scope,
   { request, existing, stored }: Situation,
   terms: Terms,

@@ -1,18 +1,17 @@
 import type { Network } from '../../pool/network/network.ts';
 import type { HostSettings, KeptHold, MissingVm } from '../../system/hosts/events.ts';
-import type { Host, HostTable } from '../../system/hosts/table.ts';
+import type { Host } from '../../system/hosts/table.ts';
 import { growthProblems } from '../holds/dhcp-servers.ts';
 import { type HeldAddress, heldFor } from '../holds/held-addresses.ts';
 import { hostAddressProblems } from '../holds/host-addresses.ts';
 import type { Scope } from '../core/scope.ts';
-import type { Transactions } from '../core/transactions.ts';
-import type { Visibility } from '../core/visibility.ts';
 import { guardedNetworksOf, networksOf } from './bindings.ts';
 import { explain, type ExplainedFinding } from './filter/findings.ts';
 import { guestProblemsOf } from './guest-problems.ts';
 import { conflictProblem, refusedMachineOf } from './identity.ts';
 import { type WrongLease, wrongLeasesOn } from './other-leases.ts';
 import { peerProblems } from './peers.ts';
+import type { HostOptions } from './options.ts';
 
 /** A host is offline after this many milliseconds without a report. An agent reports every 30 s. */
 const SILENCE_MS = 90_000;
@@ -47,17 +46,9 @@ export interface HostStatus {
   readonly filterFindings: readonly ExplainedFinding[] | undefined;
 }
 
-export interface StatusOptions {
-  readonly hosts: HostTable;
-  readonly visibility: Visibility;
-  readonly transactions: Transactions;
-  /** Whether other nodes share the store. */
-  readonly isShared: boolean;
-}
-
 /** @param heardAt when this node last received a report of the host, stored or not; milliseconds since 1970 */
 export function statusOf(
-  { hosts, visibility, transactions, isShared }: StatusOptions,
+  { hosts, visibility, transactions, store }: HostOptions,
   scope: Scope,
   host: Host,
   heardAt = 0,
@@ -67,7 +58,7 @@ export function statusOf(
   const { name, seen_at = report.at, version, restored_at, kept = [], missing = [] } = report;
   const now = transactions.now();
   const lastSeen = Math.max(seen_at, heardAt);
-  const isOnline = now - lastSeen <= SILENCE_MS + (isShared ? STORE_MS : 0);
+  const isOnline = now - lastSeen <= SILENCE_MS + (store.isShared ? STORE_MS : 0);
   const networks = networksOf(visibility, scope, host);
   // After a restore, a network allocates nothing and reserves nothing until its hosts have registered their VMs.
   const active = death || !report.addresses ? [] : networks.filter((network) => !hosts.awaitsAnyIn([network]));

@@ -20,7 +20,8 @@ import { placementOf } from '../vms/placement.ts';
 import { type Domain, type LocalRequest, networksOfNics } from './domain.ts';
 import { keptBy, possiblyRunningOn } from './holds.ts';
 import { declarationFor } from './local-declaration.ts';
-import { type LocalDeclarationOptions, type Situation, situationOf } from './situation.ts';
+import { type Situation, situationOf } from './situation.ts';
+import type { HostOptions } from './options.ts';
 
 /** An agent reports its holds and its guests every 2 s. This is how long to wait for either; milliseconds. */
 const REPORT_MS = 3000;
@@ -29,9 +30,9 @@ const POLL_MS = 100;
 type Address = Pick<HeldAddress, 'network' | 'offset'>;
 
 export class Takeovers {
-  readonly #options: LocalDeclarationOptions;
+  readonly #options: HostOptions;
 
-  constructor(options: LocalDeclarationOptions) {
+  constructor(options: HostOptions) {
     this.#options = options;
   }
 

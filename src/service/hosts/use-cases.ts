@@ -1,12 +1,13 @@
-import { HostFeeds, type HostFeedOptions } from './feed/host-feeds.ts';
+import { HostFeeds } from './feed/host-feeds.ts';
 import { FencedGroups } from './fenced-groups.ts';
 import { FilterExemptions } from './filter/exemptions.ts';
 import { GuardedRanges } from './filter/guarded-ranges.ts';
 import { ForcedStarts } from './forced-starts.ts';
-import { GuestReports, type GuestReportsOptions } from './guest-reports.ts';
-import { HostVms, type HostVmsOptions } from './host-vms.ts';
-import { Hosts, type HostsOptions } from './hosts.ts';
-import { Joins, type JoinsOptions } from './joins.ts';
+import { GuestReports } from './guest-reports.ts';
+import { HostVms } from './host-vms.ts';
+import { Hosts } from './hosts.ts';
+import { Joins } from './joins.ts';
+import type { HostOptions } from './options.ts';
 
 export interface HostUseCases {
   readonly hosts: Hosts;
@@ -19,9 +20,7 @@ export interface HostUseCases {
   readonly forcedStarts: ForcedStarts;
 }
 
-export function hostUseCases(
-  options: HostsOptions & HostVmsOptions & HostFeedOptions & GuestReportsOptions & JoinsOptions,
-): HostUseCases {
+export function hostUseCases(options: HostOptions): HostUseCases {
   const guestReports = new GuestReports(options);
   const guarded = new GuardedRanges(options.hosts);
   return {

@@ -20,12 +20,12 @@ import type { Origin } from '../../pool/events/events.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import { nextSlice, stopIfAbandoned } from '../../time-slicer.ts';
 import { CarveBatches, CarveDraft } from './carve-batches.ts';
-import type { ContainersOptions } from './containers.ts';
 import type { Decision } from '../core/decision.ts';
 import { newId } from '../core/id.ts';
 import type { FindOccupied, Occupancy } from '../core/occupied.ts';
 import { findFree } from './free-space.ts';
 import type { Scope } from '../core/scope.ts';
+import type { Core } from '../core/core.ts';
 
 export type { BlockState };
 
@@ -47,12 +47,10 @@ export interface CarveRequest extends Omit<CarveSpec, 'prefixLength'> {
 
 type BlockQuery = BlockFilter & Placement & { readonly vrf?: string | undefined; readonly from?: bigint | undefined };
 
-export interface CarvingOptions extends ContainersOptions {
+export interface CarvingOptions {
   readonly occupancy: Occupancy;
   /** Returns the addresses that a provider reserves in each subnet. @param provider undefined if it may be any provider */
   readonly endsKeptBy: (provider: string | undefined) => Ends;
-  /** The gateway for networks that are carved without one. If undefined, such networks have no gateway. */
-  readonly defaultGateway?: 'first' | 'last' | undefined;
 }
 
 export interface Carved {
@@ -69,12 +67,14 @@ const SLICE = 100;
 
 /** Carves networks and containers from containers. */
 export class Carving {
+  readonly #core: Core;
   readonly #options: CarvingOptions;
   readonly #batches: CarveBatches;
 
-  constructor(options: CarvingOptions) {
+  constructor(core: Core, options: CarvingOptions) {
+    this.#core = core;
     this.#options = options;
-    this.#batches = new CarveBatches(options.transactions, options.visibility);
+    this.#batches = new CarveBatches(core.transactions, core.visibility);
   }
 
   /**
@@ -102,7 +102,8 @@ export class Carving {
   }
 
   async #decider(scope: Scope, text: string, request: CarveRequest, vrf?: string) {
-    const { pool, visibility, occupancy } = this.#options;
+    const { pool, visibility } = this.#core;
+    const { occupancy } = this.#options;
     const findOccupied = await occupancy.load();
     const parent = visibility.findBlock(scope, text, vrf);
     if (parent?.kind === 'container') await findFree(pool.tree, parent);
@@ -116,7 +117,7 @@ export class Carving {
     request: CarveRequest,
     { origin, draft, findOccupied }: { origin: Origin; draft: CarveDraft; findOccupied: FindOccupied },
   ): Steps<Decision<Carved>> {
-    const { pool, visibility, random, defaultGateway } = this.#options;
+    const { pool, visibility, random, defaultGateway } = this.#core;
     visibility.requireVrf(scope, container.vrf);
     const provider = request.subnet && this.#options.endsKeptBy(request.subnet.provider);
     const overhead = request.kind === 'network' ? { ...request.settings, defaultGateway, provider } : {};
@@ -153,7 +154,8 @@ export class Carving {
    * @throws PoolError `network_not_found`, `ambiguous_vrf`; `invalid_request` for a network, or for an invalid prefix length
    */
   async *blocks(scope: Scope, text: string, filter: BlockQuery): AsyncGenerator<BlockState[]> {
-    const { pool, transactions, visibility, occupancy } = this.#options;
+    const { pool, transactions, visibility } = this.#core;
+    const { occupancy } = this.#options;
     await transactions.latest();
     const findOccupied = await occupancy.load();
     const container = visibility.resolveContainer(scope, text, filter.vrf);
@@ -187,8 +189,8 @@ export class Carving {
     const { prefixLength, status, vrf, from } = query;
     // These lists are short: they have only a few rows for each child of the container.
     if (prefixLength === undefined || status === 'partial') return false;
-    await this.#options.transactions.latest();
-    const container = this.#options.visibility.resolveContainer(scope, text, vrf);
+    await this.#core.transactions.latest();
+    const container = this.#core.visibility.resolveContainer(scope, text, vrf);
     refuseLength(container, prefixLength);
     if (countBlocks(container.cidr, prefixLength, query) <= most) return false;
     let count = 0n;
@@ -203,7 +205,7 @@ export class Carving {
   *#avoiding<T>(container: Container, occupied: readonly Cidr[], { pending }: CarveDraft, decide: Steps<T>): Steps<T> {
     const before = pending.count;
     for (const block of occupied) {
-      const free = this.#options.pool.tree.free(container);
+      const free = this.#core.pool.tree.free(container);
       pending.exclude();
       for (const part of free.within(block)) pending.earmark(free, part);
     }
@@ -228,7 +230,7 @@ export class Carving {
     { kind, cidr, prefixLength, key }: CarveSpec & Pick<CarveRequest, 'key'>,
     { id, name }: ChildName,
   ): Block | undefined {
-    const { visibility } = this.#options;
+    const { visibility } = this.#core;
     const found =
       (key !== undefined ? visibility.findBlock(scope, id) : undefined) ??
       (name === undefined ? undefined : visibility.findBlock(scope, name, container.vrf));

@@ -9,16 +9,14 @@ import {
   decideUpdateContainer,
 } from '../../pool/decide/container.ts';
 import type { Origin, PoolEvent } from '../../pool/events/events.ts';
-import type { AddressSpace } from '../../pool/address-space.ts';
 import { stateOf } from '../../pool/snapshot/snapshot.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import { nextSlice, stopIfAbandoned } from '../../time-slicer.ts';
 import { newId } from '../core/id.ts';
 import { decideIf, type Precondition } from '../core/precondition.ts';
 import type { Scope } from '../core/scope.ts';
-import type { Transactions } from '../core/transactions.ts';
 import { isFrom, parseTreePosition } from './tree-position.ts';
-import type { Visibility } from '../core/visibility.ts';
+import type { Core } from '../core/core.ts';
 
 export type { Block, Container, ContainerSpec };
 
@@ -39,16 +37,6 @@ interface TreeQuery {
   readonly isNeeded?: ((block: Block) => boolean) | undefined;
 }
 
-export interface ContainersOptions {
-  readonly pool: AddressSpace;
-  readonly transactions: Transactions;
-  readonly visibility: Visibility;
-  /** Uniform in [0, 1). */
-  readonly random: () => number;
-  /** How long deleted containers can be restored, in milliseconds. */
-  readonly keepDeletedMs?: number | undefined;
-}
-
 /** How many entries a list visits before it yields to the event loop: about a millisecond of work. */
 const SLICE = 250;
 /** How many networks a list can skip in the time that one entry takes. */
@@ -56,10 +44,10 @@ const SKIPPED = 8;
 
 /** The use cases of containers, and of the tree that they make with the networks. */
 export class Containers {
-  readonly #options: ContainersOptions;
+  readonly #core: Core;
 
-  constructor(options: ContainersOptions) {
-    this.#options = options;
+  constructor(core: Core) {
+    this.#core = core;
   }
 
   /**
@@ -68,7 +56,7 @@ export class Containers {
    * @throws PoolError `network_not_found`, `ambiguous_vrf`
    */
   async resolve(scope: Scope, text: string, vrf?: string): Promise<Block> {
-    const { transactions, visibility } = this.#options;
+    const { transactions, visibility } = this.#core;
     await transactions.latest();
     return visibility.resolveBlock(scope, text, vrf);
   }
@@ -82,9 +70,9 @@ export class Containers {
   add(
     scope: Scope,
     spec: ContainerSpec & { readonly cidr: Cidr },
-    id = newId('net', this.#options.random),
+    id = newId('net', this.#core.random),
   ): Promise<Container> {
-    const { pool, transactions, visibility } = this.#options;
+    const { pool, transactions, visibility } = this.#core;
     return transactions.commitExclusive(
       scope,
       () => id,
@@ -104,7 +92,7 @@ export class Containers {
     vrf?: string,
     precondition?: Precondition<Container>,
   ): Promise<Container> {
-    const { pool } = this.#options;
+    const { pool } = this.#core;
     return this.#change(scope, text, vrf, (container, origin) =>
       decideIf(precondition?.(container), () => decideUpdateContainer(pool, container, spec, origin)),
     );
@@ -121,7 +109,7 @@ export class Containers {
     text: string,
     vrf?: string,
     precondition?: Precondition<Container>,
-    keepMs = this.#options.keepDeletedMs,
+    keepMs = this.#core.keepDeletedMs,
   ): Promise<void> {
     await this.#change(scope, text, vrf, (container, origin) =>
       decideIf(precondition?.(container), () => decideRemoveContainer(container, origin, keepMs)),
@@ -135,7 +123,7 @@ export class Containers {
    * @throws PoolError `invalid_request`
    */
   async *tree(scope: Scope, { vrf, after, isNeeded }: TreeQuery): AsyncGenerator<TreeEntry[]> {
-    const { pool, transactions, visibility } = this.#options;
+    const { pool, transactions, visibility } = this.#core;
     const position = after === undefined ? undefined : parseTreePosition(after);
     if (after !== undefined && !position)
       throw new PoolError('invalid_request', 'cursor is invalid: use the one in the Link header of the previous page', {
@@ -157,14 +145,14 @@ export class Containers {
 
   /** Lists the direct children of a container. @throws PoolError `network_not_found`, `ambiguous_vrf`, `invalid_request` for a network */
   async *children(scope: Scope, text: string, vrf?: string): AsyncGenerator<TreeEntry[]> {
-    const { transactions, visibility } = this.#options;
+    const { transactions, visibility } = this.#core;
     await transactions.latest();
     yield* this.#entries(scope, singly(this.#childrenOf(scope, visibility.resolveContainer(scope, text, vrf))));
   }
 
   /** Yields the children of a container. A child container that the caller may not see is replaced by its own children. */
   *#childrenOf(scope: Scope, container: Container): Generator<Block> {
-    const { pool, visibility } = this.#options;
+    const { pool, visibility } = this.#core;
     for (const block of pool.tree.children(container)) {
       if (block.kind === 'container' && !visibility.canSee(scope, block)) yield* this.#childrenOf(scope, block);
       else yield block;
@@ -179,7 +167,7 @@ export class Containers {
   ): AsyncGenerator<TreeEntry[]> {
     const add = this.#placer(scope);
     const isListed = (block: Block) =>
-      this.#options.visibility.canSee(scope, block) && (isNeeded?.(block) !== false || block.kind === 'container');
+      this.#core.visibility.canSee(scope, block) && (isNeeded?.(block) !== false || block.kind === 'container');
     let slice: TreeEntry[] = [];
     let visited = 0;
     for (const run of runs) {
@@ -215,7 +203,7 @@ export class Containers {
   }
 
   #around(scope: Scope, block: Block): Container[] {
-    const { pool, visibility } = this.#options;
+    const { pool, visibility } = this.#core;
     const parent = pool.tree.parent(block);
     if (!parent) return [];
     return [...this.#around(scope, parent), ...(visibility.canSee(scope, parent) ? [parent] : [])];
@@ -227,7 +215,7 @@ export class Containers {
     vrf: string | undefined,
     decide: (container: Container, origin: Origin) => PoolEvent[],
   ): Promise<Container> {
-    const { transactions, visibility } = this.#options;
+    const { transactions, visibility } = this.#core;
     const find = () => visibility.resolveContainer(scope, text, vrf);
     return transactions.commitExclusive(
       scope,

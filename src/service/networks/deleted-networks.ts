@@ -9,16 +9,13 @@ import { violation } from '../../pool/rules/invariants.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import { networkAdded, stateOf } from '../../pool/snapshot/snapshot.ts';
 import type { Block } from '../../pool/tree/tree.ts';
-import type { History } from '../../store/history.ts';
 import { ALL } from '../core/inflight.ts';
 import { networkNotFoundError } from '../core/network-errors.ts';
 import { coolingAgain, fitting, type Released } from '../transfer/restore-released.ts';
 import { coolingAtDeletion } from './cooling-history.ts';
 import { releasedBy, requireAllReleased } from './deletion-history.ts';
-import type { Quotas } from '../core/quotas.ts';
 import type { Scope } from '../core/scope.ts';
-import type { Transactions } from '../core/transactions.ts';
-import type { Visibility } from '../core/visibility.ts';
+import type { Core } from '../core/core.ts';
 
 /** A network or container as it was when it was deleted. */
 export interface DeletedBlock {
@@ -29,30 +26,17 @@ export interface DeletedBlock {
   readonly kept_until: number;
 }
 
-export interface DeletedNetworksOptions {
-  readonly pool: AddressSpace;
-  readonly transactions: Transactions;
-  readonly visibility: Visibility;
-  readonly quotas: Quotas;
-  readonly history: History;
-  /** The most allocations that one commit may change. */
-  readonly atOnce?: number | undefined;
-}
-
-/** The default number of allocations that one commit restores: about 10 ms of work. */
-const SLICE = 500;
-
 /** The use cases of networks and containers that are deleted and can be restored. */
 export class DeletedNetworks {
-  readonly #options: DeletedNetworksOptions;
+  readonly #core: Core;
 
-  constructor(options: DeletedNetworksOptions) {
-    this.#options = options;
+  constructor(core: Core) {
+    this.#core = core;
   }
 
   /** Lists the networks and containers that can be restored, oldest deletion first. @param vrf undefined for all VRFs */
   list(scope: Scope, vrf?: string): DeletedBlock[] {
-    this.#options.transactions.local();
+    this.#core.transactions.local();
     return this.#visible(scope, vrf).flatMap(({ at, kept: { since = at, until, events } }) =>
       blocksOf(stateOf(events)).map((block) => ({ block, deleted_at: since, kept_until: until })),
     );
@@ -66,7 +50,7 @@ export class DeletedNetworks {
    * @throws PoolError `network_not_found`, `history_incomplete`; as {@link decideRestoreDeleted}; `forbidden` as for adding a network
    */
   async restore(scope: Scope, text: string, vrf?: string): Promise<Block> {
-    const { pool, transactions, visibility, atOnce = SLICE } = this.#options;
+    const { pool, transactions, visibility, batch } = this.#core;
     await transactions.latest();
     const deletion = this.#find(scope, text, vrf);
     const { network: id } = deletion ?? { network: visibility.resolveBlock(scope, text, vrf).id };
@@ -82,7 +66,7 @@ export class DeletedNetworks {
           const events = decideRestoreDeleted(pool, deletion, origin);
           const state = stateOf(events);
           const more = [...state.networks].flatMap((network) => {
-            return fitting(state, network, released.slice(0, atOnce), origin);
+            return fitting(state, network, released.slice(0, batch), origin);
           });
           return { events: [...events, ...more], result: undefined };
         },
@@ -100,7 +84,7 @@ export class DeletedNetworks {
    * @throws PoolError `ambiguous_network` if several match, deleted or not, because retries would purge them one by one
    */
   async purge(scope: Scope, text: string, vrf?: string, before?: (deletion: Deletion) => void): Promise<boolean> {
-    const { transactions, visibility } = this.#options;
+    const { transactions, visibility } = this.#core;
     await transactions.latest();
     const live = visibility.findBlock(scope, text, vrf);
     if (live?.id === text) return false;
@@ -123,9 +107,9 @@ export class DeletedNetworks {
 
   /** Continues a restore that takes several commits, even after an interruption. It finds the missing addresses in the history. */
   async #complete(scope: Scope, id: string): Promise<void> {
-    const { pool, transactions, visibility, atOnce = SLICE } = this.#options;
+    const { pool, transactions, visibility, batch } = this.#core;
     const missing = await this.#missingIn(id);
-    for (let at = 0; at < missing.length; at += atOnce) {
+    for (let at = 0; at < missing.length; at += batch) {
       await transactions.commitExclusive(
         scope,
         () => this.#accessFor(scope, id, pool.find(id)?.vrf),
@@ -138,7 +122,7 @@ export class DeletedNetworks {
             event.type === 'ip_released' ||
             (network.offsetOf(event.ip) !== undefined && coolingAgain(network, event, origin) !== undefined);
           const events = [...state.networks].flatMap((each) => {
-            return fitting(state, each, missing.slice(at, at + atOnce).filter(isMissing), origin);
+            return fitting(state, each, missing.slice(at, at + batch).filter(isMissing), origin);
           });
           return { events: events.filter((event) => violation(pool, event) === undefined), result: undefined };
         },
@@ -148,14 +132,14 @@ export class DeletedNetworks {
 
   /** Returns the network to close during a restore, or ALL if a quota applies, because allocations elsewhere may count against it too. */
   #accessFor(scope: Scope, id: string, vrf = DEFAULT_VRF): string {
-    return this.#options.quotas.lockKeysOf(scope, [{ id, vrf }]).length > 0 ? ALL : id;
+    return this.#core.quotas.lockKeysOf(scope, [{ id, vrf }]).length > 0 ? ALL : id;
   }
 
   /** Returns the releases of a network's deletion that its restore has not yet undone, and the cool-downs to restore. */
   async #missingIn(network: string): Promise<Released[]> {
     const again = new Set<string>();
     const types = ['ip_allocated', 'network_added', 'network_removed'];
-    for await (const { id, event } of this.#options.history.search({ network, types })) {
+    for await (const { id, event } of this.#core.history.search({ network, types })) {
       if (!isPoolEvent(event)) return [];
       if (event.type === 'ip_allocated') again.add(keyOf(event));
       else if (event.type === 'network_removed')
@@ -170,7 +154,7 @@ export class DeletedNetworks {
   }
 
   #visible(scope: Scope, vrf?: string): Deletion[] {
-    const { transactions, visibility } = this.#options;
+    const { transactions, visibility } = this.#core;
     return visibility.deleted(scope, transactions.now(), vrf);
   }
 
@@ -196,7 +180,7 @@ export class DeletedNetworks {
    * @throws PoolError `history_incomplete`, only before a restore begins
    */
   async #releasedBy(deletion: Deletion, after?: string): Promise<Released[]> {
-    const { history, transactions } = this.#options;
+    const { history, transactions } = this.#core;
     const released = await releasedBy(history, deletion, after);
     if (after === undefined) await requireAllReleased(history, deletion, released);
     const cooling = await coolingAtDeletion(history, deletion, transactions.now(), after);

@@ -52,26 +52,13 @@ import { TimeSlicer } from '../../time-slicer.ts';
 import { newId } from '../core/id.ts';
 import { type Cidr, contains, sizeOf } from '../../net/cidr.ts';
 import { type NetworkStats, statsOf } from './network-stats.ts';
+import type { Core } from '../core/core.ts';
 
 /** The sidecar's own network. */
 export const DEFAULT_NETWORK_ID = 'default';
 
 /** The errors for an expired network that still has held addresses, or a subnet in a cloud. A later sweep tries to delete it again. */
 const STILL_NEEDED: readonly ErrorCode[] = ['network_in_use', 'network_realized'];
-
-export interface NetworksOptions {
-  readonly pool: AddressSpace;
-  readonly transactions: Transactions;
-  readonly visibility: Visibility;
-  /** Uniform in [0, 1). */
-  readonly random: () => number;
-  /** The gateway for networks that are added without one. If undefined, such networks have no gateway. */
-  readonly defaultGateway?: 'first' | 'last' | undefined;
-  /** The most allocations that one commit may change. */
-  readonly atOnce: number;
-  /** How long deleted networks can be restored, in milliseconds. */
-  readonly keepDeletedMs?: number | undefined;
-}
 
 /** The use cases of networks. */
 export class Networks {
@@ -80,14 +67,13 @@ export class Networks {
   readonly #visibility: Visibility;
   readonly #random: () => number;
   readonly #defaultGateway: 'first' | 'last' | undefined;
-  readonly #atOnce: number;
+  readonly #batch: number;
   readonly #keepMs: number;
 
-  constructor(options: NetworksOptions) {
-    const { pool, transactions, visibility, random, defaultGateway, atOnce, keepDeletedMs = 0 } = options;
+  constructor({ pool, transactions, visibility, random, defaultGateway, batch, keepDeletedMs = 0 }: Core) {
     this.#keepMs = keepDeletedMs;
     this.#defaultGateway = defaultGateway;
-    this.#atOnce = atOnce;
+    this.#batch = batch;
     this.#pool = pool;
     this.#visibility = visibility;
     this.#transactions = transactions;
@@ -167,7 +153,7 @@ export class Networks {
     for (let [name, released] = [text, 0]; ;) {
       const removing = this.#transactions.commitExclusive(scope, this.#idOf(scope, name, vrf), (origin) => {
         const network = this.#visibility.resolveNetwork(scope, name, vrf);
-        const decide = () => decideRemoveNetwork(network, force, origin, this.#atOnce, keepMs, released);
+        const decide = () => decideRemoveNetwork(network, force, origin, this.#batch, keepMs, released);
         // Check the precondition only before the first release, because a later refusal would leave the request half done.
         const events = decideIf(released === 0 ? precondition?.(network) : undefined, decide);
         return { events, result: events };

@@ -6,12 +6,12 @@ import { formatRange, normalizeRanges, type Range } from '../../net/range.ts';
 import { decideAddNetwork, decideRemoveNetwork, decideUpdateNetwork } from '../../pool/decide/network.ts';
 import type { Origin, PoolEvent } from '../../pool/events/events.ts';
 import type { Network } from '../../pool/network/network.ts';
-import type { AllocationsOptions } from '../allocations/allocations.ts';
 import { newId } from '../core/id.ts';
 import { ALL } from '../core/inflight.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Visibility } from '../core/visibility.ts';
 import { referencesIn } from './reference.ts';
+import type { Core } from '../core/core.ts';
 
 /** Identifies a network of OVN-Kubernetes, and one of the clusters that share it. */
 export interface Membership {
@@ -28,11 +28,6 @@ export interface Subnet {
   readonly excluded: readonly Range[];
 }
 
-export interface RegistrationsOptions extends AllocationsOptions {
-  /** How long deleted networks can be restored, in milliseconds. */
-  readonly keepDeletedMs?: number | undefined;
-}
-
 const nameOf = (name: string, family: Family) => `${name}-ipv${family}`;
 
 /** Returns ippool's networks for the name of an OVN network, IPv4 first. The list is empty if no cluster has registered the name. */
@@ -46,15 +41,15 @@ export function isRegistered({ settings }: Network, cluster: string): boolean {
 
 /** The use cases of the networks that clusters of OVN-Kubernetes share. */
 export class Registrations {
-  readonly #options: RegistrationsOptions;
+  readonly #core: Core;
 
-  constructor(options: RegistrationsOptions) {
-    this.#options = options;
+  constructor(core: Core) {
+    this.#core = core;
   }
 
   /** Returns ippool's networks for each OVN network, by its full name. */
   list(scope: Scope): Map<string, Network[]> {
-    const { transactions, visibility } = this.#options;
+    const { transactions, visibility } = this.#core;
     transactions.local();
     const vrfs = visibility.vrfs(scope).map(({ vrf }) => vrf);
     const names = vrfs.filter((vrf) => vrf.startsWith(OVN_VRF_PREFIX)).map((vrf) => vrf.slice(OVN_VRF_PREFIX.length));
@@ -72,7 +67,7 @@ export class Registrations {
    * @throws PoolError `network_exists` if others have registered other subnets or exclusions; as {@link decideAddNetwork}
    */
   register(scope: Scope, { name, fullName, cluster }: Membership, subnets: readonly Subnet[]): Promise<void> {
-    const { pool, visibility, random } = this.#options;
+    const { pool, visibility, random } = this.#core;
     return this.#commit(scope, name, (networks, origin) => {
       if (networks.length === 0) {
         const vrf = OVN_VRF_PREFIX + name;
@@ -115,7 +110,7 @@ export class Registrations {
    * @throws PoolError `network_in_use` while workloads of the cluster have addresses
    */
   deregister(scope: Scope, { name, cluster }: Membership): Promise<void> {
-    const { pool, keepDeletedMs } = this.#options;
+    const { pool, keepDeletedMs } = this.#core;
     const without = ({ settings }: Network) => ovnClustersOf(settings).filter((each) => each !== cluster);
     const isUnused = (network: Network) => network.count === 0 && without(network).length === 0;
     return this.#commit(scope, name, (networks, origin) => {
@@ -133,7 +128,7 @@ export class Registrations {
   }
 
   async #commit(scope: Scope, name: string, decide: (networks: Network[], origin: Origin) => PoolEvent[]) {
-    const { transactions, visibility } = this.#options;
+    const { transactions, visibility } = this.#core;
     await transactions.latest();
     await transactions.commitExclusive(
       scope,

@@ -1,5 +1,7 @@
-import { Registrations, type RegistrationsOptions } from './registrations.ts';
+import { Registrations } from './registrations.ts';
 import { Workloads } from './workloads.ts';
+import type { Core } from '../core/core.ts';
+import type { Forwarding } from '../allocations/forwarding.ts';
 
 /** The use cases behind the API of OVN-Kubernetes. */
 export interface OvnUseCases {
@@ -7,6 +9,6 @@ export interface OvnUseCases {
   readonly workloads: Workloads;
 }
 
-export function ovnUseCases(options: RegistrationsOptions): OvnUseCases {
-  return { registrations: new Registrations(options), workloads: new Workloads(options) };
+export function ovnUseCases(core: Core, forwarding: Forwarding): OvnUseCases {
+  return { registrations: new Registrations(core), workloads: new Workloads(core, forwarding) };
 }

@@ -8,13 +8,14 @@ import { decideUpdate } from '../../pool/decide/update.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { decidePart } from '../allocations/allocation-request.ts';
 import type { AllocationRequest, AllocationResult } from '../allocations/request-types.ts';
-import type { AllocationsOptions } from '../allocations/allocations.ts';
 import { ownerLockKey } from '../core/inflight.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import { partsOf, lockKeysOf } from '../allocations/request-parts.ts';
 import type { Scope } from '../core/scope.ts';
 import { isSameReference, referencesIn, referencesOf } from './reference.ts';
 import { isRegistered, type Membership, networksOf } from './registrations.ts';
+import type { Core } from '../core/core.ts';
+import type { Forwarding } from '../allocations/forwarding.ts';
 
 export interface WorkloadRequest extends Membership, OvnReference {
   /** The object that outlives the workload, such as a VM. Its next workload gets the same addresses. */
@@ -27,10 +28,12 @@ export interface WorkloadRequest extends Membership, OvnReference {
 
 /** The use cases of the addresses that workloads of OVN-Kubernetes have. */
 export class Workloads {
-  readonly #options: AllocationsOptions;
+  readonly #core: Core;
+  readonly #forwarding: Forwarding;
 
-  constructor(options: AllocationsOptions) {
-    this.#options = options;
+  constructor(core: Core, forwarding: Forwarding) {
+    this.#core = core;
+    this.#forwarding = forwarding;
   }
 
   /**
@@ -39,13 +42,13 @@ export class Workloads {
    * @throws PoolError `network_not_found`; `address_taken` for a third workload of an owner; as {@link decidePart}
    */
   async allocate(scope: Scope, request: WorkloadRequest): Promise<AllocationResult[]> {
-    const { pool, transactions, forwarding, random } = this.#options;
+    const { pool, transactions, random } = this.#core;
     await transactions.latest();
     const affected = () => {
       const networks = this.#resolve(scope, request);
       for (const network of networks) refuseSubnets(network);
       const requests = requestsFor(networks, request);
-      const parts = partsOf(forwarding, scope, requests, 'requested_ips');
+      const parts = partsOf(this.#forwarding, scope, requests, 'requested_ips');
       return { networks: parts.map(({ network }) => network), owners: lockKeysOf(parts), parts };
     };
     return transactions.commit(scope, affected, (origin, _earmark, { parts }) => {
@@ -56,7 +59,7 @@ export class Workloads {
 
   /** Removes the reference of a workload, and releases the addresses if it was the last. An unknown workload or network is no error. */
   async release(scope: Scope, request: Membership & OvnReference): Promise<void> {
-    const { transactions, visibility } = this.#options;
+    const { transactions, visibility } = this.#core;
     await transactions.latest();
     const affected = () => {
       const networks = networksOf(visibility, scope, request.name);
@@ -75,7 +78,7 @@ export class Workloads {
 
   /** The addresses of each workload of a cluster. @throws PoolError `network_not_found` */
   async list(scope: Scope, membership: Membership): Promise<Map<string, LocatedAllocation[]>> {
-    await this.#options.transactions.latest();
+    await this.#core.transactions.latest();
     const all = new Map<string, LocatedAllocation[]>();
     for (const network of this.#resolve(scope, membership)) {
       for (const { workload, allocation } of referencesIn(network, membership.cluster)) {
@@ -86,7 +89,7 @@ export class Workloads {
   }
 
   #resolve(scope: Scope, { name, cluster }: Membership): Network[] {
-    const networks = networksOf(this.#options.visibility, scope, name);
+    const networks = networksOf(this.#core.visibility, scope, name);
     if (networks.some((network) => isRegistered(network, cluster))) return networks;
     throw new PoolError(
       'network_not_found',

@@ -5,15 +5,14 @@ import { PoolError } from '../../errors.ts';
 import { draft } from '../../plan/draft.ts';
 import type { Planned } from '../../plan/events.ts';
 import type { Declared } from '../../plan/existing.ts';
-import type { PlanTable } from '../../plan/plan-table.ts';
 import type { PlanStrategy } from '../../plan/place.ts';
 import type { PlannedNetwork } from '../../plan/planned-network.ts';
 import type { Container } from '../../pool/tree/container.ts';
 import type { Block } from '../../pool/tree/tree.ts';
-import type { CarvingOptions } from '../networks/carving.ts';
 import { newId } from '../core/id.ts';
 import type { FindOccupied } from '../core/occupied.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
+import type { PlanningOptions } from './options.ts';
 
 /** The networks to plan, and where to place them. */
 export interface PlanSpec {
@@ -32,17 +31,13 @@ export interface PlanSpec {
 /** The cost of copying an event; see {@link Steps}. */
 const COPY = 12;
 
-interface DraftingOptions extends CarvingOptions {
-  readonly plans: PlanTable;
-}
-
 /**
  * Finds room for the requested networks.
  *
  * @throws the errors of {@link draft}; PoolError `network_not_found`, `ambiguous_vrf`; `forbidden` if the scope may not add them
  */
 export function* draftPlan(
-  options: DraftingOptions,
+  options: PlanningOptions,
   scope: Scope,
   spec: PlanSpec,
   occupied: FindOccupied,
@@ -77,7 +72,7 @@ export function* draftPlan(
 
 /** Collects the blocks of a plan's earlier runs: the applied plans with the same name, or without a name if this plan has none. */
 function declaredBy(
-  { plans, visibility }: DraftingOptions,
+  { plans, visibility }: PlanningOptions,
   scope: Scope,
   vrf: string,
   name: string | undefined,
@@ -102,7 +97,7 @@ interface Place {
 }
 
 function placeOf(
-  { pool, visibility }: CarvingOptions,
+  { pool, visibility }: PlanningOptions,
   scope: Scope,
   { container: text, vrf, wanted, name }: PlanSpec,
 ): Place {

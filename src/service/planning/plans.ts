@@ -1,26 +1,19 @@
 import { Mutex } from 'async-mutex';
 import { finish, mapStepwise, type Steps } from '../../collections/steps.ts';
-import { type SavedPlan, MAX_PLANS, type PlanTable } from '../../plan/plan-table.ts';
+import { type SavedPlan, MAX_PLANS } from '../../plan/plan-table.ts';
 import { decideApply } from '../../plan/apply.ts';
 import { PoolError } from '../../errors.ts';
 import { isAnyPlaced, type Placement } from '../../net/placement.ts';
 import type { PlanApplied, Planned } from '../../plan/events.ts';
 import type { Origin, PoolEvent } from '../../pool/events/events.ts';
 import { changeMetadata, type MetadataChange } from '../../pool/network/metadata.ts';
-import type { CarvingOptions } from '../networks/carving.ts';
 import type { Decision } from '../core/decision.ts';
 import { newId } from '../core/id.ts';
 import { type MetadataFilter, metadataMatcherOf } from '../core/network-filter.ts';
 import { draftPlan, type PlanSpec } from './plan-draft.ts';
-import type {
-  Proposing,
-  RealizationRequest,
-  Realizations,
-  Realized,
-  Terms,
-} from '../cloud/realization/realizations.ts';
+import type { Proposing, RealizationRequest, Realized, Terms } from '../cloud/realization/realizations.ts';
 import type { Scope } from '../core/scope.ts';
-import type { SerialChanges } from '../core/serial-changes.ts';
+import type { PlanningOptions } from './options.ts';
 
 /*
  * This folder changes the layout of the address space. `Plans`, in this file, drafts, stores, and applies plans for new networks.
@@ -32,12 +25,6 @@ import type { SerialChanges } from '../core/serial-changes.ts';
 export { DIMENSIONS, type Level, repeated, times, type PlannedNetwork } from '../../plan/planned-network.ts';
 export type { SavedPlan } from '../../plan/plan-table.ts';
 export type { Planned } from '../../plan/events.ts';
-
-export interface PlansOptions extends CarvingOptions {
-  readonly plans: PlanTable;
-  readonly changes: SerialChanges;
-  readonly realizations: Realizations;
-}
 
 /** The options for applying a plan, which affect all of its networks. */
 export interface Application {
@@ -57,11 +44,11 @@ export interface PlanRequest extends PlanSpec {
 
 /** Plans networks: finds room for them, stores the result as a plan, and later adds all of them atomically. */
 export class Plans {
-  readonly #options: PlansOptions;
+  readonly #options: PlanningOptions;
   /** Applying a plan bypasses {@link SerialChanges}, and must not overlap with rebasing or discarding it. */
   readonly #mutex = new Mutex();
 
-  constructor(options: PlansOptions) {
+  constructor(options: PlanningOptions) {
     this.#options = options;
   }
 

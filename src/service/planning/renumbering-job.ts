@@ -1,5 +1,3 @@
-import type { TenantTable } from '../../access/tenant-table.ts';
-import type { TokenTable } from '../../access/token-table.ts';
 import { PoolError } from '../../errors.ts';
 import { decideNewAddress, findTwin, type Stage, stageOf } from '../../plan/renumbering/addresses.ts';
 import {
@@ -11,26 +9,15 @@ import {
   type Step,
 } from '../../plan/renumbering/decide.ts';
 import type { Renumbering } from '../../plan/renumbering/events.ts';
-import type { RenumberingTable } from '../../plan/renumbering/table.ts';
 import type { Allocation } from '../../pool/allocation/allocation.ts';
 import type { Origin, PoolEvent } from '../../pool/events/events.ts';
 import type { Network } from '../../pool/network/network.ts';
-import type { HostTable } from '../../system/hosts/table.ts';
 import { nextSlice } from '../../time-slicer.ts';
-import type { AllocationsOptions } from '../allocations/allocations.ts';
 import type { Earmark } from '../core/decision.ts';
 import { ALL } from '../core/inflight.ts';
-import type { Quotas } from '../core/quotas.ts';
 import type { Scope } from '../core/scope.ts';
 import { findUnreadyHost } from './renumbering-agents.ts';
-
-export interface RenumberingOptions extends AllocationsOptions {
-  readonly renumberings: RenumberingTable;
-  readonly tenants: TenantTable;
-  readonly tokens: TokenTable;
-  readonly hosts: HostTable;
-  readonly quotas: Quotas;
-}
+import type { PlanningOptions } from './options.ts';
 
 /** The addresses per commit. Other changes wait for the commit, and at two events per address it must fit into one record of a cluster. */
 const BATCH = 100;
@@ -44,16 +31,16 @@ type DecideBatch = (current: Renumbering, old: Allocation[], origin: Origin, ear
 
 /** Carries out renumberings. Each commit depends only on the stored state, so several nodes may run the job, and may crash at any time. */
 export class RenumberingJob {
-  readonly #options: RenumberingOptions;
+  readonly #options: PlanningOptions;
   readonly #batch: number;
   readonly #restsUntil = new WeakMap<Renumbering, number>();
   #running: Promise<void> | undefined;
   #isClosed = false;
 
   /** @param batch lowers the number of addresses in one commit */
-  constructor(options: RenumberingOptions, batch = BATCH) {
+  constructor(options: PlanningOptions) {
     this.#options = options;
-    this.#batch = Math.min(batch, BATCH);
+    this.#batch = Math.min(options.batch, BATCH);
   }
 
   /** Takes each renumbering as far as it can go now. Concurrent calls share one pass. @throws PoolError when the store refuses */
@@ -203,7 +190,7 @@ export async function* slicesOf(network: Network, from?: bigint): AsyncGenerator
 }
 
 /** @throws PoolError `network_not_found`; `invalid_request` if the target belongs to another tenant, which would then see the VMs */
-export function requireTarget({ tenants }: RenumberingOptions, source: Network, target: Network | undefined): Network {
+export function requireTarget({ tenants }: PlanningOptions, source: Network, target: Network | undefined): Network {
   if (!target)
     throw new PoolError('network_not_found', 'The new network has been deleted: restore it, or abort the renumbering');
   if (tenants.nameOf(source) === tenants.nameOf(target)) return target;

@@ -21,8 +21,9 @@ import type { NetworkReference } from '../allocations/request-types.ts';
 import type { Decision } from '../core/decision.ts';
 import { ALL } from '../core/inflight.ts';
 import { refuseLimitedHosts, refuseUnreadyHost } from './renumbering-agents.ts';
-import { type RenumberingOptions, requireTarget, slicesOf } from './renumbering-job.ts';
+import { requireTarget, slicesOf } from './renumbering-job.ts';
 import type { Scope } from '../core/scope.ts';
+import type { PlanningOptions } from './options.ts';
 
 interface Found {
   readonly renumbering: RenumberingSet;
@@ -56,9 +57,9 @@ interface Change {
  * `renumbering_not_found`.
  */
 export class Renumberings {
-  readonly #options: RenumberingOptions;
+  readonly #options: PlanningOptions;
 
-  constructor(options: RenumberingOptions) {
+  constructor(options: PlanningOptions) {
     this.#options = options;
   }
 

@@ -1,28 +1,20 @@
-import type { TokenTable } from '../../access/token-table.ts';
 import { PoolError } from '../../errors.ts';
 import { BITS } from '../../net/address.ts';
 import { type Cidr, contains } from '../../net/cidr.ts';
 import { refuseForwardedTo, refuseRenumbering } from '../../plan/renumbering/decide.ts';
-import type { RenumberingTable } from '../../plan/renumbering/table.ts';
 import { decideMerge, draftMerge, type MergeSpec } from '../../pool/decide/merge.ts';
 import { decideMove } from '../../pool/decide/move.ts';
 import { decideUpdateNetwork, type Gateway } from '../../pool/decide/network.ts';
 import { decideSplit, type SplitSpec } from '../../pool/decide/split.ts';
 import type { Origin, PoolEvent } from '../../pool/events/events.ts';
 import type { Network } from '../../pool/network/network.ts';
-import type { AddressSpace } from '../../pool/address-space.ts';
-import type { DecisionChecks } from '../core/checks.ts';
-import type { DhcpServersOptions } from '../holds/dhcp-servers.ts';
-import type { GrowthGuard } from '../holds/growth-guard.ts';
 import { newId, numbersFrom } from '../core/id.ts';
 import { ALL } from '../core/inflight.ts';
 import { decideIf, type Precondition } from '../core/precondition.ts';
-import type { Quotas } from '../core/quotas.ts';
 import { growthOf } from './growth-steps.ts';
 import { type ReshapedNetworks, reshapedBy } from './reshaped-networks.ts';
 import type { Scope } from '../core/scope.ts';
-import type { Transactions } from '../core/transactions.ts';
-import type { Visibility } from '../core/visibility.ts';
+import type { PlanningOptions } from './options.ts';
 
 export type { NetworkPart } from '../../pool/events/events.ts';
 
@@ -41,24 +33,11 @@ export interface ReshapeOptions {
   readonly precondition?: Precondition<Network> | undefined;
 }
 
-export interface ReshapingOptions extends DhcpServersOptions {
-  readonly pool: AddressSpace;
-  readonly tokens: TokenTable;
-  readonly quotas: Quotas;
-  readonly checks: DecisionChecks;
-  readonly growth: GrowthGuard;
-  readonly renumberings: RenumberingTable;
-  readonly transactions: Transactions;
-  readonly visibility: Visibility;
-  /** The default position of the gateway in the parts of a split network. If undefined, the parts get no gateway by default. */
-  readonly defaultGateway?: 'first' | 'last' | undefined;
-}
-
 /** Splits, merges, moves, and resizes networks while they are in use. For a repeated request, the result's `before` is empty. */
 export class Reshaping {
-  readonly #options: ReshapingOptions;
+  readonly #options: PlanningOptions;
 
-  constructor(options: ReshapingOptions) {
+  constructor(options: PlanningOptions) {
     this.#options = options;
   }
 

@@ -7,6 +7,7 @@ import { occupiedIn } from '../../pool/network/strangers.ts';
 import type { Scope } from '../core/scope.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import type { Visibility } from '../core/visibility.ts';
+import type { Core } from '../core/core.ts';
 
 /** The addresses of a network, or of several that are counted together, by their state. */
 export interface AddressCount {
@@ -33,19 +34,13 @@ export const MAX_GROUPS = 1000;
 /** The cost of counting one network, in steps of the time slicer. */
 const COUNT = 16;
 
-interface AddressCountsOptions {
-  readonly pool: AddressSpace;
-  readonly visibility: Visibility;
-  readonly tenants: TenantTable;
-}
-
 /** Counts all addresses that a scope can see, at a single point in time, for the metrics. */
 export class AddressCounts {
   readonly #pool: AddressSpace;
   readonly #visibility: Visibility;
   readonly #tenants: TenantTable;
 
-  constructor({ pool, visibility, tenants }: AddressCountsOptions) {
+  constructor({ pool, visibility, tenants }: Core) {
     this.#pool = pool;
     this.#visibility = visibility;
     this.#tenants = tenants;

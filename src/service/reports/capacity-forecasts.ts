@@ -1,10 +1,10 @@
-import type { TenantTable } from '../../access/tenant-table.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { DAY_MS } from '../../time-units.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import { GLANCE, TimeSlicer } from '../../time-slicer.ts';
 import { isSelected, type SummaryFilter } from './summaries.ts';
 import type { Usage, UseOfStep } from './usage.ts';
+import type { Core } from '../core/core.ts';
 
 /** A network that is expected to be full within two years. */
 export interface FillingNetwork {
@@ -30,13 +30,6 @@ interface Ranking {
   readonly recent: Map<Network, readonly UseOfStep[]>;
 }
 
-export interface CapacityForecastsOptions {
-  readonly usage: Pick<Usage, 'forecasts'>;
-  readonly tenants: TenantTable;
-  /** Milliseconds since 1970. */
-  readonly now: () => number;
-}
-
 const MAX_NETWORKS = 10;
 const DAYS = 30;
 /** A result is reused for this many times as long as it took, so that forecasts take at most 1 % of the time of a large site. */
@@ -44,18 +37,20 @@ const REUSE = 100;
 
 /** Ranks networks by the day on which they will be full. */
 export class CapacityForecasts {
-  readonly #options: CapacityForecastsOptions;
+  readonly #core: Core;
+  readonly #usage: Pick<Usage, 'forecasts'>;
   /** The ranking that is shared by all callers that can see all networks. */
   #shared: Promise<Ranking> | undefined;
   #sharedUntil = 0;
 
-  constructor(options: CapacityForecastsOptions) {
-    this.#options = options;
+  constructor(core: Core, usage: Pick<Usage, 'forecasts'>) {
+    this.#core = core;
+    this.#usage = usage;
   }
 
   /** Returns the networks that will be full first and the recent allocations per day, from a single pass over the history. */
   async growth(scope: Scope, filter: SummaryFilter): Promise<Growth> {
-    const { tenants, now } = this.#options;
+    const { tenants, now } = this.#core;
     const { filling, recent } = await (isLimited(scope) ? this.#rank(scope) : this.#rankShared(scope));
     const isWanted = (network: Network) => isSelected(network, tenants.nameOf(network), filter);
     const first = Math.floor(now() / DAY_MS) - DAYS + 1;
@@ -73,7 +68,7 @@ export class CapacityForecasts {
   }
 
   #rankShared(scope: Scope): Promise<Ranking> {
-    const { now } = this.#options;
+    const { now } = this.#core;
     const began = now();
     if (this.#shared && began < this.#sharedUntil) return this.#shared;
     this.#sharedUntil = Infinity;
@@ -88,7 +83,7 @@ export class CapacityForecasts {
   async #rank(scope: Scope): Promise<Ranking> {
     const found: FillingNetwork[] = [];
     const recent: Ranking['recent'] = new Map();
-    for await (const { network, capacity, steps, now, forecast } of this.#options.usage.forecasts(scope)) {
+    for await (const { network, capacity, steps, now, forecast } of this.#usage.forecasts(scope)) {
       const busy = steps.slice(-DAYS).filter(({ added }) => added > 0);
       if (busy.length > 0) recent.set(network, busy);
       if (!forecast || capacity === 0n) continue;

@@ -1,4 +1,3 @@
-import type { TenantTable } from '../../access/tenant-table.ts';
 import { contains } from '../../net/cidr.ts';
 import { AllocationCheck } from '../../plan/check/allocations.ts';
 import { checkContainers } from '../../plan/check/containers.ts';
@@ -21,9 +20,8 @@ import { GLANCE, TimeSlicer } from '../../time-slicer.ts';
 import { findFree } from '../networks/free-space.ts';
 import type { Occupancy } from '../core/occupied.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
-import type { Transactions } from '../core/transactions.ts';
-import type { Visibility } from '../core/visibility.ts';
 import { checkGuestSettings } from './guest-check.ts';
+import type { Core } from '../core/core.ts';
 
 /** The settings that configure the rules of the health check. */
 export interface CheckSettings {
@@ -33,16 +31,11 @@ export interface CheckSettings {
 }
 
 export interface ChecksOptions {
-  readonly transactions: Transactions;
-  readonly visibility: Visibility;
-  readonly tenants: TenantTable;
   readonly occupancy: Occupancy;
   readonly hosts: Agents;
   /** The realized networks, by ID. They must keep the CIDR of their subnet. */
   readonly realized: ReadonlyMap<string, unknown>;
   readonly settings?: CheckSettings | undefined;
-  /** Uniform in [0, 1). */
-  readonly random: () => number;
 }
 
 export interface CheckRequest {
@@ -69,20 +62,23 @@ const [READ, BLOCK] = [8, 40] as const;
 
 /** Runs health checks on networks and allocations, in slices so that other requests are not delayed. */
 export class Checks {
+  readonly #core: Core;
   readonly #options: ChecksOptions;
   readonly #settings: CheckSettings;
   // Created by the first check.
   #hashes: NameHashes | undefined;
   #surveys: Surveys | undefined;
 
-  constructor(options: ChecksOptions) {
+  constructor(core: Core, options: ChecksOptions) {
+    this.#core = core;
     this.#options = options;
     this.#settings = options.settings ?? { switches: new RuleSwitches(), names: undefined };
   }
 
   /** @throws PoolError `network_not_found`, `ambiguous_vrf` */
   async run(scope: Scope, { network, vrf, severity = 'info' }: CheckRequest): Promise<CheckReport> {
-    const { transactions, visibility, tenants, realized } = this.#options;
+    const { transactions, visibility, tenants } = this.#core;
+    const { realized } = this.#options;
     const slicer = new TimeSlicer(scope.isAbandoned);
     await slicer.pause();
     const networks: Network[] = [];
@@ -141,21 +137,23 @@ export class Checks {
    * token, which must not learn which hosts have an agent.
    */
   #hasUnknownHosts(scope: Scope): boolean {
-    const { transactions, hosts } = this.#options;
+    const { transactions } = this.#core;
+    const { hosts } = this.#options;
     if (hosts.all.size === 0 || isLimited(scope)) return false;
     return [...transactions.local().hostNames].some((name) => !hosts.all.has(name));
   }
 
   /** Whether a VM has an address within a tenant. The same ID in another tenant is a different VM. */
   #hasAddress(scope: Scope, tenant: string | undefined, vmId: string): boolean {
-    const { transactions, visibility, tenants } = this.#options;
+    const { transactions, visibility, tenants } = this.#core;
     const found = transactions.local().ofVm(vmId);
     return found.some(({ network }) => tenants.nameOf(network) === tenant && visibility.canSee(scope, network));
   }
 
   /** Prepares the state for a search for free space next to a network. Returns undefined if the caller cannot see the whole VRF. */
   async #surroundingsOf(scope: Scope, network: Network): Promise<Surroundings | undefined> {
-    const { transactions, visibility, occupancy } = this.#options;
+    const { transactions, visibility } = this.#core;
+    const { occupancy } = this.#options;
     if (!visibility.canSee(scope, { id: '', vrf: network.vrf })) return undefined;
     const findOccupied = await occupancy.load();
     const pool = transactions.local();
@@ -166,7 +164,7 @@ export class Checks {
 
   /** Returns a network, or a container with all blocks inside it. Checked alone, a container would look empty. */
   async #blocksAt(scope: Scope, text: string, vrf: string | undefined, slicer: TimeSlicer): Promise<Block[]> {
-    const { visibility } = this.#options;
+    const { visibility } = this.#core;
     const block = visibility.resolveBlock(scope, text, vrf);
     if (block.kind === 'network') return [block];
     return slicer.filter(await slicer.run(visibility.listBlocks(scope, block.vrf)), ({ cidr }) =>
@@ -182,7 +180,7 @@ export class Checks {
     tenants: ReadonlyMap<string, string | undefined>,
     slicer: TimeSlicer,
   ): Promise<void> {
-    const { transactions, random } = this.#options;
+    const { transactions, random } = this.#core;
     const hashes = (this.#hashes ??= new NameHashes(Math.floor(random() * 2 ** 32)));
     const surveys = (this.#surveys ??= new Surveys(hashes));
     const all: Part[] = [];

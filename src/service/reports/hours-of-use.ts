@@ -1,9 +1,9 @@
 import { Mutex } from 'async-mutex';
 import { hourOf, type StoredHours, UseByHour } from '../../pool/network/use-by-hour.ts';
 import { PoolError } from '../../errors.ts';
-import type { History, Within } from '../../store/history.ts';
+import type { Within } from '../../store/history.ts';
 import { GLANCE, type TimeSlicer } from '../../time-slicer.ts';
-import type { Transactions } from '../core/transactions.ts';
+import type { Core } from '../core/core.ts';
 
 /** The hourly changes in the usage of networks, as far back as the history goes. */
 export interface Hours<State> {
@@ -12,13 +12,6 @@ export interface Hours<State> {
   readonly changes: Pick<UseByHour, 'of'>;
   /** The state that results from exactly the changes counted here. */
   readonly state: State;
-}
-
-export interface HoursOfUseOptions {
-  readonly history: Pick<History, 'use' | 'after'>;
-  /** The position of the last delivery that was applied. */
-  readonly position: () => string;
-  readonly transactions: Pick<Transactions, 'applied'>;
 }
 
 /** The counts for the commits that come after the last indexed part of the history. */
@@ -39,15 +32,15 @@ const MAX_SELECTIONS = 256;
  * because usage is computed backwards from the present.
  */
 export class HoursOfUse {
-  readonly #options: HoursOfUseOptions;
+  readonly #core: Core;
   readonly #mutex = new Mutex();
   /** The position at which the indexed parts of the history end. */
   #after = '';
   /** Keyed by the selection of networks that was read. */
   readonly #recent = new Map<string, Recent>();
 
-  constructor(options: HoursOfUseOptions) {
-    this.#options = options;
+  constructor(core: Core) {
+    this.#core = core;
   }
 
   /**
@@ -65,7 +58,7 @@ export class HoursOfUse {
     slicer: TimeSlicer,
     within?: Within,
   ): Promise<Hours<State>> {
-    const { history, position, transactions } = this.#options;
+    const { history, position, transactions } = this.#core;
     const changes = new UseByHour();
     const merge = async <T>(items: Iterable<T>, hoursOf: (item: T) => StoredHours | undefined) => {
       for (const item of items) {
@@ -102,7 +95,7 @@ export class HoursOfUse {
 
   async #continue(recent: Recent, end: string, within?: Within): Promise<void> {
     if (recent.until >= end) return;
-    for await (const delivered of this.#options.history.after(
+    for await (const delivered of this.#core.history.after(
       recent.until === '' ? undefined : recent.until,
       within && { within },
       'skip',

@@ -2,14 +2,12 @@ import { isExpired } from '../../pool/decide/network.ts';
 import { PoolError } from '../../errors.ts';
 import { decideBeginJob } from '../../system/decide-job.ts';
 import type { JobFinished } from '../../system/events.ts';
-import type { Job, SystemState } from '../../system/state.ts';
+import type { Job } from '../../system/state.ts';
 import type { Networks } from '../networks/networks.ts';
 import type { Reports } from './reports.ts';
 import { requireWholeSite, type Scope } from '../core/scope.ts';
-import type { SerialChanges } from '../core/serial-changes.ts';
-import type { Transactions } from '../core/transactions.ts';
 import type { Verification } from './verification.ts';
-import type { Visibility } from '../core/visibility.ts';
+import type { Core } from '../core/core.ts';
 
 /** The jobs, and DotMac's times for them: cron expressions in UTC. */
 export const DEFAULT_SCHEDULES = {
@@ -36,10 +34,6 @@ export interface JobStatus {
 }
 
 export interface JobsOptions {
-  readonly system: SystemState;
-  readonly changes: SerialChanges;
-  readonly transactions: Transactions;
-  readonly visibility: Visibility;
   readonly networks: Networks;
   readonly reports: Reports;
   readonly verification: Verification;
@@ -53,18 +47,21 @@ const SELF: Scope = { actor: 'ippool', requestId: 'job' };
 
 /** Runs maintenance jobs on a schedule or on request. In a cluster, only one node performs each scheduled run. */
 export class Jobs {
+  readonly #core: Core;
   readonly #options: JobsOptions;
   /** When each job runs next; milliseconds since 1970. */
   readonly #due = new Map<JobName, number | undefined>();
 
-  constructor(options: JobsOptions) {
+  constructor(core: Core, options: JobsOptions) {
+    this.#core = core;
     this.#options = options;
   }
 
   /** @throws PoolError `forbidden` for a limited scope, because the counts cover the whole site */
   list(scope: Scope): JobStatus[] {
     requireWholeSite(scope, 'jobs');
-    const { schedules, system, transactions } = this.#options;
+    const { system, transactions } = this.#core;
+    const { schedules } = this.#options;
     return JOB_NAMES.map((name) => {
       const schedule = schedules?.get(name);
       const next = schedule?.next(transactions.now());
@@ -76,7 +73,7 @@ export class Jobs {
   async run(scope: Scope, job: JobName, isDryRun: boolean): Promise<JobFinished> {
     requireWholeSite(scope, 'jobs');
     const finish = async (outcome: Pick<JobFinished, 'counts' | 'reason'>) => {
-      const [finished] = await this.#options.changes.run(scope, (origin): JobFinished[] => [
+      const [finished] = await this.#core.changes.run(scope, (origin): JobFinished[] => [
         { type: 'job_finished', job, ...(isDryRun && { dry_run: true }), ...outcome, ...origin },
       ]);
       if (!finished) throw new PoolError('internal', 'A job without an outcome');
@@ -95,7 +92,8 @@ export class Jobs {
 
   /** Runs the jobs that have become due since the last call, unless another node runs them. Runs missed during downtime are skipped. */
   async runDue(): Promise<void> {
-    const { schedules, transactions, changes, system } = this.#options;
+    const { transactions, changes, system } = this.#core;
+    const { schedules } = this.#options;
     const now = transactions.now();
     for (const job of JOB_NAMES) {
       const due = this.#due.get(job);
@@ -136,7 +134,7 @@ export class Jobs {
 
   /** Counts the leases and reservations that have expired but are not released yet. A working store releases them within a second. */
   #expired(scope: Scope): Readonly<Record<'expired_allocations' | 'expired_reservations', number>> {
-    const { transactions, visibility } = this.#options;
+    const { transactions, visibility } = this.#core;
     const now = transactions.now();
     let [expired_allocations, expired_reservations] = [0, 0];
     for (const network of visibility.expiring(scope, now)) {

@@ -1,4 +1,3 @@
-import type { TokenTable } from '../../access/token-table.ts';
 import { PoolError } from '../../errors.ts';
 import { subjectOf } from '../../plan/check/finding.ts';
 import {
@@ -13,32 +12,22 @@ import { type PlanStep, stepsOf } from '../../plan/steps.ts';
 import { findRoom } from '../../plan/surroundings.ts';
 import { formatCidr } from '../../net/cidr.ts';
 import type { Network } from '../../pool/network/network.ts';
-import type { AddressSpace } from '../../pool/address-space.ts';
 import type { DismissedRecommendation } from '../../system/events.ts';
-import type { SystemState } from '../../system/state.ts';
 import type { Checks } from './checks.ts';
 import { findFree } from '../networks/free-space.ts';
 import type { Occupancy } from '../core/occupied.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
-import type { SerialChanges } from '../core/serial-changes.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
-import type { Transactions } from '../core/transactions.ts';
-import type { Visibility } from '../core/visibility.ts';
+import type { Core } from '../core/core.ts';
 
 export { type Recommendation };
 
 export interface RecommendationsOptions {
-  readonly pool: AddressSpace;
-  readonly system: SystemState;
-  readonly tokens: TokenTable;
   readonly renumberings: RenumberingTable;
   readonly occupancy: Occupancy;
   /** The realized networks, by ID. They must keep the CIDR of their subnet. */
   readonly realized: ReadonlyMap<string, unknown>;
   readonly checks: Checks;
-  readonly changes: SerialChanges;
-  readonly transactions: Transactions;
-  readonly visibility: Visibility;
 }
 
 /** The cost of comparing two networks, and of planning one recommendation, in steps of the time slicer. */
@@ -46,15 +35,18 @@ const [COMPARE, PLAN] = [8, 500] as const;
 
 /** Recommends how to make better use of the addresses. */
 export class Recommendations {
+  readonly #core: Core;
   readonly #options: RecommendationsOptions;
 
-  constructor(options: RecommendationsOptions) {
+  constructor(core: Core, options: RecommendationsOptions) {
+    this.#core = core;
     this.#options = options;
   }
 
   /** Lists the recommendations that have not been dismissed, highest score first. */
   async *list(scope: Scope): AsyncGenerator<Recommendation & { plan: PlanStep[] }> {
-    const { tokens, renumberings, realized } = this.#options;
+    const { tokens } = this.#core;
+    const { renumberings, realized } = this.#options;
     const forwarded = [...renumberings.all.values()].flatMap(({ source, target }) => [source, target]);
     const pinned = new Set([...tokens.namedNetworks(), ...forwarded, ...realized.keys()]);
     const slicer = new TimeSlicer(scope.isAbandoned);
@@ -70,7 +62,8 @@ export class Recommendations {
   }
 
   async #planOf(scope: Scope, recommendation: Recommendation, pinned: ReadonlySet<string>): Promise<PlanStep[]> {
-    const { pool, renumberings, transactions, visibility, occupancy } = this.#options;
+    const { pool, transactions, visibility } = this.#core;
+    const { renumberings, occupancy } = this.#options;
     const [first] = recommendation.objects;
     // Whether a step is possible depends on neighboring networks, so only a caller that sees the whole VRF gets the steps.
     if (!first || !visibility.canSee(scope, { id: '', vrf: first.vrf })) return [];
@@ -86,7 +79,7 @@ export class Recommendations {
   }
 
   #isDismissed({ id, facts }: Recommendation): boolean {
-    return this.#options.system.dismissals.get(id)?.facts === facts;
+    return this.#core.system.dismissals.get(id)?.facts === facts;
   }
 
   /**
@@ -107,7 +100,7 @@ export class Recommendations {
       throw new PoolError('recommendation_not_found', text, { recommendation: shown });
     }
     const { facts } = found;
-    await this.#options.changes.run(scope, (origin): DismissedRecommendation[] => [
+    await this.#core.changes.run(scope, (origin): DismissedRecommendation[] => [
       { type: 'recommendation_dismissed', recommendation: id, reason, facts, ...origin },
     ]);
   }
@@ -118,7 +111,8 @@ export class Recommendations {
     others: readonly Recommendation[],
     slicer: TimeSlicer,
   ): AsyncGenerator<Recommendation> {
-    const { transactions, visibility, realized } = this.#options;
+    const { transactions, visibility } = this.#core;
+    const { realized } = this.#options;
     const sorted = await slicer.sort(others, (a, b) => b.score - a.score);
     yield* sorted.filter(({ score }) => score >= CONSOLIDATE);
     function* current() {
@@ -134,7 +128,8 @@ export class Recommendations {
 
   /** Runs a health check, and returns the recommendations that follow from its findings: at most 1,000 for each rule. */
   async #find(scope: Scope): Promise<Recommendation[]> {
-    const { checks, visibility } = this.#options;
+    const { visibility } = this.#core;
+    const { checks } = this.#options;
     const { findings } = await checks.run(scope, {});
     const found = findings.flatMap((finding) => recommendationOf(finding) ?? []);
     const nearlyFull = new Set(findings.flatMap(({ rule, objects }) => (rule === 'undersized' ? objects[0]?.id : [])));
@@ -149,7 +144,8 @@ export class Recommendations {
   }
 
   async #further(network: Network): Promise<Recommendation[]> {
-    const { pool, occupancy } = this.#options;
+    const { pool } = this.#core;
+    const { occupancy } = this.#options;
     const findOccupied = await occupancy.load();
     const container = pool.tree.parent(network);
     if (!container) return [];

@@ -1,14 +1,11 @@
-import type { TenantTable } from '../../access/tenant-table.ts';
 import { isPlaced, type Placement, rangeOf } from '../../net/placement.ts';
-import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Allocation } from '../../pool/allocation/allocation.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { DAY_MS } from '../../time-units.ts';
 import { type NetworkStats, statsOf } from '../networks/network-stats.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import type { Scope } from '../core/scope.ts';
-import type { Transactions } from '../core/transactions.ts';
-import type { Visibility } from '../core/visibility.ts';
+import type { Core } from '../core/core.ts';
 
 /*
  * This folder has the reports on the address space. Long reports run in slices, so that other requests are served meanwhile.
@@ -28,26 +25,19 @@ export interface NetworkReport extends NetworkStats {
   readonly expiring: number;
 }
 
-export interface ReportsOptions {
-  readonly pool: AddressSpace;
-  readonly transactions: Transactions;
-  readonly visibility: Visibility;
-  readonly tenants: TenantTable;
-}
-
 /** The cost of reading one allocation, and of counting one network, in steps of the time slicer. */
 const [READ, COUNT] = [4, 20] as const;
 
 /** Reports on the use of networks at one moment, in slices between which other requests are served. */
 export class Reports {
-  readonly #options: ReportsOptions;
+  readonly #core: Core;
 
-  constructor(options: ReportsOptions) {
-    this.#options = options;
+  constructor(core: Core) {
+    this.#core = core;
   }
 
   async *utilization(scope: Scope, placement: Placement = {}): AsyncGenerator<NetworkReport> {
-    const { pool, transactions, visibility, tenants } = this.#options;
+    const { pool, transactions, visibility, tenants } = this.#core;
     const slicer = new TimeSlicer(scope.isAbandoned);
     await slicer.pause();
     transactions.local();
@@ -71,7 +61,7 @@ export class Reports {
     allocations: Iterable<Allocation>,
     slicer: TimeSlicer,
   ): Promise<Pick<NetworkReport, 'recent' | 'expiring'>> {
-    const now = this.#options.transactions.now();
+    const now = this.#core.transactions.now();
     let [recent, expiring] = [0, 0];
     for (const { allocated_at, attributes } of allocations) {
       if (allocated_at > now - DAY_MS) recent++;

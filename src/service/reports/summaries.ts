@@ -1,7 +1,5 @@
-import type { TenantTable } from '../../access/tenant-table.ts';
 import { TopK } from '../../collections/top-k.ts';
 import { sizeOf } from '../../net/cidr.ts';
-import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Container } from '../../pool/tree/container.ts';
 import { hasMetadata } from '../../pool/network/metadata.ts';
 import type { Network } from '../../pool/network/network.ts';
@@ -11,6 +9,7 @@ import { DAY_MS } from '../../time-units.ts';
 import type { Containers } from '../networks/containers.ts';
 import { type NetworkStats, statsOf } from '../networks/network-stats.ts';
 import type { Scope } from '../core/scope.ts';
+import type { Core } from '../core/core.ts';
 
 /** Selects the networks that match all fields that are set. */
 export interface SummaryFilter {
@@ -67,27 +66,21 @@ const MAX_CONTAINERS = 10;
 const MAX_GROUPS = 20;
 const MAX_EXPIRING = 1000;
 
-export interface SummariesOptions {
-  readonly pool: AddressSpace;
-  readonly containers: Pick<Containers, 'tree'>;
-  readonly tenants: TenantTable;
-  /** Milliseconds since 1970. */
-  readonly now: () => number;
-}
-
 /** Summarizes the site in one pass over the networks, without reading their allocations. */
 export class Summaries {
-  readonly #options: SummariesOptions;
+  readonly #core: Core;
+  readonly #containers: Pick<Containers, 'tree'>;
 
-  constructor(options: SummariesOptions) {
-    this.#options = options;
+  constructor(core: Core, containers: Pick<Containers, 'tree'>) {
+    this.#core = core;
+    this.#containers = containers;
   }
 
   async of(scope: Scope, filter: SummaryFilter): Promise<Summary> {
-    const { pool, containers, tenants, now } = this.#options;
+    const { pool, tenants, now } = this.#core;
     const count = new Count(now() + DAY_MS, pool.strangers);
     const groups = { vrf: new Groups(), tenant: new Groups(), account: new Groups(), label: new Groups() };
-    for await (const entries of containers.tree(scope, {})) {
+    for await (const entries of this.#containers.tree(scope, {})) {
       for (const { block, parent } of entries) {
         if (block.kind === 'container') continue;
         const { vrf, settings, allocated } = block;

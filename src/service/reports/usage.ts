@@ -1,4 +1,3 @@
-import type { TenantTable } from '../../access/tenant-table.ts';
 import { PoolError } from '../../errors.ts';
 import { addUse, type Hours, type Step, stepOf, type UseOfStep, useInSteps } from '../../plan/use-over-time.ts';
 import { type Forecast, forecast } from '../../plan/forecast.ts';
@@ -7,13 +6,11 @@ import type { Network } from '../../pool/network/network.ts';
 import { hourOf } from '../../pool/network/use-by-hour.ts';
 import { DAY_MS } from '../../time-units.ts';
 import { type UsageSource, poolsOf, reachableCapacity, wholeOf } from './usage-source.ts';
-import { HoursOfUse, type HoursOfUseOptions } from './hours-of-use.ts';
+import { HoursOfUse } from './hours-of-use.ts';
 import { daysOfTrend, type TrendBreak, trendBreaksSince } from './trend-breaks.ts';
-import type { History } from '../../store/history.ts';
 import type { Scope } from '../core/scope.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
-import type { Transactions } from '../core/transactions.ts';
-import type { Visibility } from '../core/visibility.ts';
+import type { Core } from '../core/core.ts';
 
 export { MIN_DAYS } from '../../plan/forecast.ts';
 export type { UseOfStep };
@@ -69,13 +66,6 @@ const FIELDS = ['account', 'environment', 'region', 'site', 'role'] as const sat
 export const GROUPINGS = ['network', 'pool', 'vrf', 'tenant', ...FIELDS] as const;
 export type Grouping = (typeof GROUPINGS)[number] | `label:${string}`;
 
-export interface UsageOptions extends HoursOfUseOptions {
-  readonly history: Pick<History, 'use' | 'after' | 'search'>;
-  readonly transactions: Transactions;
-  readonly visibility: Visibility;
-  readonly tenants: TenantTable;
-}
-
 /** 26 weeks. */
 const DAYS_OF_FORECAST = 182;
 /** The maximum steps in one response, about 10 MB of JSON. One step per group is always allowed, because no request can ask for less. */
@@ -93,17 +83,17 @@ interface Span extends Hours {
 
 /** How the addresses of networks were used over time. */
 export class Usage {
-  readonly #options: UsageOptions;
+  readonly #core: Core;
   readonly #hours: HoursOfUse;
 
-  constructor(options: UsageOptions) {
-    this.#options = options;
-    this.#hours = new HoursOfUse(options);
+  constructor(core: Core) {
+    this.#core = core;
+    this.#hours = new HoursOfUse(core);
   }
 
   /** @throws PoolError `network_not_found`, `ambiguous_vrf`, `invalid_request` */
   async ofNetwork(scope: Scope, text: string, period: Period, vrf?: string): Promise<UseOfNetwork> {
-    const { transactions, visibility } = this.#options;
+    const { transactions, visibility } = this.#core;
     const { id } = await transactions.resolveNetwork(scope, text, vrf);
     const span = this.#spanOf(period);
     const select = () => [visibility.resolveNetwork(scope, id)];
@@ -118,14 +108,14 @@ export class Usage {
    * @throws PoolError `network_not_found`, `ambiguous_vrf`
    */
   async forecast(scope: Scope, text: string, vrf?: string): Promise<NetworkForecast> {
-    const from = this.#options.transactions.now() - (DAYS_OF_FORECAST - 1) * DAY_MS;
+    const from = this.#core.transactions.now() - (DAYS_OF_FORECAST - 1) * DAY_MS;
     const use = await this.ofNetwork(scope, text, { from, step: 'day' }, vrf);
     return this.#forecastOf(use, await this.#breaks(scope, from));
   }
 
   /** Like {@link forecast}, for all networks. Other requests are served between networks. */
   async *forecasts(scope: Scope): AsyncGenerator<NetworkForecast, void, void> {
-    const { transactions, visibility } = this.#options;
+    const { transactions, visibility } = this.#core;
     const from = transactions.now() - (DAYS_OF_FORECAST - 1) * DAY_MS;
     const breaks = await this.#breaks(scope, from);
     const span = this.#spanOf({ from, step: 'day' });
@@ -134,7 +124,7 @@ export class Usage {
   }
 
   #breaks(scope: Scope, since: number): Promise<Map<string, TrendBreak[]>> {
-    const { history, visibility } = this.#options;
+    const { history, visibility } = this.#core;
     return trendBreaksSince(history, since, visibility.within(scope));
   }
 
@@ -148,7 +138,7 @@ export class Usage {
       capacity: reachable,
       levels,
       steps,
-      now: this.#options.transactions.now(),
+      now: this.#core.transactions.now(),
       forecast: forecast(levels),
     };
   }
@@ -160,9 +150,9 @@ export class Usage {
    * @throws PoolError `invalid_request` if the response would have too many steps
    */
   async by(scope: Scope, grouping: Grouping, period: Period): Promise<GroupOfUse[]> {
-    this.#options.transactions.local();
+    this.#core.transactions.local();
     const slicer = new TimeSlicer(scope.isAbandoned);
-    const select = () => this.#options.visibility.ordered(scope);
+    const select = () => this.#core.visibility.ordered(scope);
     const [sourcesOf, nameOf] = [grouping === 'pool' ? poolsOf : wholeOf, this.#nameIn(grouping)];
     const span = this.#spanOf(period);
     const names = new Set<string | undefined>();
@@ -204,7 +194,7 @@ export class Usage {
    * @param select returns the networks as they are at the moment of its call
    */
   async *#read(scope: Scope, select: () => readonly Network[], sourcesOf: SourcesOf, span: Span) {
-    const { transactions, visibility } = this.#options;
+    const { transactions, visibility } = this.#core;
     const slicer = new TimeSlicer(scope.isAbandoned);
     const [keys, ids] = [new Set<string>(), new Map<string, number>()];
     const own = visibility.within(scope);
@@ -245,7 +235,7 @@ export class Usage {
   }
 
   #spanOf({ from, to, step }: Period): Span {
-    const now = this.#options.transactions.now();
+    const now = this.#core.transactions.now();
     const end = Math.min(to ?? now, now);
     const begin = from ?? end - 30 * DAY_MS;
     if (begin > end)
@@ -259,7 +249,7 @@ export class Usage {
   }
 
   #nameIn(grouping: Grouping): (source: Pick<UsageSource, 'key' | 'network'>) => string | undefined {
-    const { tenants } = this.#options;
+    const { tenants } = this.#core;
     if (grouping === 'network' || grouping === 'pool') return ({ key }) => key;
     if (grouping === 'vrf') return ({ network }) => network.vrf;
     if (grouping === 'tenant') return ({ network }) => tenants.nameOf(network);

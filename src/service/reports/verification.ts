@@ -5,12 +5,10 @@ import { checkConsistency } from '../../pool/rules/consistency.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { statusOf } from '../../pool/network/network-status.ts';
 import { isSameVm } from '../../pool/owner/normalize.ts';
-import type { History } from '../../store/history.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import { DAY_MS } from '../../time-units.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
-import type { Transactions } from '../core/transactions.ts';
-import type { Visibility } from '../core/visibility.ts';
+import type { Core } from '../core/core.ts';
 
 /** The kinds of conflict and their severities: the kinds of DotMac's audit, plus kinds that concern ippool's state in memory. */
 export const CONFLICT_SEVERITIES = {
@@ -52,13 +50,6 @@ export interface Verified {
   readonly replicas: Replicas | undefined;
 }
 
-export interface VerificationOptions {
-  readonly transactions: Transactions;
-  readonly visibility: Visibility;
-  readonly history: History;
-  readonly replicas?: (() => Replicas) | undefined;
-}
-
 const MAX_CONFLICTS = 100;
 /** The number of allocations per network to compare with the history. Each takes up to 20 ms while a journal is not yet compacted. */
 const SAMPLES = 10;
@@ -70,14 +61,16 @@ const STEP = 8;
 
 /** Cross-checks the state of a running service for inconsistencies. It works in slices, between which requests are served. */
 export class Verification {
-  readonly #options: VerificationOptions;
+  readonly #core: Core;
+  readonly #replicas: (() => Replicas) | undefined;
 
-  constructor(options: VerificationOptions) {
-    this.#options = options;
+  constructor(core: Core, replicas: (() => Replicas) | undefined) {
+    this.#core = core;
+    this.#replicas = replicas;
   }
 
   async run(scope: Scope): Promise<Verified> {
-    const { transactions, visibility } = this.#options;
+    const { transactions, visibility } = this.#core;
     const slicer = new TimeSlicer(scope.isAbandoned);
     await slicer.pause();
     transactions.local();
@@ -111,7 +104,7 @@ export class Verification {
       if (compared < MAX_SAMPLES) compared += await this.#compare(network, add, slicer);
       if (slicer.isDue(STEP)) await slicer.pause();
     }
-    const replicas = isLimited(scope) ? undefined : this.#options.replicas?.();
+    const replicas = isLimited(scope) ? undefined : this.#replicas?.();
     if (replicas && replicas.different > 0)
       add('replica_mismatch', undefined, `has another checksum than ${replicas.different} of the other nodes`);
     const conflicts = [...found.values()].flat();
@@ -120,11 +113,11 @@ export class Verification {
   }
 
   #hasOverdueLease({ leases }: Network): boolean {
-    return (leases.next ?? Infinity) < this.#options.transactions.now() - OVERDUE_MS;
+    return (leases.next ?? Infinity) < this.#core.transactions.now() - OVERDUE_MS;
   }
 
   #checkNetwork(network: Network, add: Add): void {
-    const now = this.#options.transactions.now();
+    const now = this.#core.transactions.now();
     const status = statusOf(network.settings);
     if (status !== 'active' && network.count > 0)
       add('allocation_in_inactive_network', subjectOf(network), `is ${status} and has ${network.count} allocations`);
@@ -161,9 +154,9 @@ export class Verification {
   async #contradiction(network: Network, { offset, allocated_at, vm_id }: Allocation): Promise<string | undefined> {
     const types = ['ip_allocated', 'ip_released', 'ip_adopted'];
     const { id } = network; // the history then skips the records of other networks
-    for await (const { event } of this.#options.history.search({ ip: network.ipAt(offset), network: id, types })) {
+    for await (const { event } of this.#core.history.search({ ip: network.ipAt(offset), network: id, types })) {
       // A network that was split, merged, or moved keeps outdated allocations for a while.
-      const now = this.#options.transactions.local().find(id) === network ? network.byOffset(offset) : undefined;
+      const now = this.#core.transactions.local().find(id) === network ? network.byOffset(offset) : undefined;
       const isSame = now?.allocated_at === allocated_at && isSameVm(now.vm_id, vm_id);
       // An event from before the network's last update may concern a different network.
       if (!isSame || (event.at ?? 0) <= Math.max(network.updated_at, allocated_at - 1)) return undefined;

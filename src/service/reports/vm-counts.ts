@@ -1,28 +1,15 @@
-import type { TenantTable } from '../../access/tenant-table.ts';
-import type { AddressSpace } from '../../pool/address-space.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import type { Scope } from '../core/scope.ts';
-import type { Visibility } from '../core/visibility.ts';
 import { isSelected, type SummaryFilter } from './summaries.ts';
+import type { Core } from '../core/core.ts';
 
 export interface VmCount {
   readonly total: number;
   readonly byHost: ReadonlyMap<string, number>;
   /** When the count began; milliseconds since 1970. */
   readonly at: number;
-}
-
-interface VmCountsOptions {
-  readonly pool: Pick<AddressSpace, 'amountOf'>;
-  readonly visibility: Visibility;
-  readonly tenants: TenantTable;
-  /** The allocations of a VM that a scope may see, always in the same order. */
-  readonly allocationsOf: (scope: Scope, vmId: string) => LocatedAllocation[];
-  /** Changes with each commit. */
-  readonly position: () => string;
-  readonly now: () => number;
 }
 
 /** A request waits for the count only if it covers at most this many allocations. */
@@ -41,17 +28,20 @@ const FEW_ADDRESSES = 8;
  * allocations. On a large site, no request waits for that: it gets the last result, and at most one count runs in the background.
  */
 export class VmCounts {
-  readonly #options: VmCountsOptions;
+  readonly #core: Core;
+  /** The allocations of a VM that a scope may see, always in the same order. */
+  readonly #allocationsOf: (scope: Scope, vmId: string) => LocatedAllocation[];
   readonly #kept = new Map<string, { readonly count: VmCount; readonly position: string }>();
   #running: Promise<void> | undefined;
 
-  constructor(options: VmCountsOptions) {
-    this.#options = options;
+  constructor(core: Core, allocationsOf: (scope: Scope, vmId: string) => LocatedAllocation[]) {
+    this.#core = core;
+    this.#allocationsOf = allocationsOf;
   }
 
   /** The VMs with an address in the selected networks. Undefined until the first count of a large selection has ended. */
   async of(scope: Scope, filter: SummaryFilter): Promise<VmCount | undefined> {
-    const { visibility, tenants, position, now } = this.#options;
+    const { visibility, tenants, position, now } = this.#core;
     const slicer = new TimeSlicer(scope.isAbandoned);
     const networks = new Set<Network>();
     let size = 0;
@@ -69,7 +59,7 @@ export class VmCounts {
   }
 
   async #recount(key: string, scope: Scope, networks: ReadonlySet<Network>): Promise<void> {
-    const position = this.#options.position();
+    const position = this.#core.position();
     const count = await this.#count(scope, networks, new TimeSlicer());
     this.#kept.delete(key);
     const [oldest = key] = this.#kept.set(key, { count, position }).keys();
@@ -78,14 +68,14 @@ export class VmCounts {
 
   /** Counts each VM at its first address, which needs no set of all IDs. */
   async #count(scope: Scope, networks: ReadonlySet<Network>, slicer: TimeSlicer): Promise<VmCount> {
-    const { allocationsOf, now } = this.#options;
+    const { now } = this.#core;
     const count = { total: 0, byHost: new Map<string, number>(), at: now() };
     const isCounted = ({ network, allocation }: LocatedAllocation) =>
       networks.has(network) && (allocation.attributes.expires_at ?? Infinity) > count.at;
     const large = new Set<string>();
     const visit = ({ network, allocation: { vm_id, offset } }: LocatedAllocation) => {
       if (vm_id === '' || large.has(vm_id)) return;
-      const all = allocationsOf(scope, vm_id);
+      const all = this.#allocationsOf(scope, vm_id);
       const own = all.filter(isCounted);
       const [first] = own;
       if (all.length > FEW_ADDRESSES) for (const { allocation } of all) large.add(allocation.vm_id);
@@ -105,7 +95,7 @@ export class VmCounts {
    */
   #withoutEmptyHosts(count: VmCount): VmCount {
     const used = [...count.byHost].filter(([host]) => {
-      const { addresses, prefixes } = this.#options.pool.amountOf('host', host);
+      const { addresses, prefixes } = this.#core.pool.amountOf('host', host);
       return addresses + prefixes > 0n;
     });
     return { ...count, byHost: new Map(used) };

@@ -11,6 +11,7 @@ import { type Keyed, type SortedPage, type SortKey, sortList } from '../core/sor
 import { TimeSlicer } from '../../time-slicer.ts';
 import type { Transactions } from '../core/transactions.ts';
 import { type AddressRun, ofVmsOnly, type Runs, runsIn, runsMentioning, singlingOut } from './address-runs.ts';
+import type { Core } from '../core/core.ts';
 
 /** What the runs can be sorted by. */
 const VALUES = {
@@ -47,12 +48,6 @@ export interface ListedRun {
   readonly run: AddressRun;
 }
 
-interface AddressListOptions {
-  readonly transactions: Transactions;
-  /** The unallocated offsets at which agents see a device, in order. Each gets an entry of its own. */
-  readonly strangersIn: (network: Network) => readonly bigint[];
-}
-
 /** The cost of one run, in steps of a {@link TimeSlicer}. */
 const RUN = 16;
 /** An address in a sort key is padded to this many hexadecimal digits, so that keys can be compared as strings. */
@@ -61,9 +56,10 @@ const DIGITS = 32;
 /** Lists all addresses of a network, the free ones too. The cost depends on what is in use, not on the size of the network. */
 export class AddressList {
   readonly #transactions: Transactions;
-  readonly #strangersIn: AddressListOptions['strangersIn'];
+  /** The unallocated offsets at which agents see a device, in order. Each gets an entry of its own. */
+  readonly #strangersIn: (network: Network) => readonly bigint[];
 
-  constructor({ transactions, strangersIn }: AddressListOptions) {
+  constructor({ transactions }: Core, strangersIn: (network: Network) => readonly bigint[]) {
     this.#strangersIn = strangersIn;
     this.#transactions = transactions;
   }

@@ -21,6 +21,7 @@ import { GLANCE, TimeSlicer } from '../../time-slicer.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
+import type { Core } from '../core/core.ts';
 
 export type { AddressReport };
 
@@ -57,15 +58,7 @@ export class SearchService {
   readonly #visibility: Visibility;
   readonly #ids = new AllocationIds();
 
-  constructor({
-    pool,
-    transactions,
-    visibility,
-  }: {
-    readonly pool: AddressSpace;
-    readonly transactions: Transactions;
-    readonly visibility: Visibility;
-  }) {
+  constructor({ pool, transactions, visibility }: Core) {
     this.#pool = pool;
     this.#transactions = transactions;
     this.#visibility = visibility;

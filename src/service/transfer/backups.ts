@@ -1,29 +1,22 @@
 import { PoolError } from '../../errors.ts';
 import { backupLines } from '../../store/backup/write.ts';
 import type { Reducers } from '../../store/reducers.ts';
-import type { Store } from '../../store/store.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
-import type { Transactions } from '../core/transactions.ts';
-
-export interface BackupsOptions {
-  readonly reducers: Pick<Reducers, 'snapshot'>;
-  readonly store: Pick<Store, 'history' | 'hasHistory'>;
-  /** Returns the position of the last delivery that was applied. */
-  readonly position: () => string;
-  readonly transactions: Transactions;
-}
+import type { Core } from '../core/core.ts';
 
 /** Backs up everything, including the data that an export leaves out: tokens, tenants, and the history. */
 export class Backups {
-  readonly #options: BackupsOptions;
+  readonly #core: Core;
+  readonly #reducers: Pick<Reducers, 'snapshot'>;
 
-  constructor(options: BackupsOptions) {
-    this.#options = options;
+  constructor(core: Core, reducers: Pick<Reducers, 'snapshot'>) {
+    this.#core = core;
+    this.#reducers = reducers;
   }
 
   /** Whether a backup can include the history. It cannot after the data folder of a running server was deleted or replaced. */
   hasHistory(): boolean {
-    return this.#options.store.hasHistory?.() ?? true;
+    return this.#core.store.hasHistory?.() ?? true;
   }
 
   /**
@@ -38,13 +31,13 @@ export class Backups {
       const text = `${scope.actor} cannot back up: a backup contains the networks and tokens of all tenants`;
       throw new PoolError('forbidden', text);
     }
-    const { reducers, store, position, transactions } = this.#options;
+    const { store, position, transactions } = this.#core;
     await transactions.latest();
     return backupLines({
       application,
       created: new Date(transactions.now()).toISOString(),
       position: position(), // in the same turn as the state
-      snapshot: reducers.snapshot(),
+      snapshot: this.#reducers.snapshot(),
       history: withHistory ? store.history.after() : undefined,
     });
   }

@@ -3,12 +3,7 @@ import { exportText } from './export-text.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
-
-export interface ExportsOptions {
-  readonly reducers: Pick<Reducers, 'export'>;
-  readonly transactions: Transactions;
-  readonly visibility: Visibility;
-}
+import type { Core } from '../core/core.ts';
 
 /** Exports the complete state, from which an import restores it. */
 export class Exports {
@@ -16,7 +11,7 @@ export class Exports {
   readonly #transactions: Transactions;
   readonly #visibility: Visibility;
 
-  constructor({ reducers, transactions, visibility }: ExportsOptions) {
+  constructor({ transactions, visibility }: Core, reducers: Pick<Reducers, 'export'>) {
     this.#reducers = reducers;
     this.#transactions = transactions;
     this.#visibility = visibility;

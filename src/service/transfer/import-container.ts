@@ -4,13 +4,11 @@ import { type ContainerSpec, decideAddContainer } from '../../pool/decide/contai
 import type { ContainerEvent, Origin } from '../../pool/events/events.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Scope } from '../core/scope.ts';
-import type { Visibility } from '../core/visibility.ts';
+import type { Core } from '../core/core.ts';
 
-export interface ImportContainerOptions {
+export interface ImportContainerOptions extends Core {
   readonly scope: Scope;
   readonly origin: Origin;
-  readonly pool: AddressSpace;
-  readonly visibility: Visibility;
 }
 
 /**

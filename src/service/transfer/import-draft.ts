@@ -23,6 +23,7 @@ import { ownerLockKey, type LockKey } from '../core/inflight.ts';
 import type { Scope } from '../core/scope.ts';
 import { onlyNetwork } from '../core/network-errors.ts';
 import { Visibility } from '../core/visibility.ts';
+import type { Core } from '../core/core.ts';
 
 /** A network to import; it gets a new id. */
 export type NetworkRow = NetworkSpec & { readonly cidr: Cidr; readonly kind?: 'network' | 'container' | undefined };
@@ -41,15 +42,11 @@ export type ImportRow =
   | { readonly list: 'networks'; readonly index: number; readonly row: Row<NetworkRow> }
   | { readonly list: 'allocations'; readonly index: number; readonly row: Row<AllocationRow> };
 
-export interface ImportDraftOptions {
+export interface ImportDraftOptions extends Core {
   readonly scope: Scope;
   readonly origin: Origin;
   /** Earmarks addresses in existing networks, so that later rows do not get them. */
   readonly earmark: Earmark;
-  readonly pool: AddressSpace;
-  readonly visibility: Visibility;
-  /** Uniform in [0, 1). */
-  readonly random: () => number;
 }
 
 /**

@@ -9,7 +9,6 @@
 
 import { PoolError } from '../../errors.ts';
 import type { Origin, PoolEvent } from '../../pool/events/events.ts';
-import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Decision, Earmark } from '../core/decision.ts';
 import { ImportDraft, type ImportRow } from './import-draft.ts';
 import type { ImportSummary } from './import-report.ts';
@@ -19,22 +18,16 @@ import type { LocatedAllocation } from '../../pool/allocation/located-allocation
 import type { Destructions } from '../access/destructions.ts';
 import type { Scope } from '../core/scope.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
-import type { Transactions } from '../core/transactions.ts';
-import type { Visibility } from '../core/visibility.ts';
+import type { Core } from '../core/core.ts';
 
 export type { AllocationRow, ImportRow, NetworkRow } from './import-draft.ts';
 export type { ImportSummary, Row } from './import-report.ts';
 export type { RestoreRow } from './restore-draft.ts';
 
-export interface ImportsOptions {
-  readonly pool: AddressSpace;
-  readonly transactions: Transactions;
-  readonly visibility: Visibility;
+export interface ImportsOptions extends Core {
   /** The IDs of the networks that have subnets at a provider. */
   readonly realized: Pick<ReadonlySet<string>, 'has'>;
   readonly destructions: Pick<Destructions, 'needsApproval'>;
-  /** Uniform in [0, 1). */
-  readonly random: () => number;
   /** The maximum number of changes in one commit. Undefined if the store has no limit. */
   readonly atOnce?: number | undefined;
 }

@@ -19,18 +19,14 @@ import { newId } from '../core/id.ts';
 import type { Outcome } from './import-report.ts';
 import { deletionOf, type Destructions, purgeOf } from '../access/destructions.ts';
 import type { Scope } from '../core/scope.ts';
-import type { Visibility } from '../core/visibility.ts';
+import type { Core } from '../core/core.ts';
 
-export interface RestoreNetworksOptions {
+export interface RestoreNetworksOptions extends Core {
   readonly scope: Scope;
   readonly origin: Origin;
-  readonly pool: AddressSpace;
-  readonly visibility: Visibility;
   /** The IDs of the networks that have subnets at a provider, and so are in use. */
   readonly realized: Pick<ReadonlySet<string>, 'has'>;
   readonly destructions: Pick<Destructions, 'needsApproval'>;
-  /** Uniform in [0, 1). */
-  readonly random: () => number;
   /** Maps each network ID in the export to the ID on this server. It is filled by {@link RestoreNetworks.add}. */
   readonly ids: Map<string, string>;
 }

@@ -14,13 +14,11 @@ import type { PoolEvent } from '../../pool/events/events.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { HOUR_MS } from '../../time-units.ts';
-import type { Forwarding } from '../allocations/forwarding.ts';
-import type { Listing } from '../allocations/listing.ts';
 import type { Scope } from '../core/scope.ts';
-import type { Transactions } from '../core/transactions.ts';
 import { affectedOf, type VmChanges } from './changes.ts';
 import type { Declaration, DeclaredNic } from './declaration.ts';
-import type { Vm, VmAddress, VmFinder } from './vm.ts';
+import type { Vm, VmAddress } from './vm.ts';
+import type { VmOptions } from './options.ts';
 
 /** The networks that a CNI configuration names. */
 export type AttachedNetworks = Pick<DeclaredNic, 'networks' | 'vrf' | 'pool'>;
@@ -28,22 +26,16 @@ export type AttachedNetworks = Pick<DeclaredNic, 'networks' | 'vrf' | 'pool'>;
 /** How long a detached address stays sticky if its network does not make it sticky, because a restart detaches and then attaches again. */
 const RESTART_MS = HOUR_MS;
 
-interface AttachmentsOptions {
-  readonly finder: VmFinder;
-  readonly vmChanges: VmChanges;
-  readonly forwarding: Forwarding;
-  readonly listing: Listing;
-  readonly transactions: Transactions;
-}
-
 /** The use cases of container runtimes, which attach a VM's NIC to a network and detach it again. */
 export class Attachments {
-  readonly #options: AttachmentsOptions;
+  readonly #options: VmOptions;
+  readonly #vmChanges: VmChanges;
   /** The calls of {@link attach} that have not ended. No read shows their allocations yet. */
   readonly #attaching = new Set<Attachment>();
 
-  constructor(options: AttachmentsOptions) {
+  constructor(options: VmOptions, vmChanges: VmChanges) {
     this.#options = options;
+    this.#vmChanges = vmChanges;
   }
 
   /** Allocates the addresses of a NIC, or returns its existing ones. @throws PoolError as {@link VmChanges.add} and {@link markAttached} */
@@ -56,7 +48,7 @@ export class Attachments {
       check: refuseFleeting,
     });
     this.#attaching.add(attachment);
-    const { vm } = await this.#options.vmChanges
+    const { vm } = await this.#vmChanges
       .add(scope, () => Promise.resolve(declaration), {})
       .finally(() => this.#attaching.delete(attachment));
     return { vm, addresses: addressesOf(vm, key).filter(({ replacedBy }) => replacedBy === undefined) };

@@ -1,5 +1,4 @@
 import { invalid, PoolError } from '../../errors.ts';
-import type { AddressSpace } from '../../pool/address-space.ts';
 import { decideHostRelease } from '../../pool/decide/host.ts';
 import { fixedMacAt } from '../../pool/decide/fixed-macs.ts';
 import { declaredPosition, instanceOf } from '../../pool/allocation/declaration.ts';
@@ -7,22 +6,20 @@ import type { Origin } from '../../pool/events/events.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { storedOwner } from '../../pool/owner/normalize.ts';
 import { foldVm } from '../../pool/owner/uuid.ts';
-import type { HostTable } from '../../system/hosts/table.ts';
 import type { AllocationResult } from '../allocations/request-types.ts';
-import type { AllocationCounters } from '../allocations/counters.ts';
 import type { Affected, Assurances, Decision, Earmark } from '../core/decision.ts';
 import { ownerLockKey } from '../core/inflight.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { Scope } from '../core/scope.ts';
-import type { Transactions } from '../core/transactions.ts';
 import { type ChangeOptions, commitOnLatest } from './commit.ts';
 import type { Declaration, DeclaredNic } from './declaration.ts';
 import { Draft } from './draft.ts';
 import { isStranded, placementOf, refuseReleaseInMigration, refuseReplacementInMigration } from './placement.ts';
-import { type Realms, severalRealmsError } from '../core/realms.ts';
+import { severalRealmsError } from '../core/realms.ts';
 import type { Released, Replacement, Replacer } from './replacer.ts';
-import { type Slot, type SlotMatcher, withPredecessors } from './slots.ts';
-import { isSameAllocation, macsOf, type Vm, type VmFinder, vmNotFoundError, type VmReference } from './vm.ts';
+import { type Slot, SlotMatcher, withPredecessors } from './slots.ts';
+import { isSameAllocation, macsOf, type Vm, vmNotFoundError, type VmReference } from './vm.ts';
+import type { VmOptions } from './options.ts';
 
 /** The outcome of a declaration. */
 export interface Declared {
@@ -42,19 +39,6 @@ interface Removal extends VmReference {
   readonly allVrfs?: boolean | undefined;
 }
 
-interface VmChangesOptions {
-  readonly pool: AddressSpace;
-  readonly finder: VmFinder;
-  readonly matcher: SlotMatcher;
-  readonly realms: Realms;
-  readonly replacer: Replacer;
-  readonly hosts: HostTable;
-  readonly transactions: Transactions;
-  readonly counters: AllocationCounters;
-  /** Uniform in [0, 1). */
-  readonly random: () => number;
-}
-
 /** The slots and allocations that a declaration works on, together with its locks. */
 interface Subject extends Affected {
   readonly slots: readonly Slot[];
@@ -69,10 +53,14 @@ interface Subject extends Affected {
  * key, and in a cluster through a claim that the events of declared addresses have (see pool/rules/claims.ts).
  */
 export class VmChanges {
-  readonly #options: VmChangesOptions;
+  readonly #options: VmOptions;
+  readonly #replacer: Replacer;
+  readonly #matcher: SlotMatcher;
 
-  constructor(options: VmChangesOptions) {
+  constructor(options: VmOptions, replacer: Replacer) {
     this.#options = options;
+    this.#replacer = replacer;
+    this.#matcher = new SlotMatcher(options);
   }
 
   /**
@@ -164,20 +152,20 @@ export class VmChanges {
   }
 
   #adding(scope: Scope, declaration: Declaration): Subject {
-    const { finder, matcher, realms } = this.#options;
+    const { finder, realms } = this.#options;
     const { link } = declaration;
     const all = link?.allocations ?? finder.visible(scope, declaration);
-    const slots = matcher.match(scope, declaration, all);
+    const slots = this.#matcher.match(scope, declaration, all);
     const own = realms.of(link && slots.length === 0 ? all : slots);
     const existing = all.filter(({ network }) => own.includes(realms.keyOf(network)));
     return { ...affectedOf(link?.uuid ?? declaration.vmId, existing, slots), slots, existing, releasable: [] };
   }
 
   #replacing(scope: Scope, declaration: Declaration): Subject {
-    const { finder, matcher, realms } = this.#options;
+    const { finder, realms } = this.#options;
     const { vmId } = declaration;
     const visible = finder.visible(scope, declaration);
-    const slots = matcher.match(scope, declaration, visible);
+    const slots = this.#matcher.match(scope, declaration, visible);
     const earlier = visible.filter(isDeclared);
     const own = realms.of(slots.length === 0 ? earlier.slice(0, 1) : slots);
     const isOwn = ({ network }: LocatedAllocation) => own.includes(realms.keyOf(network));
@@ -192,13 +180,13 @@ export class VmChanges {
   }
 
   #decide(scope: Scope, request: Declaration, subject: Subject, origin: Origin, earmark: Earmark): Decision<Declared> {
-    const { pool, finder, random, replacer, hosts } = this.#options;
+    const { pool, finder, random, hosts } = this.#options;
     const { slots, existing, releasable } = subject;
     const force = request.force === true || isStranded(hosts, existing, request.report);
     const placement = placementOf(scope, { ...request, force }, existing);
     const replace = (replacement: Replacement) => {
       refuseReplacementInMigration(request, existing);
-      return replacer.decide(scope, replacement, origin);
+      return this.#replacer.decide(scope, replacement, origin);
     };
     const before = finder.assemble(request.vmId, existing);
     const draft = new Draft({ pool, random, origin, earmark, replace, declaration: request, before, placement, slots });

@@ -15,6 +15,7 @@ import { formatSortKey, type Keyed, type SortedPage, type SortKey, sortList } fr
 import type { Transactions } from '../core/transactions.ts';
 import { factsOf, isSameAllocation, type Vm, type VmFinder, vmNotFoundError, type VmReference } from './vm.ts';
 import { findGuests, onlyGuest } from './vmids.ts';
+import type { VmOptions } from './options.ts';
 
 /** A VM is listed if one of its allocations matches every member. */
 interface VmFilter {
@@ -48,13 +49,6 @@ interface ListedVm {
   readonly position: string;
 }
 
-interface VmDirectoryOptions {
-  readonly finder: VmFinder;
-  readonly hosts: HostTable;
-  readonly listing: Listing;
-  readonly transactions: Transactions;
-}
-
 /**
  * A list looks a VM up again at each of its addresses, so that it need not remember all VMs. Only VMs with more than this many addresses
  * are remembered instead.
@@ -68,7 +62,7 @@ export class VmDirectory {
   readonly #listing: Listing;
   readonly #transactions: Transactions;
 
-  constructor({ finder, hosts, listing, transactions }: VmDirectoryOptions) {
+  constructor({ finder, hosts, listing, transactions }: VmOptions) {
     this.#finder = finder;
     this.#hosts = hosts;
     this.#listing = listing;

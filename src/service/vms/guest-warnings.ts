@@ -6,19 +6,18 @@ import { conflictsOf, defaultNicOf, hasFamily, isPrimary, offersDefault, setting
 import type { IpAllocated, IpUpdated, PoolEvent } from '../../pool/events/events.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { isForDhcp } from '../../pool/network/network-settings.ts';
-import type { HostTable } from '../../system/hosts/table.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import type { Decision } from '../core/decision.ts';
 import type { GrowthGuard } from '../holds/growth-guard.ts';
 import { networkIdsOf } from '../core/network-events.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
-import type { Visibility } from '../core/visibility.ts';
 import { guestNetworkOf, guestNicOf } from './guest-settings.ts';
-import type { NameWarnings } from './name-warnings.ts';
+import { NameWarnings } from './name-warnings.ts';
 import { DHCP_ONLY, networkWarningsOf } from './network-warnings.ts';
 import { type GuestState, Preview } from './preview.ts';
 import { primaryIndexOf } from './primary.ts';
-import type { Vm, VmAddress, VmFinder, VmNic } from './vm.ts';
+import type { Vm, VmAddress, VmNic } from './vm.ts';
+import type { NameCheckOptions } from './name-check.ts';
 
 /** The cost of checking a network or a VM; see {@link Steps}. */
 const CHECK = 100;
@@ -28,11 +27,7 @@ const PREVIEW = 20;
 /** The settings that old agents ignore. An agent is old if it reports no version. */
 const NEWER_SETTINGS = ['gateway_on_link', 'point_to_point', 'search_domains', 'ntp_servers', ...DHCP_ONLY] as const;
 
-interface GuestWarningsOptions {
-  readonly visibility: Visibility;
-  readonly finder: VmFinder;
-  readonly hosts: HostTable;
-  readonly names: NameWarnings;
+interface GuestWarningsOptions extends NameCheckOptions {
   readonly growth: GrowthGuard;
 }
 
@@ -53,14 +48,16 @@ interface Changed {
  */
 export class GuestWarnings {
   readonly #options: GuestWarningsOptions;
+  readonly #names: NameWarnings;
   readonly #changed = new WeakMap<Scope, Changed>();
 
   constructor(options: GuestWarningsOptions) {
     this.#options = options;
+    this.#names = new NameWarnings(options);
   }
 
   note(scope: Scope, { events, isDryRun }: Decision<unknown>): void {
-    this.#options.names.note(scope, events);
+    this.#names.note(scope, events);
     // Some requests check a decision with a dry run before they make the real one.
     const checked = this.#changed.get(scope);
     if (checked?.pending) this.#changed.set(scope, { networks: new Set(), vms: new Set(), warnings: checked.warnings });
@@ -78,7 +75,7 @@ export class GuestWarnings {
 
   /** Returns the warnings of a request that has succeeded. For most requests it returns undefined, so that they need not wait. */
   of(scope: Scope): Promise<string[]> | undefined {
-    const [ofNames, changed] = [this.#options.names.of(scope), this.#changed.get(scope)];
+    const [ofNames, changed] = [this.#names.of(scope), this.#changed.get(scope)];
     if (!changed) return ofNames;
     this.#changed.delete(scope);
     const ofSettings = new TimeSlicer().run(this.#check(scope, changed));

@@ -2,20 +2,18 @@ import type { IpReleased } from '../../pool/events/events.ts';
 import { isSameVm } from '../../pool/owner/normalize.ts';
 import { isPoolEvent } from '../../pool/reducer.ts';
 import { foldVm, isUuid } from '../../pool/owner/uuid.ts';
-import type { History, HistoryQuery } from '../../store/history.ts';
+import type { HistoryQuery } from '../../store/history.ts';
 import type { DomainEvent } from '../../store/reducers.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import type { Scope } from '../core/scope.ts';
-import type { Visibility } from '../core/visibility.ts';
 import type { VmReference } from './vm.ts';
+import type { CoreState } from '../core/state.ts';
 
 /** Clients choose their request IDs and may reuse them, so releases that are further apart are separate deletions; milliseconds. */
 const SAME_DELETION_MS = 60_000;
 
-export interface DeletionSource {
-  readonly history: Pick<History, 'search'>;
+export interface DeletionSource extends CoreState {
   readonly hosts: HostTable;
-  readonly visibility: Visibility;
 }
 
 /**

@@ -3,16 +3,15 @@ import { decideUpdate } from '../../pool/decide/update.ts';
 import type { Origin } from '../../pool/events/events.ts';
 import { pausedLifetime } from '../../pool/allocation/lifetime.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
-import type { HostTable } from '../../system/hosts/table.ts';
 import { allocationAfter } from '../allocations/allocation-request.ts';
 import type { Decision } from '../core/decision.ts';
 import type { Scope } from '../core/scope.ts';
-import type { Transactions } from '../core/transactions.ts';
 import { affectedOf } from './changes.ts';
 import { type ChangeOptions, commitOnLatest } from './commit.ts';
 import { livingRivalOf } from './placement.ts';
-import { type Realms, severalRealmsError } from '../core/realms.ts';
-import { factsOf, type Vm, type VmFinder, vmNotFoundError, type VmReference } from './vm.ts';
+import { severalRealmsError } from '../core/realms.ts';
+import { factsOf, type Vm, vmNotFoundError, type VmReference } from './vm.ts';
+import type { VmOptions } from './options.ts';
 
 interface Move extends VmReference {
   readonly host: string;
@@ -28,18 +27,11 @@ interface Moved {
   readonly from: string | undefined;
 }
 
-interface VmMovesOptions {
-  readonly finder: VmFinder;
-  readonly realms: Realms;
-  readonly hosts: HostTable;
-  readonly transactions: Transactions;
-}
-
 /** Assigns a VM to another host, and changes nothing else. The agent guard holds its addresses for a former host that is alive. */
 export class VmMoves {
-  readonly #options: VmMovesOptions;
+  readonly #options: VmOptions;
 
-  constructor(options: VmMovesOptions) {
+  constructor(options: VmOptions) {
     this.#options = options;
   }
 

@@ -1,4 +1,3 @@
-import type { TenantTable } from '../../access/tenant-table.ts';
 import { BytePattern } from '../../collections/byte-pattern.ts';
 import type { Steps } from '../../collections/steps.ts';
 import { parseAddress } from '../../net/address.ts';
@@ -10,9 +9,9 @@ import type { Network } from '../../pool/network/network.ts';
 import type { RecordPredicate } from '../../pool/table/record-cursor.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
-import type { Visibility } from '../core/visibility.ts';
 import { sharesNames } from './names.ts';
 import type { VmFinder } from './vm.ts';
+import type { CoreState } from '../core/state.ts';
 
 /** The cost of checking a name; see {@link Steps}. */
 const CHECK = 20;
@@ -47,9 +46,7 @@ interface SiteZones {
   readonly zones: readonly { readonly zone: string }[];
 }
 
-export interface NameCheckOptions {
-  readonly visibility: Visibility;
-  readonly tenants: TenantTable;
+export interface NameCheckOptions extends CoreState {
   readonly finder: VmFinder;
   readonly hosts: HostTable;
   readonly siteDns: (() => SiteZones | undefined) | undefined;

@@ -2,7 +2,6 @@ import { limitWarnings, WARNING_LIMITS } from '../../api/warning-limits.ts';
 import type { Steps } from '../../collections/steps.ts';
 import { isLabel } from '../../net/host-name.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
-import type { AddressSpace } from '../../pool/address-space.ts';
 import type { IpAdopted, IpAllocated, IpUpdated, PoolEvent } from '../../pool/events/events.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import type { Scope } from '../core/scope.ts';
@@ -11,20 +10,16 @@ import { hasDns, NameCheck, type NameCheckOptions, type NameChanges } from './na
 /** In a decision with more events than this, the VMs are not looked up at once, but later, in time slices. */
 const FEW_EVENTS = 16;
 
-interface NameWarningsOptions extends NameCheckOptions {
-  readonly pool: Pick<AddressSpace, 'beginsDomain' | 'mayHaveFurtherNames'>;
-}
-
 /**
  * Tells a caller which names DNS will not serve as given. It sees every decision, and picks the few changes that need a
  * {@link NameCheck}, so that an ordinary allocation stays cheap.
  */
 export class NameWarnings {
-  readonly #options: NameWarningsOptions;
+  readonly #options: NameCheckOptions;
   /** The changes of each request that need a check, by VRF. */
   readonly #doubtful = new WeakMap<Scope, Map<string, NameChanges>>();
 
-  constructor(options: NameWarningsOptions) {
+  constructor(options: NameCheckOptions) {
     this.#options = options;
   }
 

@@ -5,28 +5,22 @@ import type { LocatedAllocation } from '../../pool/allocation/located-allocation
 import { allocationAfter } from '../allocations/allocation-request.ts';
 import type { Decision } from '../core/decision.ts';
 import type { Scope } from '../core/scope.ts';
-import type { Transactions } from '../core/transactions.ts';
 import { affectedOf } from './changes.ts';
 import { type ChangeOptions, commitOnLatest } from './commit.ts';
 import { type NamesChange, sharesNames } from './names.ts';
-import { type Realms, severalRealmsError } from '../core/realms.ts';
-import { factsOf, type Vm, type VmFinder, vmNotFoundError, type VmReference } from './vm.ts';
+import { severalRealmsError } from '../core/realms.ts';
+import { factsOf, type Vm, vmNotFoundError, type VmReference } from './vm.ts';
+import type { VmOptions } from './options.ts';
 
 interface NamingRequest extends VmReference {
   readonly names: NamesChange;
 }
 
-interface VmNamingOptions {
-  readonly finder: VmFinder;
-  readonly realms: Realms;
-  readonly transactions: Transactions;
-}
-
 /** Changes the aliases and the PTR name of a VM without a list of its NICs, which an agent may be maintaining. */
 export class VmNaming {
-  readonly #options: VmNamingOptions;
+  readonly #options: VmOptions;
 
-  constructor(options: VmNamingOptions) {
+  constructor(options: VmOptions) {
     this.#options = options;
   }
 

@@ -1,16 +1,15 @@
 import { invalid, PoolError } from '../../errors.ts';
 import type { Origin } from '../../pool/events/events.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
-import type { AllocationCounters } from '../allocations/counters.ts';
 import type { Decision } from '../core/decision.ts';
 import type { Scope } from '../core/scope.ts';
-import type { Transactions } from '../core/transactions.ts';
 import { affectedOf, type Declared } from './changes.ts';
 import { type ChangeOptions, commitOnLatest } from './commit.ts';
 import { refuseReplacementInMigration } from './placement.ts';
-import { type Realms, severalRealmsError } from '../core/realms.ts';
+import { severalRealmsError } from '../core/realms.ts';
 import { isFixedAddress, type Replaced, type Replacer } from './replacer.ts';
-import { type VmFinder, vmNotFoundError, type VmReference } from './vm.ts';
+import { vmNotFoundError, type VmReference } from './vm.ts';
+import type { VmOptions } from './options.ts';
 
 interface NewAddresses extends VmReference {
   /** Each replaces the address that the VM has in the same network. */
@@ -19,20 +18,14 @@ interface NewAddresses extends VmReference {
   readonly nic: string | undefined;
 }
 
-interface ReaddressingOptions {
-  readonly finder: VmFinder;
-  readonly realms: Realms;
-  readonly replacer: Replacer;
-  readonly transactions: Transactions;
-  readonly counters: AllocationCounters;
-}
-
 /** Replaces addresses without a declaration, which would name the NICs and mark them as declared. */
 export class Readdressing {
-  readonly #options: ReaddressingOptions;
+  readonly #options: VmOptions;
+  readonly #replacer: Replacer;
 
-  constructor(options: ReaddressingOptions) {
+  constructor(options: VmOptions, replacer: Replacer) {
     this.#options = options;
+    this.#replacer = replacer;
   }
 
   /** @throws PoolError `allocation_not_found`, `invalid_address`, `ambiguous_vrf`, `host_mismatch`, and as {@link Replacer.decide} */
@@ -54,7 +47,7 @@ export class Readdressing {
   }
 
   #decide(scope: Scope, request: NewAddresses, all: readonly LocatedAllocation[], origin: Origin): Decision<Declared> {
-    const { finder, realms, replacer } = this.#options;
+    const { finder, realms } = this.#options;
     const { vmId, ips } = request;
     if (all.length === 0) throw vmNotFoundError(vmId);
     const pairs = ips.map((ip) => ({ ip, old: this.#predecessorOf(request, ip, all) }));
@@ -65,7 +58,7 @@ export class Readdressing {
     const siblings = all.filter(({ network }) => own.includes(realms.keyOf(network)));
     refuseReplacementInMigration(request, siblings);
     const replaced = changed.map(({ ip, old }) =>
-      replacer.decide(scope, { old, network: old.network, ip, field: 'ips' }, origin),
+      this.#replacer.decide(scope, { old, network: old.network, ip, field: 'ips' }, origin),
     );
     for (const each of replaced) refusePartialMac(each, siblings);
     const events = replaced.flatMap((each) => each.events);

@@ -1,6 +1,5 @@
 import { isPermitted } from '../../access/permissions.ts';
 import { PoolError } from '../../errors.ts';
-import type { AddressSpace } from '../../pool/address-space.ts';
 import { attachmentKeysOf } from '../../pool/allocation/attachment.ts';
 import { leaseOf } from '../../pool/decide/allocate.ts';
 import { fixedMacAt } from '../../pool/decide/fixed-macs.ts';
@@ -15,14 +14,12 @@ import type { LocatedAllocation } from '../../pool/allocation/located-allocation
 import type { Network } from '../../pool/network/network.ts';
 import { REASONS } from '../../pool/reservation/reservation-kind.ts';
 import type { AllocationResult } from '../allocations/request-types.ts';
-import type { AgentGuard } from '../holds/agent-guard.ts';
 import { userReservationAt } from '../holds/held-addresses.ts';
 import { newId } from '../core/id.ts';
-import type { Quotas } from '../core/quotas.ts';
 import type { Scope } from '../core/scope.ts';
 import { decideReallocation } from './reallocation.ts';
-import type { Realms } from '../core/realms.ts';
-import { isLinked, type Vm, type VmFinder } from './vm.ts';
+import { isLinked, type Vm } from './vm.ts';
+import type { VmOptions } from './options.ts';
 
 /** A new address for an allocation. */
 export interface Replacement {
@@ -51,23 +48,14 @@ export interface Replaced {
   readonly released: Released;
 }
 
-interface ReplacerOptions {
-  readonly pool: AddressSpace;
-  readonly finder: VmFinder;
-  readonly realms: Realms;
-  readonly agents: AgentGuard;
-  readonly quotas: Quotas;
-  readonly random: () => number;
-}
-
 /**
  * Exchanges the address of an allocation, and keeps its attributes. The guest goes on using the old address for a while. If an agent
  * watches that guest, the usual hold is enough. Otherwise only a user can tell when it is free, so it is reserved.
  */
 export class Replacer {
-  readonly #options: ReplacerOptions;
+  readonly #options: VmOptions;
 
-  constructor(options: ReplacerOptions) {
+  constructor(options: VmOptions) {
     this.#options = options;
   }
 

@@ -1,6 +1,5 @@
 import { PoolError } from '../../errors.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
-import type { AddressSpace } from '../../pool/address-space.ts';
 import { attributesOf, ownerOf } from '../../pool/allocation/allocation.ts';
 import { DETACHED } from '../../pool/allocation/attachment.ts';
 import { merge } from '../../pool/decide/update.ts';
@@ -11,17 +10,15 @@ import { pausedLifetime } from '../../pool/allocation/lifetime.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { isSameVm } from '../../pool/owner/normalize.ts';
 import type { AllocationResult } from '../allocations/request-types.ts';
-import type { AllocationCounters } from '../allocations/counters.ts';
 import type { Affected, Decision } from '../core/decision.ts';
 import { heldOfVm } from '../holds/held-addresses.ts';
 import type { Scope } from '../core/scope.ts';
-import type { Transactions } from '../core/transactions.ts';
 import { affectedOf } from './changes.ts';
 import { type ChangeOptions, commitOnLatest } from './commit.ts';
-import { type DeletionSource, findLastDeletion, isSameDeletion, withoutDeletedHosts } from './last-deletion.ts';
+import { findLastDeletion, isSameDeletion, withoutDeletedHosts } from './last-deletion.ts';
 import { decideReallocation } from './reallocation.ts';
-import type { Realms } from '../core/realms.ts';
-import type { Vm, VmFinder, VmReference } from './vm.ts';
+import type { Vm, VmReference } from './vm.ts';
+import type { VmOptions } from './options.ts';
 
 /** How many addresses a message names. */
 const MAX_NAMED = 8;
@@ -57,22 +54,14 @@ interface Subject extends Affected {
   readonly existing: readonly LocatedAllocation[];
 }
 
-interface VmRestoresOptions extends DeletionSource {
-  readonly pool: AddressSpace;
-  readonly finder: VmFinder;
-  readonly realms: Realms;
-  readonly transactions: Transactions;
-  readonly counters: AllocationCounters;
-}
-
 /**
  * Undoes the deletion of a VM. The history only supplies the addresses to request. They are then allocated under the usual rules, all or
  * none.
  */
 export class VmRestores {
-  readonly #options: VmRestoresOptions;
+  readonly #options: VmOptions;
 
-  constructor(options: VmRestoresOptions) {
+  constructor(options: VmOptions) {
     this.#options = options;
   }
 

@@ -7,6 +7,7 @@ import type { Scope } from '../core/scope.ts';
 import type { Visibility } from '../core/visibility.ts';
 import type { Declaration, DeclaredNic } from './declaration.ts';
 import { isSameAllocation, type VmFinder } from './vm.ts';
+import type { VmOptions } from './options.ts';
 
 /** The address of one declared NIC in one network. */
 export interface Slot {
@@ -26,19 +27,13 @@ export interface Slot {
 /** A slot before it is matched, with the network as the declaration names it. */
 type Wish = Omit<Slot, 'current'>;
 
-interface SlotMatcherOptions {
-  readonly finder: VmFinder;
-  readonly forwarding: Forwarding;
-  readonly visibility: Visibility;
-}
-
 /** Matches the NICs of a declaration with the allocations that the VM has. */
 export class SlotMatcher {
   readonly #finder: VmFinder;
   readonly #forwarding: Forwarding;
   readonly #visibility: Visibility;
 
-  constructor({ finder, forwarding, visibility }: SlotMatcherOptions) {
+  constructor({ finder, forwarding, visibility }: VmOptions) {
     this.#finder = finder;
     this.#forwarding = forwarding;
     this.#visibility = visibility;

@@ -20,6 +20,7 @@ import type { Scope } from '../core/scope.ts';
 import type { Visibility } from '../core/visibility.ts';
 import { namesOf, type VmNames } from './names.ts';
 import type { Realms } from '../core/realms.ts';
+import type { CoreState } from '../core/state.ts';
 
 /** A view of the allocations that have the same `vm_id`. It is never stored. */
 export interface Vm extends VmNames {
@@ -56,13 +57,6 @@ export interface VmReference {
   readonly vrf?: string | undefined;
 }
 
-interface VmFinderOptions {
-  readonly pool: AddressSpace;
-  readonly visibility: Visibility;
-  readonly renumberings: RenumberingTable;
-  readonly realms: Realms;
-}
-
 /** Finds the allocations of a VM, and assembles them. */
 export class VmFinder {
   readonly #pool: AddressSpace;
@@ -70,7 +64,10 @@ export class VmFinder {
   readonly #renumberings: RenumberingTable;
   readonly #realms: Realms;
 
-  constructor({ pool, visibility, renumberings, realms }: VmFinderOptions) {
+  constructor(
+    { pool, visibility, realms }: Pick<CoreState, 'pool' | 'visibility' | 'realms'>,
+    renumberings: RenumberingTable,
+  ) {
     this.#pool = pool;
     this.#visibility = visibility;
     this.#renumberings = renumberings;

@@ -3,9 +3,8 @@ import { isUuid } from '../../pool/owner/uuid.ts';
 import { DAY_MS } from '../../time-units.ts';
 import { command, vrfFlagOf } from '../core/remedy.ts';
 import type { Scope } from '../core/scope.ts';
-import type { Transactions } from '../core/transactions.ts';
 import type { VmDirectory } from '../vms/directory.ts';
-import { type DeletionSource, findLastDeletion } from '../vms/last-deletion.ts';
+import { findLastDeletion } from '../vms/last-deletion.ts';
 import { epochOf, type Vm, type VmFinder, type VmReference } from '../vms/vm.ts';
 import { configurationLink, staticLinks } from './configuration.ts';
 import { secondGuestLink, type SeenDevices, seenLink } from './conflicts.ts';
@@ -41,10 +40,9 @@ interface Chain {
   readonly isRefusalPast?: boolean;
 }
 
-interface ChainsOptions extends Sources, DeletionSource {
+interface ChainsOptions extends Sources {
   readonly vmDirectory: VmDirectory;
   readonly finder: VmFinder;
-  readonly transactions: Transactions;
   readonly sightings: SeenDevices;
 }
 

@@ -3,9 +3,9 @@ import type { LocatedAllocation } from '../../pool/allocation/located-allocation
 import type { HostTable } from '../../system/hosts/table.ts';
 import type { LocalDhcp } from '../holds/dhcp-servers.ts';
 import type { Scope } from '../core/scope.ts';
-import type { Visibility } from '../core/visibility.ts';
 import type { Hosts } from '../hosts/hosts.ts';
 import type { Vm } from '../vms/vm.ts';
+import type { Core } from '../core/core.ts';
 
 /** The state of the updates of the site's DNS server. */
 export interface SiteDnsStatus {
@@ -20,10 +20,9 @@ export interface SiteDnsStatus {
 }
 
 /** Where the facts about the links come from. */
-export interface Sources {
+export interface Sources extends Core {
   readonly hosts: HostTable;
   readonly statuses: Pick<Hosts, 'statusOf'>;
-  readonly visibility: Visibility;
   readonly renumberings: RenumberingTable;
   readonly localDhcp?: LocalDhcp | undefined;
   readonly siteDns?: (() => SiteDnsStatus | undefined) | undefined;

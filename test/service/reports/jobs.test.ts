@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { scheduleOf } from '../../../src/config/schedule.ts';
 import { PoolError } from '../../../src/errors.ts';
-import { DEFAULT_SCHEDULES, JOB_NAMES, Jobs, type JobsOptions } from '../../../src/service/reports/jobs.ts';
+import { DEFAULT_SCHEDULES, JOB_NAMES, Jobs } from '../../../src/service/reports/jobs.ts';
 import type { JobEvent } from '../../../src/system/events.ts';
 import { SystemReducer } from '../../../src/system/reducer.ts';
 import { MemoryStore } from '../../../src/store/memory.ts';
@@ -46,14 +46,15 @@ describe('jobs', () => {
       },
     };
     const node = () =>
-      new Jobs({
-        ...app,
-        system: reducer.system,
-        changes: changes as unknown as JobsOptions['changes'],
-        transactions: { now: () => clock.now } as unknown as JobsOptions['transactions'],
-        visibility: { expiring: () => [] } as unknown as JobsOptions['visibility'],
-        schedules: SCHEDULES,
-      });
+      new Jobs(
+        {
+          system: reducer.system,
+          changes,
+          transactions: { now: () => clock.now },
+          visibility: { expiring: () => [] },
+        },
+        { ...app, schedules: SCHEDULES },
+      );
     const nodes = [node(), node(), node()];
     const runDue = () => Promise.all(nodes.map((each) => each.runDue()));
     for (let minute = 0; minute < 24 * 60; minute += 5) {

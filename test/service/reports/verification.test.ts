@@ -119,7 +119,7 @@ describe('verification.run', () => {
     const transactions = { now: () => 0, local: () => undefined } as never;
     const visibility = new Visibility(new AddressSpace());
     const replicas = () => ({ same: 1, different: 1 });
-    const verification = new Verification({ transactions, visibility, history, replicas });
+    const verification = new Verification({ transactions, visibility, history }, replicas);
     assert.deepEqual(await found({ verification }), ['replica_mismatch ']);
     const limited = await verification.run({ ...SCOPE, tenant: 'acme' });
     assert.deepEqual([limited.conflicts, limited.replicas], [[], undefined]);

@@ -6,29 +6,19 @@ import {
   resolveSource,
 } from '../../../drift/observed/decide.ts';
 import type { ProviderSpec, SyncEvent, SyncProblem } from '../../../drift/observed/events.ts';
-import type { Observed } from '../../../drift/observed/observed.ts';
 import { inOrder } from '../../../drift/observed/parts.ts';
 import { runningSync, type Source } from '../../../drift/observed/source.ts';
 import { ProviderError } from '../../../provider/error.ts';
 import type { Capability } from '../../../provider/provider.ts';
 import { requireWholeSite, type Scope } from '../../core/scope.ts';
-import type { SerialChanges } from '../../core/serial-changes.ts';
-import type { Transactions } from '../../core/transactions.ts';
-import { type Connections, requirePolled, type TypeFacts } from './connections.ts';
+import { requirePolled, type TypeFacts } from './connections.ts';
 import { problemOf } from './sync-run.ts';
 import type { Syncs } from './syncs.ts';
+import type { CloudOptions } from '../options.ts';
 
 export { type ProviderSpec, PUSH, type SyncEvent } from '../../../drift/observed/events.ts';
 export { inOrder } from '../../../drift/observed/parts.ts';
 export { type KnownListing, lastSuccess, nextSyncAt, type Source } from '../../../drift/observed/source.ts';
-
-export interface ProvidersOptions {
-  readonly observed: Observed;
-  readonly changes: SerialChanges;
-  readonly transactions: Transactions;
-  readonly connections: Connections;
-  readonly syncs: Syncs;
-}
 
 /** The result of testing a provider: the identity under which it knows ippool, or the problem. */
 export interface ProviderTrial {
@@ -42,10 +32,12 @@ const TEST_MS = 20_000;
 
 /** The use cases of providers. Each throws PoolError `forbidden` for a limited scope, and `provider_not_found` for an unknown name. */
 export class Providers {
-  readonly #options: ProvidersOptions;
+  readonly #options: CloudOptions;
+  readonly #syncs: Syncs;
 
-  constructor(options: ProvidersOptions) {
+  constructor(options: CloudOptions, syncs: Syncs) {
     this.#options = options;
+    this.#syncs = syncs;
   }
 
   async types(scope: Scope): Promise<TypeFacts[]> {
@@ -68,7 +60,7 @@ export class Providers {
   /** Adds a provider or replaces its spec, without calling the provider. @throws PoolError `invalid_request`, `provider_conflict` */
   async set(scope: Scope, spec: ProviderSpec): Promise<{ readonly source: Source; readonly isNew: boolean }> {
     requireWholeSite(scope, 'providers');
-    const { observed, changes, connections, syncs } = this.#options;
+    const { observed, changes, connections } = this.#options;
     refuseReservedName(spec.provider);
     await connections.check(spec);
     let isNew = false;
@@ -76,18 +68,18 @@ export class Providers {
       isNew = !observed.sources.has(spec.provider);
       return decideSetProvider(observed, spec, origin);
     });
-    syncs.follow();
+    this.#syncs.follow();
     return { source: resolveSource(observed, spec.provider), isNew };
   }
 
   /** Removes a provider and all resources that it has reported. Its accounts are kept. */
   async remove(scope: Scope, name: string): Promise<void> {
     requireWholeSite(scope, 'providers');
-    const { observed, changes, syncs } = this.#options;
+    const { observed, changes } = this.#options;
     await changes.run(scope, (origin) => [
       { type: 'provider_removed', provider: resolveSource(observed, name).spec.provider, ...origin },
     ]);
-    syncs.follow();
+    this.#syncs.follow();
   }
 
   /** Tests the settings and the credentials from this node. @throws PoolError `provider_conflict` for a push provider */
@@ -112,7 +104,7 @@ export class Providers {
    */
   async sync(scope: Scope, name: string): Promise<SyncEvent> {
     requireWholeSite(scope, 'providers');
-    const { observed, changes, syncs } = this.#options;
+    const { observed, changes } = this.#options;
     let running: SyncEvent | undefined;
     const events = await changes.run(scope, (origin) => {
       const source = resolveSource(observed, name);
@@ -120,16 +112,16 @@ export class Providers {
       running = runningSync(source);
       return running && running.accounts === undefined ? [] : decideBeginSync(source, origin);
     });
-    syncs.follow();
+    this.#syncs.follow();
     return events.at(-1) ?? (running as SyncEvent);
   }
 
   /** Ends the sync that is running, if there is one. */
   async cancel(scope: Scope, name: string): Promise<Source> {
     requireWholeSite(scope, 'providers');
-    const { observed, changes, syncs } = this.#options;
+    const { observed, changes } = this.#options;
     await changes.run(scope, ({ at }) => decideCancelSync(resolveSource(observed, name), at));
-    syncs.follow();
+    this.#syncs.follow();
     return resolveSource(observed, name);
   }
 }

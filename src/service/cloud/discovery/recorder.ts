@@ -7,25 +7,18 @@ import type {
   SyncProblem,
   SyncStatus,
 } from '../../../drift/observed/events.ts';
-import type { Observed } from '../../../drift/observed/observed.ts';
 import { blocksOf, partsOf } from '../../../drift/observed/parts.ts';
 import type { SyncChange } from '../../../drift/observed/reading.ts';
 import { runningSync, type Source } from '../../../drift/observed/source.ts';
 import { PoolError } from '../../../errors.ts';
 import type { ProviderAccount } from '../../../provider/provider.ts';
 import { decideSetAccount } from '../../../system/decide-account.ts';
-import type { SystemState } from '../../../system/state.ts';
 import type { Scope } from '../../core/scope.ts';
-import type { SerialChanges } from '../../core/serial-changes.ts';
 import type { VmReclaim } from './vm-reclaim.ts';
+import type { CloudOptions } from '../options.ts';
 
-export interface RecorderOptions {
-  readonly observed: Observed;
-  readonly system: SystemState;
-  readonly changes: SerialChanges;
+export interface RecorderOptions extends CloudOptions {
   readonly vmReclaim: VmReclaim;
-  /** Milliseconds since 1970. */
-  readonly now: () => number;
 }
 
 /** The interval at which progress is committed, in milliseconds. After a crash, at most this much of a sync is read again. */

@@ -7,16 +7,13 @@ import { isTemporary, ProviderError } from '../../../provider/error.ts';
 import { kindsOf, listPages } from '../../../provider/listing.ts';
 import type { Provider, ProviderAccount } from '../../../provider/provider.ts';
 import { TimeSlicer } from '../../../time-slicer.ts';
-import type { Connections } from './connections.ts';
 import type { SyncThrottle } from './sync-throttle.ts';
 import { Outages } from './outages.ts';
 import { PROGRESS_MS, type Recorder } from './recorder.ts';
+import type { CloudOptions } from '../options.ts';
 
-export interface SyncRunOptions {
-  readonly connections: Connections;
+export interface SyncRunOptions extends CloudOptions {
   readonly throttle: SyncThrottle;
-  /** Milliseconds since 1970. */
-  readonly now: () => number;
 }
 
 /** The number of listings that are read concurrently. */

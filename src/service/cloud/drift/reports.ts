@@ -4,14 +4,8 @@ import type { DiffInput, Drift } from '../../../drift/diff/drift.ts';
 import { SEVERITIES } from '../../../drift/kind.ts';
 import { enclosingNetwork } from '../../../net/cidr.ts';
 import { nextSlice, TimeSlicer } from '../../../time-slicer.ts';
-import type { Transactions } from '../../core/transactions.ts';
 import { sleep } from '../../../retry.ts';
-
-export interface DriftReportsOptions extends DiffInput {
-  readonly transactions: Transactions;
-  /** Returns the store's position of the last delivery that was applied. */
-  readonly position: () => string;
-}
+import type { Core } from '../../core/core.ts';
 
 /** A drift with its sort key, which lets the next page continue the list even from a newer report. */
 export interface Listed {
@@ -38,14 +32,16 @@ const POSITION = 16;
 
 /** Computes one diff at a time, in steps between other requests, and caches the last report. It does not filter by scope. */
 export class DriftReports {
-  readonly #options: DriftReportsOptions;
+  readonly #core: Core;
+  readonly #input: DiffInput;
   readonly #mutex = new Mutex();
   #last: Report | undefined;
   #begun = 0;
   #waiting = 0;
 
-  constructor(options: DriftReportsOptions) {
-    this.#options = options;
+  constructor(core: Core, input: DiffInput) {
+    this.#core = core;
+    this.#input = input;
   }
 
   /** The most recent diff, or undefined before the first one. */
@@ -67,7 +63,7 @@ export class DriftReports {
 
   /** Like {@link latest}, but leaves most of the CPU time to allocations, and so may take much longer. */
   async inBackground(): Promise<Report> {
-    const { transactions, position } = this.#options;
+    const { transactions, position } = this.#core;
     await transactions.latest();
     const [number, now] = [this.#begun, position()];
     return this.#mutex.runExclusive(async () => {
@@ -93,9 +89,9 @@ export class DriftReports {
   }
 
   async #compute(): Promise<Report> {
-    const { transactions, position } = this.#options;
+    const { transactions, position } = this.#core;
     const facts = { position: position(), number: this.#begun++, at: transactions.now() };
-    const steps = diff(this.#options);
+    const steps = diff(this.#input);
     for (let before = facts.position; ;) {
       const { done, value } = steps.next();
       if (done) return { ...value, ...facts };

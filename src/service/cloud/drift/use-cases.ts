@@ -1,12 +1,8 @@
-import type { Occupancy } from '../../core/occupied.ts';
 import { DriftAnnouncer } from './announcer.ts';
-import { DesiredPool } from './desired.ts';
 import { Drifts } from './drifts.ts';
 import { Links } from './links.ts';
-import { OccupiedBlocks } from './occupied-blocks.ts';
 import type { DriftOptions } from './options.ts';
 import { Remedies } from './remedies.ts';
-import { DriftReports, type DriftReportsOptions } from './reports.ts';
 import { DriftRules } from './rules.ts';
 
 /** The use cases of drift. */
@@ -22,15 +18,9 @@ export interface DriftTasks {
 }
 
 /** Creates the use cases of drift, which all share one cached diff. */
-export function driftUseCases(
-  parts: Omit<DriftOptions & DriftReportsOptions, 'desired' | 'reports'>,
-): DriftUseCases & DriftTasks & { readonly options: DriftOptions; readonly occupancy: Occupancy } {
-  const desired = new DesiredPool(parts.pool);
-  const options = { ...parts, desired, reports: new DriftReports({ ...parts, desired }) };
+export function driftUseCases(options: DriftOptions): DriftUseCases & DriftTasks {
   const drifts = new Drifts(options);
   return {
-    options,
-    occupancy: new OccupiedBlocks(options),
     drifts,
     remedies: new Remedies(options, drifts),
     links: new Links(options),

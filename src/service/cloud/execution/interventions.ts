@@ -8,11 +8,9 @@ import { present } from '../../../provider/present.ts';
 import type { ProposalResult, Proposals } from '../proposals/proposals.ts';
 import type { Reviews } from '../proposals/reviews.ts';
 import { requireWholeSite, type Scope } from '../../core/scope.ts';
-import type { Transactions } from '../../core/transactions.ts';
-import type { ExecutionOptions } from './options.ts';
+import type { CloudOptions } from '../options.ts';
 
-export interface InterventionOptions extends Pick<ExecutionOptions, 'table' | 'observed' | 'changes'> {
-  readonly transactions: Transactions;
+export interface InterventionOptions extends CloudOptions {
   readonly proposals: Proposals;
   readonly reviews: Reviews;
 }

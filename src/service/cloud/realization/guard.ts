@@ -9,12 +9,11 @@ import { parseAddress } from '../../../net/address.ts';
 import { parseRange } from '../../../net/range.ts';
 import type { NetworkUpdated, PoolEvent } from '../../../pool/events/events.ts';
 import type { Network } from '../../../pool/network/network.ts';
-import type { AddressSpace } from '../../../pool/address-space.ts';
 import type { Decision } from '../../core/decision.ts';
 import { isLimited, type Scope } from '../../core/scope.ts';
+import type { CoreState } from '../../core/state.ts';
 
 interface GuardOptions {
-  readonly pool: AddressSpace;
   readonly table: ProposalTable;
   readonly observed: ObservedState;
   readonly records: DriftRecords;
@@ -28,9 +27,11 @@ type Refusal = readonly [change: string, remedy: string];
  * present or future, can bypass it.
  */
 export class RealizationGuard {
+  readonly #state: CoreState;
   readonly #options: GuardOptions;
 
-  constructor(options: GuardOptions) {
+  constructor(state: CoreState, options: GuardOptions) {
+    this.#state = state;
     this.#options = options;
   }
 
@@ -57,7 +58,8 @@ export class RealizationGuard {
 
   /** @throws PoolError `network_realized` for events that would make a network inconsistent with its subnet */
   check(scope: Scope, events: readonly PoolEvent[]): void {
-    const { pool, table } = this.#options;
+    const { pool } = this.#state;
+    const { table } = this.#options;
     for (const event of events) {
       if (event.type === 'network_added' && event.restored) this.#refuseDoomed(scope, event.network);
       // A large network is emptied in several commits, so the first of them must already be refused.

@@ -1,7 +1,4 @@
-import type { Observed } from '../../../drift/observed/observed.ts';
-import type { ProposalTable } from '../../../drift/proposals/table.ts';
 import type { RenumberingTable } from '../../../plan/renumbering/table.ts';
-import type { Connections } from '../discovery/connections.ts';
 import type { DriftOptions } from '../drift/options.ts';
 import type { Proposals } from '../proposals/proposals.ts';
 import type { Scope } from '../../core/scope.ts';
@@ -12,10 +9,7 @@ export const SELF: Scope = { actor: 'ippool', requestId: 'realization' };
 
 /** The dependencies that the use cases of realization share. */
 export interface RealizationOptions extends DriftOptions {
-  readonly observed: Observed;
-  readonly table: ProposalTable;
   readonly renumberings: RenumberingTable;
   readonly proposals: Proposals;
-  readonly connections: Connections;
   readonly guard: RealizationGuard;
 }

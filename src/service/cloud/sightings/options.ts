@@ -1,18 +1,13 @@
 import type { Observed } from '../../../drift/observed/observed.ts';
 import type { DriftRecords } from '../../../drift/records/records.ts';
-import type { AddressSpace } from '../../../pool/address-space.ts';
 import type { HostTable } from '../../../system/hosts/table.ts';
-import type { SerialChanges } from '../../core/serial-changes.ts';
 import type { OwnerChanges } from './owner-changes.ts';
+import type { Core } from '../../core/core.ts';
 
 /** The dependencies that the use cases of sightings share. */
-export interface SightingOptions {
-  readonly pool: AddressSpace;
+export interface SightingOptions extends Pick<Core, 'pool' | 'changes' | 'now'> {
   readonly hosts: HostTable;
   readonly observed: Observed;
   readonly records: DriftRecords;
-  readonly changes: SerialChanges;
   readonly ownerChanges: OwnerChanges;
-  /** Milliseconds since 1970. */
-  readonly now: () => number;
 }

@@ -1,6 +1,4 @@
-import type { Feed } from '../../core/feed.ts';
 import type { SightingOptions } from './options.ts';
-import { OwnerChanges } from './owner-changes.ts';
 import { SightingReports } from './reports.ts';
 import { Sightings } from './sightings.ts';
 import { ObservedStrangers } from './strangers.ts';
@@ -12,8 +10,7 @@ export interface SightingUseCases {
   readonly strangers: ObservedStrangers;
 }
 
-export function sightingUseCases(parts: Omit<SightingOptions, 'ownerChanges'>, feed: Feed): SightingUseCases {
-  const options = { ...parts, ownerChanges: new OwnerChanges(feed, parts.observed) };
+export function sightingUseCases(options: SightingOptions): SightingUseCases {
   const sightings = new Sightings(options);
   return {
     sightings,

@@ -1,7 +1,6 @@
 import { SetMap } from '../../../collections/set-map.ts';
 import type { Steps } from '../../../collections/steps.ts';
 import { PoolError } from '../../../errors.ts';
-import type { AddressSpace } from '../../../pool/address-space.ts';
 import type { PoolEvent } from '../../../pool/events/events.ts';
 import { heldForOf } from '../../../pool/reservation/hold.ts';
 import { guestIdOf } from '../../../pool/owner/link.ts';
@@ -10,20 +9,20 @@ import type { DomainEvent } from '../../../store/reducers.ts';
 import { isExemptionEvent } from '../../../system/hosts/filter.ts';
 import { isHostEvent } from '../../../system/hosts/reducer.ts';
 import { Lane, TimeSlicer } from '../../../time-slicer.ts';
-import type { Feed, Subscription } from '../../core/feed.ts';
+import type { Subscription } from '../../core/feed.ts';
 import type { Scope } from '../../core/scope.ts';
 import { placedOn } from '../../holds/serving-hosts.ts';
-import type { Transactions } from '../../core/transactions.ts';
 import { requireRegistered } from '../access.ts';
 import type { GuardedRanges } from '../filter/guarded-ranges.ts';
 import { keepsDhcp } from '../../holds/idle-addresses.ts';
-import { LocalVms, type LocalVmsOptions } from '../local-vm.ts';
+import { LocalVms } from '../local-vm.ts';
 import { Directories } from './directories.ts';
 import type { FeedSink } from './message.ts';
 import { NetworkEdits } from './network-edits.ts';
 import { Premises } from './premises.ts';
 import { Reader, type ReaderOptions } from './reader.ts';
 import { VmWatches } from './vm-watches.ts';
+import type { HostOptions } from '../options.ts';
 
 /** The maximum number of feeds on one node. Each agent also needs connections for its other requests. */
 export const MAX_FEEDS = 4096;
@@ -35,12 +34,6 @@ const HEARTBEAT_MS = 15_000;
 const END_APART_MS = 4;
 /** The cost of routing an event; see {@link Steps}. */
 const ROUTE = 8;
-
-export interface HostFeedOptions extends LocalVmsOptions {
-  readonly pool: AddressSpace;
-  readonly feed: Feed;
-  readonly transactions: Transactions;
-}
 
 export interface FeedRequest {
   readonly host: string;
@@ -61,7 +54,7 @@ export interface FeedRequest {
  * (api/name-blocks.ts). All feeds share the time slicer, so any number of agents delays a VM's start no more than one long job does.
  */
 export class HostFeeds {
-  readonly #options: HostFeedOptions;
+  readonly #options: HostOptions;
   readonly #shared: ReaderOptions;
   /** The feeds whose connections are open. */
   readonly #readers = new Map<Reader, Premises>();
@@ -77,7 +70,7 @@ export class HostFeeds {
   #subscription: Subscription | undefined;
   #heartbeat: NodeJS.Timeout | undefined;
 
-  constructor(options: HostFeedOptions, guarded: GuardedRanges) {
+  constructor(options: HostOptions, guarded: GuardedRanges) {
     const changes = new Lane();
     this.#options = options;
     this.#guarded = guarded;

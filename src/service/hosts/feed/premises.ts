@@ -4,11 +4,12 @@ import type { Host } from '../../../system/hosts/table.ts';
 import type { Scope } from '../../core/scope.ts';
 import { disputesIn } from '../../holds/disputed-addresses.ts';
 import { keepsDhcp } from '../../holds/idle-addresses.ts';
-import type { LocalVms, LocalVmsOptions } from '../local-vm.ts';
+import type { LocalVms } from '../local-vm.ts';
+import type { HostOptions } from '../options.ts';
 
 /** The conditions under which a feed was opened, which affect all of its VMs. When they change, the agent must report and reconnect. */
 export class Premises {
-  readonly #options: LocalVmsOptions;
+  readonly #options: HostOptions;
   readonly #scope: Scope;
   readonly #local: LocalVms;
   readonly #networks: readonly string[];
@@ -16,7 +17,7 @@ export class Premises {
   readonly #disputes: string;
   readonly #hasEpochs: boolean;
 
-  constructor(options: LocalVmsOptions, scope: Scope, host: Host, local: LocalVms) {
+  constructor(options: HostOptions, scope: Scope, host: Host, local: LocalVms) {
     this.#options = options;
     this.#scope = scope;
     this.#local = local;

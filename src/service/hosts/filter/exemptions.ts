@@ -5,15 +5,12 @@ import { foldVm, isUuid } from '../../../pool/owner/uuid.ts';
 import type { ExemptionEvent } from '../../../system/hosts/filter.ts';
 import type { HostTable } from '../../../system/hosts/table.ts';
 import { requireWholeSite, type Scope } from '../../core/scope.ts';
-import type { VmFinder } from '../../vms/vm.ts';
-import type { IdentityOptions } from '../identity.ts';
+import type { HostOptions } from '../options.ts';
 
 interface Exemption {
   readonly vm_id: string;
   readonly hostname: string | null;
 }
-
-type ExemptionsOptions = IdentityOptions & { readonly finder: VmFinder };
 
 const SUBJECT = 'exemptions from the port filter';
 
@@ -25,9 +22,9 @@ export function exemptIdsOf(hosts: HostTable, vmId: string, allocations: readonl
 
 /** The use cases of exemptions from the port filter. An exemption outlives the addresses of its VM. */
 export class FilterExemptions {
-  readonly #options: ExemptionsOptions;
+  readonly #options: HostOptions;
 
-  constructor(options: ExemptionsOptions) {
+  constructor(options: HostOptions) {
     this.#options = options;
   }
 

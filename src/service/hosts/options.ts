@@ -1,0 +1,21 @@
+import type { Core } from '../core/core.ts';
+import type { HostTable } from '../../system/hosts/table.ts';
+import type { VmFinder } from '../vms/vm.ts';
+import type { AgentGuard } from '../holds/agent-guard.ts';
+import type { RenumberingTable } from '../../plan/renumbering/table.ts';
+import type { VmChanges } from '../vms/changes.ts';
+import type { GrowthGuard } from '../holds/growth-guard.ts';
+import type { Network } from '../../pool/network/network.ts';
+
+/** The dependencies that the use cases of hosts share. */
+export interface HostOptions extends Core {
+  readonly hosts: HostTable;
+  readonly renumberings: RenumberingTable;
+  readonly finder: VmFinder;
+  readonly vmChanges: VmChanges;
+  readonly agents: AgentGuard;
+  readonly growth: GrowthGuard;
+  /** Returns the host on which a MAC was last seen as a local guest, if that is known. */
+  readonly lastHostOf?: ((network: Network, mac: string) => string | undefined) | undefined;
+  readonly warn?: ((facts: object, message: string) => void) | undefined;
+}

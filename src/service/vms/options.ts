@@ -1,0 +1,17 @@
+import type { Core } from '../core/core.ts';
+import type { Forwarding } from '../allocations/forwarding.ts';
+import type { HostTable } from '../../system/hosts/table.ts';
+import type { VmFinder } from './vm.ts';
+import type { AgentGuard } from '../holds/agent-guard.ts';
+import type { Listing } from '../allocations/listing.ts';
+import type { AllocationCounters } from '../allocations/counters.ts';
+
+/** The dependencies that the use cases of VMs share. */
+export interface VmOptions extends Core {
+  readonly hosts: HostTable;
+  readonly finder: VmFinder;
+  readonly agents: AgentGuard;
+  readonly forwarding: Forwarding;
+  readonly listing: Listing;
+  readonly counters: AllocationCounters;
+}
