@@ -8,6 +8,8 @@ export interface Image {
   readonly guest: Guest;
   /** That of its last migration, which stays in the XML. */
   readonly ticket: string | undefined;
+  /** The addresses that the host was serving to the NICs without a lease. The host cannot know that the guest had not taken them yet. */
+  readonly offered: readonly string[];
 }
 
 export interface Snapshot extends Image {

@@ -1,9 +1,10 @@
 import type { EventListener } from '../../../../src/agent/libvirt/events.ts';
+import { entryAt, type Guest } from '../guest.ts';
 import { runHook, runReleaseHook, runStartedHook } from '../host/hook.ts';
 import type { Machine } from '../host/machine.ts';
 import type { Vm } from '../profile.ts';
 import { newProcess, type Process } from '../stage.ts';
-import { Domain, domainXml } from './domain.ts';
+import { Domain, domainXml, type Image } from './domain.ts';
 
 /** Ends a job whose libvirtd has crashed. */
 export class Interrupted extends Error {}
@@ -38,6 +39,12 @@ export class Daemon {
 
   get now(): number {
     return this.#machine.stage.time.now;
+  }
+
+  /** Copies the memory of a guest. */
+  imageOf(guest: Guest, ticket: string | undefined): Image {
+    const waiting = guest.nics.filter((nic) => !guest.leases.get(nic));
+    return { guest: guest.copy(), ticket, offered: waiting.flatMap((nic) => entryAt(this.#machine, nic)?.ip ?? []) };
   }
 
   kill(): void {

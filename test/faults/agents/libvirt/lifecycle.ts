@@ -47,7 +47,7 @@ async function launch(daemon: Daemon, domain: Domain, image: Image): Promise<str
 export function start(daemon: Daemon, domain: Domain): Promise<string> {
   const { vm, managed, persistent = vm.nics } = domain;
   if (managed) return restore(daemon, domain, managed);
-  return launch(daemon, domain, { guest: new Guest(vm, persistent), ticket: undefined });
+  return launch(daemon, domain, { guest: new Guest(vm, persistent), ticket: undefined, offered: [] });
 }
 
 /** A start in which QEMU fails after the hooks have agreed. */
@@ -72,7 +72,7 @@ export async function save(daemon: Daemon, domain: Domain, where: 'managed' | 'f
   const { guest, ticket } = domain.qemu!;
   daemon.emit(domain, 'Suspended', 'Paused');
   await daemon.work(500);
-  Object.assign(domain, { [where]: { guest: guest!.copy(), ticket }, wasSaved: true, wasEverSaved: true });
+  Object.assign(domain, { [where]: daemon.imageOf(guest!, ticket), wasSaved: true, wasEverSaved: true });
   await daemon.stop(domain, 'saved', 'Saved');
   return 'done';
 }
@@ -83,7 +83,7 @@ export async function takeSnapshot(daemon: Daemon, domain: Domain, name: string,
   if (!wasPaused) daemon.emit(domain, 'Suspended', 'Paused');
   await daemon.work(300);
   // libvirt stores the metadata after the guest has resumed, and sends no event for it.
-  domain.snapshots.push({ name, created, guest: guest!.copy(), ticket, persistent: domain.persistent! });
+  domain.snapshots.push({ name, created, ...daemon.imageOf(guest!, ticket), persistent: domain.persistent! });
   if (!wasPaused) daemon.emit(domain, 'Resumed', 'Unpaused');
   return 'done';
 }

@@ -78,7 +78,9 @@ function isDisputed({ domain: { vm } }: Start, { service: { ledger } }: Site): b
 function hasOutdatedImage(start: Start, site: Site, past: Past): boolean {
   if (start.image && past.ranUnserved(start)) return true;
   const images = [start.image ?? [], start.domain.snapshots].flat();
-  return images.some(({ guest }) => guest.addresses.some((ip) => !isKeptFor(site, start, ip)));
+  return images.some(({ guest, offered }) =>
+    [...guest.addresses, ...offered].some((ip) => !isKeptFor(site, start, ip)),
+  );
 }
 
 /** The VM was imported although it has addresses under its UUID, or for another host, which serves it under the imported ID. */
