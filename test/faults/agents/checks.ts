@@ -122,9 +122,12 @@ export class Checks {
   }
 
   #checkImages(): void {
-    const { exceptions } = this.#site;
+    const { exceptions, service } = this.#site;
+    // A disputed address has not gone to another owner: a backup names an earlier one. As for a running guest, the dispute protects it.
+    const isDisputed = ({ domain, ip }: Spot & { readonly ip: string }) =>
+      service.ledger.disputes.some((dispute) => dispute.ip === ip && dispute.vmId === domain.vm.uuid);
     const outdated = this.outdatedImages().find(
-      (each) => each.image !== each.domain.file || exceptions.isFileKnown(each),
+      (each) => !isDisputed(each) && (each.image !== each.domain.file || exceptions.isFileKnown(each)),
     );
     if (!outdated) return;
     const { ip, domain } = outdated;
