@@ -13,7 +13,7 @@ const APPLY = 40;
 export interface Receivers {
   /** Called as soon as the delivery has been applied. */
   readonly applied?: Deliver;
-  /** Called after that, once the history contains the delivery too. */
+  /** Called after `applied`, once the history contains the delivery too. */
   readonly publish: Deliver;
 }
 

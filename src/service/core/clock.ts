@@ -1,6 +1,6 @@
 /**
- * A wall clock that shows an earlier time than this was never set: a machine without a clock battery boots in 1970. No lease of ippool is
- * older. The unit is milliseconds since 1970.
+ * A wall clock that shows an earlier time than this is considered unset: a machine without a clock battery boots in 1970, and ippool
+ * granted no lease before this date. The unit is milliseconds since 1970.
  */
 export const FIRST_SET = Date.UTC(2020, 0, 1);
 
@@ -25,7 +25,10 @@ export class Clock {
   /** The time that was returned last, and the reading of `elapsed` at that moment. */
   #last = 0;
   #lastElapsed: number;
-  /** The last time that is known to be correct. It is defined from when the wall clock is found to be unset until {@link follow}. */
+  /**
+   * The last time known to be correct, recorded when the wall clock is found to be unset. {@link follow} clears it, and so does a wall
+   * clock that is set without jumping ahead of this clock.
+   */
   #unsetSince: number | undefined;
 
   /**
@@ -78,7 +81,7 @@ export class Clock {
     else if (this.#unsetSince !== undefined) this.#unsetSince = time;
   }
 
-  /** The pending jump. It is defined from the moment when an unset wall clock is set until {@link follow} is called. */
+  /** The jump that this clock has yet to make. Undefined unless an unset wall clock has been set and {@link follow} has not been called. */
   get jump(): Jump | undefined {
     this.now();
     const to = Math.floor(this.#wall());

@@ -19,7 +19,7 @@ export interface Decision<T> {
   readonly events: readonly PoolEvent[];
   /** Events of other state than the pool, which are stored in the same commit. */
   readonly also?: readonly DomainEvent[];
-  /** The IDs of further networks that an exclusive change reports to `onCommit`, even if it has no events in them. */
+  /** The IDs of networks that `commitExclusive` passes to `onCommit` even if the decision has no events in them. */
   readonly concerns?: readonly string[] | undefined;
   /** If true, the events pass the same checks as those of a real request, and are then dropped. */
   readonly isDryRun?: boolean | undefined;

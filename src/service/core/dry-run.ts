@@ -17,7 +17,7 @@ export function withoutCommit(transactions: Transactions): Committing {
   };
 }
 
-/** For how long the addresses of an allocation would cool after its release, in seconds. */
+/** Returns the cool-down, in seconds, that would follow the release of an allocation. */
 export function cooldownOf({ network, allocation }: LocatedAllocation): number {
   return coolingAt(network, allocation.offset).cooldown_seconds;
 }

@@ -44,7 +44,7 @@ export class Expiry {
     return pool.timed.at(now());
   }
 
-  /** The expired allocations of some owners, up to the size of one commit. @param now milliseconds since 1970 */
+  /** Returns the expired allocations of the affected owners, at most as many as one commit releases. @param now milliseconds since 1970 */
   expiredOf({ networks, owners }: Affected, now: number): readonly LocatedAllocation[] {
     if (!networks.some((network) => this.hasExpired(network, now))) return NONE;
     const expired: LocatedAllocation[] = [];
@@ -85,7 +85,7 @@ export class Expiry {
 
   async #sweep(network: Network, earlierThan: (locks: Affected) => Promise<void> | undefined): Promise<void> {
     const { pool, now, batch } = this.#options;
-    // Leases that expire later are left to the next sweep, so that this one ends.
+    // Leases that expire during this sweep are left to the next sweep. Otherwise the loop might never end.
     const until = now();
     const releaseSome = async (): Promise<boolean> => {
       const allocations = pool.find(network.id) === network ? network.leases.expired(until, batch) : [];

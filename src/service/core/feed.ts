@@ -45,7 +45,7 @@ export interface FeedOptions {
 }
 
 const RING_SIZE = 4096;
-/** How many events are kept, since one delivery may have thousands: enough for the largest import. */
+/** How many events the ring keeps. This second limit is needed because one delivery may have thousands. It fits the largest import. */
 const RING_EVENTS = 65_536;
 /** The position before the first delivery. */
 const START = formatPosition(0);
@@ -53,16 +53,17 @@ const START = formatPosition(0);
 const TURN = 64;
 
 /**
- * Passes live deliveries to listeners, and lets each continue after a position:
+ * Passes deliveries (batches of committed events) to listeners. A listener can resume after any position, because recent deliveries are
+ * kept in a buffer, the ring, and older ones are read from the history:
  *
  *     store ──► apply ──► publish ──► ring ──► cursor of each listener ──► receive
  *                                      history ──┘ while a listener is behind the ring
  *
- * A delivery only enters the ring and wakes idle cursors; listeners are called in later turns of the event loop. So none of
- * them delays a commit or another listener. Without listeners the ring stays empty, unless {@link keepRecent} was called.
+ * Publishing only adds the delivery to the ring and wakes idle cursors. Listeners are called in later turns of the event loop, so they
+ * delay neither a commit nor each other. Without listeners the ring stays empty, unless {@link keepRecent} was called.
  *
- * A resumed listener gets the batches of the history, whose source is `replay`. A batch may be smaller or larger there than
- * it was live, but holds whole commits.
+ * Deliveries that are read from the history have the source `replay`. They may group the events differently than the live deliveries did,
+ * but they always contain whole commits.
  */
 export class Feed {
   readonly #options: FeedOptions;
@@ -222,7 +223,7 @@ class Cursor implements Subscription {
     this.#source = source;
   }
 
-  /** Continues in a later turn of the event loop, unless it is running. */
+  /** Schedules the cursor to read new deliveries in a later turn of the event loop, unless it is already running. */
   wake(): void {
     if (this.#isRunning) return;
     this.#isRunning = true;
@@ -277,8 +278,8 @@ class Cursor implements Subscription {
       if (++count % TURN === 0) await nextSlice();
       if (this.#source.numberAfter(this.position) !== undefined) return;
     }
-    // The history may have no record at the position before the ring, such as the revision of a replay. Nothing is missing then, so skip
-    // ahead to that position.
+    // The history has been read to its end, so nothing before the ring is missing. Skip ahead to the ring, because the history may have no
+    // record at exactly that position, for example if it is the revision of a replay.
     if (this.position < covered) this.position = covered;
   }
 

@@ -16,14 +16,15 @@ export interface GateOptions {
 }
 
 /**
- * The only way to the store. It makes sure that replay accepts every commit, whatever the use case has locked or forgotten:
+ * Every commit reaches the store through the gate. Two checks make sure that replay will accept the commit, even if the use case has
+ * forgotten a lock:
  *
  * 1. The commit must not touch what a commit in flight is changing. Otherwise it waits for that commit and is then rejected with
  *    `conflict`, so that its caller decides again.
  * 2. Its events must pass the rules of replay, in order, starting from the current state. Otherwise the decision has a bug: nothing is
  *    written, and the commit is rejected with `internal`.
  *
- * Because of the first check, the second one holds whether the commits in flight succeed or fail.
+ * The first check makes the commit independent of those in flight, so the second check stays valid whether they succeed or fail.
  */
 export class Gate {
   readonly #options: GateOptions;
@@ -42,7 +43,10 @@ export class Gate {
     return this.#contradictions;
   }
 
-  /** Whether the last commit failed for lack of space. Such a store responds at once, so another commit may be tried. */
+  /**
+   * Whether the last commit failed for lack of space. Unlike an unreachable store, a full store responds at once, so it is cheap to try
+   * another commit.
+   */
   get isFull(): boolean {
     return this.#isFull;
   }

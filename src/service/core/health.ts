@@ -3,7 +3,7 @@ import type { Progress, StoreHealth } from '../../store/store.ts';
 export type Phase = 'loading' | 'ready' | 'draining';
 export type Status = 'healthy' | 'loading' | 'unavailable' | 'draining';
 
-/** Whether this process can serve requests. A full pool is still ready: the judgement is about this process only. */
+/** Tracks whether this process can serve requests. Running out of free addresses does not make the process unready. */
 export class Health {
   phase: Phase = 'loading';
   /** The services that this one has replaced after a recovery, and that still answer. */

@@ -2,7 +2,7 @@ import { PoolError } from '../../errors.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import type { PoolEvent } from '../../pool/events/events.ts';
 
-// A server that has run out of heap would do so again after a restart, so it stops growing well before.
+// A server that has run out of heap would run out again after a restart, so it refuses new data well before the heap is full.
 
 /** Above this share of the heap's limit, the events in {@link GROWTH} are refused. */
 const MAX_SHARE = 0.5;

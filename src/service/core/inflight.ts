@@ -8,7 +8,7 @@ import type { Earmarks } from './earmarks.ts';
 /** Stands for every network where a network ID is expected. */
 export const ALL = '*';
 
-/** The key of a lock on an owner in a network, ignoring the case of its UUID, or on an address that has no owner. */
+/** Identifies what a change locks, such as an owner in a network, or an address that has no owner. The letter case of a UUID is ignored. */
 export type LockKey = string;
 
 /** What a change locks. It is computed again before each attempt, because it may depend on the state. */
@@ -54,18 +54,19 @@ export interface Exclusive {
 }
 
 /**
- * The locks of the changes that are decided but not yet durable. A second request of the same owner waits for the first. A change of a
- * network waits for all other changes in that network, and later ones wait for it.
+ * Keeps the locks of the changes that are in flight, that is, decided but not yet durable. A second request of the same owner waits for the
+ * first. An exclusive change, such as a resize, closes its network: it waits for the changes in flight there, and later changes wait for
+ * it.
  */
 export class InFlight {
   readonly #changes = new Set<Change>();
   readonly #owners = new Map<LockKey, Change>();
-  /** Allocations are decided synchronously and need no mutex. Changes of networks have to wait, so they run one at a time. */
+  /** Makes exclusive changes run one at a time, because they await other work. Allocations are decided synchronously, and need no mutex. */
   readonly #mutex = new Mutex();
   /** The networks that the exclusive change has closed. */
   #closed: { readonly ids: readonly string[]; readonly opened: Promise<void>; readonly open: () => void } | undefined;
 
-  /** While all networks are closed, a promise that resolves when that ends. */
+  /** A promise that resolves when the networks are opened again. Undefined unless all networks are closed. */
   get allClosed(): Promise<void> | undefined {
     return this.#closed?.ids[0] === ALL ? this.#closed.opened : undefined;
   }

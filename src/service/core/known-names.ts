@@ -1,4 +1,4 @@
-// Finds an address by the names that people see elsewhere, and that ippool does not store in that form.
+// Matches an allocation against names that ippool does not store literally: its full DNS names, and its VM's name in a hypervisor.
 import { dnsName, Domains, isLabel, nearestHostName } from '../../net/host-name.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import { isSameHost } from '../../pool/owner/normalize.ts';

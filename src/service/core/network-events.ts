@@ -1,7 +1,7 @@
 import type { Steps } from '../../collections/steps.ts';
 import type { DomainEvent } from '../../store/reducers.ts';
 
-/** The fields in which the events of networks and renumberings have the IDs of networks. */
+/** The fields that contain network IDs, in the events about networks and renumberings. */
 interface EventNetworks {
   readonly network?: string;
   readonly source?: string;

@@ -15,9 +15,9 @@ export interface MetadataFilter extends MetadataQuery {
   readonly vlan?: number | undefined;
 }
 
-/** Selects the networks and containers that match every member. */
+/** Selects the networks and containers that match every field of the filter. */
 export interface NetworkFilter extends Placement, MetadataFilter {
-  /** Words, each of which is part of the CIDR, name, VRF, description, or a tag. */
+  /** Search words. Each word must occur in the CIDR, the name, the VRF, the description, or a tag. */
   readonly q?: string | undefined;
   readonly kind?: Block['kind'] | undefined;
   readonly status?: string | undefined;

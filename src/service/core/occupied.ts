@@ -5,6 +5,6 @@ export type FindOccupied = (vrf: string, container: Cidr) => Cidr[];
 
 /** Tells the search for a free block which blocks are already in use at the providers. */
 export interface Occupancy {
-  /** Catches up with the last sync, so that a synchronous decision can use the result. */
+  /** Loads the results of the last sync with the providers, and returns a synchronous lookup that a decision can call. */
   load(): Promise<FindOccupied>;
 }

@@ -17,8 +17,9 @@ interface Shape extends NetworkShape {
 }
 
 /**
- * A gateway outside its own network may lie in another network of the VRF. That network must withhold the address: as its own
- * gateway, by an exclusion, or by its ranges. The rule concerns only settings, so allocations need no check.
+ * Refuses a change that would let a VM get the gateway of another network. A network's gateway may lie outside its CIDR, and inside a
+ * second network of the VRF. The second network must then keep the address from its VMs: by using it as its own gateway, by excluding it,
+ * or by leaving it out of its ranges. The rule concerns only settings, so allocations need no check.
  *
  * @throws PoolError `network_overlap`; `forbidden` if the caller may not use the space around its network
  */
@@ -38,8 +39,8 @@ export function refuseExposedGateways(options: CoreState, scope: Scope, events: 
       gateway,
     } = routed;
     if (gateway === undefined || innerGateway(routed) !== undefined) continue;
-    // Changing the gateway requires access to the whole VRF: a refusal would reveal the networks of others, and a success would restrict
-    // those networks.
+    // Moving the gateway to an address outside the network requires access to the whole VRF. Otherwise a refusal would reveal networks that
+    // the caller may not see, and a success would restrict those networks.
     const before = pool.find(id);
     if (before && before.gateway !== gateway) visibility.requireVrf(scope, vrf);
     const key = `${vrf} ${family} ${gateway}`;

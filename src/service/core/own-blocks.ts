@@ -91,8 +91,8 @@ function eventsOf(tenant: TenantSet | undefined, scope: Pick<Scope, 'networks' |
 }
 
 /**
- * Refuses events that name an account which none of the caller's networks uses. A caller can read the account of any of its networks, so a
- * tenant's operator could otherwise look up the accounts of other tenants.
+ * Refuses events that name a cloud account which none of the caller's networks uses. A caller may read the accounts of its networks, so a
+ * tenant's operator could otherwise read another tenant's account by assigning it to one of its own networks.
  *
  * @param blocks the networks and containers that the caller sees
  * @throws PoolError `forbidden`

@@ -12,8 +12,9 @@ type SpanClaim = Extract<Requirement, readonly ['take' | typeof INTACT | 'clear'
 type KeyClaim = Exclude<Requirement, readonly ['same' | 'count', ...unknown[]]>;
 
 /**
- * The claims of the commits in flight. A new commit conflicts with one of them if its own claims might fail once that commit has been
- * applied, which is also what a cluster tests. A commit without a conflict is valid whether those in flight succeed or fail.
+ * Tracks the claims of the commits in flight; see src/claim.ts. A new commit conflicts with a commit in flight if applying the earlier
+ * commit could make the new commit's claims false. A cluster tests the same claims. A commit without a conflict is valid whether the
+ * commits in flight succeed or fail.
  */
 export class PendingClaims {
   readonly #commits = new Set<PendingCommit>();
@@ -21,7 +22,9 @@ export class PendingClaims {
   #unindexed: PendingCommit | undefined;
   /** Maps each aspect of the state (see `Claim` in src/claim.ts) to the commit in flight that changes it. */
   readonly #aspects = new Map<string, PendingCommit>();
-  /** The commit that takes each unique key or single address. The outer map is keyed by the key's namespace, or by the network. */
+  /**
+   * Maps each claimed unique key or single address to its commit. The outer key is the unique key's namespace, or the address's network.
+   */
   readonly #keys = new Map<string, Map<string | number, PendingCommit>>();
   /** The claims on more than one address. They are rare, so they need no index. */
   readonly #ranges = new Map<SpanClaim, PendingCommit>();
@@ -31,7 +34,7 @@ export class PendingClaims {
     return this.#commits.values().next().value;
   }
 
-  /** A commit in flight that a new one conflicts with. */
+  /** Returns a commit in flight that conflicts with a new commit's requirements, or undefined if there is none. */
   conflictWith({ claims, changes }: Requirements): PendingCommit | undefined {
     if (this.#commits.size === 0) return undefined;
     this.#completeIndexes();

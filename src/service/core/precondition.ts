@@ -21,7 +21,7 @@ export function decideIf(refusal: PoolError | undefined, decide: () => PoolEvent
   throw refusal;
 }
 
-/** Returns an object that meets a precondition. @throws PoolError the refusal */
+/** Returns `current` if it meets the precondition. @throws PoolError the refusal */
 export function required<T>(current: T, precondition: Precondition<T> | undefined): T {
   const refusal = precondition?.(current);
   if (refusal) throw refusal;

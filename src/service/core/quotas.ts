@@ -36,8 +36,8 @@ export class Quotas {
   }
 
   /**
-   * Returns a lock key for each quota that applies to a change: that of the caller's token, and those of the networks, their pools, and
-   * their tenants. Changes under one quota wait for each other, because each depends on the total.
+   * Returns a lock key for each quota that applies to a change: the quotas of the caller's token, the networks, their pools, and their
+   * tenants. Changes under the same quota wait for each other, because each change is checked against the total usage.
    */
   lockKeysOf(scope: Scope, networks: Iterable<InNetwork>): LockKey[] {
     const token = this.#tokenOf(scope);
@@ -156,7 +156,7 @@ const subjectOf = ({ kind, name, network }: Limited): LockKey =>
   `\0${kind}/${network === undefined ? name : `${network}/${name}`}`;
 const factOf = ({ own }: Token) => (own ? 'host' : 'allocated_by');
 
-/** Refuses an allocation for which the network, or the pool in it, has no room. @throws PoolError `quota_exceeded` */
+/** Refuses an allocation that would exceed the quota of its network or pool. @throws PoolError `quota_exceeded` */
 export function refuseFull(scope: Scope, network: Network, event: IpAllocated): void {
   for (const limited of limitsOf(network, event.ip)) {
     const added = new Amount();
@@ -185,7 +185,10 @@ function* limitedPools(network: Network, ip: string | undefined): Generator<Limi
   }
 }
 
-/** Whether an event restores an allocation. A network may exceed a quota that was lowered, and a restore must be able to reproduce that. */
+/**
+ * Whether an event restores an earlier allocation. Such events are exempt from the quotas of networks and pools, because the network may
+ * already have been above a quota that was lowered.
+ */
 function isRestored({ type, allocated_at }: IpAllocated | IpReleased): boolean {
   return type === 'ip_allocated' && allocated_at !== undefined;
 }

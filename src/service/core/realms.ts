@@ -7,8 +7,8 @@ interface InNetwork {
 }
 
 /**
- * A realm is the networks of one VRF that belong to the same tenant, or to none. Tenants choose IDs independently, so the same ID
- * in another realm may be another VM.
+ * A realm is the set of networks in one VRF that belong to the same tenant, or to no tenant. Tenants choose VM IDs independently, so the
+ * same ID in another realm may be another VM.
  */
 export class Realms {
   readonly #tenants: TenantTable;

@@ -30,12 +30,12 @@ export interface Scope {
   readonly isAbandoned?: IsAbandoned | undefined;
 }
 
-/** Returns the people who control the caller, or undefined if none are known. */
+/** Returns the signed-in user, or else the people who have had the secret of the caller's token. Undefined if none are known. */
 export function peopleOf({ person, behind }: Scope): readonly string[] | undefined {
   return person === undefined ? behind : [person];
 }
 
-/** Whether a scope sees less than everything. */
+/** Whether a scope is limited to certain networks, to a tenant, or to a host. */
 export function isLimited({ networks, tenant, host }: Pick<Scope, 'networks' | 'tenant' | 'host'>): boolean {
   return (networks ?? tenant ?? host) !== undefined;
 }

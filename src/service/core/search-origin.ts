@@ -45,8 +45,8 @@ export class SearchOrigin {
   }
 
   /**
-   * Prepares another node's event for this node. An allocation is marked as `requested`, so that applying it does not move our search
-   * position. If the address is just ahead of that position, the search moves to a random position.
+   * Adjusts an event from another node before this node applies it. An allocation is marked as `requested`, so that applying it does not
+   * move our search position. If the other node has allocated just ahead of our position, our search moves to a random position.
    */
   adopt(event: PoolEvent): PoolEvent {
     if (event.type !== 'ip_allocated') return event;

@@ -13,7 +13,10 @@ interface Origin {
   readonly request_id: string;
 }
 
-/** Makes the rare changes outside the pool, such as those of tokens. Each decision depends on all of that state, so they run one at a time. */
+/**
+ * Commits the rare changes of state outside the pool, such as changes of tokens. They run one at a time, because each decision depends on
+ * all of that state.
+ */
 export class SerialChanges {
   readonly #gate: Gate;
   readonly #transactions: Transactions;
@@ -27,7 +30,10 @@ export class SerialChanges {
     this.#transactions = transactions;
   }
 
-  /** Runs a change that commits by itself, on the newest state and while no other one runs. It must not call {@link run}. */
+  /**
+   * Runs a function that makes its own commit, on the newest state and while no other serial change runs. The function must not call
+   * {@link run}, which would deadlock.
+   */
   exclusively<T>(change: () => Promise<T>): Promise<T> {
     return this.#mutex.runExclusive(async () => {
       await this.#transactions.latest();

@@ -15,7 +15,7 @@ export interface SortedPage {
   readonly limit?: number | undefined;
 }
 
-/** The maximum page size of one pass over the list. */
+/** The maximum number of entries that one pass over the list selects. */
 const MOST = 10_000;
 /** How many sorted entries the caller gets in one turn of the event loop. */
 const SLICE = 250;

@@ -6,8 +6,8 @@ import { isLimited, type Scope } from './scope.ts';
 import type { CoreState } from './state.ts';
 
 /**
- * Keeps a limited caller from choosing a domain that overlaps one of another tenant. One DNS server serves one VRF, so only the
- * networks of that VRF matter. Those without a tenant count as one tenant.
+ * Keeps a limited caller from choosing a DNS domain that overlaps another tenant's domain. Each DNS server serves one VRF, so only the
+ * networks in the same VRF are compared. Networks without a tenant are treated as one more tenant.
  *
  * @throws PoolError `forbidden`
  */
@@ -35,7 +35,7 @@ function refuseOverlap({ pool, tenants }: CoreState, id: string, vrf = DEFAULT_V
   }
   // Allow a domain that the tenant already uses, even if it overlaps another tenant's domain, because it changes nobody's DNS names.
   if (own.has(domain)) return;
-  // The same holds for a new domain below one of the tenant's own domains, even if that one lies inside another tenant's domain.
+  // Also allow a subdomain of one of the tenant's own domains, even if that parent domain lies inside another tenant's domain.
   const isInOwnPartOf = (other: string) =>
     [...own].some((each) => each !== other && isInDomain(each, other) && isInDomain(domain, each));
   const overlaps = (other: string) => isInDomain(other, domain) || (isInDomain(domain, other) && !isInOwnPartOf(other));

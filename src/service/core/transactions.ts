@@ -55,8 +55,8 @@ interface Run {
 
 /**
  * Takes a change of the pool from its decision to a durable commit: {@link commit} for allocations, and {@link commitExclusive} for
- * networks. The locks here make decisions right and conflicts rare. The data does not depend on them, because the gate checks every
- * commit.
+ * networks. The locks here keep a decision from ignoring a change in flight, and make conflicts rare. A missing lock cannot corrupt the
+ * data, because the gate checks every commit.
  */
 export class Transactions {
   readonly #state: CoreState;
@@ -170,7 +170,7 @@ export class Transactions {
     return this.#inFlight.exclusively(async () => this.inSlices(steps, scope.isAbandoned));
   }
 
-  /** Runs a change outside the pool while no change of the pool is in flight, so that none can overtake it. */
+  /** Runs a change of state outside the pool while all networks are closed, so that no change of the pool can conflict with it. */
   alone<T>(change: () => Promise<T>): Promise<T> {
     return this.#inFlight.exclusively(async (access) => {
       await access.close([ALL]);
@@ -189,8 +189,8 @@ export class Transactions {
   }
 
   /**
-   * Repeats an attempt until its outcome is final. An outcome that writes nothing, such as "not found" or "already allocated", has no
-   * claims that would detect an outdated state, so it is decided again on the newest state.
+   * Repeats an attempt until its outcome is final. Only a commit can detect that this node's state was outdated. So an outcome that commits
+   * nothing, such as "not found" or "already allocated", is decided once more on the newest state.
    *
    * @param attempt resolves with undefined if it had to wait and has decided nothing
    */
@@ -283,7 +283,8 @@ export class Transactions {
     const { pool } = this.#state;
     const { checks, onCommit } = this.#options;
     const network = id();
-    // Allocations in other networks could keep overtaking a change that conflicts with them, for example over a quota.
+    // After a conflict, close all networks. Otherwise allocations in other networks could starve this change, for example if they share a
+    // quota with it.
     const closed = hasConflicted ? ALL : network;
     // Release most expired leases before closing the networks, so that allocations need not wait for that. Release the rest afterwards.
     for (const each of this.#expiredIn(network)) await this.#expiry.sweep(each);
@@ -324,7 +325,7 @@ export class Transactions {
     const { pool } = this.#state;
     const { gate } = this.#options;
     const events = allEventsOf(decision);
-    // A commit may be applied in slices only while no other decision can see half of it.
+    // Apply a commit in slices only if all networks are closed, because another decision could otherwise see it half applied.
     if (closed !== ALL || !this.isLarge(events.length)) {
       await gate.commit(events);
       return finish(networksChangedBy(events));

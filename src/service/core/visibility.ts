@@ -56,8 +56,8 @@ interface BlockIndex<T> {
 }
 
 /**
- * Resolves text to the networks and allocations that a scope may see. The use cases find them in no other way, so that
- * what is outside a scope looks exactly like what does not exist.
+ * Looks up the networks and allocations that a scope may see, by ID, name, CIDR, or address. Use cases must do all their lookups here, so
+ * that an object outside the caller's scope looks exactly like one that does not exist.
  */
 export class Visibility {
   readonly #pool: AddressSpace;
@@ -69,7 +69,7 @@ export class Visibility {
     this.#tenants = tenants;
   }
 
-  /** Whether a scope may see a network, or an event of a network that may be removed. */
+  /** Whether a scope may see a network, or an event in it. For an event, the network does not have to exist anymore. */
   canSee({ networks, tenant }: Pick<Scope, 'networks' | 'tenant'>, network: InNetwork): boolean {
     if (networks !== undefined && !networks.has(network.id)) return false;
     return tenant === undefined || this.#tenants.has(tenant, network);
@@ -109,8 +109,9 @@ export class Visibility {
   }
 
   /**
-   * Whether the owner of an address must be hidden from a caller with a join secret: knowing the ID and a MAC of a VM, the joining host
-   * could take that VM over. An address that names no host is hidden if its VM has another address on another host.
+   * Whether the owner of an address must be hidden from a caller with a join secret. The VMs of other hosts are hidden, because the joining
+   * host could take a VM over if it knew the VM's ID and a MAC. An address that names no host is hidden if its VM has an address on another
+   * host.
    */
   hidesOwner(
     scope: Scope,
@@ -155,7 +156,7 @@ export class Visibility {
     return joined(this.vrfs(scope, vrf).map((each) => networksIn(this.#pool, each)));
   }
 
-  /** As {@link ordered}, in the order in which they were added. For a list that may be long, see {@link listNetworks}. */
+  /** Returns the visible networks in the order in which they were added. For a list that may be long, see {@link listNetworks}. */
   networks(scope: Scope, vrf?: string, filter?: MetadataFilter): Network[] {
     if (seesAll(scope)) return this.#visible(scope, filter ? this.#pool.matching(filter) : this.#pool.networks, vrf);
     const own = this.ordered(scope, vrf);
@@ -338,7 +339,7 @@ export class Visibility {
         'A backup was restored, so this network allocates nothing until its hosts have registered their VMs again. Try again later, or ask an operator';
       return new PoolError(error.code, text, { network });
     }
-    // Keep the message of a refused link, because it already omits the details that a host's token must not learn.
+    // An error that refuses to link a VM (hosts/linking.ts) keeps its message, which already omits what a host's token must not learn.
     const held = scope.host === undefined || error.details.link_refused ? undefined : TAKEN[error.code];
     if (held !== undefined) return new PoolError(error.code, held, { field, ...(index !== undefined && { index }) });
     const message = CONCEALED[error.code];
