@@ -22,9 +22,10 @@ import type { ReadOnlyStore } from '../../store/store.ts';
 import type { Realms } from '../core/realms.ts';
 
 /**
- * Agents keep serving addresses, and start VMs, while they cannot reach the service. This guard sees every change of the pool, and
- * makes sure that no address that an agent may be serving goes to another VM. Even an agent's own release creates a hold, which the
- * agent then confirms by its ID, so a late request frees nothing.
+ * Agents keep serving addresses, and start VMs, while they cannot reach the service. This guard sees every change of the pool, and makes
+ * sure that no address that an agent may be serving goes to another VM. When a commit takes an address from a host, the guard adds a hold:
+ * a reservation that lasts until the host's agent confirms that no guest has the address. Even an agent's own release creates a hold, so a
+ * release request that arrives late cannot free an address that is in use again.
  *
  * `ServingHosts` tells which hosts may serve an address, `CommitHolds` computes the holds that a commit needs, and held-addresses.ts
  * reads and writes holds. Other files in this folder protect disputed addresses, static addresses, the hosts' own addresses, and
@@ -45,7 +46,10 @@ export class AgentGuard {
     this.#serving = new ServingHosts(options);
   }
 
-  /** Whether the store can keep epochs. It cannot while a cluster has a node of an earlier release, which would drop them. */
+  /**
+   * Whether the store can keep the epochs of VMs (see hosts/epoch.ts). It cannot while a cluster has a node of an earlier release, which
+   * would drop them.
+   */
   get hasEpochs(): boolean {
     return !this.hasEarlierNode;
   }
@@ -78,7 +82,7 @@ export class AgentGuard {
     return !supports(this.#store, 'epochs');
   }
 
-  /** Whether an address would be held if it were released or if it expired, whichever node of a cluster decided that. */
+  /** Whether releasing an address, or its expiry, would create a hold, no matter which node of a cluster handles it. */
   protects(network: Network, allocation: Allocation): boolean {
     if (this.hasEarlierNode && !isHeldByEarlierNodes(network, allocation)) return false;
     return this.#serving.of(network, allocation).length > 0;
@@ -93,8 +97,8 @@ export class AgentGuard {
   }
 
   /**
-   * Returns the events, followed by a hold for each address that they take from an agent, and by a reservation for each host's own
-   * address that they make assignable. A new address of a linked VM inherits the VM's link.
+   * Returns the events with two additions: a hold for each address that the events take from an agent, and a reservation for each of a
+   * host's own addresses that the events make available to VMs. Also, a new address of a linked VM inherits the VM's link.
    *
    * @throws PoolError `agents_pending`, `address_taken`, `address_reserved`, `network_in_use`
    */
@@ -106,7 +110,7 @@ export class AgentGuard {
     }
     const events = withInheritedLinks({ pool: this.#pool, realms: this.#realms }, decided);
     if (this.#hosts.all.size === 0) return events;
-    // A large network is emptied in several commits, so the first of them must already be refused.
+    // Deleting a large network releases its addresses in several commits. If an agent serves the network, refuse the first of them.
     const emptying = events.find((event) => event.type === 'ip_released' && event.reason === 'network_removed');
     if (emptying?.type === 'ip_released') this.#refuseServed(this.#pool.network(emptying.network), 'cannot be deleted');
     const { withdrawnOn, isRecovery } = assurances;
@@ -143,8 +147,8 @@ export class AgentGuard {
 
   #exposedBy(network: Network, update: NetworkUpdated, origin: Origin): PoolEvent[] {
     const hosts = [...this.#hosts.all.values()].filter(({ report }) => report.networks.includes(network.id));
-    // While hosts are awaited after a restore, reserve only the addresses that this update makes assignable. An address that was already
-    // assignable stays unreserved, so that a VM that uses it can still register it.
+    // While hosts have yet to register their VMs after a restore, reserve only the addresses that this update makes assignable. An address
+    // that was already assignable stays unreserved, so that a VM that uses it can still register it.
     const isAwaited = this.#hosts.awaitsAnyIn([network]);
     return hosts.flatMap(({ report }) =>
       decideExposed(network, update, isAwaited ? withoutExposed(network, report) : report, origin),
@@ -165,7 +169,7 @@ export class AgentGuard {
     throw new PoolError('address_reserved', text, { ip, network: network.id, host });
   }
 
-  /** A user may remove only a hold whose hosts do not serve its network, such as an imported one. */
+  /** Refuses to remove a hold if any of its hosts serves the network. Users may remove other holds, such as imported ones. */
   #refuseRemoval(held: HeldAddress | undefined): void {
     const host = held?.hosts.find((name) => this.#hosts.serves(name, held.network.id));
     if (!held || host === undefined) return;
@@ -191,8 +195,8 @@ export class AgentGuard {
   }
 
   /**
-   * Refuses changes that would break the holds of a served network. In particular, it must keep its ID and VRF, by which agents know
-   * it.
+   * Refuses changes of a served network that would break its holds. In particular, the network must keep its ID and VRF, because agents
+   * identify it by them.
    */
   #checkNetwork(network: Network, event: PoolEvent): void {
     if (event.type === 'network_updated' && !event.unique_mac && network.settings.unique_mac)
@@ -206,7 +210,10 @@ export class AgentGuard {
       this.#refuseServed(each, 'cannot be split, merged, or moved');
   }
 
-  /** Refuses a resize after which an agent would lose the network. An agent finds it by its old CIDR only if the new CIDR overlaps that. */
+  /**
+   * Refuses a resize if an agent whose settings name the network by CIDR would no longer find it. The old CIDR keeps working only if it
+   * overlaps the new CIDR, and all nodes of the cluster support that lookup.
+   */
   #refuseNamedByCidr({ id, cidr, cidrText }: Network, update: NetworkUpdated): void {
     if (this.followsResizes && overlaps(cidr, parseCidr(update.cidr ?? '') ?? cidr)) return;
     for (const [host, { report, death }] of this.#hosts.all) {

@@ -7,7 +7,7 @@ const MAX_NAMED = 5;
 /**
  * The error for a network whose hosts have not all registered their VMs again after a restore.
  *
- * @param consequence what follows from that, as a clause
+ * @param consequence a clause for the message, such as `this VM may be running there`
  * @param awaited the hosts to name, if only some of the awaited ones matter
  */
 export function awaitedError(

@@ -41,7 +41,7 @@ export class CommitHolds {
   readonly #options: CommitHoldsOptions;
   readonly #changes = new Map<string, Change>();
   readonly #losses = new Map<string, Loss>();
-  /** The allocations that must not change while the commit is in flight. */
+  /** The allocations that get a no-op update, so that concurrent changes of them conflict with this commit; see `#pinSiblings`. */
   readonly #pinned = new Map<string, LocatedAllocation>();
   /** The holds that the events so far have added or ended, by network and offset. An ended hold is stored as undefined. */
   readonly #changedHolds = new Map<Network, Map<bigint, HeldAddress | undefined>>();
@@ -101,8 +101,9 @@ export class CommitHolds {
   }
 
   /**
-   * A user can give a VM its held address again while the old guest still runs on the host of the hold. Such an address is marked
-   * as returned, so that the VM does not start on another host meanwhile. A move also leaves a hold on an allocated address, but no mark.
+   * Returns the allocation event if it gives a held address back to its VM without a start. A user can do that while the old guest still
+   * runs on the hold's host. The address is then marked as returned, so that the VM cannot start on another host meanwhile. Moving a VM
+   * also results in an address that is both allocated and held, but that address is not marked.
    */
   #returnOf({ network, offset, before, last }: Change): IpAllocated | undefined {
     if (before || last.type !== 'ip_allocated' || last.epoch !== undefined || !this.#options.hasEpochs)
@@ -111,7 +112,7 @@ export class CommitHolds {
   }
 
   #addChange(network: Network, event: IpAllocated | IpUpdated | IpAdopted | IpReleased): void {
-    // An import may allocate very many addresses that concern no agent.
+    // Skip new addresses that cannot concern an agent, because an import may allocate very many of them.
     const isNew = event.type === 'ip_allocated';
     const mayConcernAgent = this.#changes.size > 0 || network.reservations.size > 0 || (event.mac ?? event.host);
     if (isNew && !mayConcernAgent) return;
@@ -141,8 +142,9 @@ export class CommitHolds {
   }
 
   /**
-   * Returns the hosts of the VM's other holds, because the guest may be on one of them. This is the fallback for an address that was once
-   * served and has no host left. Normally, the serving host passes its hold on to the host to which the guest has moved.
+   * Returns the hosts of the VM's other holds, because the guest may be on one of them. This is the fallback when an address is released
+   * that was once served, but that no host serves now. Normally the serving host gets the hold, and passes it on to the host to which the
+   * guest has moved.
    */
   #otherHoldersOf(network: Network, allocation: Allocation): string[] {
     const { attributes, offset } = allocation;
@@ -154,18 +156,20 @@ export class CommitHolds {
     );
   }
 
-  /** The hosts that go on serving an address to the same interface. */
+  /** Returns the hosts that still serve the address to the same NIC after the change, and therefore need no hold. */
   #staying(before: Allocation, after: Allocation, serving: readonly string[]): readonly string[] {
     if (!isGuardable(after) || after.attributes.mac !== before.attributes.mac) return [];
     if (before.attributes.linked_uuid !== undefined && !isOfGuest(after, guestIdOf(before))) return [];
-    // An offline agent keeps serving an address until the lease end that it last heard of, even if the lease has been shortened.
+    // Treat a shortened lease as a loss if its expiry might create no hold. An offline agent keeps serving the address until the old end of
+    // the lease.
     if (!this.#options.hasEpochs && endOf(after) < endOf(before)) return [];
     return isHostless(before) && isHostless(after) ? serving : placedOn(after.attributes);
   }
 
   /**
-   * When a host loses an address of a VM, it may also lose the VM's addresses that name no host. Those are held even if the VM has
-   * another address on that host, because a concurrent commit may be removing that other address.
+   * A host serves a VM's hostless addresses only while another address places the VM on that host. So when such an address leaves the host,
+   * this holds the hostless addresses for that host too. It does so even if a further address still places the VM there, because a
+   * concurrent commit may be removing that address.
    */
   #noteLossesOfSiblings({ network, before, after }: Change): void {
     const departed = hostsOnlyOf(before, after);
@@ -179,9 +183,9 @@ export class CommitHolds {
   }
 
   /**
-   * An address that names no host is served by a host because a sibling allocation places the VM there. A commit that creates this
-   * situation by changing one of the two allocations also adds a no-op update of the other. A concurrent release of the other
-   * allocation, which saw no need for a hold, then conflicts and is decided again.
+   * A host serves a hostless address if a sibling, that is, another address of the same VM, places the VM on that host. When a commit
+   * creates such a pair by changing one of the two addresses, this adds a no-op update of the other address. A concurrent release of the
+   * other address, which saw no need for a hold, then conflicts with the commit and is decided again.
    */
   #pinSiblings({ network, before, after }: Change): void {
     if (!after) return;
@@ -212,10 +216,10 @@ export class CommitHolds {
     const { offset } = allocation;
     const held = this.#heldAt(network, offset);
     const all = [...new Set([...(held?.hosts ?? []), ...hosts])];
-    // The network does not have the changes of this commit yet.
+    // This commit has not been applied yet, so these are the link and the MAC from before it.
     const { linked_uuid, mac } = network.byOffset(offset)?.attributes ?? {};
     const macs = (held?.macs ?? []).concat(mac ?? []);
-    // If the hold outlasts a link, it keeps naming the domain, because only that guest can be using the address.
+    // Name the linked domain as the owner even if this commit ends the link, because only that guest can be using the address.
     const owner = { vm_id: linked_uuid ?? held?.owner.vm_id ?? guestIdOf(allocation), nic: allocation.nic };
     const chargedTo = this.#options.canCharge ? (allocation.attributes.allocated_by ?? origin.actor) : undefined;
     const events = decideHold({ network, offset, owner, macs, chargedTo, id: held?.id }, all, origin);

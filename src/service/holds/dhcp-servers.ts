@@ -1,11 +1,14 @@
-// Which machines serve a network by DHCP, and whether they have followed its growth.
+// Finds the machines that serve a network by DHCP, and tells whether they are ready to serve all of it after it has grown.
 import { isAddedRange } from '../../pool/reservation/growth.ts';
 import type { Network } from '../../pool/network/network.ts';
 import type { HostReported, SubnetNeed } from '../../system/hosts/events.ts';
 import type { DhcpFault, GuestAddress } from '../../system/hosts/guests.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 
-/** Names the machine of `serve --dnsmasq`, also in stored reservations. Unlike a host name, it never changes, and no agent can have it. */
+/**
+ * Stands in for the host name of the machine that runs `serve --dnsmasq`, also in stored reservations. Unlike a real host name, it never
+ * changes, and no agent can register under it.
+ */
 export const SERVER = 'the server of ippool';
 
 /** The dnsmasq of `serve --dnsmasq`. */
@@ -14,7 +17,7 @@ export interface LocalDhcp {
   /** See {@link DhcpServer.needs}. */
   needsOf(network: Network): readonly SubnetNeed[] | undefined;
   readonly faults: readonly Omit<DhcpFault, 'vrf'>[];
-  /** @param own all addresses of the VM that has `ip` */
+  /** Returns the problem with the DNS name of an address, if there is one. @param own all addresses of the VM that has `ip` */
   nameFaultAt(ip: string, own: readonly string[]): GuestAddress['name_fault'];
   /** Reads the lease file. */
   leasedAddresses(): ReadonlySet<string>;
@@ -31,7 +34,10 @@ export interface DhcpServer {
   readonly needs: readonly SubnetNeed[] | undefined;
 }
 
-/** Returns a network's DHCP servers: the hosts by name, including offline but not dead hosts, and then the service's own dnsmasq. */
+/**
+ * Returns a network's DHCP servers: first the hosts, sorted by name, and then the service's own dnsmasq. Offline hosts are included, and
+ * dead hosts are not.
+ */
 export function dhcpServersOf({ hosts, localDhcp }: DhcpServersOptions, network: Network): DhcpServer[] {
   const agents = [...hosts.namesServing(network.id)]
     .sort()

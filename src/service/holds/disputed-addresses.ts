@@ -1,7 +1,7 @@
 /*
- * After a restore, an agent may serve addresses that the pool does not accept, because the backup contradicts them. The agent reports
- * them as disputed, and keeps trying to register them. Meanwhile no other VM gets them, and the rest of the network works as usual.
- * A dispute is part of the host's report instead of a hold, because the backup may already hold the address for another VM.
+ * After a restore, an agent may serve addresses that the pool does not accept, because the backup contradicts them. The agent reports them
+ * as disputed, and keeps trying to register them. Meanwhile no other VM gets them, and the rest of the network works as usual. A dispute is
+ * stored in the host's report rather than as a hold, because the restored data may already hold the address for another VM.
  */
 import type { Span } from '../../collections/span.ts';
 import { PoolError } from '../../errors.ts';
@@ -56,7 +56,10 @@ export function findDisputeOf(
   return networks.flatMap((network) => disputesIn(hosts, network)).find((each) => takesPart(each) && !isOwn(each));
 }
 
-/** The error that refuses a start. With its code, an agent still starts the VM from its cache if the cached addresses are undisputed. */
+/**
+ * Returns the error that refuses to start a VM that is involved in a dispute. The code `agents_pending` lets an agent still start the VM
+ * from its cache, if the cached addresses are undisputed.
+ */
 export function disputedStartError(dispute: Dispute): PoolError {
   return new PoolError('agents_pending', textOf(dispute), { ip: dispute.ip, network: dispute.network.id });
 }
@@ -93,7 +96,10 @@ export function withoutDisputed(hosts: HostTable, network: Network, host: HostAd
   return { name: host.name, addresses: host.addresses?.filter((ip) => !disputed.includes(ip)) };
 }
 
-/** Caches the last network's disputes until a host reports or the network is resized, because the allocator asks for every candidate. */
+/**
+ * Returns a lookup that caches the disputes of the last network, because the allocator calls it for every candidate address. The cache is
+ * dropped when a host reports or the network is resized.
+ */
 function cachedDisputes(hosts: HostTable): (network: Network) => readonly Dispute[] {
   let last: { network: Network; cidr: string; revision: number; disputes: Dispute[] } | undefined;
   return (network) => {

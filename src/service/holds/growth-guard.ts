@@ -23,11 +23,12 @@ import { newId, numbersFrom } from '../core/id.ts';
 import type { HoldOptions } from './options.ts';
 
 /**
- * When a served network grows, its bridges, dnsmasq processes, and guests still have the old netmask. This guard sees every change of
- * the pool, and keeps VMs from the addresses that would not work yet; see {@link ../../pool/reservation/growth.ts}. It reserves the added
- * range in the commit that grows the network. The report of the last host to serve that range removes the reservation.
+ * When a served network grows, its bridges, dnsmasq processes, and guests still have the old netmask. This guard sees every change of the
+ * pool, and keeps VMs from the addresses that would not work yet; see {@link ../../pool/reservation/growth.ts}. It reserves the added range
+ * in the commit that grows the network. The reservation is removed once every host has reported that it serves the added range.
  *
- * In any network, it also retires the addresses that older guests still know, such as a former gateway.
+ * In every network, served or not, the guard also retires addresses that older guests still use in their settings, such as a former
+ * gateway.
  */
 export class GrowthGuard {
   readonly #options: HoldOptions;
@@ -40,7 +41,7 @@ export class GrowthGuard {
   protect(events: readonly PoolEvent[], origin: Origin): readonly PoolEvent[] {
     let cidrs: Map<string, string> | undefined;
     for (const event of events) {
-      // This is always the only event of its commit.
+      // A split, merge, or move is always the only event of its commit, so the loop can return here.
       if (event.type === 'networks_reshaped') {
         const { parts } = event.merged ? this.#protectMerge(event) : event;
         const before = this.#networksOf(event);
@@ -60,8 +61,8 @@ export class GrowthGuard {
   }
 
   /**
-   * Warns of an import or a merge that enlarges a served network. Either may bring allocations in the added range, which rules out a
-   * reservation. Call it before the event is applied.
+   * Returns a warning if an import or a merge enlarges a served network. The added range cannot be reserved in these cases, because it may
+   * already contain allocations. Call this before the event is applied.
    */
   warningOf(event: PoolEvent): string | undefined {
     if (event.type === 'network_added' && this.#enlargesServed(event)) return unservedWarning(event.cidr);
@@ -76,7 +77,10 @@ export class GrowthGuard {
     return decideRemovalOfAdded(network, origin);
   }
 
-  /** After a restore, guests may already be running in an added range, and no reservation may keep them from registering. */
+  /**
+   * Whether hosts have yet to register their VMs after a restore. Added ranges are not reserved then, because guests may already be running
+   * in them and must be able to register.
+   */
   #isRestored(network: Network): boolean {
     return this.#options.hosts.awaitsAnyIn([network]);
   }
@@ -94,15 +98,16 @@ export class GrowthGuard {
       );
     if (!contains(cidr, network.cidr)) return reserve(REASONS.added_range, removedRangesOf(network, events));
     const ends = endsOf(network.cidr).filter(({ first }) => !isTaken(network, first - network.origin));
-    // No host would ever report that it serves such a network.
+    // Do not reserve the added range if dnsmasq cannot serve the new CIDR, because no host would ever report that it is ready.
     if (!isServable(cidr)) return [...decideRemovalOfAdded(network, origin), ...reserve(REASONS.former_end, ends)];
     const added = this.#isRestored(network) ? [] : subtractSpans([spanOf(cidr)], [spanOf(network.cidr)]);
     return [...reserve(REASONS.added_range, added), ...reserve(REASONS.former_end, ends)];
   }
 
   /**
-   * Retires the addresses that older guests still know. The former network and broadcast addresses are left out for a served network,
-   * where they are reserved or excluded instead, and for a network with a subnet per VM, whose guests never knew them.
+   * Records the addresses that older guests still use in their settings as retired. These include the former network and broadcast
+   * addresses, with two exceptions: a served network reserves or excludes them instead, and guests with a subnet of their own never knew
+   * them.
    */
   #retire<After extends NetworkUpdated | NetworkPart>(before: readonly Network[], after: After, { at }: Origin): After {
     const cidr = parseCidr(after.cidr ?? '');
@@ -150,7 +155,10 @@ export class GrowthGuard {
   }
 }
 
-/** Returns undefined for a network that is too large for dnsmasq, because that network gets a different warning. */
+/**
+ * Returns the warning that DHCP may not serve all of a network yet. Undefined if the network is too large for dnsmasq, because it then gets
+ * a different warning.
+ */
 function unservedWarning(cidrText: string): string | undefined {
   const cidr = parseCidr(cidrText);
   if (!cidr || !isServable(cidr)) return undefined;
@@ -169,14 +177,19 @@ function decideRemovalOfAdded(network: Network, origin: Origin): PoolEvent[] {
   return added.flatMap(({ id }) => decideUnreserve(network, id, 'removed', origin));
 }
 
-/** The added ranges that a shrinking network removes. Parts of them may remain in the network. */
+/**
+ * Returns the added ranges whose reservations are removed because the network shrinks. Parts of them may still lie in the smaller network.
+ */
 function removedRangesOf({ reservationIndex, origin }: Network, events: readonly PoolEvent[]): Span[] {
   const ids = events.flatMap((event) => (event.type === 'reservation_removed' ? event.reservation : []));
   const removed = reservationIndex.fromGrowth.filter((each) => isAddedRange(each) && ids.includes(each.id));
   return joinSpans(removed.map(({ first, last }) => ({ first: origin + first, last: origin + last })));
 }
 
-/** Whether a network or broadcast address is in use: a delegated prefix may include the former, and a user's reservation either one. */
+/**
+ * Whether a network address or broadcast address is in use. A delegated prefix may include the network address, and a user's reservation
+ * may include either address.
+ */
 function isTaken(network: Network, offset: bigint): boolean {
   const reserved = network.assignable.reservedAt(offset)?.reservation;
   if (reserved && reserved.kind !== 'host') return true;

@@ -21,7 +21,7 @@ export interface HeldAddress {
   readonly id: string;
 }
 
-/** Returns undefined for a user's reservation. */
+/** Returns the hold that a reservation represents, or undefined if the reservation is not a hold. */
 export function holdOf(network: Network, reservation: Reservation | undefined): HeldAddress | undefined {
   if (!reservation?.held_for || !reservation.owner) return undefined;
   const { id, first, owner, held_for, held_macs = [] } = reservation;
@@ -83,7 +83,7 @@ export function decideHold(
 ): PoolEvent[] {
   const range = network.ipAt(offset);
   const where = { network: network.id, ...network.vrfField };
-  // The hold may be one that the same commit adds, so it is not looked up.
+  // Build the removal without looking up the reservation, because the same commit may have added it, and the network would not have it yet.
   const ended: PoolEvent[] =
     id === undefined
       ? []

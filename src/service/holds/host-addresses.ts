@@ -31,7 +31,8 @@ export interface HostAddresses {
 /** Makes the reservations of a host in a network match its addresses. */
 export function decideHostAddresses(network: Network, host: HostAddresses, origin: Origin): PoolEvent[] {
   const present = offsetsIn(network, host);
-  // If the host has no address here, its bridge is probably being set up, and will get the same address again.
+  // If the host has no address in this network, keep its reservations: its bridge is probably being set up, and will get the same address
+  // again.
   if (present.length === 0) return [];
   const own = network.reservationIndex.addressesOf(host.name);
   const wanted = wantedOf(present, own, network.requestable);
@@ -64,7 +65,7 @@ export function decideExposed(
     .map((offset) => reservationAt(network, offset, host.name, origin));
 }
 
-/** Returns the host without its exposed addresses, which are the addresses that the network's current settings would let a VM have. */
+/** Returns a copy of `host` without the addresses that the network's current settings would let a VM have. */
 export function withoutExposed(network: Network, { name, addresses = [] }: HostAddresses): HostAddresses {
   const isKeptFromVms = (ip: string) => {
     const offset = network.offsetOf(ip);
@@ -81,8 +82,8 @@ export function decideLostAddresses(network: Network, host: HostAddresses, origi
 }
 
 /**
- * Describes the addresses of a host that a VM has or can get, with the remedies. A VM that has such an address keeps it, because only
- * an operator can tell whether the VM or the host should change.
+ * Returns problem texts, with remedies, for the host's own addresses that a VM already has or could get. A VM is never deprived of such an
+ * address automatically, because only an operator can tell whether the VM or the host should change.
  *
  * @param showsVms whether the reader may know the IDs of all VMs
  */

@@ -2,7 +2,9 @@ import type { PoolEvent } from '../../pool/events/events.ts';
 import { isSameVm } from '../../pool/owner/normalize.ts';
 import type { CoreState } from '../core/state.ts';
 
-/** Adds the VM's link to each new address of a linked VM, from whichever use case, so that the VM's host serves that address too. */
+/**
+ * Copies `linked_uuid` to each new address of a linked VM, whichever use case allocates it, so that the VM's host serves that address too.
+ */
 export function withInheritedLinks(
   { pool, realms }: Pick<CoreState, 'pool' | 'realms'>,
   events: readonly PoolEvent[],

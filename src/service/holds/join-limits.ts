@@ -87,7 +87,8 @@ function isAdoption(options: HoldOptions, scope: Scope, host: string, event: Poo
       event.from.vm_id === '' && isHere(before) && keepsMac && event.expires_at === before.expires_at && isOwnVm(event)
     );
   }
-  // Allow releasing an address on this host, because the hook for single VMs may have recorded an address that the guest does not use.
+  // Allow releasing an address on this host, because config/vm-hook.sh, the hook for hosts without an agent, may have recorded an address
+  // that the guest does not use.
   if (event.type === 'ip_released') return event.host === host && isHere(event) && !outlivesDomain(event);
   if (event.type === 'reservation_added') return event.vm_id === undefined && isOneAddress(event.range);
   if (event.type === 'reservation_removed') return network.reservations.get(event.reservation)?.kind === 'preexisting';

@@ -39,7 +39,7 @@ export class ServingHosts {
   siblingsOf(network: Network, guestId: string): LocatedAllocation[] {
     const { pool, realms } = this.#options;
     const realm = realms.keyOf(network);
-    // A guest uses an address whether or not the caller may see it.
+    // Do not filter by the caller's scope, because the guest uses its addresses whether or not the caller may see them.
     return pool.ofGuest(guestId).filter((sibling) => realms.keyOf(sibling.network) === realm);
   }
 }
@@ -49,7 +49,10 @@ export function placedOn({ host, migrating_to }: Attributes): string[] {
   return [host, migrating_to].filter((name) => name !== undefined);
 }
 
-/** Whether DHCP can serve an address, and it may be held. Floating addresses are never held: a failover cannot wait for a failed host. */
+/**
+ * Whether an address can get a hold: it must be a single address with a VM and a MAC, so that DHCP can serve it. Floating addresses are
+ * never held, because a failover cannot wait for a failed host to confirm.
+ */
 export function isGuardable({ size, vm_id, attributes: { mac, floating } }: Allocation): boolean {
   return size === 1n && vm_id !== '' && mac !== undefined && !floating;
 }

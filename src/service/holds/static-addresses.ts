@@ -1,6 +1,7 @@
 /*
- * A guest uses the static address in its configuration without asking anybody, so no other guest may get that address. Static addresses
- * are part of the hosts' reports instead of reservations, because several guests can claim one, and the pool may have given it away.
+ * A guest uses the static address in its configuration without asking anybody, so no other guest may get that address. Static addresses are
+ * stored in the hosts' reports rather than as reservations, because several guests may be configured with the same address, and the pool
+ * may already have allocated it.
  */
 import type { Span } from '../../collections/span.ts';
 import { PoolError } from '../../errors.ts';
@@ -37,8 +38,8 @@ export function isConfiguredFor(hosts: HostTable, network: Network, offset: bigi
 }
 
 /**
- * Whether an allocation represents the guest that has a static address. An allocation without a MAC matches by name, or if it has no owner,
- * because users also record guests in those ways.
+ * Whether an allocation belongs to the guest that has a static address. They match by VM ID or by MAC. An allocation without a MAC also
+ * matches if it has the guest's name or VMID, or no owner, because users record guests in those ways too.
  */
 export function standsFor({ vm_id, linked_uuid, mac, hostname }: Holder, { guest, ...use }: StaticUse): boolean {
   if (isSameVm(linked_uuid ?? vm_id, guest.vm_id)) return true;
@@ -54,8 +55,8 @@ export function refuseStatic(hosts: HostTable, network: Network, event: IpAlloca
   if (!place) return;
   const uses = staticUsesIn(hosts, network, { first: place.offset, last: place.last });
   const own = uses.filter((use) => standsFor({ ...place.attributes, ...event }, use));
-  // Ignore a rival guest in the same Proxmox cluster as the owner's guest. The report of an offline node may be outdated, so the agent
-  // decides that case, because it reads the current configuration files.
+  // If the owner's guest and another guest in the same Proxmox cluster both have the address, leave the conflict to the agent. The report
+  // of an offline node may be outdated, whereas the agent reads the current configuration files.
   const isSettled = (use: StaticUse) =>
     own.some(({ ip, guest }) => ip === use.ip && isSameCluster(hosts, guest.host, use.guest.host));
   const rival = uses.find((use) => !isSettled(use));

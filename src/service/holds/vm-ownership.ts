@@ -48,7 +48,7 @@ function refuseLinked(pool: AddressSpace, event: PoolEvent): void {
   throw new PoolError('forbidden', text, { field: 'vm_id' });
 }
 
-/** Whether the VM of an event was released in that network, and another host may still be running it. */
+/** Whether the event's VM has a hold in that network that does not include this host. Another host may then still be running the VM. */
 export function isHeldElsewhere(pool: AddressSpace, { network: id, vm_id }: VmEvent, host: string): boolean {
   const network = pool.find(id);
   return network !== undefined && heldOfVm(vm_id, network).some(({ hosts }) => !hosts.includes(host));
