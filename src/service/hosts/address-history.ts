@@ -11,9 +11,9 @@ const TYPES = ['ip_allocated', 'ip_updated', 'ip_adopted', 'ip_released', 'reser
 type AddressEvent = Extract<PoolEvent, { readonly type: (typeof TYPES)[number] }>;
 
 /**
- * Whether a VM has started, and every address that it has ever had in a host's networks is still allocated or held for it on that host.
- * If so, its guest can resume from any save file. Looking back only to the last start is not enough, because that start may have
- * failed.
+ * Whether a guest can safely resume from any of its save files. That requires that the VM has started, and that every address that it has
+ * ever had in the host's networks is still allocated or held for it on that host. The search does not stop at the last start, because that
+ * start may have failed.
  *
  * Returns false if the history does not reach back to when the VM got its addresses.
  */

@@ -31,7 +31,11 @@ export interface ResolvedBinding {
   readonly problems: readonly string[];
 }
 
-/** @param served the networks that the host has served until now */
+/**
+ * Finds the networks that an agent asks to serve, and collects the reasons why some cannot be served.
+ *
+ * @param served the networks that the host has served until now
+ */
 export function resolveBinding(
   { visibility, renumberings, realms }: HostOptions,
   scope: Scope,
@@ -70,8 +74,9 @@ export function resolveBinding(
 }
 
 /**
- * Resolves a CIDR that an agent still uses for a network that has been resized. It matches the only previously served network that
- * overlaps the CIDR, or else a network that is known to have grown and contains it. Any other CIDR is probably a mistake.
+ * Finds a resized network that an agent still names by its old CIDR. If exactly one previously served network overlaps the CIDR, that
+ * network is returned. If none does, a network that is known to have grown and that contains the CIDR is returned. Any other CIDR is
+ * probably a mistake.
  */
 export function findResized(
   visibility: Visibility,
@@ -105,7 +110,10 @@ export function notForDhcpError({ id, cidrText, subnets }: Network): PoolError {
   return new PoolError('invalid_request', text, { field: 'networks', network: id });
 }
 
-/** Maps each DNS domain that several bindings of a host share, by its key in `zones`, to the ID of its first network. */
+/**
+ * Finds the DNS domains that several bindings of a host share. Maps each domain's key (see `zones`) to the ID of the first network with
+ * that domain.
+ */
 export function dnsGroupsOf(bindings: readonly ResolvedBinding[]): Map<string | undefined, string> {
   const groups = new Map<string | undefined, string>();
   const earlier = new Map<string | undefined, string>();

@@ -14,7 +14,7 @@ import { addressesToClaim, vmIdFor } from './unowned.ts';
 import type { HostOptions } from './options.ts';
 
 export interface DomainVm {
-  /** How a declaration names the VM. */
+  /** The VM ID and the link to use in the declaration. */
   readonly subject: Pick<Declaration, 'vmId' | 'link'>;
   /** The domain's allocations after this request, apart from new addresses. Allocations on other hosts are included. */
   readonly allocations: readonly LocatedAllocation[];
@@ -41,7 +41,7 @@ export function vmOf(options: HostOptions, scope: Scope, domain: Domain): Domain
   return { subject: { vmId, link: { uuid: foldVm(domain.id), allocations } }, allocations, joining, claims, entered };
 }
 
-/** Keeps the allocations that are in the realm of a reported NIC. */
+/** Filters `all` to the allocations that are in the same realm as one of the domain's NICs. */
 export function inRealmsOf(
   { realms }: HostOptions,
   { nics }: Domain,
@@ -51,7 +51,10 @@ export function inRealmsOf(
   return all.filter(({ network }) => keys.includes(realms.keyOf(network)));
 }
 
-/** The same ID in another tenant's networks is another VM, unless the host already serves those addresses to this domain. */
+/**
+ * Returns the allocations that a domain already has. Allocations with the same ID in another tenant's networks belong to another VM, and
+ * are left out unless the host already serves them to this domain.
+ */
 function ownAllocationsOf(options: HostOptions, scope: Scope, domain: Domain): LocatedAllocation[] {
   const { finder, realms } = options;
   const { id, local, nics } = domain;
@@ -83,7 +86,7 @@ function refuseUserId({ id, local }: Domain, all: readonly LocatedAllocation[]):
 }
 
 /**
- * Tenants choose IDs independently, so a link must not spread to another tenant's VM with the same ID.
+ * Refuses a link that would extend to another tenant's VM with the same ID. That can happen because tenants choose IDs independently.
  *
  * @param linked the allocations of the domain's VM
  * @param namesakes the allocations with that VM's ID in the realms of the reported NICs

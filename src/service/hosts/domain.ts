@@ -50,17 +50,20 @@ export interface Domain {
   readonly force: boolean;
   /** Whether the agent is registering the domain again after a restore. The backup may then place it on any host. */
   readonly isRestored: boolean;
-  /** Undefined until link-history.ts has read it. */
+  /** Facts from the history. Undefined until link-history.ts has read them. */
   readonly past?: DomainPast;
 }
 
 /** Facts from the history about a domain, and about the VM that has the domain's MACs. */
 export interface DomainPast {
-  /** If that VM already has another domain, the hosts on which the other domain was last placed. */
+  /** If the VM with the domain's MACs already has another domain (the predecessor), the hosts on which that domain was last placed. */
   readonly hostsOfPredecessor: readonly { readonly name: string; readonly isDeleted: boolean }[];
   /** Whether the addresses with the domain's MACs were linked to this domain earlier, before the domain lost those NICs. */
   readonly wasLinked: boolean;
-  /** If the domain's ID is a name instead of a UUID, the addresses without an epoch that a host's token has allocated under that name. */
+  /**
+   * The addresses that a host's token has allocated under the domain's ID, and that no agent has started. Empty if that ID is a UUID rather
+   * than a name.
+   */
   readonly madeByHosts: readonly LocatedAllocation[];
 }
 

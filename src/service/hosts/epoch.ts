@@ -14,7 +14,7 @@ export function nextEpoch(stored: number, sent: number | undefined, now: number)
   return Math.min(Math.max(stored + 1, (sent ?? 0) + 1, now), MAX_EPOCH);
 }
 
-/** @param host the other host that has the VM now */
+/** @param host the host on which the VM is placed now, if that is another host */
 export function staleRequestError(vm_id: string, sent: number, epoch: number, host?: string): PoolError {
   const text = `Nothing was changed: the request is for epoch ${sent} of ${vm_id}, which is now in epoch ${epoch}. Get the VM again, and repeat the request if it still applies`;
   return new PoolError('stale_request', text, { vm_id, epoch, ...(host !== undefined && { host }) });

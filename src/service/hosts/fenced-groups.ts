@@ -12,7 +12,10 @@ interface FencedGroup {
   readonly vms: string[];
 }
 
-/** The use cases of fenced groups. takeovers.ts applies them to starts. */
+/**
+ * Manages fenced groups: sets of hosts that may take certain VMs over from each other after a failure. takeovers.ts applies the groups when
+ * a VM starts.
+ */
 export class FencedGroups {
   readonly #options: HostOptions;
 
@@ -73,7 +76,7 @@ export class FencedGroups {
     throw new PoolError('fenced_group_not_found', `Fenced group ${name} not found. See ippool fenced-group list`);
   }
 
-  /** A misspelled ID would otherwise go unnoticed until a host fails. */
+  /** Refuses an unknown VM ID, because a misspelled ID would otherwise go unnoticed until a host fails. */
   #requireVm(scope: Scope, vmId: string): void {
     if (this.#options.finder.onAnyHost(scope, { vmId }).length > 0) return;
     throw invalid(

@@ -54,7 +54,7 @@ export class ForcedStarts {
     return { disputed, ...(other_host !== undefined && { other_host }) };
   }
 
-  /** Writes a start into the audit log, with its conflicts. @param age the seconds since the start */
+  /** Writes a forced start and its conflicts to the audit log. @param age the seconds since the start */
   async record(scope: Scope, agent: Agent, guest: ForcedGuest, age: number): Promise<Conflicts> {
     const { vm_id, hostname, addresses } = guest;
     const conflicts = await this.check(scope, agent, guest);

@@ -6,12 +6,12 @@ import type { ConfiguredGuest, StaticUse } from '../../system/hosts/inventory.ts
 import type { HostTable } from '../../system/hosts/table.ts';
 import { describeGuest, isSameCluster, standsFor, staticUsesIn } from '../holds/static-addresses.ts';
 
-/** How many problems of guests a host lists. */
+/** The maximum number of guest problems in a host's status. */
 const MAX_PROBLEMS = 20;
 
 export function guestProblemsOf(hosts: HostTable, name: string, networks: readonly Network[]): string[] {
   const guests = hosts.inventories.get(name)?.guests ?? [];
-  // A node without an agent cannot report its own guests.
+  // Also include the guests of Proxmox nodes without an agent, because those nodes cannot report their own guests.
   const own = guests.filter(({ host }) => host === name || !hosts.inventories.has(host));
   return [...new Set(own.flatMap((guest) => problemOf(hosts, guest, networks) ?? []))].slice(0, MAX_PROBLEMS);
 }

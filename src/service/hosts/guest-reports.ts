@@ -9,9 +9,15 @@ import type { LocalRequest } from './domain.ts';
 import type { Agent } from './identity.ts';
 import type { HostOptions } from './options.ts';
 
-/** Each report checks this many stored addresses, and removes the obsolete ones. That is twice as many as a report can add. */
+/**
+ * On each report, the service checks this many of the host's stored addresses, and removes the obsolete ones. This is twice as many as one
+ * report can add.
+ */
 const SWEEP = 400;
-/** After these errors, an agent tries again or starts the VM from its cache. If that fails too, it reports the refusal itself. */
+/**
+ * The errors that are not recorded as a refused start, because the agent then tries again or starts the VM from its cache. If that fails
+ * too, the agent reports the refusal itself.
+ */
 const NOT_FINAL: ReadonlySet<ErrorCode> = new Set([
   'stale_request',
   'host_not_found',
@@ -52,7 +58,8 @@ export class GuestReports {
     const { vmId: vm_id, reason, hostname, nics } = request;
     if (!['start', 'migrate'].includes(reason) || !(error instanceof PoolError) || NOT_FINAL.has(error.code)) return;
     const { code, message: text, details } = error;
-    // A Proxmox node takes a guest from another node of its cluster with a second request, or else reports the refusal itself.
+    // Do not record a conflict with a node of the same Proxmox cluster. The agent either takes the guest over with a second request, or
+    // reports the refusal itself.
     const peers = this.#options.hosts.all.get(agent.host)?.report.peers ?? [];
     if (reason === 'start' && code === 'host_mismatch' && peers.some((peer) => peer === details.host)) return;
     const facts = { host: agent.host, vm_id, hostname, code, request_id: scope.requestId };

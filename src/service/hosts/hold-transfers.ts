@@ -10,9 +10,9 @@ import { heirsOf } from './peers.ts';
 import type { HostOptions } from './options.ts';
 
 /**
- * Removes one host from its holds, within one decision. A hold follows its VM: a guest that migrates takes an old address along in its
- * memory, and a guest can lease an old address from the outdated dnsmasq of its former host. So the hold passes to the hosts on which
- * the guest may be now. It ends on the host that has the guest, and therefore cannot be passed around forever.
+ * Removes one host from its holds, within one decision. Another host may have to take a hold over: a guest that migrates keeps using its
+ * old address, and a guest can lease an old address from the outdated dnsmasq of its former host. So the hold passes to the hosts on which
+ * the guest may be now. When the host that has the guest confirms the hold, the hold ends, so it cannot be passed around forever.
  *
  * DHCP knows only MACs, so a domain with another ID and the same MAC may have leased the address too. That domain inherits a hold that
  * would otherwise end. The inherited hold has no MACs, so it cannot pass back.
@@ -32,7 +32,7 @@ export class HoldTransfers {
 
   /** Ends or passes on a hold that the host's agent has confirmed. */
   decideConfirmed(held: HeldAddress, origin: Origin): PoolEvent[] {
-    // Until a migration has ended, its source passes holds to its target, so the target must not pass them back.
+    // During a migration, the source host passes its holds to the target. If the target's confirmation would pass the hold back, ignore it.
     const isTarget = this.#placesOf(held).some(({ migrating_to }) => migrating_to === this.#host);
     return isTarget && this.#successorsOf(held).length > 0 ? [] : this.#decide(held, origin);
   }
@@ -113,7 +113,7 @@ export class HoldTransfers {
     return isHere ? [] : holds.flatMap((each) => possiblyRunningOn(hosts, each));
   }
 
-  /** All holds of the same VM in the same realm. */
+  /** Returns all holds that a hold's VM has in the same realm. */
   #holdsBeside({ network, owner }: HeldAddress): HeldAddress[] {
     const { pool, realms } = this.#options;
     this.#reserving ??= [...pool.networks].filter(({ reservations }) => reservations.size > 0);

@@ -6,7 +6,7 @@ import type { KeptHold } from '../../system/hosts/events.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { type HeldAddress, heldOfVm } from '../holds/held-addresses.ts';
 
-/** The last start of a VM that has lost its addresses since; see last-start.ts. */
+/** The last start of a VM, as found in the history when none of the VM's current addresses records it; see last-start.ts. */
 export interface LastStart {
   readonly epoch: number;
   /** The hosts that have had the VM at or after that start. */
@@ -15,7 +15,10 @@ export interface LastStart {
   readonly holdIds: readonly string[];
 }
 
-/** Returns why a host keeps a hold, according to its last report. A hold that has changed since has a new ID, and so no known reason. */
+/**
+ * Returns why a host keeps a hold, according to its last report. Undefined if the hold has changed since that report, because each change
+ * gives it a new ID.
+ */
 export function keptBy(hosts: HostTable, host: string, { id }: HeldAddress): KeptHold['by'] | undefined {
   return hosts.all.get(host)?.report.kept?.find((each) => each.id === id)?.by;
 }
@@ -55,7 +58,7 @@ export function formerHostsOf(
       const allocation = network.byOffset(offset);
       return !allocation || !isOfGuest(allocation, vmId) || isReturned(allocation.attributes);
     });
-  // A host that reports a running guest is believed, whatever the history says.
+  // Ignore a host if the history shows that the VM has since started elsewhere, unless that host has reported why it keeps the hold.
   const hasLeft = (host: string, each: HeldAddress) =>
     lastStart?.holdIds.includes(each.id) &&
     !lastStart.hosts.includes(host) &&

@@ -117,8 +117,9 @@ export class HostVms {
    * Releases the addresses that a VM has on a host. Addresses on other hosts stay. If the VM is migrating away, the target gets it
    * instead, and nothing is released. An address that a user has entered for a linked VM is only unlinked, and becomes a leak suspect.
    *
-   * A request with an epoch leaves holds, which the agent then confirms, so it frees nothing even if it arrives after the VM has
-   * started again from the agent's cache. A request without one vouches that the host has stopped serving the addresses.
+   * If the request has an epoch, the released addresses are held until the agent confirms them. So the request frees nothing even if it
+   * arrives after the VM has started again from the agent's cache. A request without an epoch creates no holds for this host: its sender
+   * guarantees that the host has stopped serving the addresses.
    *
    * @throws PoolError `stale_request`; `host_mismatch` for a NIC during a migration, and on its target
    */
@@ -131,7 +132,10 @@ export class HostVms {
     );
   }
 
-  /** Returns the addresses that are linked to the same domain as `local`, but that no host serves. Their link ends with the domain too. */
+  /**
+   * Returns the addresses that are linked to the same domain as `local`, but that no host serves. They must be unlinked too when the domain
+   * is deleted.
+   */
   #hostlessBeside(scope: Scope, local: readonly LocatedAllocation[]): LocatedAllocation[] {
     const uuid = local.find(isLinked)?.allocation.attributes.linked_uuid;
     if (uuid === undefined) return [];
@@ -224,7 +228,8 @@ function decideRemoval(
     const { attributes } = allocation;
     const isReleased = mac === undefined || (attributes.mac === mac && !attributes.floating);
     if (!isReleased) return [];
-    // A cluster manager runs transient domains, which vanish at each stop. Their addresses only leave the host.
+    // In a fenced group, a cluster manager runs transient domains, which vanish at each stop. So keep their addresses allocated, and only
+    // remove the host from them.
     const isFenced = hosts.groups.hostsFor(host, [vmId, allocation.vm_id].map(foldVm)).length > 0;
     if (isFenced && mac === undefined) return decideUpdate(network, allocation, { host: null }, origin);
     if (!outlivesDomain(attributes)) return decideRelease(network, allocation, 'released', origin);

@@ -94,7 +94,8 @@ export class Hosts {
       await this.#confirm(scope, agent, report.confirmed);
       const host = requireHost(hosts, scope, agent.host);
       const resolversOf = (network: Network) => otherResolversOf(hosts, agent.host, network);
-      // For the agent, a restore lasts until its last dispute has ended.
+      // Unlike the status for users, the response keeps `restoredAt` until the host's last dispute has ended, because the agent is still
+      // recovering.
       return {
         host: { ...this.statusOf(scope, host, report.listHolds), restoredAt: host.report.restored_at },
         bindings,
@@ -120,7 +121,8 @@ export class Hosts {
   }
 
   /**
-   * Accepts the machine that is currently being refused under a host's name as that host. It takes over the host's VMs and holds.
+   * Replaces a host's registered machine with the machine that was recently refused for using the same name. The new machine takes over the
+   * host's VMs and holds.
    *
    * @param force replaces the registered machine even if it has reported recently
    *
@@ -174,7 +176,8 @@ export class Hosts {
   }
 
   /**
-   * Deletes a dead host, and frees its own addresses. Its VMs lose their host, because nothing would record any more that it is dead.
+   * Deletes a dead host, and frees its own addresses. The host is also removed from its VMs' allocations, because they would otherwise name
+   * a host that is no longer known to be dead.
    *
    * @throws PoolError `host_not_found`, `host_alive`
    */
@@ -197,7 +200,10 @@ export class Hosts {
     await this.#followAddresses(scope, { name }, ids);
   }
 
-  /** Reserves the addresses of the server's own machine in the networks that its dnsmasq serves, and opens their added ranges. */
+  /**
+   * Reserves the addresses of the server's own machine in the networks that its dnsmasq serves. Also opens the ranges that were added to
+   * those networks, if all DHCP servers are ready.
+   */
   async reserveAddresses(scope: Scope, host: HostAddresses, ids: readonly string[]): Promise<void> {
     await this.#changeReservations(scope, host.name, ids, (network, origin) =>
       decideHostAddresses(network, host, origin),
@@ -224,8 +230,9 @@ export class Hosts {
   }
 
   /**
-   * Opens the added ranges of grown networks that no longer wait for any host. @param others network IDs besides those in the host's
-   * report
+   * Removes the reservations of the ranges that were added to grown networks, once all hosts serve them; see {@link GrowthGuard}.
+   *
+   * @param others network IDs besides those in the host's report
    */
   #openAddedRanges(scope: Scope, name: string, others: readonly string[] = []): Promise<void> {
     const { hosts, growth } = this.#options;
@@ -236,7 +243,8 @@ export class Hosts {
   /**
    * Makes the reservations of a host's own addresses match its last report.
    *
-   * @param host the host, with the addresses that stay reserved in a network that it has left, where other hosts may still start VMs
+   * @param host the host and its current addresses. They stay reserved even in a network that the host has left, because other hosts may
+   * still start VMs there
    *
    * @param former the IDs of the networks that the host may have left
    */
@@ -247,7 +255,8 @@ export class Hosts {
     await this.#changeReservations(scope, name, [...ids], (network, origin) => {
       const report = hosts.all.get(name)?.report;
       if (!report?.networks.includes(network.id)) return decideLostAddresses(network, host, origin);
-      // After a restore, no reservation may keep a VM from registering the address that it has.
+      // While hosts are registering their VMs after a restore, add no reservations, because one could keep a VM from registering its
+      // address.
       const decide = hosts.awaitsAnyIn([network]) ? decideLostAddresses : decideHostAddresses;
       return decide(network, withoutDisputed(hosts, network, report), origin);
     });
@@ -316,7 +325,7 @@ function decideCancel(network: Network, target: string, origin: Origin): PoolEve
   });
 }
 
-/** Takes all allocations off a host. A VM that was migrating away goes to its target. */
+/** Clears the host of all allocations that are placed on it. A VM that was migrating away is placed on its migration target instead. */
 async function decideVacate(networks: readonly Network[], host: string, origin: Origin): Promise<PoolEvent[]> {
   const placed = factsOf('host');
   const isPlaced: RecordPredicate = ({ facts }) => (facts & placed) !== 0;

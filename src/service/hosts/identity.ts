@@ -12,7 +12,10 @@ import type { HostOptions } from './options.ts';
 const STORE_MS = 60_000;
 /** A refused machine counts as a problem for this long after its last stored request. Agents report every 30 s. Milliseconds. */
 const FORGET_MS = STORE_MS + 90_000;
-/** How long `host replace` accepts a refused machine. A joining machine asks only once, and its secret lasts an hour. */
+/**
+ * How long after a machine was refused `host replace` can still accept it. A joining machine asks only once, and its join secret lasts an
+ * hour.
+ */
 const REPLACE_MS = HOUR_MS;
 
 /** The agent that sends a request. Older agents and other programs send only the name of the host. */
@@ -56,7 +59,7 @@ export async function recordingConflicts<T>(
   }
 }
 
-/** The other machine that has used the name of a host recently. @param now milliseconds since 1970 */
+/** Returns the machine that was recently refused for using this host's name, if any. @param now milliseconds since 1970 */
 export function refusedMachineOf({ report: { refused }, death }: Host, now: number): RefusedMachine | undefined {
   return refused && !death && now - refused.at <= FORGET_MS ? refused : undefined;
 }
@@ -78,7 +81,7 @@ export function decideReplacement(host: Host, origin: Origin): HostReported {
       : `No other machine has reported as ${name} recently: start the agent on the new machine or repeat its setup, and try again`;
     throw new PoolError('invalid_request', text, { field: 'host', host: name });
   }
-  // These fields describe the previous machine.
+  // Drop the record of the refusal, and the fields that describe the previous machine.
   const { refused: _refused, version: _version, kept: _kept, missing: _missing, ...report } = host.report;
   return { ...report, machine: refused.machine, seen_at: refused.at, ...origin };
 }

@@ -63,7 +63,11 @@ export class Joins {
     return { token: resolveToken(tokens, joinTokenName(host)), networks };
   }
 
-  /** How the other living hosts serve the networks that the scope sees. @throws PoolError `forbidden` */
+  /**
+   * Returns the settings that the other hosts, except dead ones, have for the networks that the scope may see.
+   *
+   * @throws PoolError `forbidden`
+   */
   async otherHosts(scope: Scope, host: string): Promise<OtherHost[]> {
     const { hosts, transactions, visibility } = this.#options;
     await transactions.latest();
@@ -109,7 +113,10 @@ export class Joins {
     return events;
   }
 
-  /** Call it while deciding, because a newer join token may have replaced the caller's since the request arrived. */
+  /**
+   * Refuses a join token that is for another host or no longer exists. Call it while deciding, because a newer join token may have replaced
+   * the caller's token since the request arrived.
+   */
   #requireAccess({ join }: Scope, host: string): void {
     if (!join) return;
     if (join.host !== host)
@@ -121,8 +128,9 @@ export class Joins {
 }
 
 /**
- * Refuses a join under the name of a living host that is another machine. If the host has fingerprints, the claim must match them; unlike
- * an agent's request, it cannot omit them. If the host has none, the machine must already have the host's settings.
+ * Refuses to let a machine join under the name of another machine that is not declared dead. If the registered host has fingerprints, the
+ * joining machine must send matching ones; unlike an agent's request, it cannot omit them. If the host has none, the joining machine must
+ * already have that host's settings.
  */
 function requireOwnMachine(known: Host | undefined, { host, machine, isSetUp }: Candidate): void {
   if (!known || known.death) return;

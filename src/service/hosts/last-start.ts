@@ -1,5 +1,5 @@
-// A hold shows that its host may be running the VM, unless the VM has started elsewhere since. The VM's addresses record that start in
-// their epoch. Once they are released, only the history records it.
+// A hold means that its host may still be running the VM, unless the VM has since started on another host. Normally the epoch of the VM's
+// addresses shows such a start. If those addresses have been released, this file finds the start in the history.
 import { hasStarted } from '../../pool/allocation/epoch.ts';
 import type { IpAllocated, IpReleased, IpUpdated } from '../../pool/events/events.ts';
 import { foldVm } from '../../pool/owner/uuid.ts';
@@ -27,7 +27,8 @@ export async function findLastStart(
   const networks = networksOfNics(nics);
   const rivals = formerHostsOf(options.hosts, id, networks).filter((host) => host !== local.name);
   if (rivals.length === 0 || hasStarted(options.finder.ofGuest(scope, id))) return undefined;
-  // Read the IDs of the holds first. A hold that changes during the search gets a new ID, so the result does not overrule that hold.
+  // Read the IDs of the holds before the search. The result applies only to these IDs, so it cannot overrule a hold that changes, and thus
+  // gets a new ID, during the search.
   const holdIds = networks.flatMap((network) => heldOfVm(id, network)).map((held) => held.id);
   const start = await searchLastStart(options, domain);
   return start && { ...start, holdIds };

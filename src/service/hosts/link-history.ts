@@ -1,4 +1,5 @@
-// Reads the facts about a link that only the history has. A decision cannot wait for a search, so the history is read beforehand.
+// Reads the facts from the history that are needed to decide whether to link a domain to a VM. A decision is synchronous and cannot wait
+// for a search, so the history is read beforehand.
 import { PoolError } from '../../errors.ts';
 import { mayBeDerived } from '../../net/mac.ts';
 import { fixedMacAt } from '../../pool/decide/fixed-macs.ts';
@@ -51,8 +52,9 @@ function candidatesOf(scope: Scope, domain: Domain): Match[] {
 }
 
 /**
- * Refuses a link if the MAC matches only because it was reused. A derived or fixed MAC comes with its address, so the next VM with that
- * address gets the MAC of a domain that may still exist. Any other MAC was entered by a user, who means this domain.
+ * Refuses a link if the MAC matches only because it was reused. A MAC that is derived from an address, or fixed to it, passes to the next
+ * VM that gets the address, while the previous VM's domain may still exist with that MAC. Any other MAC was entered by a user, and is taken
+ * to mean this domain.
  */
 async function refuseReusedMac({ history }: HostOptions, domain: Domain, match: Match): Promise<void> {
   const { network, allocation, mac } = match;
@@ -87,8 +89,8 @@ async function wasLinked({ history }: HostOptions, { id }: Domain, match: Match)
 }
 
 /**
- * Finds the allocations that a host made. Hooks and earlier releases store no epoch, so their VMs look like VMs that a user entered.
- * They are recognized by their actor, because a host's token has the name of its host.
+ * Finds the domain's allocations that were made with a host's token. Hooks and earlier releases store no epoch, so their VMs look like VMs
+ * that a user entered. Such an allocation is recognized by the actor in its history, because a host's token has the name of its host.
  */
 async function madeByHosts(
   { finder, history }: HostOptions,
@@ -118,7 +120,10 @@ async function hostsOfPredecessor(
   return Promise.all(names.map(async (name) => ({ name, isDeleted: await isDeletedHost(options, name) })));
 }
 
-/** Whether a host was deleted. Being unknown is not enough: a host that never had an agent is unknown too, but its domains may exist. */
+/**
+ * Whether a host was deleted, according to the history. Being absent from the host table is not enough: a host that never had an agent is
+ * absent too, but its domains may exist.
+ */
 async function isDeletedHost({ history, hosts }: HostOptions, name: string): Promise<boolean> {
   if (hosts.all.has(name)) return false;
   for await (const { event } of history.search({ types: ['host_removed'] }))
@@ -126,7 +131,10 @@ async function isDeletedHost({ history, hosts }: HostOptions, name: string): Pro
   return false;
 }
 
-/** Returns the host that a VM had after its last start, link, or migration. A later move by a user does not move the domain. */
+/**
+ * Returns the host on which a VM was placed by its last start, link, or migration. Later moves by a user are ignored, because they change
+ * only ippool's record and not where the domain is.
+ */
 async function lastHostOfDomain(
   { history }: HostOptions,
   { network, allocation, mac }: Match,

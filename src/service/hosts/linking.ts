@@ -22,7 +22,10 @@ export interface Match extends LocatedAllocation {
   readonly isIdSecret: boolean;
 }
 
-/** Finds the matches of a domain. Floating addresses never match, because their MAC belongs to a service. */
+/**
+ * Finds the allocations of other VM IDs that have one of a domain's MACs. Floating addresses never match, because their MAC belongs to a
+ * service.
+ */
 export function matchesOf(scope: Scope, { id, local, nics }: Domain): Match[] {
   if (!isUuid(id)) return [];
   return nics
@@ -32,7 +35,7 @@ export function matchesOf(scope: Scope, { id, local, nics }: Domain): Match[] {
     .filter(({ network, allocation, mac }) => {
       const { vm_id, size, attributes } = allocation;
       if (vm_id === '' || size > 1n || attributes.floating || !local.served.all.includes(network)) return false;
-      // Old data may have VMs that share a MAC.
+      // Skip a MAC for which the domain already has its own address in this network. In old data, another VM may share that MAC.
       return !network.byMac(mac).some((each) => isOfGuest(each, id) && !each.attributes.floating);
     })
     .map((match) => {
@@ -71,11 +74,12 @@ export function allocationsToLink(
   const others = finder
     .onAnyHost(scope, { vmId })
     .filter(({ network, allocation }) => matched.includes(realms.keyOf(network)) && !isOfGuest(allocation, domain.id));
-  // The NICs that a linked domain has lost stay unlinked until they return.
+  // If the domain already has addresses, link only those whose MAC it reports. A NIC that was removed stays unlinked until it is added
+  // again.
   const joining =
     own.length === 0 ? others : others.filter((each) => matches.some((one) => isSameAllocation(one, each)));
   if (!isPredecessorGone(options, domain, joining)) refuseOtherDomain(match, domain, own, joining);
-  // The first link in each realm needs a check of the VM's host, because the same ID in another VRF may be another VM.
+  // Check the VM's host whenever the domain is linked in a realm for the first time, because the same ID in another VRF may be another VM.
   const isFirst = matched.some((realm) => !realms.of(own).includes(realm));
   if (isFirst && !domain.isRestored) refuseOtherHost(options, domain, matches, joining);
   refuseHeld(match, domain, joining);
@@ -89,7 +93,11 @@ export function hasDomain(located: LocatedAllocation): boolean {
   return isLinked(located) || hasStarted([located]) || (isUuid(vm_id) && attributes.host !== undefined);
 }
 
-/** @param own the allocations that the domain has already */
+/**
+ * Refuses a link to a VM that belongs to another domain, or that was entered under another UUID.
+ *
+ * @param own the allocations that the domain has already
+ */
 function refuseOtherDomain(
   match: Match,
   domain: Domain,
@@ -139,8 +147,8 @@ export function refuseOtherHost(
   const host = livingRivalOf(hosts, all, name);
   for (const match of matches) {
     const hasVm = match.allocation.vm_id !== '';
-    // Force overrides an assigned host that has no agent, because its name may be a typo. An assigned host that has an agent must first
-    // stop serving the VM under the ID that the user entered.
+    // If the VM is assigned to a host without an agent, `force` overrides that, because the host name may be a typo. If that host has an
+    // agent, it must first stop serving the VM under the ID that the user entered.
     if (host !== undefined && (!force || (hasVm && hosts.all.has(host)))) {
       const id = match.isIdSecret ? 'VM' : match.allocation.vm_id;
       const move = command('vm move', id, '--to', name, '--force', ...vrfFlagOf(match.network.vrf));
@@ -155,7 +163,10 @@ export function refuseOtherHost(
   }
 }
 
-/** Refuses a link while a hold names another guest, because a host may still be running that guest. `awaited` makes the agent retry. */
+/**
+ * Refuses a link while a hold names another guest, because a host may still be running that guest. The error's `awaited` field makes the
+ * agent retry.
+ */
 function refuseHeld(match: Match, { id }: Domain, all: readonly LocatedAllocation[]): void {
   const holds = all.flatMap(({ network, allocation }) => [
     heldAt(network, allocation.offset),

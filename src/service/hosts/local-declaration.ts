@@ -38,7 +38,10 @@ export function declarationFor(options: HostOptions, scope: Scope, domain: Domai
   return { ...situation.vm.subject, hostname, nics: nameNics(domain, situation.vm, reason), replace, ...terms };
 }
 
-/** Whether a NIC's static address replaces its current address. It does unless a user entered that address, which a host must not free. */
+/**
+ * Whether the addresses that are configured statically in a starting guest replace its current allocations. They do not if a user entered
+ * the VM's addresses, because a host must not release those.
+ */
 function followsConfiguration({ hosts }: HostOptions, { request, nics, existing, vm }: Situation): boolean {
   const isEntered = vm.joining.length > 0 || existing.some(({ allocation }) => outlivesDomain(allocation.attributes));
   if (request.reason !== 'start' || isEntered) return false;
@@ -51,7 +54,10 @@ function followsConfiguration({ hosts }: HostOptions, { request, nics, existing,
   return requested.length > 0 && requested.every(isConfigured);
 }
 
-/** A stopped domain may be a forgotten copy of a guest on another host, so it is linked only if a user has named this host. */
+/**
+ * Returns the declaration that links a stopped domain. The domain is linked only if a user has assigned the VM to this host, because it
+ * might otherwise be a forgotten copy of a guest on another host.
+ */
 function declarationOfLink({ id, local }: Domain, { subject, joining }: DomainVm): Declaration {
   const isEnteredHere = joining.some(({ allocation }) => allocation.attributes.host === local.name);
   return { ...(isEnteredHere ? subject : { vmId: id }), nics: [] };

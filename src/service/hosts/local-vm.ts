@@ -37,13 +37,16 @@ export interface LocalVm {
   /** See {@link LocalVms.epochOf}. */
   readonly epoch: number | undefined;
   readonly awaited: Awaited | undefined;
-  /** Undefined unless the host has a port filter, and an address or a hold of the VM. */
+  /** What the port filter lets the guest use. Undefined if the host has no port filter, or has neither an address nor a hold of the VM. */
   readonly filter: Permissions | undefined;
-  /** Whether the VM is exempt from the port filter. A host beside another DHCP server needs this even if it has no filter. */
+  /**
+   * Whether the VM is exempt from the port filter. A host without a filter needs this too if its network has another DHCP server, because
+   * `--keep-dhcp` leaves exempt VMs alone.
+   */
   readonly isExempt: boolean;
 }
 
-/** The part of the pool that concerns one host. It is valid until a network changes. */
+/** A view of the pool's VMs and holds for one host. It is valid only until a network changes. */
 export class LocalVms {
   readonly name: string;
   readonly served: ServedNetworks;
@@ -107,7 +110,7 @@ export class LocalVms {
       const renewAt = renewalOf({ network, allocation });
       return [{ network, allocation, ...address, mac: address.mac, isTemporary, isGuarded, renewAt }];
     });
-    // In a host-local network, a migrating VM has addresses that do not migrate.
+    // Look for any address that is migrating, because the VM's addresses in a host-local network do not migrate with it.
     const moving = allocations.find(({ allocation }) => allocation.attributes.migrating_to !== undefined);
     const vm = finder.assemble(vmId, allocations);
     const { host = this.#rivalOf(vmId, allocations) ?? vm.host, migrating_to } = moving?.allocation.attributes ?? {};
@@ -192,8 +195,9 @@ function byPrecedence(a: LocalAddress, b: LocalAddress): number {
 }
 
 /**
- * Whether a VM is really on a host. An address that the host's token has merely added to an existing VM does not show that: it is
- * neither declared nor the VM's first address.
+ * Whether a VM belongs to a host: one of its addresses on that host has been started, linked, or declared, or is older than all its
+ * addresses that are not on that host. Merely having an address there is not enough, because the host's token may have added that address
+ * to an existing VM.
  *
  * @param all the allocations of the VM, on any host
  */
@@ -208,8 +212,9 @@ export function belongsTo(host: string, all: readonly LocatedAllocation[]): bool
 }
 
 /**
- * Returns the time at which half of a lease has passed, in milliseconds since 1970. It is undefined unless the address's pool gives
- * every address a lease. Only the agent would renew such a lease, whereas any other lease is up to the client that requested it.
+ * Returns when the agent should renew a lease: after half of its TTL, in milliseconds since 1970. Agents renew only the leases that a pool
+ * imposes on all its addresses, because nobody else would. For any other lease the result is undefined, because the client that requested
+ * it is responsible for renewing it.
  */
 export function renewalOf({ network, allocation }: LocatedAllocation): number | undefined {
   const { expires_at, ttl, floating } = allocation.attributes;

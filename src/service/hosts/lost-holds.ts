@@ -9,7 +9,8 @@ import { decideHold, heldAt } from '../holds/held-addresses.ts';
 import { placedOn } from '../holds/serving-hosts.ts';
 import type { LocalVms } from './local-vm.ts';
 
-// A restored backup lacks the holds that were made after it. The agents know which addresses their guests may still use.
+// Recreates the holds that a restored backup lacks because they were made after it. The agents tell the service which addresses their
+// guests may still use.
 
 export interface RequestedAddress {
   readonly vrf?: string | undefined;
@@ -60,8 +61,9 @@ export function decideLostHolds(
 }
 
 /**
- * Holds the addresses that a host has stopped disputing without having registered them. Its agent may only have lost its cache, so it
- * must confirm that no guest has them. An address that belongs to another VM cannot be held.
+ * Holds the addresses that a host has stopped disputing but has not registered. Its agent may have dropped the dispute only because it lost
+ * its cache, so it must confirm that no guest has these addresses. An address that belongs to another VM is skipped, because it cannot be
+ * held.
  *
  * @param ended the disputes of one host in one network
  */

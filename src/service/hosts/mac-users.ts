@@ -8,7 +8,7 @@ import { heldWithMac } from '../holds/held-addresses.ts';
 
 interface MacUser {
   readonly vm_id: string;
-  /** The host that has reported its NIC as unserved. */
+  /** The host that has reported that this domain has a NIC with the MAC, and that it serves no address to that NIC. */
   readonly reporter?: string;
 }
 

@@ -12,8 +12,8 @@ import type { HoldOptions } from '../holds/options.ts';
 const GRACE_MS = 60_000;
 
 /**
- * Keeps a lease from expiring only because its agent could not reach the service. The expiry would not free the address of a running
- * guest, which is held, but the VM would lose its ID and its names.
+ * Extends a lease that would expire only because its agent could not reach the service to renew it. The expiry would not free the address
+ * of a running guest, because the address would be held, but the pool would lose the VM's ID and names.
  */
 export class MissedRenewals {
   readonly #options: HoldOptions;
@@ -51,7 +51,8 @@ export class MissedRenewals {
       return mac === allocation.attributes.mac && (guest === 'running' || guest === 'booting');
     });
     if (isRunning) return decideRenew(network, allocation, undefined, origin);
-    // The guest may have started from its agent's cache while the service was down.
+    // The guest is not reported as running, but it may have started from its agent's cache while the service was down. So extend the lease
+    // to the end of the grace period.
     this.#graceEnd ??= origin.at + GRACE_MS;
     const wasDueBeforeStart = renewAt < origin.at - this.#uptime();
     if (!wasDueBeforeStart || origin.at >= this.#graceEnd) return undefined;

@@ -9,7 +9,7 @@ import type { DeclaredNic } from '../vms/declaration.ts';
 import type { Domain, LocalRequest, ResolvedNic } from './domain.ts';
 import type { DomainVm } from './domain-vm.ts';
 
-/** Sticky addresses are found by the name of their NIC, so these names are tried. An agent reports at most 16 NICs. */
+/** The NIC names under which to look for a VM's sticky addresses, which can only be found by NIC name. An agent reports at most 16 NICs. */
 const USUAL_NAMES: readonly string[] = Array.from({ length: 16 }, (_, number) => `eth${number}`);
 
 /**
@@ -88,7 +88,10 @@ function heldNamesOf({ id, local }: Domain): string[] {
   return holds.filter(({ macs }) => macs.length > 0).map(({ owner }) => owner.nic);
 }
 
-/** Returns the entered allocation with a NIC's MAC, unless a NIC with another MAC has the same name in one of the NIC's networks. */
+/**
+ * Returns the allocation that a user entered with this NIC's MAC. Undefined if its NIC name is also used with another MAC in one of the
+ * NIC's networks.
+ */
 function enteredAs({ mac, resolved }: ResolvedNic, entered: readonly LocatedAllocation[]): Allocation | undefined {
   const near = entered.filter(({ network }) => resolved.includes(network)).map(({ allocation }) => allocation);
   const own = near.find(({ size, attributes }) => attributes.mac === mac && size === 1n && !attributes.floating);

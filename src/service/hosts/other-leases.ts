@@ -1,4 +1,4 @@
-// Explains the guests to which another DHCP server has given an address that is not theirs.
+// Finds the guests that got a wrong address from another DHCP server, and describes the remedy.
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { Network } from '../../pool/network/network.ts';
 import type { GuestAddress, OtherLease } from '../../system/hosts/guests.ts';
@@ -22,7 +22,12 @@ export function wrongLeaseOf({ ip, mac, answer, other_lease }: Partial<GuestAddr
   return other_lease?.ip === ip || answer === mac ? undefined : other_lease;
 }
 
-/** @param subject who has the lease, such as `The guest` @param own the address that it should have */
+/**
+ * Describes a wrong lease in one sentence.
+ *
+ * @param subject who has the lease, such as `The guest`
+ * @param own the address that it should have
+ */
 export function describeWrongLease(subject: string, own: string, { server, ip }: OtherLease): string {
   return `${subject} should have ${own}, but the DHCP server ${server} gave it ${ip}`;
 }
@@ -48,7 +53,7 @@ function locate(network: Network, { vrf, ip, mac }: GuestAddress, host: string):
   return isCurrent ? { network, allocation } : undefined;
 }
 
-/** Finds out whether a guest with a MAC uses an address because a DHCP server gave it that, and what to do about it. */
+/** If another DHCP server has leased `ip` to the guest with this MAC, returns that server and a remedy. */
 export function findWrongLease(
   hosts: HostTable,
   network: Network,

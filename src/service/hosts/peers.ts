@@ -10,7 +10,7 @@ import { isGuardable } from '../holds/serving-hosts.ts';
 
 type PeerStates = Record<string, 'active' | 'inactive' | 'dead'>;
 
-/** Undefined if the host reports no peers. */
+/** Returns the state of each of a host's peers, or undefined if the host reports no peers. */
 export function peerStatesOf(hosts: HostTable, name: string): PeerStates | undefined {
   const peers = hosts.all.get(name)?.report.peers;
   if (!peers) return undefined;
@@ -54,15 +54,19 @@ function stateOf(hosts: HostTable, name: string): PeerStates[string] {
   return host.report.peers ? 'active' : 'inactive';
 }
 
-/** The peers that inherit the holds of a host when it is declared dead. Each confirms once it has removed that host's shared files. */
+/**
+ * Returns the heirs of a host: the peers that inherit its holds when it is declared dead. Each heir confirms the holds once it has removed
+ * the dead host's shared files.
+ */
 export function heirsOf(hosts: HostTable, name: string, { id }: Network): string[] {
   const peers = hosts.all.get(name)?.report.peers ?? [];
   return peers.filter((peer) => peer !== name && stateOf(hosts, peer) === 'active' && hosts.serves(peer, id));
 }
 
 /**
- * A host that dies before it has reported after a restore may have offered VMs for failover that the backup lacks, and that no hold can
- * protect. So its heirs are awaited again, until they have removed those offers and registered the VMs that were started from them.
+ * Makes the heirs of a dying host register their VMs again, if that host has not reported since a restore. The host may have offered VMs
+ * for failover that the backup lacks, so no hold can protect their addresses. The service therefore waits until the heirs have removed
+ * those offers, and have registered any VMs that were started from them.
  */
 export function decideAwaitedHeirs(
   hosts: HostTable,

@@ -14,7 +14,10 @@ import { staleRequestError } from './epoch.ts';
 import type { Situation, Terms } from './situation.ts';
 import type { HostOptions } from './options.ts';
 
-/** A recovery is not a start, so it keeps the epoch that the agent remembers. After a restore, the host with the higher epoch wins. */
+/**
+ * Returns the terms for registering a VM again. A recovery is not a start, so it creates no new epoch, and uses the epoch that the agent
+ * remembers. If two hosts have the VM after a restore, the host with the higher epoch wins.
+ */
 export function termsOfRecovery({ hosts }: HostOptions, _scope: Scope, situation: Situation): Terms {
   const { local, request, nics, holders, isOrphan, stored } = situation;
   const { vmId, epoch: sent } = request;
@@ -41,8 +44,8 @@ function laterHostOfDeleted({ local, request: { epoch, lastStart } }: Situation)
 }
 
 /**
- * If epochs cannot decide after a restore, a host overrules what the backup says about a VM. It does not overrule another host that has
- * registered the VM since the restore, because either host may have an outdated cache.
+ * Refuses to take a VM from another host that has registered it since the restore. This applies when the epochs cannot decide between the
+ * hosts. A host may then overrule the backup, but not another host, because either host may have an outdated cache.
  *
  * @param restoredAt milliseconds since 1970
  */

@@ -36,7 +36,9 @@ export interface AgentReport {
   readonly missing: readonly MissingVm[];
   /** The NICs that the host does not serve, each with the index of its binding. If undefined, the stored list stays unchanged. */
   readonly unserved?: readonly { readonly vm_id: string; readonly mac: string; readonly binding: number }[] | undefined;
-  /** The time of the restore after which the agent has registered all its VMs again; milliseconds since 1970. */
+  /**
+   * Set once the agent has registered all its VMs again after a restore. The value is the time of that restore, in milliseconds since 1970.
+   */
   readonly recoveredFrom: number | undefined;
   /** All addresses that the agent could not register after a restore. If undefined, the stored disputes stay unchanged. */
   readonly disputed?: { readonly restoredAt: number; readonly addresses: readonly DisputedAddress[] } | undefined;
@@ -57,8 +59,9 @@ export interface AgentReport {
 }
 
 /**
- * A report that was delayed until after its host was declared dead must not revive the host. So the agent has to repeat the report with
- * an epoch that only this refusal reveals. Older agents are exempt, because they would not repeat it.
+ * Refuses a report from a host that was declared dead, because the report may have been sent before that and must not revive the host. An
+ * agent that is really running repeats the report with the epoch from this error. Older agents are exempt, because they would not repeat
+ * it.
  *
  * @throws PoolError `stale_request`
  */
@@ -68,7 +71,10 @@ export function refuseLateReport(host: Host | undefined, agent: Agent, { epoch }
   throw new PoolError('stale_request', text, { host: agent.host, epoch: host.death.at });
 }
 
-/** Returns a host's state of recovery from a restore after a report, or undefined if the host has recovered. */
+/**
+ * Applies an agent's report to its host's recovery from a restored backup. Returns the time of the restore and any disputed addresses, or
+ * undefined if no recovery is pending.
+ */
 export function recoveryAfter(
   before: HostReported | undefined,
   report: AgentReport,
@@ -92,7 +98,8 @@ export function decideReport(
   const known = hosts.all.get(name);
   const before = known?.death ? undefined : known?.report;
   const unresolved = bindings.flatMap((binding) => binding.problems);
-  // An agent keeps serving a network that it cannot find any more, for example after a rename.
+  // If a network in the agent's settings cannot be resolved, for example after a rename, keep the previous networks, because the agent
+  // still serves them.
   const former = unresolved.length > 0 ? (before?.networks ?? []).filter((id) => pool.find(id)) : [];
   const current = bindings.flatMap(({ networks }) => networks.map(({ id }) => id));
   const named_by_cidr = [...new Set(bindings.flatMap(({ namedByCidr }) => namedByCidr))].sort();

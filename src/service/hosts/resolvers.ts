@@ -1,7 +1,9 @@
 import type { Network } from '../../pool/network/network.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 
-/** glibc uses three resolvers, and the first is the guest's own host. */
+/**
+ * The maximum number of other hosts that a guest gets as resolvers. glibc uses only three resolvers, and the first is the guest's own host.
+ */
 const MAX_OTHERS = 2;
 
 /**

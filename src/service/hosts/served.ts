@@ -53,7 +53,10 @@ export class ServedNetworks {
     return [...all];
   }
 
-  /** Returns undefined for a range, a prefix, and the new address of a renumbered VM whose move has not been confirmed. */
+  /**
+   * Returns what DHCP and DNS serve for an allocation. Undefined for a range, a prefix, and the new address of a renumbered VM whose move
+   * has not been confirmed.
+   */
   addressOf(network: Network, allocation: Allocation): ServedAddress | undefined {
     if (!isServed(allocation, this.sourceOf(network))) return undefined;
     const { hostname, mac, floating, expires_at } = allocation.attributes;
@@ -74,7 +77,10 @@ export function servedNamesOf(allocation: Allocation, source: Network | undefine
   return isServed(allocation, source) ? { name: hostname, aliases: meta?.aliases } : {};
 }
 
-/** The new address of a renumbered VM is not served while the VM still has its old address. Its hook also gets the old address. */
+/**
+ * Whether an allocation is served. Ranges and prefixes are not. During a renumbering, a VM's new address is not served while the VM still
+ * has its old address, which is also the address that its hook gets.
+ */
 function isServed(allocation: Allocation, source: Network | undefined): boolean {
   return allocation.size === 1n && !source?.byOwner(storedOwner(source, ownerOf(allocation)));
 }

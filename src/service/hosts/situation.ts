@@ -23,7 +23,7 @@ export interface Situation {
   readonly existing: readonly LocatedAllocation[];
   /** The other hosts on which some of those allocations are placed. */
   readonly holders: readonly string[];
-  /** Whether all of these hosts were declared dead, or have vacated the VM. */
+  /** Whether there are `holders`, and each of them was declared dead or was found not to run the VM any more; see takeovers.ts. */
   readonly isOrphan: boolean;
   /** The epoch of the VM; undefined while the store cannot keep epochs. */
   readonly stored: number | undefined;
@@ -52,8 +52,8 @@ export function situationOf(options: HostOptions, scope: Scope, domain: Domain, 
 }
 
 /**
- * The token of a host may take a VM that is not its own only if it knows both the ID and a MAC of that VM, and only from a host
- * that has an agent, too. The MACs of the host's own addresses do not count, because it may have added them itself.
+ * Limits which VMs a host's token may take over. The request must contain both the VM's ID and one of its MACs, and the VM's current hosts
+ * must have agents. A MAC does not count if its address is on the requesting host, because that host may have added the address itself.
  *
  * A VM that a user has entered under a name instead of a UUID can only be linked, not taken: a name is easy to guess, and a host can
  * release a VM that it has taken.
@@ -69,7 +69,7 @@ function refuseStranger(
   );
   const isMadeByHost = existing.every((each) => past?.madeByHosts.some((one) => isSameAllocation(one, each)));
   const isEntered = !isUuid(id) && stored !== undefined && !hasStarted(existing) && !isMadeByHost;
-  // A restored backup may be older than the user's move of the VM to this host.
+  // After a restore, the host may also take a VM that a user entered, because the user may have moved it to this host after the backup.
   if (knowsMac && (!isEntered || isRestored) && holders.every((holder) => hosts.all.has(holder))) return;
   const move = command('vm move', id, '--to', name, '--force');
   const text = `This VM has addresses that the token of ${name} cannot take over: assign the VM to ${name} with a token that is not limited to a host (${move})`;

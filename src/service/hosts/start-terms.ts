@@ -19,7 +19,10 @@ export function termsOfStart(options: HostOptions, scope: Scope, situation: Situ
   return inNextEpoch(options, scope, situation, termsOnHost(situation));
 }
 
-/** A hypervisor may report the NICs of a start, or of an incoming migration, one by one. */
+/**
+ * Returns the terms for attaching a NIC. It is treated as part of a start, or of an incoming migration, because a hypervisor may report
+ * their NICs one by one.
+ */
 export function termsOfAttachment(options: HostOptions, scope: Scope, situation: Situation): Terms {
   const { local, existing } = situation;
   const isIncoming = existing.some(({ allocation }) => allocation.attributes.migrating_to === local.name);
@@ -77,7 +80,7 @@ export function refuseAwaited(hosts: HostTable, { id, local: { name, served }, n
 
 /**
  * Like {@link refuseAwaited}, for the claim of a running guest (see takeovers.ts). It does not wait for the VM's former host, which is
- * usually dead, and is asked separately. It does wait for all other hosts, because they may have got the VM or its address after the
+ * usually dead; takeovers.ts checks that host. It does wait for all other hosts, because they may have got the VM or its address after the
  * backup.
  */
 export function refuseAwaitedClaim(hosts: HostTable, { id, local, nics }: Domain, { holders }: Situation): void {
@@ -91,8 +94,8 @@ export function refuseAwaitedClaim(hosts: HostTable, { id, local, nics }: Domain
 }
 
 /**
- * The guest may be running on a host that the pool does not name as its holder: at the other end of a migration whose outcome has
- * not been reported, or on a host for which a released address is still held.
+ * Refuses a start if the guest may be running on a host other than the one on which the pool places it. That host is either the other end
+ * of a migration whose outcome has not been reported, or a host for which a released address of the VM is still held.
  */
 function refuseSecondStart(hosts: HostTable, situation: Situation): void {
   const { local, request, existing } = situation;
@@ -118,7 +121,7 @@ function refuseSecondStart(hosts: HostTable, situation: Situation): void {
  * Determines the source host of an incoming migration, and refuses the migration while that host is uncertain, because a failed migration
  * returns the VM to its source. Older agents are not refused, because they would not wait.
  *
- * @returns the source, unless the addresses of the VM name it
+ * @returns the source host if only the VM's holds show it; undefined if the VM's addresses already name it
  */
 function sourceOfMigration(hosts: HostTable, situation: Situation): string | undefined {
   const { local, request, existing, stored } = situation;

@@ -33,11 +33,13 @@ export interface HostStatus {
   readonly guestProblems: readonly string[];
   /** Whether its DHCP and DNS are known to match the allocations. */
   readonly isInStep: boolean;
-  /** When a backup was restored, while the networks of this host wait for its report; milliseconds since 1970. */
+  /** The time of a restore, in milliseconds since 1970. It is set only while the service waits for this host to register its VMs again. */
   readonly restoredAt: number | undefined;
   /** The number of holds that wait for the agent's confirmation. */
   readonly holdCount: number;
-  /** Those holds, each with the reason if the agent has reported one. Undefined if the caller has asked for no list. */
+  /**
+   * The holds that wait for confirmation, each with the agent's reason for keeping it, if reported. Undefined if the caller wants no list.
+   */
   readonly holds: readonly (HeldAddress & { readonly kept: KeptHold | undefined })[] | undefined;
   readonly missing: readonly MissingVm[];
   /** The guests to which another DHCP server has given a wrong address. Empty for a host's token. */

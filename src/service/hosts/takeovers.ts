@@ -1,10 +1,11 @@
 /*
- * Two requests take a VM from its former host unless that host answers that the VM is still running: a start within a fenced group, and
- * the *claim* of a running guest that has started without the service.
+ * Two kinds of request can take a VM from its former host: a start within a fenced group, and a *claim* for a running guest that has
+ * started without the service. Both are refused if the former host still runs the VM.
  *
- * The host's last report cannot decide that, because a host that was fenced a moment ago last reported the VM as running. So the
- * service gives the host a hold on one of the VM's addresses, as the takeover itself would. A live agent confirms the hold or reports
- * why it keeps it, through whichever node of a cluster it uses. That answer shows that its reports about guests are current.
+ * That host's last report may be outdated: a host that was fenced a moment ago last reported the VM as running. So the service tests
+ * whether the host's agent is alive, by giving it a hold on one of the VM's addresses, as the takeover itself would. A live agent confirms
+ * the hold or reports why it keeps it, through any node of a cluster. If the agent answers, its reports about guests are current. If it
+ * stays silent, the VM is taken.
  */
 import { invalid, PoolError } from '../../errors.ts';
 import { isOnHost } from '../../pool/decide/host.ts';
@@ -142,7 +143,8 @@ export class Takeovers {
 }
 
 /**
- * A claim only moves a VM, so it never undoes a deletion.
+ * Refuses a claim if no other host has the VM, because a claim only moves a VM and must not undo a deletion. Also refuses it if the VM may
+ * have started on that host after the claiming guest did.
  *
  * @param startedAt when the claiming guest started, in milliseconds since 1970
  * @throws PoolError `allocation_not_found` unless another host has the VM; `host_mismatch` if it has started since, or that is unknown

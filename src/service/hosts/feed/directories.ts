@@ -12,7 +12,10 @@ import type { FeedMessage } from './message.ts';
  * message rate does not grow with the site until the maximum delay is reached.
  */
 const GATHER_MS = { perAgent: 3, min: 20, max: 1500 } as const;
-/** A directory outlives its last feed by this long, because agents come back after a change of their network; milliseconds. */
+/**
+ * How long a directory is kept after its last feed has ended, in milliseconds. Agents reconnect after a change of their network, and can
+ * then reuse it.
+ */
 const LINGER_MS = 60_000;
 
 export interface NameListener {
@@ -27,7 +30,7 @@ interface Entry {
   lingering?: NodeJS.Timeout;
 }
 
-/** Keeps a directory of each network that has feeds, and passes the changes of its names on to them. */
+/** Keeps a {@link Directory} for each network that connected agents serve, and passes changed DNS names on to their feeds. */
 export class Directories {
   readonly #lane: Lane;
   readonly #transactions: Pick<Transactions, 'applied'>;
@@ -98,7 +101,7 @@ export class Directories {
       for (const listener of entry.listeners) listener.fail(error);
     };
     const publish = async () => {
-      // The names of a large commit go out together, so that dnsmasq reloads once instead of following each part.
+      // Wait until a large commit is fully applied, so that its names are sent together and dnsmasq reloads only once.
       await this.#transactions.applied();
       this.#lane.add(this.#publish(entry), fail);
     };

@@ -57,7 +57,10 @@ export class Directory {
     return this.#isLoaded;
   }
 
-  /** Notes that an owner has gained or lost its address in the source, which hides or shows its name here. */
+  /**
+   * Notes that an owner has gained or lost an address in the source network. The name of its new address in this network is served only
+   * once it has no address there.
+   */
   noteSourceChange(owner: Owner): void {
     const twin = this.network.byOwner(storedOwner(this.network, ownerOf(owner)));
     if (twin) this.#noteChange(twin.offset);
@@ -119,7 +122,7 @@ export class Directory {
   /** Updates the directory for one address. @returns the address's names if they have changed */
   #read(offset: bigint, allocation: Allocation | undefined): NamedAddress | undefined {
     const ip = this.network.ipAt(offset);
-    // A range that has replaced this address is listed under its own first address.
+    // If the address now lies inside an allocated range, do not record the range here: it is recorded under its own first address.
     this.#place(ip, allocation?.offset === offset ? allocation : undefined);
     const { name, aliases } = allocation ? servedNamesOf(allocation, this.source) : {};
     const block = this.#names.blockOf(this.network.origin + offset);

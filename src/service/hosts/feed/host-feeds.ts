@@ -44,7 +44,8 @@ export interface FeedRequest {
 }
 
 /**
- * Tells each agent what concerns its host: its own VMs, and the DNS names of its networks. It learns nothing else about other VMs.
+ * Streams to each agent the changes of its host's VMs, and of the DNS names in its networks. An agent learns nothing about other VMs except
+ * their names and addresses.
  *
  *     events ──► HostFeeds ──── the VMs of one host ────┐
  *                                                       ├──► Reader ──► agent
@@ -62,9 +63,12 @@ export class HostFeeds {
   readonly #byHost = new SetMap<string, Reader>();
   readonly #edits = new NetworkEdits();
   readonly #guarded: GuardedRanges;
-  /** The ranges that the port filters of agents know, by the ID of their network. */
+  /** The guarded ranges that the agents' port filters currently use, by network ID. They are kept to detect changes. */
   readonly #knownRanges = new Map<string, readonly string[]>();
-  /** The idle addresses that those port filters know, joined into a string, for networks that have another DHCP server. */
+  /**
+   * The idle addresses that the agents' port filters currently use, joined into a string, by network ID. Only networks that also have
+   * another DHCP server are included.
+   */
   readonly #knownIdle = new Map<string, string>();
   /** The subscription and the heartbeat timer are active only while there are feeds. */
   #subscription: Subscription | undefined;
@@ -160,7 +164,8 @@ export class HostFeeds {
     let count = 0;
     for (const [reader, premises] of this.#readers) {
       if (!isOutdated(premises)) continue;
-      // An outdated feed keeps sending until it ends, except if a network was replaced: it would report that network's names as gone.
+      // An outdated feed normally keeps sending until it is ended below. But if one of its networks was deleted or replaced, stop it at
+      // once, because it would report all names in that network as removed.
       if (premises.hasLostNetwork) reader.stop();
       if (this.#ending.has(reader)) continue;
       this.#ending.add(reader);

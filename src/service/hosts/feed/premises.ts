@@ -7,7 +7,10 @@ import { keepsDhcp } from '../../holds/idle-addresses.ts';
 import type { LocalVms } from '../local-vm.ts';
 import type { HostOptions } from '../options.ts';
 
-/** The conditions under which a feed was opened, which affect all of its VMs. When they change, the agent must report and reconnect. */
+/**
+ * Remembers the conditions under which a feed was opened, such as the host's networks and disputes. They affect all of the host's VMs, so
+ * when they change, the feed is ended, and the agent must report and reconnect.
+ */
 export class Premises {
   readonly #options: HostOptions;
   readonly #scope: Scope;

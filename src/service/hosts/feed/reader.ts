@@ -20,7 +20,7 @@ const HEARTBEAT: FeedMessage = { names: [], vms: [], isComplete: true };
 export interface ReaderOptions {
   readonly directories: Directories;
   readonly watches: VmWatches<Reader>;
-  /** There are two lanes, so that a change does not wait for the agents that are still connecting. */
+  /** Initial loads and later changes have separate queues, so that a change does not wait for agents that are still connecting. */
   readonly loading: Lane;
   readonly changes: Lane;
 }
@@ -33,7 +33,7 @@ export class Reader implements NameListener {
   readonly #directories: readonly Directory[];
   /** Yields the initial messages, and between them the cost of the work done. Undefined once all of them have been sent. */
   #load: Iterator<FeedMessage | number, void> | undefined;
-  /** The shared messages that are waiting, and how many names they have. */
+  /** The messages with changed names that have yet to be sent, and how many names they contain. Other feeds share the same objects. */
   #queue: FeedMessage[] = [];
   #queuedNames = 0;
   /** The IDs of the VMs that have changed, by {@link foldVm}. */

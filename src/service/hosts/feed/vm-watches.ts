@@ -15,14 +15,14 @@ export class VmWatches<Feed extends { readonly local: LocalVms }> {
   }
 
   /**
-   * Yields each feed with each of its VMs that another host may be running. The other host's reports and confirmations will show whether it
-   * does.
+   * Yields a feed and a VM ID for each VM that the feed has reported as placed on another host, without a migration. That host's later
+   * reports and confirmations will show whether it really runs the VM.
    */
   *contested(): Generator<[Feed, string], void, void> {
     for (const feed of this.#contested.keys()) for (const id of this.#contested.get(feed)) yield [feed, id];
   }
 
-  /** Call it for each VM that a feed sends. */
+  /** Records that a feed has sent a VM. Call it for every VM that is sent. */
   update(feed: Feed, id: string, { vm: { nics, host, migratingTo }, held }: LocalVm): void {
     this.#change(nics.length + held.length > 0 ? 'add' : 'delete', feed, foldVm(id));
     if (host !== undefined && host !== feed.local.name && migratingTo === undefined) this.#contested.add(feed, id);

@@ -53,7 +53,7 @@ export function outcomeOf({ blocked, past }: FilterFinding): string {
 }
 
 /**
- * Rejects a finding about a VM that the host cannot know: a VM that is on another host and has no address in this host's networks.
+ * Whether a host can know the VM that its finding names. False if the VM has addresses, but none on this host or in this host's networks.
  *
  * @param networks the IDs of the host's networks
  */

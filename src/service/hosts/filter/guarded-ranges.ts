@@ -16,7 +16,10 @@ const MAX_RANGES = 4096;
 const MAX_CHANGED = 65_536;
 
 interface Followed {
-  /** The last offset of each floating address, range, and prefix, keyed by its first offset. */
+  /**
+   * The gaps in the guarded ranges: floating addresses, allocated ranges, and prefixes. Maps the first offset of each gap to its last
+   * offset.
+   */
   readonly gaps: Map<bigint, bigint>;
   readonly changed: Set<bigint>;
   result?: Result;
@@ -29,7 +32,7 @@ interface Result {
   readonly recorded: readonly bigint[];
 }
 
-/** Finds the addresses of a network that a guest may use only if its VM has them. */
+/** Computes the guarded ranges of a network. In these ranges, the port filter lets a guest use only the addresses of its own VM. */
 export class GuardedRanges {
   readonly #followed = new WeakMap<Network, Followed>();
   readonly #hosts: HostTable;
@@ -93,7 +96,10 @@ function isGap({ size, attributes }: Allocation): boolean {
   return size > 1n || attributes.floating === true;
 }
 
-/** Returns the allocated addresses outside the ranges. Only these are guarded there: the rest belongs to another DHCP server or hosts. */
+/**
+ * Returns the single allocated addresses outside the network's ranges. The other addresses out there are not guarded, because they belong
+ * to another DHCP server or to hosts.
+ */
 function recordedIn(network: Network, limit: number): bigint[] {
   const { assignable } = network;
   const offsets: bigint[] = [];
@@ -105,7 +111,7 @@ function recordedIn(network: Network, limit: number): bigint[] {
   return offsets;
 }
 
-/** The ranges of a network and its gateway, without the gaps. */
+/** Returns the network's ranges and its gateway, minus exclusions, floating addresses, and allocated ranges or prefixes. */
 function managedIn({ cidr, cidrText, origin, gatewayText, settings }: Network, allocated: Followed['gaps']): string[] {
   const { family, base } = cidr;
   const parse = (texts: readonly string[]) => texts.flatMap((text) => parseRange(text) ?? []);

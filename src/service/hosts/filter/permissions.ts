@@ -4,7 +4,7 @@ import type { HostTable } from '../../../system/hosts/table.ts';
 import { heldOfVm } from '../../holds/held-addresses.ts';
 import { exemptIdsOf } from './exemptions.ts';
 
-/** How many addresses of a range that is reserved for a VM its guest may use. */
+/** If a range is reserved for a VM, the port filter lets its guest use at most this many addresses of the range. */
 const MAX_RESERVED = 256n;
 
 /** What a host's port filter must know about a VM, besides the holds of that host. */
