@@ -23,7 +23,10 @@ import type { VmOptions } from './options.ts';
 /** The networks that a CNI configuration names. */
 export type AttachedNetworks = Pick<DeclaredNic, 'networks' | 'vrf' | 'pool'>;
 
-/** How long a detached address stays sticky if its network does not make it sticky, because a restart detaches and then attaches again. */
+/**
+ * How long a detached address is kept for its previous owner, if the network's settings do not already do that. A restart detaches the NIC
+ * and attaches it again, and should get the same address.
+ */
 const RESTART_MS = HOUR_MS;
 
 /** The use cases of container runtimes, which attach a VM's NIC to a network and detach it again. */
@@ -63,7 +66,11 @@ export class Attachments {
       await this.#detach(scope, vmId, (each) => each === key);
   }
 
-  /** Detaches every stale attachment in some networks and their successors. @throws PoolError `network_not_found` */
+  /**
+   * Detaches every stale attachment in the given networks, and in the networks into which they are renumbered.
+   *
+   * @throws PoolError `network_not_found`
+   */
   async collect(scope: Scope, attached: AttachedNetworks, isStale: (key: string) => boolean): Promise<void> {
     const vmIds = new Set<string>();
     const named = await this.#resolve(scope, attached);
@@ -155,7 +162,10 @@ export class Attachments {
   }
 }
 
-/** Refuses a floating or expiring address. A runtime never asks again, so it would keep using the address after another VM has got it. */
+/**
+ * Refuses a floating or expiring address. A container runtime asks for its address only once, so it would keep using the address after
+ * another VM has got it.
+ */
 function refuseFleeting({ network, allocation: { offset, attributes } }: LocatedAllocation): void {
   if (!attributes.floating && attributes.expires_at === undefined) return;
   const ip = network.ipAt(offset);

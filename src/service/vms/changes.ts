@@ -33,7 +33,9 @@ export interface Declared {
 interface Removal extends VmReference {
   /** Release nothing if the VM runs on another host. */
   readonly host?: string | undefined;
-  /** If set, nothing is released in the realms where a different instance has declared the VM last. */
+  /**
+   * The caller's instance, such as a Terraform resource. If set, the VM is kept in every realm where another instance has declared it last.
+   */
   readonly instance?: string | undefined;
   /** Confirms that the allocations in several realms belong to one VM. */
   readonly allVrfs?: boolean | undefined;
@@ -84,7 +86,8 @@ export class VmChanges {
   }
 
   /**
-   * Allocates what a declaration lists and the VM lacks, and releases nothing. It ignores that a token is limited to a host.
+   * Allocates the declared addresses that the VM lacks, and releases nothing. It does not enforce a token's limit to a host; `prepare`
+   * must.
    *
    * @param prepare called once, on the latest state. It returns a function, called for each attempt, that enforces the limits of a
    *   host's token
@@ -228,7 +231,10 @@ function macOf(nic: DeclaredNic, slots: readonly Slot[], existing: readonly Loca
   return macsOf(own)[0] ?? nic.mac;
 }
 
-/** Refuses a NIC whose addresses have different MACs. Keeping either MAC would move the other address to an interface that lacks it. */
+/**
+ * Refuses a NIC whose existing addresses have different MACs. Choosing either MAC would reassign the other address to a guest interface
+ * that does not have it.
+ */
 function refuseSeveralMacs(slots: readonly Slot[]): void {
   const [first] = slots;
   const macs = macsOf(slots.flatMap(({ current }) => current ?? []));

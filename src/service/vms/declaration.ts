@@ -24,7 +24,10 @@ export interface Declaration extends VmReference {
   readonly source?: string | undefined;
   /** Takes the VM from the host that has it, without a migration. */
   readonly force?: boolean | undefined;
-  /** Lets the `ips` of a NIC replace its current addresses. It is undefined if the caller, such as an agent, has no such option. */
+  /**
+   * Lets the `ips` of a NIC replace its current addresses. Undefined, rather than false, means that the caller, such as an agent, cannot
+   * set this option, so errors do not recommend it.
+   */
   readonly replace?: boolean | undefined;
   /** Lets the `ips` of a NIC lie outside the ranges of its networks. */
   readonly outsideRanges?: boolean | undefined;
@@ -36,7 +39,7 @@ export interface Declaration extends VmReference {
   readonly ttl?: number | undefined;
   /** Returns the marks of a CNI attachment for a listed address, given its current attributes, if any. It may throw to refuse. */
   readonly marksOf?: (current: Attributes | undefined) => MarksChange;
-  /** Sees each listed address as it would be committed. It throws to refuse the declaration. */
+  /** Called with each declared address as it would be committed. It may throw to refuse the declaration. */
   readonly check?: (address: LocatedAllocation) => void;
 }
 
@@ -61,7 +64,7 @@ export interface DeclaredNic {
   readonly ips?: readonly string[] | undefined;
   /** Allocations without an owner that the NIC gets instead of new addresses. Only the requests of agents set it. */
   readonly claims?: readonly LocatedAllocation[] | undefined;
-  /** Where new addresses come from, in those networks that have a pool of this name. */
+  /** The name of the pool from which new addresses come. It is ignored in networks that have no such pool. */
   readonly pool?: string | undefined;
   /** Whether the NIC has the default route. Undefined leaves that unchanged. */
   readonly primary?: boolean | undefined;

@@ -17,7 +17,7 @@ import { factsOf, isSameAllocation, type Vm, type VmFinder, vmNotFoundError, typ
 import { findGuests, onlyGuest } from './vmids.ts';
 import type { VmOptions } from './options.ts';
 
-/** A VM is listed if one of its allocations matches every member. */
+/** A VM is listed if one of its allocations matches every field of the filter. */
 interface VmFilter {
   /** ID, name, or CIDR. */
   readonly network?: string | undefined;
@@ -50,8 +50,8 @@ interface ListedVm {
 }
 
 /**
- * A list looks a VM up again at each of its addresses, so that it need not remember all VMs. Only VMs with more than this many addresses
- * are remembered instead.
+ * To list each VM only once without remembering all of them, a listing looks the VM up at each of its addresses, and yields it at the
+ * first. VMs with more than this many addresses are remembered instead, to avoid the repeated lookups.
  */
 const FEW_ADDRESSES = 8;
 
@@ -89,7 +89,7 @@ export class VmDirectory {
   }
 
   /**
-   * VMs in the order of their first matching address, so that a page needs no sorting. They come in slices, between which other
+   * Lists VMs in the order of their first matching address, so that a page needs no sorting. They come in slices, between which other
    * requests are served.
    *
    * @throws PoolError `network_not_found`, `ambiguous_vrf`
@@ -104,7 +104,7 @@ export class VmDirectory {
   }
 
   /**
-   * VMs by name or by host. Each page reads all VMs that match.
+   * Lists VMs sorted by name or by host. Each page has to read all matching VMs.
    *
    * @throws PoolError `network_not_found`, `ambiguous_vrf`
    */

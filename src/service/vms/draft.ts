@@ -73,7 +73,10 @@ export class Draft {
     return this.declared.slice(first);
   }
 
-  /** Releases an allocation that is not listed, unless a container runtime has attached it and goes on using it. */
+  /**
+   * Releases an allocation that the declaration does not list. An allocation with a CNI attachment is kept, because the container runtime
+   * still uses it.
+   */
   release(located: LocatedAllocation): void {
     if (attachmentKeysOf(located.allocation.attributes).length > 0) {
       this.leave(located);
@@ -90,8 +93,8 @@ export class Draft {
   leave({ network, allocation }: LocatedAllocation): void {
     const { attributes } = allocation;
     const { declaration, before } = this.#options;
-    // At a new start, an address that has lost its host since the last start gets the new host too. Otherwise its old epoch would overrule
-    // the holds of that host.
+    // When the VM starts, also set the host on an address that has an epoch from an earlier start but no host. Otherwise that old epoch
+    // would overrule the holds of the new host.
     const startsAgain = declaration.epoch !== undefined && hasStarted([{ network, allocation }]);
     const change = {
       lifetime: null,
@@ -227,7 +230,7 @@ export class Draft {
       : {};
   }
 
-  /** A VM that is stored under the UUID of its domain has no link. */
+  /** Returns the `linked_uuid` to store. Undefined if the VM's ID is already the domain's UUID, because no link is needed then. */
   #storedLink(uuid: string): string | undefined {
     return isSameVm(uuid, this.#options.declaration.vmId) ? undefined : uuid;
   }

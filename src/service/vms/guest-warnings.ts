@@ -35,9 +35,9 @@ interface GuestWarningsOptions extends NameCheckOptions {
 interface Changed {
   readonly networks: Set<string>;
   readonly vms: Set<string>;
-  /** The warnings that depend on the state before the change. In a cluster, only the dry run of an import sees that state. */
+  /** The warnings that had to be computed from the state before the change. In a cluster, an import gets them only from its dry run. */
   readonly warnings: Set<string>;
-  /** The events of a dry run, which the state does not show. */
+  /** The events of a dry run. They were not applied, so the check must preview them. */
   pending?: readonly PoolEvent[];
 }
 
@@ -58,7 +58,7 @@ export class GuestWarnings {
 
   note(scope: Scope, { events, isDryRun }: Decision<unknown>): void {
     this.#names.note(scope, events);
-    // Some requests check a decision with a dry run before they make the real one.
+    // Some requests make a dry run before the real decision. Forget the dry run's changes then, but keep its warnings.
     const checked = this.#changed.get(scope);
     if (checked?.pending) this.#changed.set(scope, { networks: new Set(), vms: new Set(), warnings: checked.warnings });
     for (const event of events) {
@@ -87,7 +87,7 @@ export class GuestWarnings {
     { vm_id: vmId, meta, mac, network }: IpAllocated | IpUpdated,
     all: readonly PoolEvent[],
   ): boolean {
-    // This covers all declared addresses, because they always have metadata.
+    // Check every VM address that has metadata. That includes all declared addresses.
     if (meta) return vmId !== '';
     if (mac === undefined || vmId === '') return false;
     const { visibility, finder } = this.#options;
@@ -128,7 +128,8 @@ export class GuestWarnings {
     }
     for (const vmId of vms) {
       const all = state.allocationsOf(vmId);
-      // A VM with a single address can only have the problems of its network. Only the worst is repeated here: that DHCP cannot serve it.
+      // A VM with a single address has no problems other than those of its network. So check it only for the worst of them: that DHCP
+      // cannot serve the network.
       if (all.length > 1 || all.some(({ network }) => obstacleOf(network) !== undefined))
         texts.push(...this.#ofVm(finder.assemble(vmId, all)));
       yield CHECK * all.length;
@@ -182,7 +183,10 @@ export class GuestWarnings {
     return texts;
   }
 
-  /** On a host without an agent, `serve --dnsmasq` may serve any network with unique MACs. */
+  /**
+   * Whether DHCP may serve a network on a host. If the host has no agent, `serve --dnsmasq` is assumed to serve any network with unique
+   * MACs.
+   */
   #hasDhcp(host: string, network: Network): boolean {
     const { hosts } = this.#options;
     if (!isForDhcp(network) || obstacleOf(network) !== undefined) return false;

@@ -9,7 +9,10 @@ import type { Scope } from '../core/scope.ts';
 import type { VmReference } from './vm.ts';
 import type { CoreState } from '../core/state.ts';
 
-/** Clients choose their request IDs and may reuse them, so releases that are further apart are separate deletions; milliseconds. */
+/**
+ * The maximum time between the releases of one deletion, in milliseconds. The request ID alone cannot group them, because clients choose
+ * their request IDs and may reuse them.
+ */
 const SAME_DELETION_MS = 60_000;
 
 export interface DeletionSource extends CoreState {
@@ -17,8 +20,8 @@ export interface DeletionSource extends CoreState {
 }
 
 /**
- * Returns the last release of a fixed address of a VM, the releases just before it, and later releases of floating addresses. The newest
- * comes first.
+ * Searches the history for the releases that may belong to a VM's last deletion, newest first: the last release of a non-floating address,
+ * the releases just before it, and any later releases of floating addresses.
  */
 export async function findLastDeletion(
   source: DeletionSource,
@@ -72,8 +75,8 @@ export async function withoutDeletedHosts(
 }
 
 /**
- * Whether two releases belong to one deletion. An address that an earlier request released was no longer part of the VM. The exception is a
- * reconciliation, which may take one request for each network.
+ * Whether two releases belong to one deletion. They must come from the same request, because an address that an earlier request released
+ * was no longer part of the VM. The exception is a reconciliation, which may use one request for each network.
  */
 export function isSameDeletion(last: IpReleased, earlier: IpReleased): boolean {
   const isReconciled = last.reason === 'reconciled' && earlier.reason === 'reconciled';

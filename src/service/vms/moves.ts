@@ -17,7 +17,7 @@ interface Move extends VmReference {
   readonly host: string;
   /** Move the VM only if it is on this host. */
   readonly from: string | undefined;
-  /** The caller vouches that the guest runs on no other host. */
+  /** Moves the VM even from a living host. The caller guarantees that the guest runs on no other host. */
   readonly force: boolean;
 }
 
@@ -27,7 +27,7 @@ interface Moved {
   readonly from: string | undefined;
 }
 
-/** Assigns a VM to another host, and changes nothing else. The agent guard holds its addresses for a former host that is alive. */
+/** Assigns a VM to another host, and changes nothing else. If the former host is alive, the agent guard holds the VM's addresses for it. */
 export class VmMoves {
   readonly #options: VmOptions;
 

@@ -17,7 +17,9 @@ import type { CoreState } from '../core/state.ts';
 const CHECK = 20;
 /** The maximum number of aliases that are searched one by one. For more, one pass over all allocations is cheaper. */
 const MAX_SEARCHES = 16;
-/** Bounds the search for an alias that many allocations mention, at the price of a missed warning. */
+/**
+ * The maximum number of allocations that the search for one alias examines. If more allocations mention the alias, a warning may be missed.
+ */
 const MAX_MATCHES = 1000;
 
 interface VmAddress {
@@ -94,7 +96,8 @@ export class NameCheck {
   *#checkAliases(namings: readonly Naming[]): Steps {
     const vmsByAlias = new Map<string, string>();
     const networks = new Set<Network>();
-    // For each owner and alias, keep a network that serves the alias, if any does. A VM's storage network needs no names.
+    // For each owner and alias, check only one network, preferably one that serves the alias. It is no problem if another network of the
+    // VM, such as a storage network, serves no names.
     const best = new Map<string, [string, Network]>();
     for (const [network, { vmId, ip, aliases = [] }] of this.#located(namings)) {
       for (const alias of aliases) {
@@ -203,7 +206,10 @@ export class NameCheck {
     return all.length;
   }
 
-  /** Checks the existing names of the networks with a new domain, and those that a new subdomain covers. */
+  /**
+   * Warns about existing names that DNS no longer serves after a change of domain. These are names in the changed networks, and names in
+   * other networks that now fall inside a new subdomain.
+   */
   *#checkDomains(domains: NameChanges['domains']): Steps {
     // Skip the networks that still have their former domain, as they do after a dry run.
     const changed = this.#networks.filter(
@@ -273,7 +279,7 @@ function suffixesOf(name: string): string[] {
   return name.split('.').map((_, index, labels) => labels.slice(index).join('.'));
 }
 
-/** The end of a sentence about a name that DNS does not serve. */
+/** Explains why DNS does not serve a name. The result completes a sentence that begins with the name. */
 function whyUnserved(text: string, { settings, cidrText }: Network): string {
   const domain = settings.meta?.domain;
   if (dnsName(text) === undefined)

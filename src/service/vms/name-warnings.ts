@@ -7,7 +7,7 @@ import { TimeSlicer } from '../../time-slicer.ts';
 import type { Scope } from '../core/scope.ts';
 import { hasDns, NameCheck, type NameCheckOptions, type NameChanges } from './name-check.ts';
 
-/** In a decision with more events than this, the VMs are not looked up at once, but later, in time slices. */
+/** If a decision has more events than this, its VMs are not looked up during the decision, but later, in time slices. */
 const FEW_EVENTS = 16;
 
 /**
@@ -50,7 +50,8 @@ export class NameWarnings {
   }
 
   #noteNames(scope: Scope, event: IpAllocated | IpUpdated | IpAdopted): void {
-    // Checking an alias searches its domain, which must not delay a failover.
+    // Skip the aliases and the PTR name when a floating address changes its owner. Checking an alias searches its whole domain, which would
+    // delay a failover.
     const given = event.type === 'ip_adopted' && event.floating ? undefined : event.meta;
     let name = event.hostname;
     let aliases = given?.aliases;

@@ -30,7 +30,7 @@ export function namesOf(all: readonly LocatedAllocation[], vmName: string | unde
   return { aliases, ptr };
 }
 
-/** The names of a new address: those of its VM, unless they change. */
+/** Returns the aliases and the PTR name for a new address. It inherits them from its VM, unless the request changes them. */
 export function inheritedNames(vm: VmNames, { aliases = vm.aliases, ptr = vm.ptr }: NamesChange = {}): NamesChange {
   return { aliases, ptr };
 }

@@ -16,7 +16,9 @@ interface NamingRequest extends VmReference {
   readonly names: NamesChange;
 }
 
-/** Changes the aliases and the PTR name of a VM without a list of its NICs, which an agent may be maintaining. */
+/**
+ * Changes the aliases and the PTR name of a VM. Unlike a declaration, it needs no list of the VM's NICs, which an agent may be maintaining.
+ */
 export class VmNaming {
   readonly #options: VmOptions;
 

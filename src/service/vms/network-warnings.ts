@@ -6,7 +6,9 @@ import { guestNetworkOf } from './guest-settings.ts';
 
 export const DHCP_ONLY = ['dhcp_lease_seconds', 'boot_server', 'boot_file', 'boot_file_uefi'] as const;
 
-/** The settings of a network that do not reach its guests, or that put them at risk. Each text has a cause and a remedy. */
+/**
+ * Returns warnings about network settings that do not reach the guests, or that put them at risk. Each warning has a cause and a remedy.
+ */
 export function networkWarningsOf(network: Network): string[] {
   if (!network.settings.unique_mac && !network.settings.meta) return [];
   const settings = guestNetworkOf(network);

@@ -22,7 +22,7 @@ export interface Placement {
 }
 
 /**
- * Applies the report of a declaration to the VM as a whole.
+ * Determines the host, the migration target, and the epoch that a VM has after a declaration.
  *
  * @param allocations the VM's allocations on any host
  * @throws PoolError `host_mismatch` if another host has the VM; `forbidden`
@@ -61,7 +61,7 @@ export function livingRivalOf(
     .find((host) => host !== target && !hosts.isDead(host));
 }
 
-/** Whether a report takes a VM only from dead hosts, which needs no force. */
+/** Whether a VM is placed on other hosts than the reported one, and all of them are declared dead. Taking it over then needs no `force`. */
 export function isStranded(
   hosts: HostTable,
   allocations: readonly LocatedAllocation[],
@@ -74,7 +74,7 @@ export function isStranded(
 }
 
 /**
- * Guards a declaration that would release addresses. Until a migration has ended, either host may be running the guest.
+ * Refuses to release addresses during a migration, because either host may be running the guest until the migration has ended.
  *
  * @param allocations those of the VM before the declaration, on any host
  * @throws PoolError `host_mismatch` if a migration is pending, or the declaration begins one
@@ -115,7 +115,10 @@ function changeOf(before: Attributes, report: HostReport | undefined, { force }:
   return isOnHost(before, report.host) ? {} : hostChange(before, report);
 }
 
-/** A token that is limited to a host declares VMs on that host, or hands them over to another one. */
+/**
+ * Returns the host that a declaration reports. For a token that is limited to a host, it defaults to that host, and may name another host
+ * only as the target of a migration.
+ */
 function reportOf({ host }: Scope, { report }: Declaration): HostReport | undefined {
   if (host === undefined) return report;
   if (report === undefined) return { host };

@@ -4,7 +4,8 @@ import type { DeclaredNic } from './declaration.ts';
 import { isOfNic, type Slot } from './slots.ts';
 import { isSameAllocation, type VmNic } from './vm.ts';
 
-// The primary NIC of a VM has its default route. The mark `primary` is stored on those of its addresses whose networks give the gateway.
+// The primary NIC provides the VM's default route. The choice is stored as the mark `primary` in the metadata of the NIC's addresses, but
+// only in the networks that are to provide the gateway.
 
 /** Returns the position of the primary NIC, or -1. If an import or several VRFs have left marks on several NICs, the first wins. */
 export function primaryIndexOf(nics: readonly VmNic[]): number {
@@ -16,7 +17,7 @@ function isMarkedPrimary({ allocation }: LocatedAllocation): boolean {
 }
 
 /**
- * Whether the address of a slot has the mark after a declaration.
+ * Whether the address of a slot is marked as primary after a declaration.
  *
  * @param slots all slots of the declaration
  * @param released the allocations that it releases; a new address inherits the mark from a released one of its NIC and family
@@ -33,7 +34,7 @@ export function isPrimarySlot(slot: Slot, slots: readonly Slot[], released: read
   return isChosen(slot) || !slots.some((other) => other.nic === nic && isChosen(other));
 }
 
-/** Whether a declaration takes the mark from an allocation that it does not list. */
+/** Whether a declaration removes the mark `primary` from an allocation that it does not list. */
 export function losesPrimary({ nic: name, attributes }: Allocation, nics: readonly DeclaredNic[]): boolean {
   if (!attributes.meta?.primary) return false;
   return nics.some((nic) => nic.primary === true || (nic.primary === false && nic.name === name));

@@ -18,7 +18,7 @@ interface NewAddresses extends VmReference {
   readonly nic: string | undefined;
 }
 
-/** Replaces addresses without a declaration, which would name the NICs and mark them as declared. */
+/** Replaces addresses of a VM directly. A declaration could do that too, but it would also name the NICs and mark them as declared. */
 export class Readdressing {
   readonly #options: VmOptions;
   readonly #replacer: Replacer;
@@ -88,7 +88,10 @@ export class Readdressing {
   }
 }
 
-/** Refuses a new address whose fixed MAC would apply to only part of its NIC. Only a declaration changes the MAC of all its addresses. */
+/**
+ * Refuses a new address that has a different fixed MAC, if its NIC has other addresses, which would keep the old MAC. Only a declaration
+ * can change the MAC of all of a NIC's addresses.
+ */
 function refusePartialMac({ allocated, released }: Replaced, all: readonly LocatedAllocation[]): void {
   const { nic, attributes } = allocated.allocation;
   if (attributes.mac === released.allocation.attributes.mac) return;

@@ -49,8 +49,8 @@ export interface Replaced {
 }
 
 /**
- * Exchanges the address of an allocation, and keeps its attributes. The guest goes on using the old address for a while. If an agent
- * watches that guest, the usual hold is enough. Otherwise only a user can tell when it is free, so it is reserved.
+ * Replaces the address of an allocation, and keeps its attributes. The guest goes on using the old address for a while. If an agent watches
+ * that guest, the usual hold protects the old address. Otherwise the old address is reserved, because only a user can tell when it is free.
  */
 export class Replacer {
   readonly #options: VmOptions;
@@ -121,7 +121,8 @@ export class Replacer {
     const { quotas, random } = this.#options;
     const { role } = scope;
     const range = network.ipAt(allocation.offset);
-    // No quota counts reservations, so repeated replacements could take a whole network.
+    // Where a quota applies, only an operator may create this reservation. Quotas do not count reservations, so repeated replacements could
+    // otherwise exhaust a network.
     if (role && !isPermitted({ role }, { permission: 'operate' }) && quotas.lockKeysOf(scope, [network]).length > 0) {
       const text = `No agent watches the guest of ${range}, so replacing that address would reserve it. Where a quota applies, that requires the role operator`;
       throw new PoolError('forbidden', text, { ip: range, network: network.id });
@@ -144,7 +145,10 @@ export function isFixedAddress({ allocation: { size, attributes } }: LocatedAllo
   return size === 1n && attributes.prefix_length === undefined && !attributes.floating;
 }
 
-/** Warns of each address that a VM has given up without its fixed MAC. The guest's device has that MAC, so only a user can change it. */
+/**
+ * Warns if a VM has given up an address but keeps the MAC that is fixed to it, because no other VM can then get that address. The MAC is
+ * configured in the guest's device, so only a user can change it.
+ */
 export function keptMacWarnings({ nics }: Vm, released: readonly Released[]): string[] {
   return released.flatMap(({ network, allocation: { offset } }) => {
     const mac = fixedMacAt(network, offset);
@@ -154,8 +158,8 @@ export function keptMacWarnings({ nics }: Vm, released: readonly Released[]): st
 }
 
 /**
- * Refuses a new address with another fixed MAC. The allocation would be refused anyway, but with the advice to change the MAC, which the
- * old address may not allow.
+ * Refuses a new address whose fixed MAC differs from the NIC's MAC. The allocation would fail anyway, but its error would advise changing
+ * the MAC first, which the old address may not allow.
  */
 function refuseOtherFixedMac({ network, ip }: Replacement, current: string | undefined): void {
   const offset = network.offsetOf(ip);

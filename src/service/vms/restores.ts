@@ -107,7 +107,7 @@ export class VmRestores {
     return { ...affectedOf(newest.vm_id, existing, slots), newest, wanted, skipped, existing };
   }
 
-  /** The network may have been split, merged, or moved to another VRF since the release. */
+  /** Finds the network that now contains a released address. The original network may have been split, merged, or moved to another VRF. */
   #locate(scope: Scope, release: IpReleased): Wanted {
     const { visibility } = this.#options;
     const { ip, end_ip = ip, vrf = DEFAULT_VRF, vm_id } = release;
@@ -153,7 +153,10 @@ function skippedOf(release: IpReleased, last: IpReleased | undefined, now: numbe
   return last && !isSameDeletion(last, release) ? { ip, reason: 'separate' } : undefined;
 }
 
-/** Returns the attributes of a restored allocation. Only the holds tell what has happened to the guest since its deletion. */
+/**
+ * Returns the attributes of a restored allocation. The host and the link depend on the VM's holds, which are the only record of what has
+ * happened to the guest since the deletion.
+ */
 function restoredAttributes(release: IpReleased, networks: readonly Network[]): Attributes {
   const { vm_id, linked_uuid, host = '', migrating_to = '' } = release;
   const holders = networks.flatMap((each) => heldOfVm(linked_uuid ?? vm_id, each)).flatMap(({ hosts }) => hosts);

@@ -40,8 +40,8 @@ export class SlotMatcher {
   }
 
   /**
-   * A NIC keeps the address that has its MAC or the requested IP; otherwise the one that has its name; otherwise the VM's address
-   * without a NIC name, as hooks allocate it.
+   * Returns a slot for each network of each declared NIC, with the existing allocation that it keeps. That is the allocation with the NIC's
+   * MAC or requested IP, or else the allocation with the NIC's name, or else the VM's allocation without a NIC name, which a hook has made.
    *
    * @param existing the allocations of the VM that the scope may see
    * @throws PoolError `network_not_found`, `ambiguous_vrf`, `invalid_request`, `invalid_address`, `address_mismatch`
@@ -121,8 +121,8 @@ export class SlotMatcher {
 }
 
 /**
- * Pairs each new address of a declaration with the released address of the same family and VRF, for a NIC that changes its network
- * or its name.
+ * Handles a NIC that changes its network or its name in a declaration with `replace`. Each slot that needs a new address is paired with an
+ * address of the same family and VRF that the declaration gives up, so that the change is treated as a replacement.
  *
  * @throws PoolError `invalid_request` if an address would be exchanged without the protection of a replacement
  */

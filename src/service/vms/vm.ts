@@ -87,7 +87,7 @@ export class VmFinder {
       .sort(byAddress);
   }
 
-  /** As {@link onAnyHost}, for the allocations that hosts know under an ID. */
+  /** As {@link onAnyHost}, but looks the VM up by the ID that hosts use. For a linked VM, that is the UUID of its domain. */
   ofGuest(scope: Scope, guestId: string): LocatedAllocation[] {
     return this.#pool
       .ofGuest(guestId)
@@ -103,7 +103,7 @@ export class VmFinder {
     return partner && twin && { network: partner, allocation: twin };
   }
 
-  /** Whether a renumbering decides when an address is released. */
+  /** Whether an address is part of a renumbering. If so, the renumbering decides when the address is released. */
   isBeingRenumbered(located: LocatedAllocation): boolean {
     const { id } = located.network;
     const partner = this.#renumberings.partners.get(id);
@@ -155,8 +155,9 @@ export class VmFinder {
   }
 
   /**
-   * Returns a function that groups the addresses with one NIC name by their MAC. An address that is floating or has no MAC joins the only
-   * MAC of that name in its realm, or else the other such addresses of its realm.
+   * Returns a function that tells apart interfaces with the same NIC name, by returning a key for each address. The key is normally the
+   * address's MAC. An address that is floating or has no MAC gets the MAC of its NIC name in its realm, if there is exactly one. Otherwise
+   * all such addresses with that NIC name and realm share a key.
    */
   #interfaces(all: readonly LocatedAllocation[]): (located: LocatedAllocation) => string {
     if (all.length === 1) return () => '';

@@ -3,7 +3,10 @@ import type { ConfiguredGuest } from '../../system/hosts/inventory.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { describeGuest } from '../holds/static-addresses.ts';
 
-/** The guests of Proxmox nodes that match, each as its own node has reported it. The newest report comes first. */
+/**
+ * Returns the matching Proxmox guests, newest report first. Each guest is taken from its own node's report, or from other nodes' reports if
+ * its node has sent none.
+ */
 export function findGuests(hosts: HostTable, matches: (guest: ConfiguredGuest) => boolean): ConfiguredGuest[] {
   const timeOf = ({ host }: ConfiguredGuest) => hosts.all.get(host)?.report.at ?? 0;
   return [...hosts.inventories]
