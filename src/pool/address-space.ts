@@ -30,7 +30,6 @@ import { NetworkIndex } from './tree/network-index.ts';
 import { Replacement } from './network/replacement.ts';
 import { copyCursors, findSharedOwner } from './network/reshape.ts';
 import { withoutMereCovers } from './network/scattered.ts';
-import type { Strangers } from './network/strangers.ts';
 import { AllocationRecords } from './table/allocation-records.ts';
 import type { Amount } from './table/amount.ts';
 import type { TallyFact } from './table/tally.ts';
@@ -55,8 +54,6 @@ export class AddressSpace {
   readonly tree = new Tree(this.#networks);
   readonly deleted = new DeletedBlocks();
   readonly timed = new DueNetworks(nextExpiry);
-  /** The devices that were seen at unallocated addresses. The service sets this field; it is not part of the stored state. */
-  strangers: Strangers | undefined;
   readonly #records: AllocationRecords;
   readonly #cooling = new DueNetworks(nextCoolingEnd);
   readonly #views = new NetworkViews();

@@ -247,8 +247,8 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const ownerChanges = new OwnerChanges(feed, observed);
   const seeing = sightingUseCases({ pool, changes, now, hosts, observed, records, ownerChanges });
   const { sightings } = seeing;
-  pool.strangers = avoidingStatic(avoidingDisputes(seeing.strangers, hosts), hosts);
-  const core: Core = { ...state, transactions, changes, checks, now, batch, keepDeletedMs, defaultGateway };
+  const strangers = avoidingStatic(avoidingDisputes(seeing.strangers, hosts), hosts);
+  const core: Core = { ...state, transactions, changes, checks, strangers, now, batch, keepDeletedMs, defaultGateway };
 
   // Other use cases depend on these.
   const forwarding = new Forwarding(renumberings, visibility);

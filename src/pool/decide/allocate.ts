@@ -30,6 +30,7 @@ import { findPlace, type Placement } from './place.ts';
 import { leaseWithin } from './lease.ts';
 import { refuseOtherThanSubnet } from './subnet-length.ts';
 import { type AttributesSpec, decideUpdate, merge } from './update.ts';
+import type { Strangers } from '../network/strangers.ts';
 
 const NONE: Attributes = {};
 const REQUESTED = { requested: true } as const;
@@ -68,6 +69,7 @@ export interface AllocationSpec {
  * Allocates an address, a range, or a prefix. If the owner already has an allocation, it keeps it and only the attributes are updated; if
  * nothing changes, no event is returned. Repeating a request with a `ttl` renews the lease.
  *
+ * @param strangers the devices whose addresses must not be chosen; undefined for a scratch copy of networks
  * @throws PoolError `pool_exhausted`, `network_draining`; `address_mismatch` when the owner has another allocation;
  *   `invalid_address`, `address_taken`, `address_reserved` when the requested address is not available; `mac_taken`
  */
@@ -77,6 +79,7 @@ export function decideAllocate(
   requested: AllocationSpec,
   strategy: Strategy,
   origin: Origin,
+  strangers: Strangers | undefined,
 ): PoolEvent[] {
   const spec = withoutOwnLength(network, requested);
   if (network.subnets) refuseOtherThanSubnet(network, network.subnets, spec);
@@ -104,7 +107,6 @@ export function decideAllocate(
     const placed = { ...(mac !== undefined && { mac }), ...(spec.report && { host: spec.report.host }) };
     return standsForHost(host, owner.vm_id, { ...withoutNulls(spec.attributes), ...placed });
   };
-  const strangers = pool.strangers?.isEmpty ? undefined : pool.strangers;
   const { floating, mac } = spec.attributes;
   const macChoice = macChoiceIn(pool, network, owner, mac, size);
   const place = findPlace(
@@ -119,7 +121,8 @@ export function decideAllocate(
       pool: from,
       isFloating: floating === true,
       standsFor,
-      strangers,
+      hostsIn: (span) => strangers?.hostsIn?.(network, span) ?? [],
+      strangers: strangers?.isEmpty ? undefined : strangers,
       mac,
       macChoice,
     },

@@ -11,6 +11,8 @@ export interface Claimant {
   readonly owner: Owner;
   /** Whether the owner represents this hypervisor itself, and may therefore request the hypervisor's own address. */
   readonly standsFor: (host: string) => boolean;
+  /** Returns the names of the hypervisors that have one of their own addresses in the span. */
+  readonly hostsIn: (span: Span) => string[];
 }
 
 /**
@@ -31,12 +33,11 @@ export function recordsOutsideRanges({ cidr, settings }: Pick<Network, 'cidr' | 
  * @param span must lie entirely inside one reservation, or outside all reservations
  */
 export function obstacleOutsideRanges(network: Network, span: Span, claimant: Claimant): string | undefined {
-  const { space, owner, standsFor } = claimant;
+  const { space, owner, standsFor, hostsIn } = claimant;
   const reservation = network.assignable.reservedAt(span.first)?.reservation;
   const isOwn = reservation?.owner !== undefined && isSameVm(reservation.owner.vm_id, owner.vm_id);
   if (reservation && !isOwn) return `reserved: ${reservation.reason}`;
-  const hosts = space.strangers?.hostsIn?.(network, span) ?? [];
-  if (!hosts.every(standsFor)) return 'the address of a hypervisor';
+  if (!hostsIn(span).every(standsFor)) return 'the address of a hypervisor';
   const isInSpan = (value: bigint) => value >= network.origin + span.first && value <= network.origin + span.last;
   for (const { vrf, cidr, gateway } of space.matching({ gateway_on_link: true })) {
     const isNear = vrf === network.vrf && cidr.family === network.cidr.family;

@@ -21,6 +21,7 @@ import type { LocatedAllocation } from '../../pool/allocation/located-allocation
 import type { Scope } from '../core/scope.ts';
 import type { AllocationRequest, AllocationResult, RequestPart } from './request-types.ts';
 import { decideWishes } from './wishes.ts';
+import type { Core } from '../core/core.ts';
 
 /** The outcome of one of many requests. */
 export type Outcome = AllocationResult | { readonly error: PoolError };
@@ -93,26 +94,24 @@ export function limitedTtl(
  * @throws PoolError as {@link decideAllocate}
  */
 export function decidePart(
-  pool: AddressSpace,
+  core: Core,
   part: RequestPart,
   mac: string | undefined,
-  random: () => number,
   origin: Origin,
 ): Decision<AllocationResult> {
   refuseOtherHost(part);
   if (part.request.takesOver === false) refuseTakeOver(part);
   const decision = part.request.wishes
-    ? decideWishes(pool, part, (request) => decideRequest(pool, { ...part, request }, mac, random, origin))
-    : decideRequest(pool, part, mac, random, origin);
+    ? decideWishes(core.strangers, part, (request) => decideRequest(core, { ...part, request }, mac, origin))
+    : decideRequest(core, part, mac, origin);
   const ttl = limitedTtl(part.request, decision.result.allocation);
   return ttl === undefined ? decision : { ...decision, result: { ...decision.result, limitedTtl: ttl } };
 }
 
 function decideRequest(
-  pool: AddressSpace,
+  { pool, random, strangers }: Core,
   { network, request }: RequestPart,
   mac: string | undefined,
-  random: () => number,
   origin: Origin,
 ): Decision<AllocationResult> {
   const strategy = strategyNamed(strategyIn(network, request.pool), random);
@@ -120,7 +119,7 @@ function decideRequest(
   const spec = isAuto ? { ...request, attributes: { ...request.attributes, mac } } : request;
   const claimed = claimedBy(network, request);
   if (claimed) return decideClaim(pool, { network, allocation: claimed }, spec, origin);
-  const events = decideAllocate(pool, network, spec, strategy, origin);
+  const events = decideAllocate(pool, network, spec, strategy, origin, strangers);
   const [event] = events;
   if (event?.type === 'ip_allocated') {
     return { events, result: { network, allocation: allocationOf(network, event), created: true } };

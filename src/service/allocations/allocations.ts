@@ -21,7 +21,6 @@ import { type AttributesSpec, decideUpdate } from '../../pool/decide/update.ts';
 import type { Lifetime } from '../../pool/allocation/attributes.ts';
 import { requireLifetime } from '../../pool/allocation/lifetime.ts';
 import type { Origin, Owner, PoolEvent } from '../../pool/events/events.ts';
-import type { AddressSpace } from '../../pool/address-space.ts';
 import { storedOwner } from '../../pool/owner/normalize.ts';
 import { supports } from '../../store/formats.ts';
 import { type Affected, affectedBy, type Decision, type Earmark } from '../core/decision.ts';
@@ -39,7 +38,6 @@ import type { AllocationRequest, AllocationResult, RequestPart, NetworkReference
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import { isDual, partsOf, lockKeysOf, lockKeysOfPart, withIndex } from './request-parts.ts';
 import type { Core } from '../core/core.ts';
-import type { ReadOnlyStore } from '../../store/store.ts';
 
 export type { Outcome } from './allocation-request.ts';
 export type { AllocationRequest, AllocationResult } from './request-types.ts';
@@ -61,27 +59,22 @@ const PART = 80;
 /** The use cases that change allocations. */
 export class Allocations {
   readonly counters = new AllocationCounters();
-  readonly #pool: AddressSpace;
+  readonly #core: Core;
   readonly #transactions: Committing;
   readonly #visibility: Visibility;
   readonly #forwarding: Forwarding;
-  readonly #random: () => number;
-  readonly #store: ReadOnlyStore;
 
   /** @param transactions replaces those of the core, for a dry run */
   constructor(core: Core, forwarding: Forwarding, transactions: Committing = core.transactions) {
-    const { pool, visibility, random, store } = core;
-    this.#store = store;
-    this.#pool = pool;
-    this.#visibility = visibility;
+    this.#core = core;
+    this.#visibility = core.visibility;
     this.#transactions = transactions;
     this.#forwarding = forwarding;
-    this.#random = random;
   }
 
   /** False while a node of the cluster runs a release that does not support lifetimes. */
   canStoreLifetimes(): boolean {
-    return supports(this.#store, 'subnets');
+    return supports(this.#core.store, 'subnets');
   }
 
   /**
@@ -96,7 +89,7 @@ export class Allocations {
     };
     try {
       const result = await this.#transactions.commit(scope, affected, (origin, _earmark, { part }) =>
-        decidePart(this.#pool, part, undefined, this.#random, origin),
+        decidePart(this.#core, part, undefined, origin),
       );
       // A join secret must not learn the address of another host's VM. This is checked here, because the policies do not run for a request
       // that changes nothing.
@@ -256,7 +249,7 @@ export class Allocations {
   /** Replaces the MAC `auto` with the allocation's current MAC, or with a new MAC if it has none. */
   #withMac({ network, allocation: { offset, attributes } }: LocatedAllocation, spec: AttributesSpec): AttributesSpec {
     if (spec.mac !== 'auto') return spec;
-    return { ...spec, mac: attributes.mac ?? macFor(this.#pool, network, offset, { attributes: spec }) };
+    return { ...spec, mac: attributes.mac ?? macFor(this.#core.pool, network, offset, { attributes: spec }) };
   }
 
   /**
@@ -277,7 +270,7 @@ export class Allocations {
 
   #decide(part: RequestPart, mac: string | undefined, origin: Origin, of: number): Decision<AllocationResult> {
     try {
-      return decidePart(this.#pool, part, mac, this.#random, origin);
+      return decidePart(this.#core, part, mac, origin);
     } catch (error) {
       throw of === 1 ? error : withIndex(error, part.index);
     }

@@ -1,10 +1,8 @@
 import { PoolError } from '../../errors.ts';
 import type { PoolEvent } from '../../pool/events/events.ts';
-import type { AddressSpace } from '../../pool/address-space.ts';
 import { nextSlice } from '../../time-slicer.ts';
 import type { Allocations } from './allocations.ts';
 import type { Scope } from '../core/scope.ts';
-import type { Transactions } from '../core/transactions.ts';
 import type { Forwarding } from './forwarding.ts';
 import type { Decide } from '../core/decision.ts';
 import type { LockKey } from '../core/inflight.ts';
@@ -27,19 +25,15 @@ export interface BulkOptions {
 
 /** The use case of many allocations in one request, each with its own outcome. */
 export class Bulk {
-  readonly #pool: AddressSpace;
-  readonly #transactions: Transactions;
+  readonly #core: Core;
   readonly #forwarding: Forwarding;
-  readonly #random: () => number;
   readonly #allocations: Allocations;
   readonly #batch: number;
   readonly #isTogether: boolean;
 
-  constructor({ pool, transactions, random }: Core, { forwarding, allocations, batch, atOnce = batch }: BulkOptions) {
-    this.#pool = pool;
+  constructor(core: Core, { forwarding, allocations, batch, atOnce = batch }: BulkOptions) {
+    this.#core = core;
     this.#forwarding = forwarding;
-    this.#transactions = transactions;
-    this.#random = random;
     this.#allocations = allocations;
     this.#batch = batch;
     this.#isTogether = atOnce >= batch;
@@ -108,7 +102,7 @@ export class Bulk {
       const events: PoolEvent[] = [];
       const result: AllocationResult[] = [];
       for (const part of parts) {
-        const decision = attempt(() => decidePart(this.#pool, part, undefined, this.#random, origin));
+        const decision = attempt(() => decidePart(this.#core, part, undefined, origin));
         if (!decision || decision.events.length === 0) continue;
         earmark(decision.events);
         events.push(...decision.events);
@@ -117,7 +111,7 @@ export class Bulk {
       return { events, result };
     };
     try {
-      return await this.#transactions.commit(scope, affected, decide);
+      return await this.#core.transactions.commit(scope, affected, decide);
     } catch (error) {
       if (error instanceof PoolError) return []; // nothing was committed: each request is decided on its own
       throw error;

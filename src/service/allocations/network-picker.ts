@@ -42,7 +42,7 @@ export class NetworkPicker {
    * @throws PoolError `network_not_found` when none matches, and as {@link Allocations.allocate}
    */
   async allocate(scope: Scope, selector: NetworkSelector, request: AllocationRequest): Promise<AllocationResult> {
-    const { pool, transactions, random } = this.#core;
+    const { transactions } = this.#core;
     const affected = () => {
       const matching = this.#matching(scope, selector, request);
       const parts = matching.map(({ id }, index) =>
@@ -56,7 +56,7 @@ export class NetworkPicker {
         const current = this.#forwarding.findCurrent(networks, request.owner);
         const own = parts.find(({ network }) => network === current);
         const decide = (part: RequestPart) => {
-          const decision = decidePart(pool, part, undefined, random, origin);
+          const decision = decidePart(this.#core, part, undefined, origin);
           // The policies check the quotas again later, but by then it is too late to choose another network.
           for (const event of decision.events)
             if (event.type === 'ip_allocated') refuseFull(scope, part.network, event);

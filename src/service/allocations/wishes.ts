@@ -1,12 +1,12 @@
 import { spanAt } from '../../collections/span.ts';
 import { PoolError } from '../../errors.ts';
-import type { AddressSpace } from '../../pool/address-space.ts';
 import { fixedMacAt } from '../../pool/decide/fixed-macs.ts';
 import { findSameMac } from '../../pool/decide/mac.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { isOnRequest } from '../../pool/space/assignable.ts';
 import type { Decision } from '../core/decision.ts';
 import type { AllocationRequest, AllocationResult, RequestPart } from './request-types.ts';
+import type { Strangers } from '../../pool/network/strangers.ts';
 
 type Decide = (request: AllocationRequest) => Decision<AllocationResult>;
 
@@ -22,13 +22,13 @@ interface Attempt {
  * @param decide has no side effects, so it may be called several times
  * @throws PoolError what `decide` throws for the request without its wishes
  */
-export function decideWishes(pool: AddressSpace, part: RequestPart, decide: Decide): Decision<AllocationResult> {
+export function decideWishes(strangers: Strangers, part: RequestPart, decide: Decide): Decision<AllocationResult> {
   const { ip, mac } = part.request.wishes ?? {};
   const warnings: string[] = [];
   const withMac = mac === undefined ? undefined : tryMac(part, mac, decide);
   if (typeof withMac === 'string') warnings.push(`mac was ignored: ${withMac}`);
   const usual = typeof withMac === 'object' ? withMac : { request: part.request, decision: decide(part.request) };
-  const withIp = ip === undefined ? undefined : tryIp(pool, part, ip, usual, decide);
+  const withIp = ip === undefined ? undefined : tryIp(strangers, part, ip, usual, decide);
   if (typeof withIp === 'string') warnings.push(`ip was ignored: ${withIp}`);
   const { decision } = typeof withIp === 'object' ? withIp : usual;
   return warnings.length === 0 ? decision : { ...decision, result: { ...decision.result, warnings } };
@@ -57,7 +57,7 @@ function tryMac({ network, request, host }: RequestPart, mac: string, decide: De
  * there is nothing to change or to report.
  */
 function tryIp(
-  pool: AddressSpace,
+  strangers: Strangers,
   { network, host }: RequestPart,
   ip: string,
   { request, decision }: Attempt,
@@ -79,7 +79,7 @@ function tryIp(
     const isConcealed = host !== undefined && attempt.code === 'address_taken';
     return isConcealed ? `${ip} is not free` : attempt.message.replace(/^ip /, '');
   }
-  const reason = whyNotChosen(pool, network, offset, request);
+  const reason = whyNotChosen(strangers, network, offset, request);
   return reason === undefined ? attempt : `${ip} ${reason}`;
 }
 
@@ -88,17 +88,17 @@ function tryIp(
  * ippool could choose the address.
  */
 function whyNotChosen(
-  { strangers }: AddressSpace,
+  strangers: Strangers,
   network: Network,
   offset: bigint,
   request: AllocationRequest,
 ): string | undefined {
   const span = { first: offset, last: offset };
   const mac = request.attributes.mac ?? undefined;
-  if ((strangers?.findWithheld(network, span, mac) ?? strangers?.configured?.find(network, span)) !== undefined)
+  if ((strangers.findWithheld(network, span, mac) ?? strangers.configured?.find(network, span)) !== undefined)
     return 'is used by another device';
   if (isReservedFor(network, offset, request)) return undefined;
-  if (strangers?.findSuspected(network, span) !== undefined && strangers.hasSeenOther(network, offset, mac))
+  if (strangers.findSuspected(network, span) !== undefined && strangers.hasSeenOther(network, offset, mac))
     return 'may be used by another device';
   const closed = network.requestable.unassignableAt(offset);
   if (closed !== undefined)

@@ -53,6 +53,7 @@ import { newId } from '../core/id.ts';
 import { type Cidr, contains, sizeOf } from '../../net/cidr.ts';
 import { type NetworkStats, statsOf } from './network-stats.ts';
 import type { Core } from '../core/core.ts';
+import type { Strangers } from '../../pool/network/strangers.ts';
 
 /** The sidecar's own network. */
 export const DEFAULT_NETWORK_ID = 'default';
@@ -63,6 +64,7 @@ const STILL_NEEDED: readonly ErrorCode[] = ['network_in_use', 'network_realized'
 /** The use cases of networks. */
 export class Networks {
   readonly #pool: AddressSpace;
+  readonly #strangers: Strangers;
   readonly #transactions: Transactions;
   readonly #visibility: Visibility;
   readonly #random: () => number;
@@ -70,11 +72,12 @@ export class Networks {
   readonly #batch: number;
   readonly #keepMs: number;
 
-  constructor({ pool, transactions, visibility, random, defaultGateway, batch, keepDeletedMs = 0 }: Core) {
+  constructor({ pool, strangers, transactions, visibility, random, defaultGateway, batch, keepDeletedMs = 0 }: Core) {
     this.#keepMs = keepDeletedMs;
     this.#defaultGateway = defaultGateway;
     this.#batch = batch;
     this.#pool = pool;
+    this.#strangers = strangers;
     this.#visibility = visibility;
     this.#transactions = transactions;
     this.#random = random;
@@ -174,7 +177,7 @@ export class Networks {
   async stats(scope: Scope, text: string, vrf?: string): Promise<NetworkStats> {
     await this.#transactions.settle(await this.#transactions.resolveNetwork(scope, text, vrf));
     this.#transactions.local();
-    return statsOf(this.#visibility.resolveNetwork(scope, text, vrf), this.#pool.strangers);
+    return statsOf(this.#visibility.resolveNetwork(scope, text, vrf), this.#strangers);
   }
 
   /**
@@ -190,11 +193,11 @@ export class Networks {
     const now = this.#transactions.now();
     const expired = this.#visibility.expiring(scope, now, vrf).filter((each) => each.leases.hasExpired(now));
     await Promise.all(expired.map((network) => this.#transactions.settle(network)));
-    return (network) => statsOf(network, this.#pool.strangers);
+    return (network) => statsOf(network, this.#strangers);
   }
 
   /** The counts that lists filter and sort by. They are cheaper than the statistics. */
-  readonly countsIn = (network: Network): Counts => countsOf(network, occupiedIn(network, this.#pool.strangers));
+  readonly countsIn = (network: Network): Counts => countsOf(network, occupiedIn(network, this.#strangers));
 
   /** Returns the free ranges of a network in address order. @param limit the maximum number of ranges */
   async freeRanges(scope: Scope, text: string, limit: number, vrf?: string): Promise<Range[]> {

@@ -42,7 +42,7 @@ export class Workloads {
    * @throws PoolError `network_not_found`; `address_taken` for a third workload of an owner; as {@link decidePart}
    */
   async allocate(scope: Scope, request: WorkloadRequest): Promise<AllocationResult[]> {
-    const { pool, transactions, random } = this.#core;
+    const { transactions } = this.#core;
     await transactions.latest();
     const affected = () => {
       const networks = this.#resolve(scope, request);
@@ -52,7 +52,7 @@ export class Workloads {
       return { networks: parts.map(({ network }) => network), owners: lockKeysOf(parts), parts };
     };
     return transactions.commit(scope, affected, (origin, _earmark, { parts }) => {
-      const decisions = parts.map((part) => decidePart(pool, part, undefined, random, origin));
+      const decisions = parts.map((part) => decidePart(this.#core, part, undefined, origin));
       return { events: decisions.flatMap(({ events }) => events), result: decisions.map(({ result }) => result) };
     });
   }

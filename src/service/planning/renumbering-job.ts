@@ -82,7 +82,7 @@ export class RenumberingJob {
 
   /** Allocates new addresses for the waiting VMs, and records the first failure as the renumbering's problem. */
   async #allocate(renumbering: Renumbering, source: Network): Promise<void> {
-    const { pool, quotas, random } = this.#options;
+    const { pool, quotas, random, strangers } = this.#options;
     // Anyone who can see both networks can read the problem, so a quota error must not reveal the usage in other networks.
     const reader = { ...SELF, networks: new Set([renumbering.source, renumbering.target]) };
     let problem: string | undefined;
@@ -95,7 +95,7 @@ export class RenumberingJob {
         for (const allocation of old) {
           try {
             const target = requireTarget(this.#options, network, pool.find(current.target));
-            const more = decideNewAddress(pool, { network, allocation }, target, random, origin);
+            const more = decideNewAddress(pool, { network, allocation }, target, random, origin, strangers);
             quotas.charge(reader, [...events, ...more]);
             earmark(more);
             events.push(...more);

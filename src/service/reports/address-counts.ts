@@ -1,5 +1,4 @@
 import type { TenantTable } from '../../access/tenant-table.ts';
-import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { countsOf } from '../../pool/space/counts.ts';
 import { type PoolStats, poolStatsOf } from '../../pool/space/pool-stats.ts';
@@ -8,6 +7,7 @@ import type { Scope } from '../core/scope.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import type { Visibility } from '../core/visibility.ts';
 import type { Core } from '../core/core.ts';
+import type { Strangers } from '../../pool/network/strangers.ts';
 
 /** The addresses of a network, or of several that are counted together, by their state. */
 export interface AddressCount {
@@ -36,12 +36,12 @@ const COUNT = 16;
 
 /** Counts all addresses that a scope can see, at a single point in time, for the metrics. */
 export class AddressCounts {
-  readonly #pool: AddressSpace;
+  readonly #strangers: Strangers;
   readonly #visibility: Visibility;
   readonly #tenants: TenantTable;
 
-  constructor({ pool, visibility, tenants }: Core) {
-    this.#pool = pool;
+  constructor({ strangers, visibility, tenants }: Core) {
+    this.#strangers = strangers;
     this.#visibility = visibility;
     this.#tenants = tenants;
   }
@@ -50,7 +50,7 @@ export class AddressCounts {
   async count(scope: Scope): Promise<AddressCount[]> {
     const groupOf = this.#visibility.ordered(scope).length > MAX_GROUPS ? this.#byTenant() : undefined;
     const capture = (network: Network): AddressCount => {
-      const occupied = occupiedIn(network, this.#pool.strangers);
+      const occupied = occupiedIn(network, this.#strangers);
       return {
         family: network.cidr.family,
         ...(groupOf ? { tenant: groupOf(network) } : { network, pools: poolStatsOf(network, occupied) }),

@@ -77,7 +77,7 @@ export class Checks {
 
   /** @throws PoolError `network_not_found`, `ambiguous_vrf` */
   async run(scope: Scope, { network, vrf, severity = 'info' }: CheckRequest): Promise<CheckReport> {
-    const { transactions, visibility, tenants } = this.#core;
+    const { transactions, visibility, tenants, strangers } = this.#core;
     const { realized } = this.#options;
     const slicer = new TimeSlicer(scope.isAbandoned);
     await slicer.pause();
@@ -105,7 +105,8 @@ export class Checks {
       const group = groups.get(tenant);
       if (group) group.push(block);
       else groups.set(tenant, [block]);
-      const shortage = shortageOf(block, occupiedIn(block, transactions.local().strangers));
+      transactions.local(); // ends the cool-downs that are due
+      const shortage = shortageOf(block, occupiedIn(block, strangers));
       if (!shortage) continue;
       const around = await this.#surroundingsOf(scope, block);
       found.add([undersized(block, shortage, around, realized.has(block.id))], tenant);

@@ -37,14 +37,14 @@ export class Reports {
   }
 
   async *utilization(scope: Scope, placement: Placement = {}): AsyncGenerator<NetworkReport> {
-    const { pool, transactions, visibility, tenants } = this.#core;
+    const { strangers, transactions, visibility, tenants } = this.#core;
     const slicer = new TimeSlicer(scope.isAbandoned);
     await slicer.pause();
     transactions.local();
     const capture = (network: Network) =>
       isPlaced(rangeOf(network.cidr), placement)
         ? {
-            stats: statsOf(network, pool.strangers),
+            stats: statsOf(network, strangers),
             tenant: tenants.nameOf(network),
             allocations: network.snapshotView(),
           }

@@ -77,8 +77,8 @@ export class Summaries {
   }
 
   async of(scope: Scope, filter: SummaryFilter): Promise<Summary> {
-    const { pool, tenants, now } = this.#core;
-    const count = new Count(now() + DAY_MS, pool.strangers);
+    const { strangers, tenants, now } = this.#core;
+    const count = new Count(now() + DAY_MS, strangers);
     const groups = { vrf: new Groups(), tenant: new Groups(), account: new Groups(), label: new Groups() };
     for await (const entries of this.#containers.tree(scope, {})) {
       for (const { block, parent } of entries) {
@@ -127,7 +127,7 @@ class Groups {
 /** Counts the selected networks. */
 class Count {
   readonly #until: number;
-  readonly #strangers: Strangers | undefined;
+  readonly #strangers: Strangers;
   readonly #families = new Map<4 | 6, FamilyUse>();
   readonly #containers = new Map<Container, ContainerUse>();
   readonly #levels = LEVELS.map((percent) => ({ percent, networks: 0 }));
@@ -137,7 +137,7 @@ class Count {
   #missing = 0n;
 
   /** @param until leases that expire after this time are not counted as expiring; milliseconds since 1970 */
-  constructor(until: number, strangers: Strangers | undefined) {
+  constructor(until: number, strangers: Strangers) {
     this.#strangers = strangers;
     this.#until = until;
   }

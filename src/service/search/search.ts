@@ -22,6 +22,7 @@ import { isLimited, type Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
 import type { Core } from '../core/core.ts';
+import type { Strangers } from '../../pool/network/strangers.ts';
 
 export type { AddressReport };
 
@@ -54,12 +55,14 @@ const [TRIES, GLANCES] = [2, 64] as const;
  */
 export class SearchService {
   readonly #pool: AddressSpace;
+  readonly #strangers: Strangers;
   readonly #transactions: Transactions;
   readonly #visibility: Visibility;
   readonly #ids = new AllocationIds();
 
-  constructor({ pool, transactions, visibility }: Core) {
+  constructor({ pool, strangers, transactions, visibility }: Core) {
     this.#pool = pool;
+    this.#strangers = strangers;
     this.#transactions = transactions;
     this.#visibility = visibility;
   }
@@ -95,7 +98,7 @@ export class SearchService {
     const network = this.#visibility.resolveNetwork(scope, text, vrf);
     const offset = network.offsetOf(ip);
     if (offset === undefined) throw invalidAddressError(ip, network);
-    return reportAddress(network, offset, this.#pool.strangers);
+    return reportAddress(network, offset, this.#strangers);
   }
 
   /**

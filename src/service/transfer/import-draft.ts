@@ -24,6 +24,7 @@ import type { Scope } from '../core/scope.ts';
 import { onlyNetwork } from '../core/network-errors.ts';
 import { Visibility } from '../core/visibility.ts';
 import type { Core } from '../core/core.ts';
+import type { Strangers } from '../../pool/network/strangers.ts';
 
 /** A network to import; it gets a new id. */
 export type NetworkRow = NetworkSpec & { readonly cidr: Cidr; readonly kind?: 'network' | 'container' | undefined };
@@ -107,10 +108,11 @@ export class ImportDraft {
     const { origin, random } = this.#options;
     if (row.expires_at !== undefined && row.expires_at <= origin.at) return { leftOut: 'its lease has expired' };
     const { pool, network } = this.#networkOf(row);
+    const strangers = pool === this.#fresh ? undefined : this.#options.strangers;
     const owner = row.keepsSpelling ? row.owner : (claimantOf(network, row) ?? storedOwner(network, row.owner));
     const current = network.byOwner(owner);
     const isNew = current === undefined;
-    const host = isNew ? hypervisorListedBy(row, pool, network) : undefined;
+    const host = isNew ? hypervisorListedBy(row, strangers, network) : undefined;
     if (host !== undefined) return { leftOut: `${row.ip ?? ''} is the address of the hypervisor ${host}` };
     const isInUse = row.ip !== undefined;
     // The import does not change the lease of an allocation that already exists.
@@ -128,7 +130,8 @@ export class ImportDraft {
     const attributes = { ...spec.attributes, mac: macIn(spec) };
     const events = this.#decide(spec, () => {
       if (!existing) {
-        return decideAllocate(pool, network, spec, strategyNamed(strategyIn(network, spec.pool), random), origin);
+        const strategy = strategyNamed(strategyIn(network, spec.pool), random);
+        return decideAllocate(pool, network, spec, strategy, origin, strangers);
       }
       return ownerKey(spec.owner) === undefined
         ? decideUpdate(network, existing, attributes, origin)
@@ -245,11 +248,15 @@ function duplicateError(network: Network, { owner }: AllocationRow, existing: Al
  * An inventory of a LAN also lists the hypervisors, often under other names. Returns the name of the hypervisor at the address of a row
  * that has no VM and lies outside the ranges. Such a row would protect nothing, and the hypervisor would report it as a conflict.
  */
-function hypervisorListedBy(row: AllocationRow, pool: AddressSpace, network: Network): string | undefined {
+function hypervisorListedBy(
+  row: AllocationRow,
+  strangers: Strangers | undefined,
+  network: Network,
+): string | undefined {
   const { ip, owner, count = 1, prefixLength, attributes } = row;
   const offset = ip === undefined ? undefined : network.offsetOf(ip);
   if (offset === undefined || owner.vm_id !== '' || count !== 1 || prefixLength !== undefined) return undefined;
   const span = { first: offset, last: offset };
   if (network.assignable.isInRanges(span) || network.within(span)) return undefined;
-  return pool.strangers?.hostsIn?.(network, span).find((host) => !standsForHost(host, '', withoutNulls(attributes)));
+  return strangers?.hostsIn?.(network, span).find((host) => !standsForHost(host, '', withoutNulls(attributes)));
 }

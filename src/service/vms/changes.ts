@@ -183,7 +183,7 @@ export class VmChanges {
   }
 
   #decide(scope: Scope, request: Declaration, subject: Subject, origin: Origin, earmark: Earmark): Decision<Declared> {
-    const { pool, finder, random, hosts } = this.#options;
+    const { finder, hosts } = this.#options;
     const { slots, existing, releasable } = subject;
     const force = request.force === true || isStranded(hosts, existing, request.report);
     const placement = placementOf(scope, { ...request, force }, existing);
@@ -192,7 +192,15 @@ export class VmChanges {
       return this.#replacer.decide(scope, replacement, origin);
     };
     const before = finder.assemble(request.vmId, existing);
-    const draft = new Draft({ pool, random, origin, earmark, replace, declaration: request, before, placement, slots });
+    const draft = new Draft(this.#options, {
+      origin,
+      earmark,
+      replace,
+      declaration: request,
+      before,
+      placement,
+      slots,
+    });
     for (const located of existing) {
       if (slots.some(({ current }) => current && isSameAllocation(current, located))) continue;
       if (releasable.includes(located)) draft.release(located);

@@ -1,5 +1,4 @@
 import { PoolError } from '../../errors.ts';
-import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Allocation } from '../../pool/allocation/allocation.ts';
 import { attachmentKeysOf } from '../../pool/allocation/attachment.ts';
 import { decideAssign } from '../../pool/decide/adopt.ts';
@@ -28,10 +27,9 @@ import { isPrimarySlot, losesPrimary } from './primary.ts';
 import type { Released, Replaced, Replacement } from './replacer.ts';
 import { claimIn, type Slot } from './slots.ts';
 import type { Vm } from './vm.ts';
+import type { Core } from '../core/core.ts';
 
 interface DraftOptions {
-  readonly pool: AddressSpace;
-  readonly random: () => number;
   readonly origin: Origin;
   readonly earmark: Earmark;
   readonly replace: (replacement: Replacement) => Replaced;
@@ -50,9 +48,11 @@ export class Draft {
   /** The allocations that stay although the declaration does not list them. */
   readonly others: LocatedAllocation[] = [];
   readonly released: Released[] = [];
+  readonly #core: Core;
   readonly #options: DraftOptions;
 
-  constructor(options: DraftOptions) {
+  constructor(core: Core, options: DraftOptions) {
+    this.#core = core;
     this.#options = options;
   }
 
@@ -111,7 +111,8 @@ export class Draft {
 
   #allocate(slot: Slot, mac: string | undefined): AllocationResult {
     const { nic, position, network, ip } = slot;
-    const { pool, random, origin, declaration, before, placement } = this.#options;
+    const { pool, random } = this.#core;
+    const { origin, declaration, before, placement } = this.#options;
     const { link, ttl } = declaration;
     const { hostname = before.hostname } = link && before.hostname !== undefined ? before : declaration;
     const linked_uuid = link ? this.#storedLink(link.uuid) : before.linkedUuid;
@@ -145,7 +146,7 @@ export class Draft {
     }
     const claimed = claimIn(network, nic);
     if (claimed) return this.#claim({ network, allocation: claimed }, spec.owner, spec.attributes);
-    const [event] = this.#add(decideAllocate(pool, network, spec, strategy, origin));
+    const [event] = this.#add(decideAllocate(pool, network, spec, strategy, origin, this.#core.strangers));
     if (event?.type !== 'ip_allocated') throw new PoolError('internal', 'An empty slot has an allocation');
     return { network, allocation: allocationOf(network, event), created: true };
   }
@@ -191,7 +192,8 @@ export class Draft {
     { network, allocation }: LocatedAllocation,
     mac: string | undefined,
   ): AttributesSpec {
-    const { pool, origin, declaration, before } = this.#options;
+    const { pool } = this.#core;
+    const { origin, declaration, before } = this.#options;
     const { offset, attributes } = allocation;
     // An agent changes neither the names nor the order of NICs that a user has given a linked VM.
     const { link, hostname } = declaration;

@@ -1,10 +1,10 @@
 import { PoolError } from '../../errors.ts';
-import type { AddressSpace } from '../../pool/address-space.ts';
 import { type AllocationSpec, decideAllocate } from '../../pool/decide/allocate.ts';
 import type { Attributes, IpAllocated, Origin } from '../../pool/events/events.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { storedOwner } from '../../pool/owner/normalize.ts';
 import { lowest } from '../../pool/space/strategy.ts';
+import type { Core } from '../core/core.ts';
 
 interface Reallocation extends Pick<AllocationSpec, 'owner' | 'count' | 'pool' | 'isReplacement'> {
   readonly network: Network;
@@ -18,7 +18,7 @@ interface Reallocation extends Pick<AllocationSpec, 'owner' | 'count' | 'pool' |
  *
  * @throws PoolError as {@link decideAllocate}
  */
-export function decideReallocation(pool: AddressSpace, request: Reallocation, origin: Origin): IpAllocated {
+export function decideReallocation({ pool, strangers }: Core, request: Reallocation, origin: Origin): IpAllocated {
   const { network, owner, count } = request;
   const { expires_at, ttl, prefix_length, missing_since, ...attributes } = request.attributes;
   const spec = {
@@ -30,7 +30,7 @@ export function decideReallocation(pool: AddressSpace, request: Reallocation, or
     count: prefix_length === undefined ? count : undefined,
     prefixLength: prefix_length,
   };
-  const [event] = decideAllocate(pool, network, spec, lowest, origin);
+  const [event] = decideAllocate(pool, network, spec, lowest, origin, strangers);
   if (event?.type !== 'ip_allocated') throw new PoolError('internal', 'The owner of a reallocation has an address');
   return event;
 }

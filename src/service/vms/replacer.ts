@@ -67,7 +67,7 @@ export class Replacer {
     const attributes = merge(old.allocation.attributes, { ...replacement.change, ...leaseChange(replacement, origin) });
     refuseOtherFixedMac(replacement, attributes.mac);
     const request = { network, ip, pool, owner, attributes, isReplacement: network === old.network };
-    const event = decideReallocation(this.#options.pool, request, origin);
+    const event = decideReallocation(this.#options, request, origin);
     const allocation = allocationOf(network, event);
     const returnedTo = userReservationAt(network, allocation.offset);
     const isHeld = this.#isWatched(scope, old);

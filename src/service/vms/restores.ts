@@ -120,7 +120,7 @@ export class VmRestores {
   }
 
   #decide({ newest, wanted, skipped, existing }: Subject, origin: Origin): Decision<Restored> {
-    const { pool, finder } = this.#options;
+    const { finder } = this.#options;
     const { vm_id, at: deletedAt } = newest;
     const isBack = ({ network, first }: Wanted) => isSameVm(network.byOffset(first)?.vm_id ?? '', vm_id);
     if (wanted.every(isBack))
@@ -138,7 +138,7 @@ export class VmRestores {
         attributes,
         count: Number(last - first + 1n),
       };
-      const event = decideReallocation(pool, request, origin);
+      const event = decideReallocation(this.#options, request, origin);
       return { event, network, allocation: allocationOf(network, event), created: true };
     });
     const vm = finder.assemble(vm_id, allocated);

@@ -101,18 +101,18 @@ for (const path of ['/api/v1/ip/allocate', '/api/v1/ip/allocate?network=default'
     });
 
     it('avoids an address at which another device was seen', async () => {
-      const { allocate, pool, refusalOf } = await start();
+      const { allocate, pool, refusalOf, strangers } = await start();
       const at99 = ({ first }: { first: bigint }) =>
         pool.network('default').ipAt(first) === '172.16.0.99' ? first : undefined;
-      pool.strangers = {
-        isEmpty: false,
+      Object.defineProperty(strangers, 'isEmpty', { value: false });
+      Object.assign(strangers, {
         findSuspected: (_, span) => at99(span),
         findWithheld: (_, span, mac) => (mac === MAC ? undefined : at99(span)),
         hasOtherMac: () => false,
         hasSeenOther: (_, offset, mac) => mac !== MAC && at99({ first: offset }) !== undefined,
-      };
+      });
       assert.match(await refusalOf('172.16.0.99'), /is used by another device/);
-      pool.strangers = { ...pool.strangers, findWithheld: () => undefined }; // the sighting is doubtful
+      strangers.findWithheld = () => undefined; // the sighting is doubtful
       assert.match(await refusalOf('172.16.0.99', 'second'), /may be used by another device/);
       assert.equal((await allocate({ vm_id: 'device', ip: '172.16.0.99', mac: MAC })).ip, '172.16.0.99');
     });

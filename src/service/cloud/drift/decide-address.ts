@@ -95,9 +95,9 @@ export class AddressRemedy {
   }
 
   #allocate({ resource }: Observation<ObservedAddress>, origin: Origin): Change {
-    const { pool, random } = this.#options;
+    const { pool, random, strangers } = this.#options;
     const spec = { owner: this.#user, ip: resource.ip, attributes: attributesOf(resource) };
-    const events = decideAllocate(pool, this.#network, spec, strategyNamed('lowest', random), origin);
+    const events = decideAllocate(pool, this.#network, spec, strategyNamed('lowest', random), origin, strangers);
     return { events, result: `Allocate ${resource.ip}${spec.owner === NOBODY ? '' : ` to ${spec.owner.vm_id}`}` };
   }
 
