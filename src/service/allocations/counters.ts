@@ -1,7 +1,7 @@
 import { PoolError } from '../../errors.ts';
 import type { AllocationResult } from './request-types.ts';
 
-/** Counts the outcomes of the requests for addresses since the start, one for each address. */
+/** Counts the outcomes of allocation requests since the process started. A request for several addresses counts once for each. */
 export class AllocationCounters {
   created = 0;
   /** Requests whose owner already had the address. */

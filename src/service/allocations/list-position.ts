@@ -2,7 +2,7 @@ import { type Address, parseAddress } from '../../net/address.ts';
 import { DEFAULT_VRF, isVrfName } from '../../net/vrf.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 
-/** Where a list of allocations continues: after an address of a VRF. Its text is `10.0.0.5`, or `blue/10.0.0.5`. */
+/** The cursor of a list of allocations: the list continues after this address. As text, it looks like `10.0.0.5` or `blue/10.0.0.5`. */
 export interface ListPosition {
   readonly vrf: string;
   readonly address: Address;
@@ -12,7 +12,7 @@ export function listPositionOf({ network: { vrf, cidr, origin }, allocation }: L
   return { vrf, address: { family: cidr.family, value: origin + allocation.offset } };
 }
 
-/** The text of the position of an allocation. */
+/** Formats the cursor with which a list continues after this allocation. */
 export function formatListPosition({ network, allocation }: LocatedAllocation): string {
   const ip = network.ipAt(allocation.offset);
   return network.vrf === DEFAULT_VRF ? ip : `${network.vrf}/${ip}`;

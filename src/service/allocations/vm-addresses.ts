@@ -41,7 +41,10 @@ export class VmAddresses {
     });
   }
 
-  /** The allocations that {@link release} would release. A hook that reports the deletion of a linked domain must not release what a user has entered. */
+  /**
+   * Returns the allocations that {@link release} would release. If `vmId` is the UUID of a domain that is linked to a VM with another ID,
+   * the addresses that a user has entered are left out, because a hook that reports the domain's deletion must not release them.
+   */
   releasable(scope: Scope, vmId: string, vrf?: string): LocatedAllocation[] {
     return this.of(scope, vmId, vrf).filter(
       ({ allocation }) => isSameVm(allocation.vm_id, vmId) || !outlivesDomain(allocation.attributes),
