@@ -1,10 +1,10 @@
-// Keeps a router with proxy ARP, or a faulty host, from exhausting a network.
+// Finds implausible sightings. Otherwise a router with proxy ARP, or a faulty host, could make all addresses of a network look used.
 import { clipSpans, type Span } from '../../../collections/span.ts';
 import { groupsOf } from '../../../drift/observed/parts.ts';
 import type { Observation, ObservedAddress } from '../../../drift/resource.ts';
 import type { Spot } from './spot.ts';
 
-/** A MAC that answers for more addresses of a network is taken for a router. */
+/** A MAC that answers for more than this many addresses of a network is assumed to be a router. */
 const MAX_PER_MAC = 16;
 /** Up to this many strangers reported by one host are credible, even if they occupy the last free addresses of a pool. */
 const FEW_STRANGERS = 16;

@@ -2,8 +2,8 @@ import { AGENTS } from '../../../drift/observed/agents.ts';
 import type { Observed } from '../../../drift/observed/observed.ts';
 
 /**
- * The maximum number of guests that one host may store, and separately of unexpected addresses in each address family. The families are
- * counted separately, so that temporary IPv6 addresses cannot crowd out IPv4 addresses.
+ * The maximum number of sightings that one host may store. The limit applies separately to guests, unexpected IPv4 addresses, and
+ * unexpected IPv6 addresses, so that temporary IPv6 addresses cannot crowd out IPv4 addresses.
  */
 const MAX_PER_HOST = 4096;
 /** The maximum number of addresses for one MAC, so that a router that answers for a large subnet cannot use up the host's limit. */

@@ -43,7 +43,7 @@ export class Sightings implements WireState {
     return rival && network.byOffset(offset) ? rival : undefined;
   }
 
-  /** The sightings of a MAC at addresses that are free or belong to others, the latest first. */
+  /** Returns the sightings of a MAC at addresses that are free or belong to other owners, newest first. */
   straysOf(network: Network, mac: string): AgentSighting[] {
     const all = [...this.#options.observed.unexpected].flatMap(({ region, resource }) => {
       const offset = resource.mac === mac && region === network.vrf ? network.offsetOf(resource.ip) : undefined;

@@ -2,9 +2,9 @@ import type { AddressSpace } from '../../../pool/address-space.ts';
 import type { Allocation } from '../../../pool/allocation/allocation.ts';
 import type { Network } from '../../../pool/network/network.ts';
 
-/** The tenure of an unallocated address. */
+/** The value of {@link Spot.tenure} for an unallocated address. */
 export const UNOWNED = 'none';
-/** The tenure of an address that is held for a host, or is a host's own address. */
+/** The value of {@link Spot.tenure} for an address that is held for a host, or is a host's own address. */
 export const KEPT_FOR_HOST = 'host';
 
 /** An address, with what ippool knows about its use. */

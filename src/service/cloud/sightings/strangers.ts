@@ -14,14 +14,14 @@ import { isManaged, KEPT_FOR_HOST, spotAt, UNOWNED } from './spot.ts';
 
 /** How long a {@link Memo} is valid, in milliseconds. It must expire, because links, rules, and pools change without a new sighting. */
 const MEMO_MS = 30_000;
-/** Only this many addresses are checked at the start of a range or prefix. */
+/** The maximum number of addresses of a range or prefix that are checked for devices, counted from its start. */
 const MAX_CHECKED = 1024n;
 
 /** The cached results of earlier searches in a network. */
 interface Memo {
   readonly version: number;
   readonly until: number;
-  /** Lets the strategy `lowest` skip a run of strangers in one step. */
+  /** The offsets that are known to be suspect. They let the strategy `lowest` skip consecutive strangers in one step. */
   readonly suspected: Offsets;
   doubted?: ReadonlySet<string>;
 }
@@ -115,7 +115,7 @@ export class ObservedStrangers implements Strangers {
     return memo.doubted.has(observation.key);
   }
 
-  /** The contradictions in the neighbor tables that providers have reported. */
+  /** Yields the entries of providers' neighbor tables that contradict ippool's records for this network. */
   *#neighborsIn(network: Network): Iterable<Contradiction> {
     for (const each of this.#options.observed.all()) {
       const { resource, stale_since } = each;
