@@ -48,13 +48,17 @@ export class Policies implements DecisionChecks {
   }
 
   /**
-   * Adds lease extensions and holds to an expiry, because an agent may have been unable to renew a lease and may still serve its address.
+   * Adds events to the releases of expired leases: it extends a lease, or holds its address, where an agent may have been unable to renew
+   * the lease and may still serve the address.
    */
   runExpiry(releases: readonly PoolEvent[], origin: Origin): readonly PoolEvent[] {
     return this.#options.agents.protect(this.#renewals.extend(releases, origin), origin);
   }
 
-  /** The order matters: each step sees the events that earlier steps have added, so a mirrored release gets its hold too. */
+  /**
+   * Passes a decision through the checks. The order matters: each step sees the events that earlier steps have added. For example, a
+   * release that is mirrored to the other network of a renumbering gets its hold too.
+   */
   run<T>(scope: Scope, decided: Decision<T>, origin: Origin): Decision<T> {
     if (!hasEvents(decided)) return decided;
     const { pool, visibility, quotas } = this.#state;

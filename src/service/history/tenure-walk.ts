@@ -89,7 +89,7 @@ export class TenureWalk {
     });
   }
 
-  /** The tenures that started before the history, newest first. */
+  /** Returns the tenures whose start the walk has not found, because they are older than the history; newest first. */
   rest(): Tenure[] {
     return [...this.#pending.values()].flatMap((pending) => this.#wanted(pending)).sort((a, b) => b.from - a.from);
   }
@@ -121,7 +121,7 @@ function isMoved(tenure: Tenure, { cidr }: Move): boolean {
   return sharesAddress(tenure, { cidr });
 }
 
-/** A lease may expire before a move, and be released after it. */
+/** Whether a tenure had already expired at the time of a move. Its release may have been recorded only after the move. */
 function hasEnded({ until = Infinity, reason }: Tenure, { at }: Move): boolean {
   return reason === 'expired' && until <= at;
 }
@@ -130,7 +130,7 @@ function startedBy({ at, actor }: IpAllocated | Move, tenure: Tenure): Tenure {
   return { ...tenure, from: at, allocated_by: actor };
 }
 
-/** The part of a tenure before a move. */
+/** Returns the part of a tenure that lies before a move of its network. */
 function endedBy(move: Move, tenure: Tenure): Tenure {
   const before = { ...tenure, network: move.network, vrf: move.vrf ?? DEFAULT_VRF };
   return hasEnded(tenure, move) ? before : { ...before, until: move.at, reason: 'moved', released_by: move.actor };

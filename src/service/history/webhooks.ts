@@ -13,7 +13,7 @@ const SELF: Scope = { actor: 'ippool', requestId: 'webhook' };
 const GAP =
   'events may be missing: the last delivered event is not in the history, because it is too old or a backup was restored';
 
-/** Returns the failure with which a receiver has asked for no more messages, or undefined if the webhook is active. */
+/** Returns the failed delivery in which the receiver asked for no more messages, or undefined if the webhook is active. */
 export function goneOf({ failed }: Webhook): WebhookFailed | undefined {
   return [...failed.values()].find(({ gone }) => gone);
 }

@@ -120,7 +120,10 @@ function* decideBatch(batch: readonly Waiting[], origin: Origin): Steps<Decision
   }
 }
 
-/** During each pause, readers see the pending blocks as free. The mutex keeps other changes of networks from taking them. */
+/**
+ * Runs the steps, and pauses whenever their cost reaches {@link PAUSE}. During each pause, readers see the pending blocks as free, but the
+ * mutex keeps other changes of networks from taking them.
+ */
 function* withPauses<T>(steps: Steps<T>, pending: PendingBlocks): Steps<T> {
   for (let cost = 0; ;) {
     const step = steps.next();

@@ -18,8 +18,8 @@ export function ownerIn({ meta }: Attributes): string | undefined {
 }
 
 /**
- * The references of a cluster in a network, in the order of their addresses. It searches the bytes of all allocations, because
- * labels have no index.
+ * Yields a cluster's references in a network, in address order. A reference records that a workload uses an address. References are stored
+ * as labels, which have no index, so this searches the bytes of all allocations.
  *
  * @param workload if undefined, the references of all workloads are returned
  */

@@ -24,7 +24,7 @@ export class RenumberingMirror {
   }
 
   /**
-   * The events of a decision, followed by the same updates of the VM's address in the other network.
+   * Returns the events of a decision, followed by events that make the same updates to the VM's address in the other network.
    *
    * @throws PoolError `host_mismatch`
    */

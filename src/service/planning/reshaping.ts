@@ -140,8 +140,8 @@ export class Reshaping {
         // that far.
         checks.run(scope, { events, isDryRun: true, result: undefined }, origin);
         const [event] = growth.protect(events, origin);
-        // Returning the event has it prepared. A dry run needs that only for a merge, whose preparation compares the owners of the
-        // networks.
+        // `commitExclusive` prepares the event that is returned here. A dry run needs that only for a merge, whose preparation compares the
+        // owners of the networks.
         return event?.type === 'networks_reshaped' && (!isDryRun || event.merged) ? event : undefined;
       },
     );

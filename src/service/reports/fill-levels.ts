@@ -52,8 +52,8 @@ export class FillLevels {
   }
 
   /**
-   * A cheap pre-check. It does not count earmarked addresses as free, which is expensive, so the network may look fuller but never
-   * emptier.
+   * A cheap pre-check of whether a network's level has changed. Earmarked addresses are not counted as free, because counting them is
+   * expensive. So the network may look fuller than it is, but never emptier.
    */
   #mayHaveChanged(network: Network): boolean {
     const { id, released } = network;

@@ -10,7 +10,7 @@ export interface TrendBreak {
   readonly kind: 'reshaped' | 'deleted';
 }
 
-/** The breaks since a time, by the id of the network. @param since milliseconds since 1970 */
+/** Returns the trend breaks since a time, by network ID. @param since milliseconds since 1970 */
 export async function trendBreaksSince(
   history: Pick<History, 'search'>,
   since: number,

@@ -24,8 +24,8 @@ const LOOKUP = 40;
 const FEW_ADDRESSES = 8;
 
 /**
- * Counts VMs, in all and on each host. VMs are not stored, and a running total would slow every allocation, so a count reads the
- * allocations. On a large site, no request waits for that: it gets the last result, and at most one count runs in the background.
+ * Counts VMs, in total and on each host. VMs are not stored, and a running total would slow every allocation, so a count reads the
+ * allocations. On a large site, a request does not wait for the count, but gets the last result. At most one count runs in the background.
  */
 export class VmCounts {
   readonly #core: Core;
@@ -39,7 +39,9 @@ export class VmCounts {
     this.#allocationsOf = allocationsOf;
   }
 
-  /** The VMs with an address in the selected networks. Undefined until the first count of a large selection has ended. */
+  /**
+   * Counts the VMs that have an address in the selected networks. Returns undefined until the first count of a large selection has ended.
+   */
   async of(scope: Scope, filter: SummaryFilter): Promise<VmCount | undefined> {
     const { visibility, tenants, position, now } = this.#core;
     const slicer = new TimeSlicer(scope.isAbandoned);
@@ -66,7 +68,7 @@ export class VmCounts {
     if (this.#kept.size > MAX_KEPT) this.#kept.delete(oldest);
   }
 
-  /** Counts each VM at its first address, which needs no set of all IDs. */
+  /** Counts each VM only when its first address is visited, so that no set of all VM IDs is needed. */
   async #count(scope: Scope, networks: ReadonlySet<Network>, slicer: TimeSlicer): Promise<VmCount> {
     const { now } = this.#core;
     const count = { total: 0, byHost: new Map<string, number>(), at: now() };

@@ -16,7 +16,7 @@ export interface AddressRun extends Span {
   readonly exclusion?: Exclude<Unassignable, Reservation>;
 }
 
-/** Runs in address order. As in a scan, a number between them reports the work done, so that the caller can pause. */
+/** Yields runs in address order. Between runs it may yield a number, the amount of work done, so that the caller can pause. */
 export type Runs = Generator<AddressRun | number, void, void>;
 
 /** Yields the runs that cover a span. An allocation is never cut, even if it reaches beyond the span. */
@@ -29,10 +29,10 @@ export function runsIn(network: Network, span: Span): Runs {
 }
 
 /**
- * The allocations and reservations of a span that mention a text.
+ * Yields the allocations and reservations within a span that contain a search text.
  *
  * @param text in lower case
- * @param predicate passes at least the allocations that mention it
+ * @param predicate a prefilter, which must accept every allocation that contains the text
  */
 export function* runsMentioning(network: Network, span: Span, text: string, predicate: RecordPredicate): Runs {
   const spans = reservedSpansOf(network.reservations.values()).filter(({ reservation: { reason, owner } }) =>

@@ -36,7 +36,7 @@ export class Backups {
     return backupLines({
       application,
       created: new Date(transactions.now()).toISOString(),
-      position: position(), // in the same turn as the state
+      position: position(), // read in the same turn of the event loop as the snapshot
       snapshot: this.#reducers.snapshot(),
       history: withHistory ? store.history.after() : undefined,
     });

@@ -12,7 +12,7 @@ export interface ImportContainerOptions extends Core {
 }
 
 /**
- * Adds a container of an import, unless there is one with its CIDR already.
+ * Adds a container from an import, unless a container with the same CIDR already exists.
  *
  * @param fresh the networks and containers of earlier rows; the container is added to them
  * @throws PoolError as {@link decideAddContainer}; `forbidden` for a caller that sees certain networks only
