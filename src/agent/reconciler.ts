@@ -371,7 +371,8 @@ function causeOf(refusal: ApiError | undefined, { vrf, ip, mac }: Remembered, al
   if (refusal.code === 'stale_request') return 'the VM has started or moved since it ran here';
   if (refusal.code === 'address_taken' && refusal.details.cooling_until === undefined) {
     const flag = vrf === DEFAULT_VRF ? '' : ` --vrf ${shellWord(vrf)}`;
-    return `it is allocated to another owner. If that allocation is outdated, run ippool release ${ip}${flag}`;
+    const otherwise = `If a guest of that owner is running, release ${ip} once the guest has stopped using it; its next start gets a new address`;
+    return `it is allocated to another owner. If that allocation is outdated, run ippool release ${ip}${flag}. ${otherwise}`;
   }
   const keeper = all.find(
     ({ state, retired, view }) =>

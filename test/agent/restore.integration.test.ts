@@ -121,7 +121,9 @@ describe('an address that a restored backup gives to a deleted VM', () => {
     assert.equal(await hv2.boot(5), '10.9.0.4');
     await assert.rejects(hv1.boot(1), { code: 'agents_pending', message: /10\.9\.0\.2.*ippool host show hv2/ });
     assert.deepEqual(hv1.lines('dhcp'), [`${macOf(4)},id:*,10.9.0.3`]);
-    assert.match((await admin.hosts.get('hv2')).problems.join(), /vm3.*ippool release 10\.9\.0\.2/);
+    const problems = (await admin.hosts.get('hv2')).problems.join();
+    assert.match(problems, /vm3.*ippool release 10\.9\.0\.2/);
+    assert.match(problems, /If a guest of that owner is running, release 10\.9\.0\.2 once the guest has stopped/);
 
     await admin.vms.delete('vm1');
     await eventually(async () => assert.equal((await hv2.agent.starts.start(hv2.vm(3))).isCached, false));
