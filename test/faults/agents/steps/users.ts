@@ -25,15 +25,24 @@ export function launch(site: Site, spot: Spot, work: Work, remark = '', image = 
     const nics = image?.guest.nics ?? domain.persistent ?? domain.vm.nics;
     const isForced = site.stage.time.now < (spot.machine.permits.get(domain.vm.uuid) ?? 0);
     if (isForced) site.exceptions.startsByForce(spot);
-    const outcome = await site.judge.watch({ ...spot, nics, image, isForced }, () => work(daemon, domain));
-    if (isForced) site.exceptions.startsByForce(spot);
-    if (isForced && domain.qemu?.guest)
-      for (const { domain: other } of site.guests)
-        if (other.vm === domain.vm && other !== domain) site.laterStarts.set(other.qemu!, spot.machine.host);
-    site.exceptions.starts(spot);
-    return outcome;
+    try {
+      const outcome = await site.judge.watch({ ...spot, nics, image, isForced }, () => work(daemon, domain));
+      if (isForced) site.exceptions.startsByForce(spot);
+      site.exceptions.starts(spot);
+      return outcome;
+    } finally {
+      if (isForced) noteLaterStart(site, spot);
+    }
   };
   return virsh(spot, starting, remark);
+}
+
+/** A forced start moves its VM when the service grants it, even if libvirt then fails to run the guest. */
+function noteLaterStart({ service, guests, laterStarts }: Site, { machine, domain }: Spot): void {
+  const hasMoved = service.ledger.grantsOf(domain.vm.uuid).some(({ host }) => host === machine.host);
+  if (!hasMoved && !domain.qemu?.guest) return;
+  for (const { domain: other } of guests)
+    if (other.vm === domain.vm && other !== domain) laterStarts.set(other.qemu!, machine.host);
 }
 
 /** Undefined if libvirt would refuse that now. */
