@@ -18,7 +18,7 @@ export interface Authority {
 }
 
 /**
- * Finds the CA among the copies, or else on this machine.
+ * Finds the old service's CA in the folder with the user's copies, or else on this machine.
  *
  * @param own the folder of this machine's CA, if that may be used
  * @throws PoolError if the CA is incomplete or damaged

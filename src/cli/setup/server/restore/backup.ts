@@ -9,11 +9,16 @@ import { refusal } from '../../steps.ts';
 import { BACKUP_FOLDER } from '../backups.ts';
 
 export interface Backup extends LoadedBackup, SiteFacts {
-  /** The folder with the other copies. */
+  /** The folder in which to look for the copies of the CA and the admin token. */
   readonly folder: string;
 }
 
-/** Reads the whole backup. @param named a folder, whose newest backup is used, or a backup in it @throws PoolError */
+/**
+ * Reads the whole backup.
+ *
+ * @param named the path of a backup, or of a folder whose newest backup is used
+ * @throws PoolError
+ */
 export async function openBackup(named: string): Promise<Backup> {
   if (named === '' || !existsSync(named))
     throw flagError('restore', `${JSON.stringify(named)} does not exist: name the folder with your copies`);

@@ -12,10 +12,13 @@ import type { Goal } from '../plan.ts';
 import { ServiceSettings } from '../settings.ts';
 import type { Recovery } from './plan.ts';
 
-/** With more hosts than this, the command that declares one dead has a placeholder. */
+/** The maximum number of hosts that each get their own `ippool host declare-dead` line. For more hosts, one line has a placeholder. */
 const MAX_NAMED = 3;
 
-/** Returns a URL with an address in the subnet of the other hosts, because DNS may be down too. A name that the user has chosen wins. */
+/**
+ * Returns a URL for this service with an IP address in the same subnet as the other hosts, because DNS may be down too. It returns
+ * undefined if the user has chosen a name for the service, or if no address fits.
+ */
 export function nearbyUrlOf({ backup, formerUrls }: Recovery, { names, config }: Goal): string | undefined {
   if (names.length > 0 || !config.autoTls || !['0.0.0.0', '::'].includes(config.host)) return undefined;
   const own = machineAddresses();

@@ -24,7 +24,13 @@ export function knownUrls({ reducers }: Backup, agent: AgentSettings | undefined
   return [...new Set(urls)].filter((url) => /^https?:/.test(url));
 }
 
-/** @param known from {@link knownUrls} @returns the URLs on other machines that were asked @throws PoolError */
+/**
+ * Refuses the recovery if the old service still runs, on this machine or another.
+ *
+ * @param known the result of {@link knownUrls}
+ * @returns the URLs on other machines that were checked
+ * @throws PoolError
+ */
 export async function requireOldServiceGone(
   { backup, goal, agent }: Situation,
   authority: Authority | undefined,
@@ -33,7 +39,8 @@ export async function requireOldServiceGone(
   const { config, endpoint, names, settings } = goal;
   const consequence = 'and two services would give out the same addresses';
   if (await settings.unit.isActive()) {
-    // A node without a quorum is stopped by the recovery.
+    // A cluster node counts as serving only if it is ready; one without a quorum is stopped by the recovery itself. A single server counts
+    // as serving unless it has stepped down for a successor.
     const isServing = isNode()
       ? (await answerAt(endpoint.url, [])) === 'ready'
       : !readSuccession(config.data).successor;
@@ -80,7 +87,7 @@ export async function remoteUrls(urls: readonly string[], port: number): Promise
 /**
  * Asks a URL whether the service is ready. No token is sent.
  *
- * @param cas the CAs of the old service, by which it differs from other servers. Without any, every ippool counts
+ * @param cas the old service's CAs, which tell it from other servers. If there are none, any ippool server counts as the old service
  */
 async function answerAt(url: string, cas: readonly string[]): Promise<Answer> {
   const tls: ClientTls =

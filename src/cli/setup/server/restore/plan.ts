@@ -76,11 +76,14 @@ export async function planRecovery(named: string, context: Context, programs: Pr
   };
 }
 
-/** Keeps the port of the old service unless the user has chosen one, because that service looks for its successor only there. */
+/**
+ * Makes the new service use the old service's port, unless the user has chosen a port. If the old service returns, it looks for its
+ * successor only on that port; see succession/file.ts.
+ */
 function withFormerPort(input: Input, [url]: readonly string[], programs: Programs): Input {
   const port = url === undefined ? 0 : Number(new URL(url).port);
   const chosen = input.flags.port ?? new ServiceSettings(programs).environmentWith({}).IPPOOL_PORT;
-  // A port below 1024 belongs to a proxy, because the service cannot open one.
+  // Do not reuse a port below 1024. It must have been a proxy's, because the service cannot listen on such a port.
   if (chosen !== undefined || readRecord().server || port < 1024) return input;
   return new Input({ ...input.flags, port: String(port) }, input.operands);
 }
@@ -91,7 +94,8 @@ async function isRestored({ backup, goal: { config, settings } }: Situation): Pr
   const { own, successor } = readSuccession(config.data);
   if (restored === undefined || !own || successor || readNode()) return false;
   const { created } = backup.head;
-  // The recovered service makes backups too, possibly into the same folder.
+  // A backup that is newer than the recovery counts as restored too, because the recovered service may write its own backups to the same
+  // folder.
   if (await settings.unit.isActive()) return created === restored || Date.parse(created) >= own.recovered_at;
   return (
     created === restored &&
@@ -102,7 +106,7 @@ async function isRestored({ backup, goal: { config, settings } }: Situation): Pr
   );
 }
 
-/** Makes the checks of the service's start in advance, so that they cannot fail after the data has been replaced. */
+/** Checks in advance that the service can start, so that these checks cannot fail after the data has been replaced. */
 async function requireStartable({ goal: { config, settings }, programs }: Situation): Promise<void> {
   await requireRunnable(settings.unit, programs);
   const isOwnPort = config.port === settings.users.port && (await settings.unit.shouldRun());
@@ -151,7 +155,10 @@ async function planRestore(situation: Situation, secrets: Secrets, urls: readonl
   };
 }
 
-/** Makes this machine's service its own, as far as the ordinary setup is concerned. That setup restarts the agent. */
+/**
+ * Returns the steps that prepare for the ordinary setup: they record that this machine runs the server, and point the local agent at it.
+ * The ordinary setup then restarts the agent.
+ */
 async function handoverSteps(
   { goal: { config, endpoint, names }, agent }: Situation,
   run: 'new' | 'resumed',
@@ -159,7 +166,8 @@ async function handoverSteps(
   const record = readRecord();
   const server = { url: endpoint.url, names, has_timer: record.server?.has_timer === true };
   const steps = record.server ? [] : recordSteps({ ...record, server }, 'the server');
-  // An agent whose settings name this machine may have learned other nodes, or a successor, so a new recovery resets it too.
+  // A new recovery resets the agent even if its settings already name this machine, because it may have learned the URLs of other nodes or
+  // of a successor.
   if (!agent || (run === 'resumed' && (await localAgent(config.port)))) return steps;
   const point = () => {
     forgetNodes(agent);

@@ -1,4 +1,4 @@
-// The two copies that a backup does not contain: the CA, and the secret of the admin token.
+// Restores the two secrets that a backup does not contain: the CA, and the admin token.
 import { X509Certificate } from 'node:crypto';
 import { existsSync, mkdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
@@ -111,7 +111,7 @@ function adminTokenSteps(
   return [{ text: `Create the token ${name} in ${ADMIN_TOKEN_PATH}`, run }];
 }
 
-/** Writes a secret, and keeps a different one that was there, because it belongs to the former data. */
+/** Writes a secret. If the file held a different secret, that one is saved in `aside`, because it belongs to the former data. */
 function replace(path: string, text: string, mode: number, aside: string): void {
   const former = textOf(path);
   if (former !== undefined && former !== text) writeFile(join(aside, basename(path)), former, 0o600);
