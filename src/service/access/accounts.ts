@@ -27,7 +27,7 @@ export class Accounts {
     return all.filter(({ account }) => used.has(account));
   }
 
-  /** @throws PoolError `account_not_found`, also for one that the caller does not see */
+  /** @throws PoolError `account_not_found`, also if the account exists but the caller may not see it */
   get(scope: Scope, key: string): AccountSet {
     const found = this.list(scope).find(({ account }) => account === key);
     if (!found) throw accountNotFound(key);
@@ -42,7 +42,7 @@ export class Accounts {
     return event ?? (system.accounts.get(spec.key) as AccountSet);
   }
 
-  /** Sets the accounts of an export together. @returns how many are new or changed */
+  /** Adds or replaces the accounts of an export in one commit. @returns the number of accounts that are new or changed */
   async restore(scope: Scope, specs: readonly AccountSpec[], dryRun: boolean): Promise<number> {
     if (specs.length === 0) return 0;
     requireWholeSite(scope, 'accounts');

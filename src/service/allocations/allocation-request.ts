@@ -23,7 +23,7 @@ import type { AllocationRequest, AllocationResult, RequestPart } from './request
 import { decideWishes } from './wishes.ts';
 import type { Core } from '../core/core.ts';
 
-/** The outcome of one of many requests. */
+/** The outcome of one request in a bulk allocation: its result, or its error. */
 export type Outcome = AllocationResult | { readonly error: PoolError };
 
 /** @throws PoolError `network_not_found`, `ambiguous_vrf` */
@@ -58,7 +58,7 @@ function reportOf({ report }: AllocationRequest, host: string | undefined): Host
   throw new PoolError('forbidden', text, { field: 'host' });
 }
 
-/** @throws PoolError `host_mismatch` when a request is for an allocation on a host that the caller does not see */
+/** @throws PoolError `host_mismatch` if the caller is limited to a host, and the request is for an allocation that is not on that host */
 function refuseOtherHost({ network, request, host }: RequestPart): void {
   if (host === undefined) return;
   const current = network.byOwner(request.owner) ?? claimedBy(network, request);
@@ -88,7 +88,7 @@ export function limitedTtl(
 }
 
 /**
- * Decides one of several requests.
+ * Decides a request whose network is resolved: returns the events to commit, and the result for the caller.
  *
  * @param mac used for `auto`: the MAC of the same NIC in another network
  * @throws PoolError as {@link decideAllocate}
@@ -171,7 +171,7 @@ function decideClaim(
   return { events, result: { network, allocation: allocationAfter(allocation, events[0]), created: false } };
 }
 
-/** An allocation after an event that changes it. */
+/** Returns the state that an allocation has after an event that changes it. */
 export function allocationAfter(allocation: Allocation, event: PoolEvent | undefined): Allocation {
   if (event?.type === 'ip_updated') return allocation.with(event);
   return event?.type === 'ip_adopted' ? allocation.with(event, event) : allocation;

@@ -91,8 +91,8 @@ export class Allocations {
       const result = await this.#transactions.commit(scope, affected, (origin, _earmark, { part }) =>
         decidePart(this.#core, part, undefined, origin),
       );
-      // A join secret must not learn the address of another host's VM. This is checked here, because the policies do not run for a request
-      // that changes nothing.
+      // A caller with a join secret must not learn the address of another host's VM. This is checked here, because the policies do not run
+      // for a request that changes nothing.
       if (!result.created && this.#visibility.hidesOwner(scope, result.allocation))
         throw new PoolError('forbidden', 'A join secret cannot ask for the address of a VM of another host');
       if (result.created) this.counters.created++;
@@ -105,7 +105,7 @@ export class Allocations {
   }
 
   /**
-   * Allocates for several requests, all or none: both families of a dual-stack VM, a list, an atomic bulk.
+   * Allocates for several requests atomically, such as both families of a dual-stack VM, a list of addresses, or an atomic bulk request.
    *
    * @param field see {@link partsOf}
    * @throws PoolError as {@link allocate}; `details.index` is the index of the request
@@ -170,7 +170,7 @@ export class Allocations {
   }
 
   /**
-   * Releases an owner's allocation, together with the new one that a renumbering has made for it.
+   * Releases an owner's allocation. If a renumbering is under way and has given the owner a new address, that address is released too.
    *
    * @throws PoolError `allocation_not_found`, `address_mismatch`, `host_mismatch`, `lifetime_mismatch`, `storage_full`, `store_unavailable`
    */
@@ -261,7 +261,7 @@ export class Allocations {
     return this.#change(scope, id, ({ network, allocation }, origin) => decideRenew(network, allocation, ttl, origin));
   }
 
-  /** The allocation with an id. @throws PoolError `allocation_not_found` */
+  /** Returns the allocation with an ID. @throws PoolError `allocation_not_found` */
   #byId(scope: Scope, id: string): LocatedAllocation {
     const found = this.#visibility.findAllocation(scope, id);
     if (found) return found;

@@ -23,7 +23,7 @@ export interface BulkOptions {
   readonly batch: number;
 }
 
-/** The use case of many allocations in one request, each with its own outcome. */
+/** Handles bulk requests, which allocate many addresses and report a separate outcome for each. */
 export class Bulk {
   readonly #core: Core;
   readonly #forwarding: Forwarding;
@@ -40,9 +40,9 @@ export class Bulk {
   }
 
   /**
-   * Allocates for many requests independently: one may fail while others succeed. The requests of a slice that need a
-   * change share a commit; all others are handled like single requests. Yields the outcomes of a slice in the order of its
-   * requests; the next slice is decided when the consumer reads on.
+   * Allocates for many requests independently: one may fail while others succeed. The requests are processed in slices. Within a slice,
+   * requests that change the state share a commit where possible, and the rest are handled like single requests. Yields the outcomes of
+   * each slice in the order of its requests. The next slice is decided only when the consumer asks for it.
    */
   async *allocate(scope: Scope, requests: Iterable<AllocationRequest | PoolError>): AsyncGenerator<Outcome[]> {
     let outage: PoolError | undefined;
@@ -90,7 +90,7 @@ export class Bulk {
         if (request instanceof PoolError) continue;
         const part = attempt(() => partOf(this.#forwarding, scope, request, index));
         if (!part) continue;
-        // A request is decided on the stored state, so it cannot share a commit with another one that changes the same owner.
+        // Each request is decided on the stored state and does not see the others, so two requests for one owner cannot share a commit.
         const keys = lockKeysOf([part]);
         if (keys.some((key) => subjects.has(key))) continue;
         for (const key of keys) subjects.add(key);

@@ -17,7 +17,10 @@ interface OwnerRequest {
   readonly ip?: string | undefined;
 }
 
-/** Lets hooks keep using the name of a renumbered network. Their requests are forwarded to the VM's network, if their scope includes it. */
+/**
+ * Lets hooks keep using the name of a network that has been renumbered. A request that names the old network is forwarded to the network in
+ * which the VM has or will get its address, provided that the caller may see that network.
+ */
 export class Forwarding {
   readonly #renumberings: RenumberingTable;
   readonly #visibility: Visibility;
@@ -28,7 +31,7 @@ export class Forwarding {
   }
 
   /**
-   * The network that serves a request of an owner. A request for a certain address of the named network is never forwarded.
+   * Returns the network that serves an owner's request. A request for a specific address inside the named network is never forwarded.
    *
    * @throws PoolError `network_not_found`, `ambiguous_vrf`
    */
@@ -63,7 +66,10 @@ export class Forwarding {
     return old ?? own[0];
   }
 
-  /** Releases the new address that a renumbering has given a VM beside its old one, if there is any. It is used when the VM is gone. */
+  /**
+   * Returns the events that release the new address that a running renumbering has given a VM, if there is one. Call it when the old
+   * address is released because the VM is gone.
+   */
   decideReleaseNew(scope: Scope, old: LocatedAllocation, origin: Origin): PoolEvent[] {
     const renumbering = this.#renumberings.all.get(old.network.id);
     const network = renumbering && isUnderWay(renumbering) ? this.#targetOf(scope, old.network) : undefined;

@@ -51,8 +51,8 @@ export function predicateOf(scope: Scope, filter: ContentFilter, now: number): R
     (tag === undefined ? 0 : factsOf('tags')) |
     (filter.lifetime === undefined ? 0 : factsOf('lifetime')) |
     (metadata.every((each) => each === undefined) ? 0 : factsOf('meta'));
-  // Do not skip ahead for a limited caller. Skipping depends on nearby records, and these may be records that the caller must learn nothing
-  // about.
+  // For a limited caller, do not skip groups of records. Whether a group can be skipped depends on all of its records, including those that
+  // the caller must learn nothing about.
   const nearby = isLimited(scope) ? 0 : facts;
   const indexed = isLimited(scope) ? undefined : patterns.find(({ bytes }) => bytes.length > 1);
   const until = expiresWithin === undefined ? undefined : now + expiresWithin * 1000;

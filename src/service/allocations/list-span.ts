@@ -7,7 +7,7 @@ import type { Allocation } from '../../pool/allocation/allocation.ts';
 import type { Network } from '../../pool/network/network.ts';
 import type { ListPosition } from './list-position.ts';
 
-/** The offsets of a network that a list visits; undefined when there are none. */
+/** Returns the range of offsets that a list must scan in a network, or undefined if the range is empty. */
 export function spanOf(
   network: Network,
   after: ListPosition | undefined,

@@ -44,7 +44,10 @@ export interface ListFilter extends Placement, ContentFilter {
 
 /** The costs, in steps of the time slicer, of reading and sending an allocation, and of visiting a network. */
 const [READ, VISIT] = [32, 16] as const;
-/** The maximum number of expiring leases that a list sorts, which takes a few milliseconds. With more, a scan fills a page sooner. */
+/**
+ * The maximum number of expiring leases that a list takes from the lease index and sorts, which takes a few milliseconds. If more leases
+ * match, scanning the network fills a page sooner.
+ */
 const MAX_LEASES = 4000;
 
 /** The use cases that read allocations. */
@@ -64,7 +67,7 @@ export class Listing {
     return this.#transactions.now();
   }
 
-  /** The allocation of an owner. @throws PoolError `allocation_not_found` */
+  /** Returns an owner's allocation. @throws PoolError `allocation_not_found` */
   async get(
     scope: Scope,
     { network: text, vrf, owner }: NetworkReference & { owner: Owner },
@@ -76,12 +79,12 @@ export class Listing {
     return { network, allocation };
   }
 
-  /** The allocation of an id as this node knows it. */
+  /** Finds an allocation by its ID in this node's local state. */
   find(scope: Scope, id: string): LocatedAllocation | undefined {
     return this.#visibility.findAllocation(scope, id);
   }
 
-  /** The allocation of an id. @throws PoolError `allocation_not_found` */
+  /** Returns the allocation with an ID. @throws PoolError `allocation_not_found` */
   async byId(scope: Scope, id: string): Promise<LocatedAllocation> {
     await this.#transactions.latest();
     const found = this.#visibility.findAllocation(scope, id);
@@ -90,8 +93,8 @@ export class Listing {
   }
 
   /**
-   * Allocations by VRF (`default` first), IPv4 before IPv6, in the order of their addresses. They come in slices, between
-   * which other requests are served.
+   * Lists allocations, sorted by VRF (`default` first), then IPv4 before IPv6, then by address. They are yielded in slices, and other
+   * requests are served between slices.
    *
    * @throws PoolError `network_not_found`, `ambiguous_vrf`, `invalid_address`
    */

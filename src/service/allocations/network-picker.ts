@@ -48,7 +48,7 @@ export class NetworkPicker {
       const parts = matching.map(({ id }, index) =>
         partOf(this.#forwarding, scope, { ...request, network: id }, index),
       );
-      const networks = [...new Set(parts.map(({ network }) => network))]; // a renumbering may forward to others
+      const networks = [...new Set(parts.map(({ network }) => network))]; // several requests may be forwarded to one network
       return { networks, owners: [...new Set(parts.flatMap((part) => lockKeysOf([part])))], parts };
     };
     try {
@@ -86,8 +86,8 @@ export class NetworkPicker {
 }
 
 /**
- * Decides in the network that has an address reserved for the owner; otherwise in the network that keeps the owner's previous address;
- * otherwise in the first network that can satisfy the request.
+ * Tries the candidate networks, and returns the first decision that succeeds. A network that has reserved an address for the owner comes
+ * first, then a network that keeps the owner's previous address, and then all networks in order.
  */
 function decideFirst(
   parts: readonly RequestPart[],
@@ -114,7 +114,8 @@ function decideFirst(
     const decision = attempt(part);
     if (decision) return decision;
   }
-  // Prefer exhaustion, which may end by itself, and then the refusal of a network that is at least of the right size and family.
+  // No network has worked, so choose the error to report. Prefer `pool_exhausted`, which may end by itself, and then the error of a network
+  // that at least has the right size and family.
   const refusal =
     refusals.find(({ code }) => code === 'pool_exhausted') ?? refusals.findLast(({ code }) => FULL.has(code));
   throw refusal ?? refusals[0] ?? noMatchError();

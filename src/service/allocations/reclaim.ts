@@ -31,7 +31,7 @@ export interface ReclaimRequest {
   readonly live: Iterable<string>;
   /** Together with `hosts`, confirms that an empty list is correct, as it is after a reboot. */
   readonly allowsEmpty?: boolean | undefined;
-  /** Seconds that an allocation must have been missing, and that it must have existed. */
+  /** The grace period in seconds. An allocation is released only if it has existed, and its VM has been missing, for this long. */
   readonly graceSeconds: number;
   /**
    * The earliest time at which the list may have been made, in milliseconds since 1970. Defaults to now. An allocation is due only if its
@@ -78,9 +78,9 @@ const READ = 8;
 const MAX_NAMED_HOSTS = 5;
 
 /**
- * The use case that reclaims the addresses of VMs that no longer exist, because a hook did not run or a host died. An
- * address is released only after two runs found it missing, so that a list made a moment too early takes no address from a
- * new VM (cf. the repair loop of Kubernetes' ClusterIPs).
+ * Reclaims the addresses of VMs that no longer exist, because a hook did not run or a host died. An address is released only after two runs
+ * have found its VM missing. Otherwise, a list of live VMs that was made just before a new VM started would release that VM's address.
+ * Kubernetes repairs its ClusterIPs with a similar loop.
  */
 export class Reclaim {
   readonly #pool: AddressSpace;
@@ -98,11 +98,11 @@ export class Reclaim {
   }
 
   /**
-   * Compares allocations with a list of live VMs: records which are missing, releases those that are due unless it is a dry
-   * run, and clears the record of those that are back.
+   * Compares allocations with a list of live VMs. It marks the allocations whose VM is missing, and clears the mark if the VM is back.
+   * Unless this is a dry run, it also releases the allocations whose grace period has ended.
    *
-   * Without `force`, a list that is empty, or from which more than half would be missing, records nothing. A dry run then only
-   * reports, so that a broken list does not start the grace period.
+   * Without `force`, a list is considered unsafe if it is empty, or if more than half of the allocations would be missing. Nothing is
+   * recorded for an unsafe list, not even in a dry run, so that a broken list does not start the grace period.
    *
    * @throws PoolError `unsafe_reconcile` for such a list, unless it is a dry run; `forbidden`; as {@link Destructions.run}
    */
@@ -236,7 +236,7 @@ export class Reclaim {
   }
 }
 
-/** The token of a host compares only that host's VMs. @throws PoolError `forbidden` */
+/** Returns the hosts whose VMs are compared. A host's token may compare only that host's VMs. @throws PoolError `forbidden` */
 function hostsOf({ host }: Scope, { hosts }: ReclaimRequest): ReclaimRequest['hosts'] {
   if (host === undefined) return hosts;
   const other = [...(hosts ?? [])].find((each) => each !== host);
@@ -274,14 +274,14 @@ function isOnHosts({ attributes: { host, migrating_to } }: Allocation, hosts: Re
   return !hosts || (host !== undefined && hosts.has(host) && migrating_to === undefined);
 }
 
-/** Advises against comparing the list of one host with the VMs of all. */
+/** Returns the warning for hosts that have no VM in the list. The caller may have compared one host's list with the VMs of all hosts. */
 export function unlistedHostsWarning(hosts: readonly string[]): string {
   const more = hosts.length > MAX_NAMED_HOSTS ? ` and ${hosts.length - MAX_NAMED_HOSTS} more` : '';
   const names = `the ${inflect(hosts.length, 'host')} ${hosts.slice(0, MAX_NAMED_HOSTS).join(', ')}${more}`;
   return `The list names no VM of ${names}, so all VMs there count as missing. If the list covers only one host, name it with --host, or with host in the request`;
 }
 
-/** Why a list of live VMs looks incomplete; undefined if it does not. */
+/** Returns the reason why a list of live VMs looks incomplete, or undefined if it looks complete. */
 function whyUnsafe({ hosts, allowsEmpty }: ReclaimRequest, compared: Comparison): string | undefined {
   const { live, checked, missing, unlistedHosts } = compared;
   if (live > 0 ? missing.length * 2 <= checked : hosts && allowsEmpty) return undefined;

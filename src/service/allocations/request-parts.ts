@@ -8,7 +8,7 @@ import type { Forwarding } from './forwarding.ts';
 import { ownerLockKey, type LockKey } from '../core/inflight.ts';
 import type { Scope } from '../core/scope.ts';
 
-// Several requests for addresses that succeed or fail together.
+// Helpers for a group of allocation requests that succeed or fail together.
 
 /**
  * Returns a part for each request. Two requests share a part if they name different networks that renumberings forward to the same one.

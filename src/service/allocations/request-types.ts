@@ -3,7 +3,7 @@ import type { LocatedAllocation } from '../../pool/allocation/located-allocation
 import type { Network } from '../../pool/network/network.ts';
 import type { LockKey } from '../core/inflight.ts';
 
-/** What a request for one address would like to have. As in DHCP, a wish that cannot be granted never makes the request fail. */
+/** The optional preferences of a request for one address. As in DHCP, a wish that cannot be granted never makes the request fail. */
 export interface Wishes {
   /** The preferred address for a new allocation. A network that does not contain this address ignores it without a warning. */
   readonly ip?: string | undefined;
@@ -33,7 +33,7 @@ export interface AllocationRequest extends AllocationSpec, NetworkReference {
   readonly claim?: boolean | undefined;
   /** The id of the allocation at `ip`, which identifies it if it has no owner. */
   readonly id?: string | undefined;
-  /** If false, the request is refused when the VM's allocation names another host than the request's report does. */
+  /** If false, the request is refused when the VM's allocation is on a different host than the one that the request reports. */
   readonly takesOver?: boolean | undefined;
   readonly wishes?: Wishes | undefined;
 }

@@ -91,7 +91,7 @@ export class Reservations {
     });
   }
 
-  /** Ends a reservation. @throws PoolError `reservation_not_found`, `address_reserved` for a hold, and as the precondition */
+  /** Removes a reservation. @throws PoolError `reservation_not_found`; `address_reserved` for a hold; the precondition's error */
   remove(
     scope: Scope,
     text: string,

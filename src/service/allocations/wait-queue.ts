@@ -14,7 +14,7 @@ const MAX_WAITERS = 1000;
 const RETRY_MS = 1000;
 /** The pause between two rounds of a queue, in milliseconds. It limits the retries when many addresses are released in its networks. */
 const PAUSE_MS = 10;
-/** The types of the events after which there may be room. */
+/** The types of events that may make an address available. */
 const FREEING: ReadonlySet<string> = new Set(['ip_released', 'network_updated', 'reservation_removed']);
 
 /** How long a request may wait for an address. */
@@ -111,8 +111,8 @@ export class AllocationWaitQueue {
   }
 
   /**
-   * Returns whether one more request may wait. When the queue is full, it evicts a waiter of the caller with the most waiters,
-   * provided that caller has at least two more than this one. So other callers cannot keep a caller from its fair share.
+   * Returns whether one more request may wait. When the queue is full, it evicts a waiter of the caller with the most waiters, provided
+   * that caller has at least two more waiters than `caller`. This guarantees each caller a fair share of the queue.
    */
   #makeRoom(caller: string | undefined): boolean {
     const all = [...this.#queues.values()].flatMap((queue) => [...queue]);

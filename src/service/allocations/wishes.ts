@@ -20,7 +20,7 @@ interface Attempt {
  * Decides a request with as many of its wishes as can be granted. The result has a warning for each of the others.
  *
  * @param decide has no side effects, so it may be called several times
- * @throws PoolError what `decide` throws for the request without its wishes
+ * @throws PoolError the errors that `decide` throws for the request without its wishes
  */
 export function decideWishes(strangers: Strangers, part: RequestPart, decide: Decide): Decision<AllocationResult> {
   const { ip, mac } = part.request.wishes ?? {};
