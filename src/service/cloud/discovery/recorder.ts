@@ -82,7 +82,7 @@ export class Recorder {
     }
   }
 
-  /** Notes that a listing was read completely. Its findings must have been added. */
+  /** Notes that a listing was read completely. Call it only after all of the listing's findings have been added. */
   complete(listing: ListingId): void {
     this.#completed.push(listing);
   }

@@ -14,7 +14,7 @@ export interface Reclaimed {
 
 const REMEDY = 'if that is right, release the addresses with ippool reconcile --force';
 
-/** Feeds the two-phase reclaim with the VMs that a sync has listed. */
+/** Reclaims the addresses of deleted VMs after a sync, by passing the VMs that providers list to {@link Reclaim} as the live VMs. */
 export class VmReclaim {
   readonly #observed: Observed;
   readonly #reclaim: Reclaim;

@@ -167,7 +167,7 @@ export class BlockRemedies {
           : { cidr, gateway: observed ?? (isInside ? undefined : null), excluded: [...inside, ...reserved] };
       return { events: decideUpdateNetwork(pool, block, change, origin), result };
     }
-    // The CIDR of a container never changes, so another one takes its place, with all of its settings.
+    // A container's CIDR cannot be changed, so replace the container with a new one that has the same settings.
     const id = newId('net', random);
     const added = decideAddContainer(pool, id, { cidr, vrf: block.vrf }, origin);
     const events = [

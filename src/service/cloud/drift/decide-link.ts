@@ -27,7 +27,7 @@ export function findLinkable({ observed }: DriftOptions, key: string | undefined
   return observation as Linkable;
 }
 
-/** Links a block, and keeps it from giving out the addresses that the provider uses itself. */
+/** Links a block to an observed resource. In a network, it also excludes the addresses that the provider reserves for itself. */
 export function decideLink(options: DriftOptions, observation: Linkable, block: Block, origin: Origin): Change {
   const events: PoolEvent[] = [];
   if (block.kind === 'network') {

@@ -22,7 +22,10 @@ import type { Listed } from './reports.ts';
 export { problemOf } from '../../../drift/diff/problem.ts';
 export type { Drift, Observation };
 
-/** Unset fields match everything. Account and region refer to where the drift was observed, other metadata to its network in the plan. */
+/**
+ * Selects drifts; unset fields match everything. The account and the region are compared with the location at which the drift was observed.
+ * All other metadata is compared with the drift's network in ippool.
+ */
 export interface DriftFilter extends MetadataFilter, Placement {
   readonly kind?: readonly DriftKind[] | undefined;
   readonly severity?: readonly Severity[] | undefined;

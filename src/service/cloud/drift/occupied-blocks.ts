@@ -11,7 +11,10 @@ import { nextSlice } from '../../../time-slicer.ts';
 /** An observed network, with the blocks that it uses. */
 interface Occupant {
   readonly domain: Domain;
-  /** The network's own CIDRs. They still have room for subnets, so they count as occupied only within a larger container. */
+  /**
+   * The CIDRs of the provider's network, such as a VPC. They count as occupied only in a container that is strictly larger. A container
+   * that is the VPC itself, or a part of it, can still be carved into subnets.
+   */
   readonly outer: readonly Cidr[];
   /** The network's subnets or, if no subnets are known, its addresses. */
   readonly inner: readonly Cidr[];
@@ -20,7 +23,10 @@ interface Occupant {
 /** The number of entries processed in one turn of the event loop, which is about a millisecond of work. */
 const SLICE = 1000;
 
-/** Finds the prefixes that providers report as in use. It does not wait for a diff, because each newly carved network would outdate it. */
+/**
+ * Finds the prefixes that providers report as in use. It reads the observed state instead of the diff, because each newly carved network
+ * outdates the diff, and the next request would have to wait for a new one.
+ */
 export class OccupiedBlocks implements Occupancy {
   readonly #input: DiffInput;
   readonly #mutex = new Mutex();

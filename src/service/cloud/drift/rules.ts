@@ -54,7 +54,7 @@ export class DriftRules {
   }
 }
 
-/** A rule that could never have an effect is a mistake. */
+/** Refuses a rule that sets nothing, or that has a setting which could never apply to the rule's kind of drift. */
 function refuseIdle({ kind, to_vrf, severity, unseen_days }: RuleSpec): void {
   if ((to_vrf ?? severity ?? unseen_days) === undefined) {
     const text = 'The rule sets nothing: add severity, to_vrf, or unseen_days';

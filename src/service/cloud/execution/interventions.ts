@@ -82,8 +82,8 @@ export class Interventions {
   }
 
   /**
-   * Proposes the action of a proposal again, under the current policies. A creation keeps its mark, so it continues with the subnet
-   * that the earlier attempt left behind.
+   * Proposes the action of a proposal again, under the current policies. A creation keeps its mark, the tag value that identifies the
+   * subnet, so it finds and continues with the subnet that the earlier attempt left behind.
    *
    * @throws PoolError `proposal_not_found`; `proposal_conflict` unless the proposal has failed or is half done; the errors of
    * `Proposals.propose`

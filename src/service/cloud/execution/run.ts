@@ -27,7 +27,7 @@ interface Plan {
 const MIN_WAIT_MS = 1000;
 const MAX_READ_WAIT_MS = 30_000;
 const MAX_BACK_OFF_MS = 300_000;
-/** The longest wait that a provider can ask for. */
+/** The upper limit for the retry delay that a provider requests, in milliseconds. */
 const MAX_RETRY_AFTER_MS = 900_000;
 
 /**
@@ -177,7 +177,7 @@ export class Run {
   }
 }
 
-/** Derives the end of a failed creation from the end of the deletion that tried to undo it. */
+/** Returns the final status of a failed creation: `failed` if its subnet was deleted again, and `half_done` otherwise. */
 function endOfUndo(attempts: readonly Attempt[], subnet: string, deletion: End | undefined): End {
   const last = attempts.findLast(({ undoes }) => undoes === undefined);
   const cause = `${last?.operation} has failed${last?.reason === undefined ? '' : ` (${last.reason})`}`;

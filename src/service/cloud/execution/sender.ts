@@ -14,9 +14,9 @@ import type { ExecutionOptions } from './options.ts';
 export interface Fence {
   /** Whether this node is currently the leader, which carries out proposals. */
   readonly isLeader: () => boolean;
-  /** Aborted when the process begins to stop. */
+  /** Cancels reads of the provider. It is aborted when the process begins to stop. */
   readonly reads: AbortSignal;
-  /** Aborted a little later, so that a call that is under way can end. */
+  /** Cancels calls that change the provider. It is aborted a little later than `reads`, so that a call in progress can finish. */
   readonly sends: AbortSignal;
 }
 
@@ -61,7 +61,7 @@ export class Sender {
     const { table, changes, clock } = this.#options;
     const { provider } = spec;
     const { operation } = call;
-    // This clock is never slower than the monotonic one, and also counts the time for which the machine was suspended.
+    // Use `now` instead of the monotonic clock: it is never slower, and it also counts the time for which the machine was suspended.
     const validUntil = clock.now() + INTENT_MS;
     let token = '';
     const [begun] = await changes.run(scopeOf(this.#id), (origin): CallBegun[] => {

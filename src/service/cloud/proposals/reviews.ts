@@ -12,7 +12,10 @@ import type { ProposalOptions } from './options.ts';
 export { endOf, eventsOf } from '../../../drift/proposals/proposal.ts';
 export type { Proposal };
 
-/** Unset fields match everything. Account, region, and addresses refer to the action, other metadata to its network in the plan. */
+/**
+ * Selects proposals; unset fields match everything. The account, the region, and the addresses are compared with the proposed action. All
+ * other metadata is compared with the action's network in ippool.
+ */
 export interface ProposalFilter extends MetadataFilter, Placement {
   readonly status?: readonly ProposalStatus[] | undefined;
   readonly kind?: readonly string[] | undefined;

@@ -67,7 +67,7 @@ export function findSubnet(options: RealizationOptions, block: string): SubnetId
   return link && { provider: link.provider, account: link.account, region: link.region, subnet: link.resource_id };
 }
 
-/** The labels of a network that can be tags. */
+/** Returns the user's labels of a network as tags for its subnet. A label that is named like {@link MARK_TAG} is left out. */
 export function tagsOf({ settings }: DesiredBlock): [name: string, value: string][] {
   return Object.entries(userLabelsOf(settings.meta)).filter(([name]) => name.toLowerCase() !== MARK_TAG);
 }

@@ -66,7 +66,10 @@ export class DriftProposals {
     this.#realizations = realizations;
   }
 
-  /** Returns a lookup function for the drifts of one response. For a limited scope, the function reveals nothing. */
+  /**
+   * Returns a function that finds a drift's open proposal, and the action at the provider that could resolve the drift. Use the function
+   * for one response only, because it caches the open proposals. For a limited scope, it returns neither.
+   */
   prospects(scope: Scope): Prospects {
     if (isLimited(scope)) return () => ({});
     const open = this.#openByDrift();
@@ -111,7 +114,8 @@ export class DriftProposals {
     if (action === 'create_subnet') {
       const choice = { network: drift.block?.id ?? '' };
       const [request, terms] = [this.#creationOf(drift), { ...cause, isDryRun }];
-      // Reuse the last diff's domains. A proposal outdates the diff but not its domains, and a new diff would visit every network.
+      // Reuse the observed networks (`domains`) from the last diff. A proposal outdates the diff but not these networks, and a new diff
+      // would visit every network.
       const domains = this.#options.reports.last?.domains;
       const { proposing } = await this.#realizations.realize(scope, choice, {}, request, terms, domains);
       const [{ proposal } = {}] = proposing;

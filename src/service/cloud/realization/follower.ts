@@ -14,7 +14,7 @@ import { findLinkable, unlink } from '../drift/decide-link.ts';
 import { intentOf, RealizationChange, type Step } from './decide-change.ts';
 import { type RealizationOptions, SELF } from './options.ts';
 
-/** The interval between searches for the marks of deleted subnets, in milliseconds. */
+/** How often the stored marks of deleted subnets are cleaned up, in milliseconds. A mark identifies a subnet that ippool created. */
 const FORGET_EVERY_MS = DAY_MS;
 /** The maximum number of marks that one commit removes. */
 const MAX_FORGOTTEN = 500;

@@ -175,8 +175,8 @@ export class Realizations {
   }
 
   /**
-   * Returns the providers that a request may need. A range uses its subnet's provider, but its VRF is not known yet, so several may
-   * match.
+   * Returns the providers that a request may need. A range uses the provider of the network that `rangeOf` names. The VRF is not known yet,
+   * so several networks may match that name, and the provider of each is returned.
    */
   #providersOf(scope: Scope, { provider, rangeOf }: RealizationRequest): (string | undefined)[] {
     if (rangeOf === undefined) return [provider];

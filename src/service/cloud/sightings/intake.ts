@@ -41,7 +41,7 @@ export interface Witness {
 /** Decides how one batch of a report changes the stored sightings. Most sightings change nothing. */
 export class Intake {
   readonly edits: Edit[] = [];
-  /** The sightings that may show a previous owner. They count only when the device answers again. */
+  /** The devices whose sightings may predate the address's last change of owner. A sighting counts only if the device answers again. */
   readonly unsure: Device[] = [];
   readonly #options: SightingOptions;
   readonly #witness: Witness;
@@ -85,7 +85,8 @@ export class Intake {
       mac,
       tags: { host, tenure, expected },
     };
-    // A stranger seen before the address changed its owner is kept until the reporting host has checked for it again.
+    // Drop only the expected sightings of an earlier owner. An unexpected device that was seen before the address changed its owner is kept
+    // until the reporting host has checked for it again.
     const isObsolete = ({ resource: { id, tags } }: AgentSighting) =>
       id !== resource.id && tags.tenure !== tenure && tags.expected === 'yes';
     const displaced = known ? [] : peers.slice(0, 1 - MAX_MACS);

@@ -88,7 +88,7 @@ export class SightingReports {
     return spot !== undefined && awaitsReturn(spot);
   }
 
-  /** @returns see {@link Intake.unsure} */
+  /** Passes the items of a report to an {@link Intake}, and commits its edits. @returns the devices in {@link Intake.unsure} */
   async #take<T>(
     scope: Scope,
     witness: Witness,
