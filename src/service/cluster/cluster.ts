@@ -44,7 +44,7 @@ export interface ClusterState {
   readonly nodes: readonly LiveNode[] | undefined;
 }
 
-/** One in this many calls of {@link Cluster.tend} looks for learners that this node did not add. */
+/** {@link Cluster.tend} looks for learners that this node did not add only once in this many calls. */
 const POLL_EVERY = 10;
 /** Milliseconds between two attempts to change the members. */
 const RETRY_MS = 500;
@@ -193,7 +193,7 @@ function outlastElection<T>(call: () => Promise<T>, limitMs: number): Promise<T>
   });
 }
 
-/** Node 2 comes before node 10. */
+/** Compares node names with numbers in numeric order, so that node 2 comes before node 10. */
 function byNode(a: { readonly node: string }, b: { readonly node: string }): number {
   return a.node.localeCompare(b.node, 'en', { numeric: true });
 }

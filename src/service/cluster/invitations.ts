@@ -102,7 +102,10 @@ export class Invitations {
   }
 }
 
-/** etcd adds no member while another one is down. A learner with the same name is left from a failed join, and setup replaces it. */
+/**
+ * Refuses a join if the node's name is taken, or if a member is down, because etcd adds no member then. A learner with the same name is
+ * ignored: it is left over from a failed join, and setup replaces it.
+ */
 function requirePlaceFor(node: string, members: readonly ProbedMember[]): void {
   const others = members.filter((member) => member.node !== node || !member.isLearner);
   const remedy = (name: string) => `If it is gone for good, first run: ippool cluster remove-node ${name}`;

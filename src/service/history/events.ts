@@ -31,7 +31,7 @@ export interface EventStart {
   readonly where?: Where | undefined;
 }
 
-/** Tells which events a caller wants and may see. */
+/** A predicate for the events that a caller has asked for and may see. */
 export type Selects = (event: DomainEvent) => boolean;
 
 /** Receives the events that a caller wants and may see. */
@@ -101,7 +101,7 @@ export class Events {
     return { ...(network !== undefined && { network }), ...(within && { within }), ...(types && { types }) };
   }
 
-  /** The events up to now. @throws PoolError `position_gone` */
+  /** Lists the selected events from `start` up to now, oldest first. @throws PoolError `position_gone` */
   async *list(selects: Selects, start: EventStart, isAbandoned?: IsAbandoned): AsyncGenerator<Recorded> {
     const { after, position, where } = await this.begin(start);
     if (position !== undefined) await this.#core.feed.reached(position);
@@ -141,7 +141,7 @@ export class Events {
     return this.#core.history.search({ types: [type] });
   }
 
-  /** Whether a text has the form of an id of this store. */
+  /** Whether a text has the format of this store's event IDs. */
   isId(text: string): boolean {
     return this.#core.history.isId(text);
   }

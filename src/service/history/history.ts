@@ -68,7 +68,7 @@ export class HistoryService {
     this.#visibility = visibility;
   }
 
-  /** The audit log: who changed what and when, newest first. @throws PoolError `ambiguous_vrf` */
+  /** Lists the audit log, which shows who changed what and when, newest first. @throws PoolError `ambiguous_vrf` */
   async *audit(scope: Scope, filter: AuditQuery): AsyncGenerator<Recorded> {
     const { action, resource, vrf, since, until, after, user: actor, request_id } = filter;
     const query: HistoryQuery = {
@@ -81,7 +81,7 @@ export class HistoryService {
   }
 
   /**
-   * Who had an address, or what addresses a VM had, and when; newest first.
+   * Lists the tenures of an address or of a VM, newest first. They show who had which address, and when.
    *
    * @param vrf defaults to the only VRF with a network that contains the address, plus the VRFs that its allocations were moved from
    * @throws PoolError `ambiguous_vrf`
@@ -102,12 +102,13 @@ export class HistoryService {
     }
   }
 
-  /** The allocation of an id that has ended. @throws PoolError `allocation_not_found` */
+  /** Finds an allocation that has ended, by its ID. @throws PoolError `allocation_not_found` */
   async endedById(scope: Scope, id: string): Promise<PastAllocation> {
     if (!isAllocationId(id)) throw notFoundError({ id: id.slice(0, 64) });
     const parsed = parseAllocationId(id);
-    // Search by the ID and by the address that it encodes, because a stored ID may look like a derived ID. Both go into one search, because
-    // a store without an index reads every record for each search.
+    // Search both by the ID and by the address that it seems to encode. An ID is either derived from the address or stored with the
+    // allocation, and the two kinds can look alike. One search covers both, because a store without an index reads every record for each
+    // search.
     const about = { id, ...(parsed && { ip: parsed.ip }), texts: [] };
     const query = { about, types: ['ip_released'], ...(parsed && { since: parsed.allocated_at }) };
     for await (const { id: record, event } of this.#search(scope, query)) {
@@ -123,9 +124,9 @@ export class HistoryService {
   }
 
   /**
-   * Allocations that have ended, newest first.
+   * Lists the allocations that have ended, newest first.
    *
-   * @param after only those older than the record with this id
+   * @param after lists only the allocations whose release is older than the record with this ID
    */
   async *ended(scope: Scope, filter: ListFilter, after: string | undefined): AsyncGenerator<PastAllocation> {
     const { network: text, vrf } = filter;
@@ -209,7 +210,7 @@ export class HistoryService {
   }
 }
 
-/** An address in its canonical spelling, which is that of the records. @throws PoolError `invalid_address` */
+/** Returns an address in its canonical form, in which the history stores it. @throws PoolError `invalid_address` */
 function canonicalIp(ip: string): string {
   const address = parseAddress(ip);
   if (!address) throw invalidAddressError(ip);

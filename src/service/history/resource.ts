@@ -5,10 +5,10 @@ import type { About } from '../../store/history.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Visibility } from '../core/visibility.ts';
 
-/** What a search of the history needs to find a resource. */
+/** The part of a history query that selects the events of one resource. */
 export interface ResourceQuery {
   readonly about: About;
-  /** Undefined: every VRF. */
+  /** If undefined, all VRFs are searched. */
   readonly vrf?: string;
 }
 
@@ -37,7 +37,7 @@ export function resourceQuery(
 }
 
 /**
- * The VRF to search for an address: the one requested, or the only one that has a network with this address now.
+ * Returns the VRF in which to search for an address: the requested VRF, or else the only VRF in which a network now contains it.
  *
  * @returns an object without `vrf` when no network has the address any more
  * @throws PoolError `ambiguous_vrf`

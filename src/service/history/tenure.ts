@@ -70,7 +70,7 @@ export function tenureOf(began: IpAllocated | undefined, ended: IpReleased | und
     end_ip: event.end_ip,
     vm_id: event.vm_id,
     nic: event.nic,
-    // Releases of format 1 lack the attributes of the allocation.
+    // A release event in format 1 lacks the allocation's attributes, so the host name then comes from the allocation event.
     hostname: event.hostname ?? (ended && ended.allocated_at === undefined ? began?.hostname : undefined),
     mac: event.mac,
     from: began?.at ?? ended?.allocated_at ?? 0,

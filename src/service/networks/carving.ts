@@ -147,7 +147,8 @@ export class Carving {
 
   /**
    * Lists the blocks of a container in address order. With a prefix length, it lists the blocks of that length. Without one, it lists the
-   * free space as the fewest possible CIDRs, along with the used parts. Holders that the caller may not see are omitted.
+   * free space as the fewest possible CIDRs, along with the used parts. A block's `holders` include only the networks and containers that
+   * the caller may see.
    *
    * @param text ID, name, or CIDR of the container
    * @param filter its `from` is the address at which the list begins, by default the container's first address
@@ -184,7 +185,12 @@ export class Carving {
     yield slice;
   }
 
-  /** Whether {@link blocks} would list more than `most` blocks. It takes at most a step per child. @throws PoolError as {@link blocks} */
+  /**
+   * Whether {@link blocks} would list more than `most` blocks. It counts without listing them, so the cost depends only on the number of
+   * the container's children.
+   *
+   * @throws PoolError as {@link blocks}
+   */
   async hasMoreBlocks(scope: Scope, text: string, query: BlockQuery, most: bigint): Promise<boolean> {
     const { prefixLength, status, vrf, from } = query;
     // These lists are short: they have only a few rows for each child of the container.

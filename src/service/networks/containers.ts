@@ -23,9 +23,9 @@ export type { Block, Container, ContainerSpec };
 /** A network or container, and where it is in the tree that the caller sees. */
 export interface TreeEntry {
   readonly block: Block;
-  /** The smallest container that it lies in. */
+  /** The smallest container that encloses the block. */
   readonly parent: Container | undefined;
-  /** How many containers it lies in. */
+  /** The number of containers that enclose the block. */
   readonly depth: number;
 }
 
@@ -117,8 +117,8 @@ export class Containers {
   }
 
   /**
-   * Networks and containers in the order of their addresses, each container before what is in it. They come in slices, between
-   * which other requests are served.
+   * Lists networks and containers in address order, each container before its contents. They are yielded in slices, and other requests are
+   * served between slices.
    *
    * @throws PoolError `invalid_request`
    */

@@ -62,7 +62,7 @@ export class Deletions {
 function permitDeletion(permit: Permit, block: Network | Container, { force, purge }: DeletionRequest): void {
   const { id, cidrText: cidr, settings } = block;
   const size = block.kind === 'network' ? block.count : 0;
-  if (size > 0 && !(force && settings.drain)) return; // it will be refused, approved or not
+  if (size > 0 && !(force && settings.drain)) return; // the deletion fails anyway, so ask for no approval
   const action = deletionOf(purge ? 'purge_network' : 'delete_network', block);
   const contents = size === 0 ? '' : ` and release its ${size === 1 ? 'allocation' : `${size} allocations`}`;
   const what = `the ${block.kind} ${settings.name ?? id} (${cidr}, VRF ${block.vrf})`;

@@ -25,7 +25,7 @@ const AGES = [
 ] as const;
 
 const FIELDS = ['role', 'purpose', 'environment'] as const;
-/** What the letters of a map stand for. `label:team` is for the values of the label `team`. */
+/** The property that the letters of a map show. `label:team` shows the values of the label `team`. */
 export type MapSubject = 'use' | 'age' | (typeof FIELDS)[number] | `label:${string}`;
 
 export interface MapView {
@@ -36,7 +36,7 @@ export interface MapView {
   readonly by?: MapSubject | undefined;
 }
 
-/** A network as cells: blocks of the same size. */
+/** A map of a network, which divides the network into blocks of the same size, called cells. */
 export interface NetworkMap {
   readonly prefix: Cidr;
   /** Prefix length of a cell. */
@@ -95,7 +95,8 @@ type Found = string | { readonly value: string | undefined };
 type ValueOf = (allocation: Allocation) => string | undefined;
 
 /**
- * Returns the first offset at or after `from` that is not free. Asking the free set would scan every free address up to it: 2 MB in a /8.
+ * Returns the first offset at or after `from` that is not free. It looks up the next allocation and the next cool-down, because a search in
+ * the bitset of free addresses would scan up to 2 MB in a /8.
  */
 function nextTaken(network: Network, from: bigint): bigint {
   const last = network.free.has(from) ? spanAt(network.assignable.spans, from)?.last : undefined;
@@ -105,7 +106,7 @@ function nextTaken(network: Network, from: bigint): bigint {
   return cooling && cooling.offset < used ? cooling.offset : used;
 }
 
-/** The state of a cell: free, reserved, cooling, or how much of it is in use, from 1 to 9. */
+/** Returns the character for a cell: `.` for free, `x` for reserved, `c` for cooling, or 1 to 9 for how much of the cell is in use. */
 function markOf(network: Network, { first, last }: Span, isUsed: boolean): string {
   const free = network.free.share(first, last);
   if (isUsed && free === 0) return '9';

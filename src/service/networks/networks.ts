@@ -55,7 +55,7 @@ import { type NetworkStats, statsOf } from './network-stats.ts';
 import type { Core } from '../core/core.ts';
 import type { Strangers } from '../../pool/network/strangers.ts';
 
-/** The sidecar's own network. */
+/** The ID of the network that the sidecar's routes use when a request names none. */
 export const DEFAULT_NETWORK_ID = 'default';
 
 /** The errors for an expired network that still has held addresses, or a subnet in a cloud. A later sweep tries to delete it again. */
@@ -173,7 +173,7 @@ export class Networks {
     }
   }
 
-  /** How full a network is. @throws PoolError `network_not_found` */
+  /** Returns the statistics of a network, which show how full it is. @throws PoolError `network_not_found` */
   async stats(scope: Scope, text: string, vrf?: string): Promise<NetworkStats> {
     await this.#transactions.settle(await this.#transactions.resolveNetwork(scope, text, vrf));
     this.#transactions.local();
@@ -217,7 +217,11 @@ export class Networks {
     return rangesOf(network, coolingIn(network), limit);
   }
 
-  /** Ends expired leases, reservations, and reserved networks. @throws PoolError `conflict` after all networks were tried */
+  /**
+   * Ends the leases, reservations, and reserved networks that have expired.
+   *
+   * @throws PoolError `conflict`, but only after all networks were tried
+   */
   async sweep(scope: Scope): Promise<void> {
     const conflicts: PoolError[] = [];
     const goOn = (error: unknown) => {

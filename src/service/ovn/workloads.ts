@@ -39,7 +39,7 @@ export class Workloads {
   /**
    * Allocates the addresses of a workload, all or none. If the workload or its owner already has addresses, it returns those.
    *
-   * @throws PoolError `network_not_found`; `address_taken` for a third workload of an owner; as {@link decidePart}
+   * @throws PoolError `network_not_found`; `address_taken` if two other workloads already share the address; as {@link decidePart}
    */
   async allocate(scope: Scope, request: WorkloadRequest): Promise<AllocationResult[]> {
     const { transactions } = this.#core;

@@ -14,14 +14,14 @@ const MAX_LISTED = 8;
 export interface Growth {
   /** The added ranges, which stay reserved until all hosts serve them. */
   readonly reserved: readonly string[];
-  /** The former network and broadcast addresses. */
+  /** The former network and broadcast addresses. They stay reserved, because a guest or a router may still have the old netmask. */
   readonly heldBack: readonly string[];
   /** The hosts that do not serve the added ranges yet. Empty for a caller that may not list hosts. */
   readonly waitingFor: readonly string[];
   readonly steps: readonly string[];
 }
 
-/** A resize that has not been applied. Without events, both networks are the same. */
+/** A resize that has not been applied. If it has no events, `before` and `after` are the same. */
 interface Resize {
   readonly before: Network;
   readonly after: Network;

@@ -19,7 +19,10 @@ import type { Scope } from '../core/scope.ts';
 import { findUnreadyHost } from './renumbering-agents.ts';
 import type { PlanningOptions } from './options.ts';
 
-/** The addresses per commit. Other changes wait for the commit, and at two events per address it must fit into one record of a cluster. */
+/**
+ * The number of addresses per commit. It is small because other changes wait for the commit, and because the commit, with two events per
+ * address, must fit into one record of a cluster's log.
+ */
 const BATCH = 100;
 /** The number of addresses that are read in one turn of the event loop. */
 const SLICE = 1000;

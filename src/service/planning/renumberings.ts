@@ -63,7 +63,7 @@ export class Renumberings {
     this.#options = options;
   }
 
-  /** Oldest first. */
+  /** Lists the renumberings, oldest first. */
   async list(scope: Scope): Promise<Progress[]> {
     const all: Progress[] = [];
     for (const id of [...this.#options.renumberings.all.keys()]) {
@@ -73,7 +73,7 @@ export class Renumberings {
     return all;
   }
 
-  /** The renumbering of a network. */
+  /** Returns the renumbering of a network, with its progress. */
   async get(scope: Scope, where: NetworkReference): Promise<Progress> {
     await this.#options.transactions.latest();
     return progressOf(this.#resolve(scope, where));
@@ -86,7 +86,7 @@ export class Renumberings {
   }
 
   /**
-   * Starts to move the VMs of a network into another one of its VRF.
+   * Starts to move the VMs of a network into another network of the same VRF.
    *
    * @param release_at milliseconds since 1970
    * @throws PoolError as {@link decideStart}, {@link requireTarget}, and {@link refuseLimitedHosts}
@@ -103,7 +103,11 @@ export class Renumberings {
     return progressOf(this.#resolve(scope, where));
   }
 
-  /** Pauses, resumes, or sets the date. @throws PoolError as {@link requireRunningOrPaused} and {@link refusePast} */
+  /**
+   * Pauses or resumes a renumbering, or sets the date on which the old addresses are released.
+   *
+   * @throws PoolError as {@link requireRunningOrPaused} and {@link refusePast}
+   */
   update(scope: Scope, where: NetworkReference, { status, release_at }: Change): Promise<Progress> {
     return this.#change(scope, where, ({ renumbering }, origin) => {
       requireRunningOrPaused(renumbering);

@@ -9,12 +9,15 @@ import type { Visibility } from '../core/visibility.ts';
 import type { Core } from '../core/core.ts';
 import type { Strangers } from '../../pool/network/strangers.ts';
 
-/** The addresses of a network, or of several that are counted together, by their state. */
+/** The number of addresses in each state, for one network or for a group of networks. */
 export interface AddressCount {
   readonly family: 4 | 6;
   /** Absent if several networks are counted together. */
   readonly network?: Pick<Network, 'id' | 'vrf' | 'cidrText'>;
-  /** The tenant whose networks are counted together; empty for networks without a tenant, or for all. Absent for a single network. */
+  /**
+   * The tenant whose networks are counted together. It is empty if they have no tenant, or if the networks of all tenants are counted
+   * together. It is absent for a single network.
+   */
   readonly tenant?: string;
   /** Absent if several networks are counted together. */
   readonly pools?: readonly PoolStats[];

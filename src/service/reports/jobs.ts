@@ -9,7 +9,7 @@ import { requireWholeSite, type Scope } from '../core/scope.ts';
 import type { Verification } from './verification.ts';
 import type { Core } from '../core/core.ts';
 
-/** The jobs, and DotMac's times for them: cron expressions in UTC. */
+/** The jobs and their default schedules, as cron expressions in UTC. The times are the same as in DotMac. */
 export const DEFAULT_SCHEDULES = {
   expired_allocations: '0 */4 * * *',
   expired_reservations: '15 */2 * * *',

@@ -52,7 +52,7 @@ export interface GroupOfUse extends Use {
 export interface NetworkForecast {
   readonly network: Network;
   readonly capacity: bigint;
-  /** Allocated addresses at the end of each day since the last {@link TrendBreak}, and now. */
+  /** The number of allocated addresses at the end of each day since the last {@link TrendBreak}, followed by the current number. */
   readonly levels: readonly number[];
   /** The usage on every day, including the days before the last break. */
   readonly steps: readonly UseOfStep[];
@@ -68,7 +68,10 @@ export type Grouping = (typeof GROUPINGS)[number] | `label:${string}`;
 
 /** 26 weeks. */
 const DAYS_OF_FORECAST = 182;
-/** The maximum steps in one response, about 10 MB of JSON. One step per group is always allowed, because no request can ask for less. */
+/**
+ * The maximum number of time steps in one response, which is about 10 MB of JSON. One step per group is always allowed, because no request
+ * can ask for less.
+ */
 const MAX_STEPS = 100_000;
 /** The cost of listing one network, and of computing one step of its usage, in units of the time slicer. */
 const [LIST, STEP] = [20, 4] as const;

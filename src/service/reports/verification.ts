@@ -55,7 +55,10 @@ const MAX_CONFLICTS = 100;
 const SAMPLES = 10;
 /** No more networks are sampled once this many allocations have been compared in total. */
 const MAX_SAMPLES = 100;
-/** A lease that has expired is released within a second, or as soon as changes can be stored. */
+/**
+ * An expired lease is reported as overdue after this many milliseconds. Normally it is released within a second, or as soon as changes can
+ * be stored.
+ */
 const OVERDUE_MS = 60_000;
 const STEP = 8;
 

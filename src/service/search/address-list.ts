@@ -13,11 +13,11 @@ import type { Transactions } from '../core/transactions.ts';
 import { type AddressRun, ofVmsOnly, type Runs, runsIn, runsMentioning, singlingOut } from './address-runs.ts';
 import type { Core } from '../core/core.ts';
 
-/** What the runs can be sorted by. */
+/** The sort keys of the list. Its entries are runs: neighboring addresses in the same state (see address-runs.ts). */
 const VALUES = {
   ip: () => 0,
   state: ({ state }) => state,
-  // People know a VM with a UUID by its host name.
+  // If the VM's ID is a UUID, sort by its host name, because users know the VM by that name.
   vm: ({ allocation }) => {
     const id = allocation?.vm_id ?? '';
     return isUuid(id) ? (allocation?.attributes.hostname ?? id) : id;
@@ -65,7 +65,8 @@ export class AddressList {
   }
 
   /**
-   * A page in the order of addresses reads only its own entries; any other order reads the whole network.
+   * Lists a network's addresses as runs. A page that is sorted by address reads only its own entries; any other order reads the whole
+   * network.
    *
    * @param text the ID, name, or CIDR of the network
    * @throws PoolError `network_not_found`, `ambiguous_vrf`; `conflict` if the network is replaced meanwhile
@@ -126,7 +127,7 @@ export function isKeyOfRun([, id]: SortKey): boolean {
   return id.length === DIGITS && /^[\da-f]+$/.test(id);
 }
 
-/** The offsets of a network that a text names as an address, a range, a CIDR, or the beginning of an address. */
+/** Returns the offsets of a network that a text names. The text may be an address, a range, a CIDR, or the beginning of an address. */
 function spansNamed({ cidr, origin, assignable }: Network, text: string): Span[] {
   const range = parseRange(text);
   return (range ? [range] : readPartOfAddress(text))
@@ -135,7 +136,11 @@ function spansNamed({ cidr, origin, assignable }: Network, text: string): Span[]
     .map((span) => assignable.around(span));
 }
 
-/** A network is emptied once it has left the pool, so all its addresses would look free. @throws PoolError `conflict` */
+/**
+ * Refuses a network that has been removed or replaced: it is emptied then, so all its addresses would look free.
+ *
+ * @throws PoolError `conflict`
+ */
 function refuseReplaced(pool: AddressSpace, network: Network): void {
   if (pool.find(network.id) === network) return;
   const text = `Network ${network.id} was split, merged, moved, or deleted while it was listed: repeat the request`;

@@ -42,12 +42,12 @@ const READ = 4;
 const [TRIES, GLANCES] = [2, 64] as const;
 
 /**
- * Finds networks and allocations by what people know of them.
+ * Finds networks and allocations by a search text, such as an address, a MAC, or a part of a name.
  *
  *     10.1.0.7, 10.1.0.7/24    the networks with these addresses, and the allocation of the address      by index
- *     10.1., 2001:db8:1        the networks and allocations whose addresses begin so                     by index
+ *     10.1., 2001:db8:1        the networks and allocations whose addresses start with the text          by index
  *     52:54:00:12:34:56        the allocations with this MAC                                             by index
- *     any text but the first   a part of an id, a name, a host name, a tag, a label …                    by filters
+ *     any text but an IP/CIDR  a part of an id, a name, a host name, a tag, a label …                    by filters
  *
  * The records of ten million allocations take half a gigabyte. The first search reads them all, in slices, and builds a filter for
  * each part, which lets later searches skip most parts. For a limited caller, only the allocations of its own networks are read, one by
@@ -102,7 +102,7 @@ export class SearchService {
   }
 
   /**
-   * A network as cells, for people to see where there is room.
+   * Returns a map of a network, which divides it into cells so that users can see where there is room.
    *
    * @throws PoolError `network_not_found`, `ambiguous_vrf`, `invalid_request` for a prefix outside of the network
    */
@@ -118,7 +118,8 @@ export class SearchService {
   }
 
   /**
-   * Yields each match once. Duplicates arise when several readings of the text find an allocation, or a change moves it during the search.
+   * Yields each match once. An allocation may be found twice if the text can be interpreted in several ways, or if a change moves the
+   * allocation during the search.
    */
   async *#allocations(scope: Scope, text: string, slicer: TimeSlicer): Results {
     const seen = new Set<string>();

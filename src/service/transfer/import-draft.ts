@@ -29,7 +29,7 @@ import type { Strangers } from '../../pool/network/strangers.ts';
 /** A network to import; it gets a new id. */
 export type NetworkRow = NetworkSpec & { readonly cidr: Cidr; readonly kind?: 'network' | 'container' | undefined };
 
-/** An allocation to import; without a network it belongs to the one that contains its address. */
+/** An allocation to import. If the row names no network, the network that contains its address is used. */
 export interface AllocationRow extends AllocationSpec {
   readonly network: string | undefined;
   /** May be omitted if only one VRF has such a network. */
@@ -63,7 +63,7 @@ export class ImportDraft {
   readonly #freshVisibility = new Visibility(this.#fresh);
   /** The caller's scope without its limits. It is used for the new networks, because the caller may see all networks that it imports. */
   readonly #freshScope: Scope;
-  /** Owners, and addresses without an owner, of the rows so far. */
+  /** The lock keys of the rows so far: each row's owner, or its address if it has no owner. They detect duplicate rows. */
   readonly #subjects = new Set<LockKey>();
   readonly #report = new ImportReport();
 
@@ -98,7 +98,8 @@ export class ImportDraft {
     const id = newId('net', random);
     decideAddNetwork(this.#fresh, id, spec, origin); // checks for conflicts with earlier rows
     const events = decideAddNetwork(pool, id, spec, origin);
-    // The copy is made active, because the allocations in later rows were made before the network got its status.
+    // Make the draft's copy of the network active, so that it accepts the allocations in later rows. Those were made before the network got
+    // its current status.
     for (const event of events) this.#fresh.apply(event.type === 'network_added' ? activated(event) : event);
     this.events.push(...events);
     return 'new';
@@ -245,8 +246,9 @@ function duplicateError(network: Network, { owner }: AllocationRow, existing: Al
 }
 
 /**
- * An inventory of a LAN also lists the hypervisors, often under other names. Returns the name of the hypervisor at the address of a row
- * that has no VM and lies outside the ranges. Such a row would protect nothing, and the hypervisor would report it as a conflict.
+ * Returns the name of the hypervisor at a row's address, if the row has no VM and lies outside the network's ranges. An inventory of a LAN
+ * also lists the hypervisors, often under other names. Importing such a row would protect nothing, and the hypervisor would report it as a
+ * conflict.
  */
 function hypervisorListedBy(
   row: AllocationRow,

@@ -4,7 +4,7 @@ import type { Visibility } from '../core/visibility.ts';
 
 export type ImportList = 'networks' | 'reservations' | 'allocations' | 'released';
 
-/** A row, or why it cannot be read. */
+/** A parsed row, or the error that made it unreadable. */
 export type Row<T> = T | PoolError;
 
 export interface Refused {
@@ -29,7 +29,7 @@ export interface ImportSummary {
   readonly released: number;
   /** How many of the rows counted above existed already. */
   readonly changed: number;
-  /** How many existed already, and stay as they are. */
+  /** The number of rows that existed already and were not changed. */
   readonly unchanged: number;
   readonly leftOut: readonly LeftOut[];
   /** The rows that were refused. If there are any, the import changes nothing. */

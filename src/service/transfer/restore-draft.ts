@@ -15,7 +15,7 @@ import type { Earmark } from '../core/decision.ts';
 import { ImportReport, type ImportSummary, type Outcome, type Row } from './import-report.ts';
 import { RestoreNetworks, type RestoreNetworksOptions } from './restore-networks.ts';
 
-/** A record with the id of its network in the export. */
+/** A record of an export, with the ID that its network has in that export. */
 export type InExport<T> = T & { readonly network: string };
 
 /** A record of an export, with its list and its index in that list. */

@@ -42,12 +42,12 @@ export interface RestoredNetwork {
 const UNCHANGED: RestoredNetwork = { outcome: 'unchanged', removed: [], added: undefined };
 
 /**
- * The networks of an import, as they are and as they will be. New ones are in a pool of their own, so that later rows build on
- * them before anything is committed.
+ * Tracks the existing and the new networks during an import. New networks are kept in a separate pool, so that later rows can use them
+ * before anything is committed. The table shows how an exported network is matched with the networks of this server.
  *
- *     in the export     here                               then
+ *     in the export     on this server                     result
  *     default, 10/8     nothing                            it is added with its id
- *     default, 10/8     default, 172.16/16, never used     it replaces that one: a new server has made it at its start
+ *     default, 10/8     default, 172.16/16, never used     it replaces the network that a new server creates at startup
  *     default, 10/8     net-7, 10/8, in use                its allocations are added to net-7, whose settings stay
  *     default, 10/8     default, 172.16/16, in use         refused
  */
@@ -141,8 +141,9 @@ export class RestoreNetworks {
   }
 
   #isUnused({ id, count, reservations, cooldown }: Network): boolean {
-    // Two kinds of reservations do not count as use. A host reserves its own addresses again in the network that replaces this one, and
-    // without allocations, no guest has an old netmask.
+    // Two kinds of reservations do not count as use. A host's own address (`host`) is reserved again in the network that replaces this one.
+    // A former network or broadcast address (`former_end`) protects guests with an old netmask, and a network without allocations has no
+    // guests.
     const isReserved = [...reservations.values()].some(({ kind }) => kind !== 'host' && kind !== 'former_end');
     return count === 0 && !isReserved && cooldown.isEmpty && !this.#options.realized.has(id);
   }

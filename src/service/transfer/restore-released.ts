@@ -7,7 +7,10 @@ import type { AddressSpace } from '../../pool/address-space.ts';
 /** An allocation that the deletion of its network has released, or an address that was cooling or sticky then. */
 export type Released = IpReleased | IpCooling;
 
-/** Returns the event that restores a cool-down or a sticky address. Undefined if that has ended, or the network has newer information. */
+/**
+ * Returns the event that restores a cool-down or a sticky address. Returns undefined if the cool-down or stickiness has ended, or if the
+ * network has newer information.
+ */
 export function coolingAgain(network: Network, event: IpCooling, origin: Origin): IpCooling | undefined {
   const { cooling_until = 0, sticky_until = 0 } = event;
   const isSuperseded = event.superseded ?? (network.byOwner(event) ?? network.cooldown.of(event)) !== undefined;

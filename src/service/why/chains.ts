@@ -54,7 +54,7 @@ export class Chains {
     this.#options = options;
   }
 
-  /** A VM that the scope may not see looks like one that does not exist. */
+  /** Checks the links of the chain for a VM. A VM that the scope may not see is reported as if it did not exist. */
   async follow(scope: Scope, reference: VmReference): Promise<Chain> {
     const { finder, hosts, transactions } = this.#options;
     await transactions.latest();
@@ -77,7 +77,8 @@ export class Chains {
     if (subjects[0] && all[0]) all[0] = await withNamesake(this.#options.vmDirectory, subjects[0], all[0]);
     if (configuration) all.push({ allocation: configuration });
     const isRunning = all.some(({ start }) => start?.status === 'ok');
-    // An epoch is the time of the last start or move. A start from the agent's cache has no epoch yet.
+    // The refusal is past if the VM has started or moved since. The epoch is the time of the last start or move. A start from the agent's
+    // cache has no epoch yet, so a guest that runs on the refusing host counts too.
     const isRefusalPast = !!refusal && (refusal.at < epochOf(allocations) || (isRunning && refusal.host === vm.host));
     const start = refusal && !isRefusalPast && !isRunning ? { start: refusedLink('The last start', refusal, now) } : {};
     return { vmId: vm.id, links: linksOf(all.map((findings) => ({ ...findings, ...start }))), refusal, isRefusalPast };

@@ -15,9 +15,9 @@ import { findWrongLease } from '../hosts/other-leases.ts';
 import { ago, broken, brokenBy, type Finding, ifUnrepaired, ok, skipped, unknown } from './finding.ts';
 import type { Sources, Subject } from './subject.ts';
 
-/** A sighting is renewed about once an hour; milliseconds. */
+/** A sighting counts as recent for this many milliseconds. Sightings are renewed about once an hour. */
 const RECENT_MS = 2 * HOUR_MS;
-/** While a conflict lasts, an agent reports it at least every 90 s; milliseconds. */
+/** The time allowed for the next report of a conflict, in milliseconds. While a conflict lasts, an agent reports it at least every 90 s. */
 const REPORT_MS = 95_000;
 
 /** What agents have seen on their segments. */
@@ -86,7 +86,10 @@ function trespassLink({ hosts, sightings }: SeenSources, subject: Subject): Find
   return undefined;
 }
 
-/** A sighting is kept long after a repair, because the device may merely be quiet. So a past conflict is reported as unknown, not ok. */
+/**
+ * Returns the finding for a conflict: broken while the conflict lasts, and unknown afterwards. A past conflict is not reported as ok,
+ * because the other device may merely be quiet. For the same reason, its sighting is kept long after a repair.
+ */
 function conflictLink(
   hosts: HostTable,
   { network, now }: Subject,
@@ -110,7 +113,7 @@ function conflictLink(
   return unknown(`Past (${ago(seen_at, now)}): ${text}. ${since}`, ifUnrepaired(remedy));
 }
 
-/** Finds a guest of the VM on a former host, as after a forced start. */
+/** Finds a second guest of the VM that still runs on a former host, as can happen after a forced start. */
 export function secondGuestLink({ hosts, statuses }: Sources, subject: Subject): Finding | undefined {
   const { scope, vm, network, allocation, host } = subject;
   if (host === undefined || vm.migratingTo !== undefined) return undefined;

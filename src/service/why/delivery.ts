@@ -46,7 +46,10 @@ export function followDelivery(sources: Sources, subject: Subject, leased: Reado
   return { mac, host, ...(host.status === 'ok' && registered && followAgent(sources, subject, registered)) };
 }
 
-/** The finding for a network without DHCP. If the host's agent cannot resolve one of its networks, it may be meant to serve this one. */
+/**
+ * Returns the finding for a network in which ippool runs no DHCP. If the host's agent reports a problem with this network, or serves no
+ * network at all, the finding shows the problem, because the agent may be meant to serve this network.
+ */
 function withoutDhcp({ scope, network: { cidrText }, ip }: Subject, host: Host | undefined): Finding {
   const text = `ippool runs no DHCP in ${cidrText}`;
   if (host && !host.death && !isLimited(scope)) {

@@ -23,8 +23,8 @@ export const broken = (text: string, remedy: string): Finding => ({ status: 'bro
 export const ASK_OPERATOR = 'Ask the operator of ippool: a token without limits shows the cause';
 
 /**
- * A broken link from a message of the form "Cause. Remedy". Such a message may name paths and other VMs, so a limited token gets only
- * the summary.
+ * Turns a message of the form "Cause. Remedy" into the finding for a broken link. The message may name paths and other VMs, so a limited
+ * token gets only the summary.
  */
 export function brokenBy(scope: Scope, message: string, summary: string): Finding {
   if (isLimited(scope)) return broken(summary, ASK_OPERATOR);

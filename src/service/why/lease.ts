@@ -22,7 +22,7 @@ export function leaseLink(subject: Subject, state: Omit<GuestAddress, 'vrf' | 'i
   const isIpv6 = ip.includes(':');
   if (guest === 'stopped') return skipped('A stopped VM needs no lease');
   if (guest === 'booting') return unknown(`The guest has just started or migrated, and has not leased ${ip} yet`);
-  // Linux answers for all its addresses on each of its NICs.
+  // An answer from another NIC of the same VM is no conflict, because Linux answers for all of its addresses on each of its NICs.
   if (typeof answer === 'string' && answer !== mac && !vm.nics.some((nic) => nic.mac === answer)) {
     const device = describeDevice(subject, answer);
     if (external)

@@ -19,7 +19,7 @@ export interface SiteDnsStatus {
   }[];
 }
 
-/** Where the facts about the links come from. */
+/** The services and tables from which the checks of the links read their facts. */
 export interface Sources extends Core {
   readonly hosts: HostTable;
   readonly statuses: Pick<Hosts, 'statusOf'>;
@@ -33,7 +33,7 @@ export interface Subject extends LocatedAllocation {
   readonly scope: Scope;
   readonly vm: Vm;
   readonly ip: string;
-  /** An address that names no host is served on the host of its VM. */
+  /** The host that serves the address: the host that the allocation names, or else the host of its VM. */
   readonly host: string | undefined;
   /** Milliseconds since 1970. */
   readonly now: number;
