@@ -26,12 +26,12 @@ export type Claim =
   | readonly [kind: 'count', counter: string, n: number];
 
 /** A claim, or the shorthand for "the span has exactly the allocations that it has now", which {@link storedClaims} expands. */
-export type Requirement =
+export type CommitRequirement =
   Claim | readonly [kind: 'freeze', network: string, first: EncodedAddress, last: EncodedAddress];
 
 /** The claims of a commit, and the aspects of the state that it changes. */
 export interface Requirements {
-  readonly claims: readonly Requirement[];
+  readonly claims: readonly CommitRequirement[];
   readonly changes: readonly string[];
 }
 
@@ -55,7 +55,7 @@ export interface ClaimedState {
 export const NOTHING_CLAIMED: ClaimedState = { allocatedIn: () => null, isOwned: () => true, leftOf: () => undefined };
 
 /** Expands `freeze` requirements into the claims that a cluster stores. @param state the state that the commit was decided on */
-export function storedClaims(claims: readonly Requirement[], state: Pick<ClaimedState, 'allocatedIn'>): Claim[] {
+export function storedClaims(claims: readonly CommitRequirement[], state: Pick<ClaimedState, 'allocatedIn'>): Claim[] {
   return claims.flatMap((claim): Claim[] => {
     if (claim[0] !== 'freeze') return [claim];
     const [, network, first, last] = claim;

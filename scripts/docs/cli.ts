@@ -2,13 +2,13 @@ import { type Command, CONNECTION_FLAGS } from '../../src/cli/command.ts';
 import { COMMANDS } from '../../src/cli/commands.ts';
 import { viewFlags } from '../../src/cli/output/view.ts';
 import type { Flag } from '../../src/cli/parse/flag.ts';
-import { SETTINGS } from '../../src/config/settings.ts';
+import { SERVE_SETTINGS } from '../../src/config/settings.ts';
 import { anchor, code, codeList, page, plain, sentence, shell, table } from './markdown.ts';
 
 /** Flags that many commands share. Each command links to the set instead of repeating it. */
 const SHARED_FLAGS = [
   { link: '[list flags](cli-conventions.md#output)', names: viewFlags([]).map(({ name }) => name) },
-  { link: '[settings](settings.md)', names: SETTINGS.map(({ name }) => name) },
+  { link: '[settings](settings.md)', names: SERVE_SETTINGS.map(({ name }) => name) },
 ] as const;
 
 export function cliPage(): string {

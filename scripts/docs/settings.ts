@@ -1,4 +1,4 @@
-import { type Setting, SETTINGS } from '../../src/config/settings.ts';
+import { SERVE_SETTINGS, type ServeSetting } from '../../src/config/settings.ts';
 import { flagName } from './cli.ts';
 import { code, page, sentence, shell, table } from './markdown.ts';
 
@@ -44,7 +44,7 @@ const STORED = `The network \`default\` is stored with its gateway, exclusions, 
 - If you delete the network through the API, it stays deleted until \`--network\` names it again.`;
 
 export function settingsPage(): string {
-  const unknown = Object.keys(NOTES).find((name) => !SETTINGS.some((setting) => setting.name === name));
+  const unknown = Object.keys(NOTES).find((name) => !SERVE_SETTINGS.some((setting) => setting.name === name));
   if (unknown !== undefined) throw new Error(`There is no setting ${unknown}: remove it from scripts/docs/settings.ts`);
   return page(
     'Settings',
@@ -55,14 +55,14 @@ export function settingsPage(): string {
       `echo '{"audit-retention": 90}' > ippool.json && ippool serve --config ippool.json`,
     ]),
     'A flag overrides a variable, which overrides the file. The same order decides between `--memory`, `--etcd`, and `--postgres`. Settings are read only at the start. [`config/default.json`](../../config/default.json) is a complete file, and [`ippool serve`](cli.md#ippool-serve) has a few more flags.',
-    table(['flag', 'default', 'description'], SETTINGS.map(row)),
+    table(['flag', 'default', 'description'], SERVE_SETTINGS.map(row)),
     'Kubernetes and Docker set `IPPOOL_PORT=tcp://…` for a service named `ippool`. ippool ignores such a value.',
     '## Stored settings',
     STORED,
   );
 }
 
-function row(setting: Setting): string[] {
+function row(setting: ServeSetting): string[] {
   const { name, kind, fallback = kind === 'switch' ? 'off' : undefined, variable, help } = setting;
   const text = [sentence(help), NOTES[name], variable && `Also read from ${code(variable)}.`];
   return [flagName(setting), fallback === undefined ? '' : code(fallback), text.filter(Boolean).join(' ')];

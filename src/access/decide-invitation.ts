@@ -1,7 +1,7 @@
 import { PoolError } from '../errors.ts';
 import { decideAddToken } from './decide.ts';
 import { after, JOIN_LIFETIME_MS, joinSecretError, revocationOf, staleJoinTokens } from './decide-join.ts';
-import type { Origin, TokenEvent } from './events.ts';
+import type { AccessOrigin, TokenEvent } from './events.ts';
 import type { Token, TokenTable } from './token-table.ts';
 
 /*
@@ -29,7 +29,7 @@ export function decideInvite(
   id: string,
   node: string,
   spec: { readonly digest: string; readonly people: Token['people'] },
-  origin: Origin,
+  origin: AccessOrigin,
 ): TokenEvent[] {
   if (tokens.isEmpty)
     throw new PoolError('last_admin', 'The cluster has no tokens yet: run ippool setup server --cluster first');
@@ -52,7 +52,7 @@ export function decideAcceptInvitation(
   id: string,
   invitation: string,
   digest: string,
-  origin: Origin,
+  origin: AccessOrigin,
 ): TokenEvent[] {
   const token = tokens.byId(invitation);
   if (!token?.join) throw joinSecretError('used', 'node');

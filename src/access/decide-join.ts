@@ -1,7 +1,7 @@
 import { PoolError } from '../errors.ts';
 import { HOUR_MS } from '../time-units.ts';
 import { decideAddToken, type TokenSpec } from './decide.ts';
-import type { Origin, TokenEvent, TokenRevoked } from './events.ts';
+import type { AccessOrigin, TokenEvent, TokenRevoked } from './events.ts';
 import { quotaOf } from './quota.ts';
 import { type Token, TokenTable } from './token-table.ts';
 
@@ -31,7 +31,7 @@ export function decideAddJoinToken(
   id: string,
   host: string,
   spec: Pick<TokenSpec, 'digest' | 'networks' | 'id_key' | 'people'>,
-  origin: Origin,
+  origin: AccessOrigin,
 ): TokenEvent[] {
   if (tokens.isEmpty) {
     const remedy = 'run ippool setup server, or create an admin token first';
@@ -45,14 +45,14 @@ export function decideAddJoinToken(
 }
 
 /** Revokes the join token with this name, and all expired join tokens. */
-export function staleJoinTokens(tokens: TokenTable, replaced: string, origin: Origin): TokenRevoked[] {
+export function staleJoinTokens(tokens: TokenTable, replaced: string, origin: AccessOrigin): TokenRevoked[] {
   return [...tokens]
     .filter(({ name, join, expires_at = Infinity }) => join && (name === replaced || expires_at <= origin.at))
     .map((token) => revocationOf(token, origin));
 }
 
 /** The digests of the two secrets that the joining machine has chosen. */
-export interface Claim extends Pick<TokenSpec, 'id_key'> {
+export interface JoinClaim extends Pick<TokenSpec, 'id_key'> {
   readonly hostDigest: string;
   readonly setupDigest: string;
 }
@@ -62,7 +62,13 @@ export interface Claim extends Pick<TokenSpec, 'id_key'> {
  *
  * @throws PoolError `token_not_found`, `unauthorized`, `token_exists`
  */
-export function decideClaim(tokens: TokenTable, id: string, host: string, claim: Claim, origin: Origin): TokenEvent[] {
+export function decideClaim(
+  tokens: TokenTable,
+  id: string,
+  host: string,
+  claim: JoinClaim,
+  origin: AccessOrigin,
+): TokenEvent[] {
   const { hostDigest, setupDigest, id_key } = claim;
   const { id: token, name, join, networks = [], people } = requireJoinToken(tokens, host);
   const joined_with = tokens.digestOf(token) ?? '';
@@ -101,7 +107,7 @@ export function decideClaim(tokens: TokenTable, id: string, host: string, claim:
 }
 
 /** @throws PoolError `token_not_found` */
-export function decideRevokeJoinToken(tokens: TokenTable, host: string, origin: Origin): TokenEvent[] {
+export function decideRevokeJoinToken(tokens: TokenTable, host: string, origin: AccessOrigin): TokenEvent[] {
   return [revocationOf(requireJoinToken(tokens, host), origin)];
 }
 
@@ -136,7 +142,7 @@ function hostTokenOf(tokens: TokenTable, host: string): Token | undefined {
   throw new PoolError('token_exists', text, { field: 'host' });
 }
 
-export function revocationOf({ id, name }: Token, origin: Origin): TokenRevoked {
+export function revocationOf({ id, name }: Token, origin: AccessOrigin): TokenRevoked {
   return { type: 'token_revoked', token: id, name, ...origin };
 }
 

@@ -1,5 +1,5 @@
 import { PoolError } from '../errors.ts';
-import type { Origin, Since, TenantRemoved, TenantSet } from './events.ts';
+import type { AccessOrigin, Since, TenantRemoved, TenantSet } from './events.ts';
 import { type CallerQuota, isSameQuota, quotaOf } from './quota.ts';
 import type { TokenTable } from './token-table.ts';
 
@@ -17,7 +17,7 @@ export interface TenantSpec extends CallerQuota {
  *
  * @throws PoolError `tenant_conflict` if one of the VRFs or networks belongs to another tenant
  */
-export function decideSetTenant({ tenants }: TokenTable, spec: TenantSpec, origin: Origin): TenantSet[] {
+export function decideSetTenant({ tenants }: TokenTable, spec: TenantSpec, origin: AccessOrigin): TenantSet[] {
   const known = tenants.find(spec.name);
   for (const other of tenants) {
     if (other.name === spec.name) continue;
@@ -46,7 +46,7 @@ export function decideSetTenant({ tenants }: TokenTable, spec: TenantSpec, origi
 }
 
 /** @throws PoolError `tenant_not_found`; `tenant_conflict` if the tenant still has tokens */
-export function decideRemoveTenant(tokens: TokenTable, name: string, origin: Origin): TenantRemoved[] {
+export function decideRemoveTenant(tokens: TokenTable, name: string, origin: AccessOrigin): TenantRemoved[] {
   requireTenant(tokens, name);
   const token = [...tokens].find(({ tenant }) => tenant === name);
   if (!token) return [{ type: 'tenant_removed', name, ...origin }];

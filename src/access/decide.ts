@@ -1,6 +1,6 @@
 import { PoolError } from '../errors.ts';
 import { requireTenant } from './decide-tenant.ts';
-import type { AccessEvent, Origin, TokenAdded, TokenRevoked, TokenRotated } from './events.ts';
+import type { AccessEvent, AccessOrigin, TokenAdded, TokenRevoked, TokenRotated } from './events.ts';
 import { type CallerQuota, isSameQuota, quotaOf } from './quota.ts';
 import { parseRole, type Role, TOKEN_ROLES } from './roles.ts';
 import type { Token, TokenTable } from './token-table.ts';
@@ -27,7 +27,7 @@ export interface TokenSpec extends CallerQuota {
  *
  * @throws PoolError `invalid_request`, `token_exists`, `last_admin`
  */
-export function decideAddToken(tokens: TokenTable, id: string, spec: TokenSpec, origin: Origin): TokenAdded[] {
+export function decideAddToken(tokens: TokenTable, id: string, spec: TokenSpec, origin: AccessOrigin): TokenAdded[] {
   const { name, digest, networks, tenant, own, expires_at, id_key, people } = spec;
   const hasOwnIds = tenant === undefined && (networks !== undefined || own === true);
   const role = roleOf(spec.role);
@@ -99,7 +99,7 @@ export function decideRotateToken(
   text: string,
   digest: string,
   graceMs: number,
-  origin: Origin,
+  origin: AccessOrigin,
   people?: readonly string[],
 ): TokenRotated[] {
   const { id: token, name, expires_at = Infinity, join } = resolveToken(tokens, text);
@@ -121,7 +121,12 @@ export function decideRotateToken(
  * @param mayOpen whether the last token may be revoked, which turns authentication off
  * @throws PoolError `token_not_found`, `last_admin`
  */
-export function decideRevokeToken(tokens: TokenTable, text: string, mayOpen: boolean, origin: Origin): TokenRevoked[] {
+export function decideRevokeToken(
+  tokens: TokenTable,
+  text: string,
+  mayOpen: boolean,
+  origin: AccessOrigin,
+): TokenRevoked[] {
   const { id: token, name } = resolveToken(tokens, text);
   const others = [...tokens].filter(({ id }) => id !== token);
   if (!others.some(isLastingAdmin) && !(mayOpen && others.length === 0)) {

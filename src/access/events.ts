@@ -2,7 +2,7 @@ import type { CallerQuota } from './quota.ts';
 import type { Role } from './roles.ts';
 
 /** When a change was made, by whom, and by which request. */
-export interface Origin {
+export interface AccessOrigin {
   /** Milliseconds since 1970. */
   readonly at: number;
   readonly actor: string;
@@ -16,7 +16,7 @@ interface OfToken {
 }
 
 /** Adds a token. It is identified by the SHA-256 digest of its secret, in hexadecimal; the secret itself is never stored. */
-export interface TokenAdded extends Origin, OfToken, CallerQuota {
+export interface TokenAdded extends AccessOrigin, OfToken, CallerQuota {
   readonly type: 'token_added';
   readonly digest: string;
   readonly role: Role;
@@ -39,7 +39,7 @@ export interface TokenAdded extends Origin, OfToken, CallerQuota {
    */
   readonly people?: readonly string[];
   /** Present if this is a join token. */
-  readonly join?: Join;
+  readonly join?: JoinState;
   /** For the token of a host or a node that has joined: the digest of the join secret, so that an error can explain that it has been used. */
   readonly joined_with?: string;
   /** Only in snapshots: see {@link TokenRotated}. */
@@ -47,19 +47,19 @@ export interface TokenAdded extends Origin, OfToken, CallerQuota {
 }
 
 /** Gives a token a new secret. */
-export interface TokenRotated extends Origin, OfToken {
+export interface TokenRotated extends AccessOrigin, OfToken {
   readonly type: 'token_rotated';
   readonly digest: string;
   /** The previous secret's digest, and the end of its grace period. If absent, the previous secret stops working at once. */
   readonly previous?: PreviousDigest;
   /** Present if a machine claims a join token. */
-  readonly join?: Join;
+  readonly join?: JoinState;
   /** The users who received the new secret. They are added to the token's `people`. */
   readonly people?: readonly string[];
 }
 
 /** The host and the stage of a join token; see {@link ./decide-join.ts}. */
-export interface Join {
+export interface JoinState {
   readonly host: string;
   readonly claimed?: true;
   /** Set if the token invites `host` to become a node of the cluster; see {@link ./decide-invitation.ts}. */
@@ -72,7 +72,7 @@ export interface PreviousDigest {
   readonly until: number;
 }
 
-export interface TokenRevoked extends Origin, OfToken {
+export interface TokenRevoked extends AccessOrigin, OfToken {
   readonly type: 'token_revoked';
 }
 
@@ -80,7 +80,7 @@ export interface TokenRevoked extends Origin, OfToken {
 export type Since = readonly [id: string, at: number];
 
 /** Creates a tenant, or replaces its VRFs, networks, and quota. The quota applies to all of its networks together. */
-export interface TenantSet extends Origin, CallerQuota {
+export interface TenantSet extends AccessOrigin, CallerQuota {
   readonly type: 'tenant_set';
   readonly name: string;
   readonly vrfs: readonly Since[];
@@ -90,13 +90,13 @@ export interface TenantSet extends Origin, CallerQuota {
   readonly id_key?: string;
 }
 
-export interface TenantRemoved extends Origin {
+export interface TenantRemoved extends AccessOrigin {
   readonly type: 'tenant_removed';
   readonly name: string;
 }
 
 /** A user has signed out. From now on, any copy of the session cookie is refused. */
-export interface SignedOut extends Origin {
+export interface SignedOut extends AccessOrigin {
   readonly type: 'signed_out';
   /** The name of the user. */
   readonly name: string;

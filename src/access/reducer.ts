@@ -1,6 +1,6 @@
 import { NOTHING_CLAIMED, type Requirements } from '../claim.ts';
 import type { AccessEvent, Since } from './events.ts';
-import type { InNetwork } from './tenant-table.ts';
+import type { NetworkLocation } from './tenant-table.ts';
 import { TokenTable } from './token-table.ts';
 
 const TYPES: Readonly<Record<AccessEvent['type'], true>> = {
@@ -20,7 +20,9 @@ const aspectOf = (name: string) => `quota/${name}`;
 const NONE: readonly string[] = [];
 
 /** Returns a function that lists the quota aspects which an allocation changes: those of the network's tenant and of the calling token. */
-export function limitsOf(tokens: TokenTable): (allocated: InNetwork & { readonly actor: string }) => readonly string[] {
+export function limitsOf(
+  tokens: TokenTable,
+): (allocated: NetworkLocation & { readonly actor: string }) => readonly string[] {
   return (allocated) => {
     const tenant = tokens.tenants.limitedBy(allocated);
     const token = tokens.limited(allocated.actor);

@@ -2,7 +2,7 @@ import { hasQuota } from './quota.ts';
 import type { TenantEvent, TenantSet } from './events.ts';
 
 /** A network, or an event in it. */
-export interface InNetwork {
+export interface NetworkLocation {
   /** The ID of the network. */
   readonly id: string;
   readonly vrf: string;
@@ -46,13 +46,13 @@ export class TenantTable {
   }
 
   /** Returns the name of the tenant that owns a network, if any. */
-  nameOf({ id, vrf }: InNetwork): string | undefined {
+  nameOf({ id, vrf }: NetworkLocation): string | undefined {
     if (this.#delegatedTo.size === 0) return this.#ownerOf.get(vrf); // reading the ID would cost a CPU cache miss
     return this.#ownerOf.get(vrf) ?? this.#delegatedTo.get(id);
   }
 
   /** Returns the tenant that owns a network, but only if that tenant has a quota. */
-  limitedBy(network: InNetwork): TenantSet | undefined {
+  limitedBy(network: NetworkLocation): TenantSet | undefined {
     if (!this.hasQuotas) return undefined;
     const name = this.nameOf(network);
     const found = name === undefined ? undefined : this.#byName.get(name);
@@ -60,7 +60,7 @@ export class TenantTable {
   }
 
   /** Whether a tenant may see a network, or an event in it. Events from before the tenant owned the network are hidden from it. */
-  has(name: string, network: InNetwork): boolean {
+  has(name: string, network: NetworkLocation): boolean {
     const since = this.since(name, network);
     return since !== undefined && since <= (network.at ?? Infinity);
   }
@@ -68,7 +68,7 @@ export class TenantTable {
   /**
    * Returns since when a tenant has owned a network or its VRF, in milliseconds since 1970, or undefined if it does not own the network.
    */
-  since(name: string, { id, vrf }: Omit<InNetwork, 'at'>): number | undefined {
+  since(name: string, { id, vrf }: Omit<NetworkLocation, 'at'>): number | undefined {
     const owner = this.#ownerOf.get(vrf);
     const tenant = owner === undefined || owner === name ? this.#byName.get(name) : undefined;
     const found =

@@ -7,7 +7,7 @@
  */
 
 import { SignOuts } from './sign-outs.ts';
-import type { AccessEvent, Join, SignedOut, TenantSet, TokenAdded, TokenEvent, TokenRotated } from './events.ts';
+import type { AccessEvent, JoinState, SignedOut, TenantSet, TokenAdded, TokenEvent, TokenRotated } from './events.ts';
 import { type CallerQuota, hasQuota, quotaOf } from './quota.ts';
 import type { Role } from './roles.ts';
 import { TenantTable } from './tenant-table.ts';
@@ -28,7 +28,7 @@ export interface Token extends CallerQuota {
   readonly created_by: string;
   /** See {@link TokenAdded}. */
   readonly people?: readonly string[];
-  readonly join?: Join;
+  readonly join?: JoinState;
 }
 
 interface Entry {

@@ -1,13 +1,13 @@
 import { Mutex } from 'async-mutex';
 import type { NamedAddress } from '../api/name-blocks.ts';
 import type { HostFeedMessage, RegisteredHost } from '../api/schemas/hosts.ts';
-import type { Log } from '../dnsmasq/keeper.ts';
+import type { DnsmasqLog } from '../dnsmasq/keeper.ts';
 import { defaultRouteOf } from '../guest/dhcp.ts';
-import { Names } from './names.ts';
-import { isLive, keyOf, type Place, type VmRecord } from './record.ts';
-import type { Content, Segment } from './segment.ts';
+import { ServedNames } from './names.ts';
+import { addressKeyOf, isLive, type VmRecord, type VrfAddress } from './record.ts';
+import type { Segment, ServedContent } from './segment.ts';
 import type { Binding } from './settings.ts';
-import type { Folder } from './state-folder.ts';
+import type { AgentFolder } from './state-folder.ts';
 
 /** Gives each segment its entries: DHCP for the VMs of this host, and DNS for the whole network. */
 export class AddressBook {
@@ -17,16 +17,16 @@ export class AddressBook {
   /** Resolves when {@link isComplete} is true. */
   readonly completed: Promise<void>;
   #onComplete: (() => void) | undefined;
-  readonly #folder: Folder;
-  readonly #log: Log;
+  readonly #folder: AgentFolder;
+  readonly #log: DnsmasqLog;
   readonly #saving = new Mutex();
-  #names: Names;
+  #names: ServedNames;
   /** The VMs that use each address. An address has several only while a guest still uses it after the pool has given it to another VM. */
   readonly #users = new Map<string, Map<string, VmRecord>>();
   #isSaved = true;
   #servesStopped = true;
 
-  constructor(segments: readonly Segment[], folder: Folder, log: Log) {
+  constructor(segments: readonly Segment[], folder: AgentFolder, log: DnsmasqLog) {
     this.segments = segments;
     this.#folder = folder;
     this.#log = log;
@@ -37,7 +37,7 @@ export class AddressBook {
     for (const segment of segments)
       segment.setNetworks({ networks: [...(saved?.networks[segment.binding.dnsmasq] ?? [])], problems: [] });
     const named = saved?.names.map(([key, name]) => ({ ...placeOf(key), name })) ?? [];
-    this.#names = new Names(this.#networks, [...named, ...(saved?.aliased ?? [])]);
+    this.#names = new ServedNames(this.#networks, [...named, ...(saved?.aliased ?? [])]);
     this.#rebuild();
   }
 
@@ -52,17 +52,17 @@ export class AddressBook {
   }
 
   /** Whether an address is in a network that this host serves. */
-  includes(place: Place): boolean {
+  includes(place: VrfAddress): boolean {
     return this.segments.some((segment) => segment.includes(place));
   }
 
   /** Whether an address is known to be allocated: it has a name, or belongs to a VM of this host. */
-  isAllocated(place: Place): boolean {
-    return this.#users.has(keyOf(place)) || this.#names.get(place) !== undefined;
+  isAllocated(place: VrfAddress): boolean {
+    return this.#users.has(addressKeyOf(place)) || this.#names.get(place) !== undefined;
   }
 
   /** Whether an address is in the networks of a binding. */
-  isInBinding(binding: Binding, place: Place): boolean {
+  isInBinding(binding: Binding, place: VrfAddress): boolean {
     return this.segments.some((segment) => segment.binding === binding && segment.includes(place));
   }
 
@@ -73,7 +73,7 @@ export class AddressBook {
     if (changed.length === 0) return false;
     for (const { networks, binding } of changed)
       this.#log.info(`${binding.dnsmasq} serves ${networks.map(({ cidr }) => cidr).join(', ') || 'no network'}`);
-    if (JSON.stringify(this.#networks) !== before) this.#names = new Names(this.#networks, this.#names);
+    if (JSON.stringify(this.#networks) !== before) this.#names = new ServedNames(this.#networks, this.#names);
     this.#rebuild();
     this.#isSaved = false;
     await this.save();
@@ -87,8 +87,8 @@ export class AddressBook {
 
   /** Replaces all names, except those in the blocks with the digests in `kept`. */
   replaceNames(names: HostFeedMessage['names'], kept: ReadonlySet<string>): void {
-    const sent = new Set(names.map(keyOf));
-    const gone = this.#names.outside(kept).filter((place) => !sent.has(keyOf(place)));
+    const sent = new Set(names.map(addressKeyOf));
+    const gone = this.#names.outside(kept).filter((place) => !sent.has(addressKeyOf(place)));
     this.changeNames([...gone.map((place) => ({ ...place, name: null })), ...names]);
   }
 
@@ -108,24 +108,24 @@ export class AddressBook {
 
   /** Updates the entries after a VM's record has changed. */
   changeVm(before: VmRecord | undefined, after: VmRecord): void {
-    for (const entry of before?.dhcp ?? []) this.#users.get(keyOf(entry))?.delete(after.id);
+    for (const entry of before?.dhcp ?? []) this.#users.get(addressKeyOf(entry))?.delete(after.id);
     for (const entry of after.dhcp) {
-      const users = this.#users.get(keyOf(entry)) ?? new Map<string, VmRecord>();
-      this.#users.set(keyOf(entry), users.set(after.id, after));
+      const users = this.#users.get(addressKeyOf(entry)) ?? new Map<string, VmRecord>();
+      this.#users.set(addressKeyOf(entry), users.set(after.id, after));
     }
     for (const entry of [...(before?.dhcp ?? []), ...after.dhcp]) {
-      if (this.#users.get(keyOf(entry))?.size === 0) this.#users.delete(keyOf(entry));
+      if (this.#users.get(addressKeyOf(entry))?.size === 0) this.#users.delete(addressKeyOf(entry));
       this.#refresh(entry);
     }
   }
 
   /** Returns all VMs that have an entry for an address. */
-  usersOf(place: Place): VmRecord[] {
-    return [...(this.#users.get(keyOf(place))?.values() ?? [])];
+  usersOf(place: VrfAddress): VmRecord[] {
+    return [...(this.#users.get(addressKeyOf(place))?.values() ?? [])];
   }
 
   /** Returns the VM to which DHCP gives an address. Running guests come first, and among them those whose start was not forced. */
-  userOf(place: Place): VmRecord | undefined {
+  userOf(place: VrfAddress): VmRecord | undefined {
     const users = this.usersOf(place);
     const live = users.filter(isLive);
     return live.find(({ isForced }) => !isForced) ?? live[0] ?? (this.#servesStopped ? users.at(-1) : undefined);
@@ -149,14 +149,14 @@ export class AddressBook {
     return this.segments.flatMap(({ vrf, networks }) => networks.map(({ cidr }) => ({ vrf, cidr })));
   }
 
-  #refresh(place: Place): void {
+  #refresh(place: VrfAddress): void {
     const content = this.#contentAt(place);
     for (const segment of this.segments) segment.set(place, content);
   }
 
   #rebuild(): void {
-    const all: [Place, Content][] = [];
-    for (const named of this.#names) if (!this.#users.has(keyOf(named))) all.push([named, contentOf(named)]);
+    const all: [VrfAddress, ServedContent][] = [];
+    for (const named of this.#names) if (!this.#users.has(addressKeyOf(named))) all.push([named, contentOf(named)]);
     for (const place of Array.from(this.#users.keys(), placeOf)) {
       const content = this.#contentAt(place);
       if (content) all.push([place, content]);
@@ -167,15 +167,15 @@ export class AddressBook {
     }
   }
 
-  #contentAt(place: Place): Content | undefined {
+  #contentAt(place: VrfAddress): ServedContent | undefined {
     const [named, local] = [this.#names.get(place), this.#localContentAt(place)];
     return named ? { ...contentOf(named), ...local } : local;
   }
 
-  #localContentAt(place: Place): Content | undefined {
-    const key = keyOf(place);
+  #localContentAt(place: VrfAddress): ServedContent | undefined {
+    const key = addressKeyOf(place);
     const { id: vm, dhcp = [], view } = this.userOf(place) ?? {};
-    const rank = dhcp.findIndex((each) => keyOf(each) === key);
+    const rank = dhcp.findIndex((each) => addressKeyOf(each) === key);
     const entry = dhcp[rank];
     if (!entry) return undefined;
     // Use the name in the record as well, because for a VM that has just started it is newer than the feed.
@@ -186,12 +186,12 @@ export class AddressBook {
   }
 }
 
-function contentOf({ name, aliases }: NamedAddress): Content {
+function contentOf({ name, aliases }: NamedAddress): ServedContent {
   return { name: name ?? undefined, aliases };
 }
 
-/** Reverses {@link keyOf}. */
-function placeOf(key: string): Place {
+/** Reverses {@link addressKeyOf}. */
+function placeOf(key: string): VrfAddress {
   const [vrf = '', ip = ''] = key.split(' ');
   return { vrf, ip };
 }

@@ -10,7 +10,7 @@
 
 import type { Client } from '../client/client.ts';
 import { Dnsmasq } from '../dnsmasq/dnsmasq.ts';
-import type { Log } from '../dnsmasq/keeper.ts';
+import type { DnsmasqLog } from '../dnsmasq/keeper.ts';
 import { packageVersion } from '../process/version.ts';
 import { sleep } from '../retry.ts';
 import { AddressBook } from './address-book.ts';
@@ -18,32 +18,32 @@ import { Claims } from './claims.ts';
 import { PortFilter } from './filter/filter.ts';
 import { FilterMonitor } from './filter/monitor.ts';
 import type { Nft } from './filter/nft.ts';
-import type { Table } from './filter/nftables.ts';
+import type { FilterTable } from './filter/nftables.ts';
 import { restartDnsmasqCommand } from './commands.ts';
-import { Follower } from './follower.ts';
+import { FeedFollower } from './follower.ts';
 import { takeForcedNotes } from './forced/notes.ts';
 import { ForcedReporter } from './forced/reporter.ts';
 import { GuestReporter } from './guests/guest-reporter.ts';
-import type { Port } from './guests/ports.ts';
+import type { AttachedPort } from './guests/ports.ts';
 import { StartGate } from './hooks/start-gate.ts';
 import { KnownVms } from './known-vms.ts';
 import { Ownership } from './ownership.ts';
 import type { Peers } from './peers.ts';
-import { Reconciler } from './reconciler.ts';
+import { ServiceReconciler } from './reconciler.ts';
 import { Records } from './records.ts';
 import { Reporter } from './reporter.ts';
 import { RunningGuests } from './running-guests.ts';
-import { type DhcpServer, Segment } from './segment.ts';
+import { Segment, type SegmentDnsmasq } from './segment.ts';
 import type { AgentSettings, Binding } from './settings.ts';
 import { ReplyFilter } from './shared-dhcp/reply-filter.ts';
 import { Starts } from './starts.ts';
-import { type Folder, StateFolder } from './state-folder.ts';
-import { type AgentStatus, Status } from './status.ts';
+import { type AgentFolder, StateFolder } from './state-folder.ts';
+import { type AgentStatus, StatusCollector } from './status.ts';
 import { UnservedNics } from './unserved-nics.ts';
 import { Upkeep } from './upkeep.ts';
 import { Observer } from './wire/observer.ts';
 
-export type { Inspection, KnownVm } from './known-vms.ts';
+export type { KnownVm, VmInspection } from './known-vms.ts';
 export type { LocalNic, LocalVm } from './local-vm.ts';
 export type { Served } from './starts.ts';
 
@@ -52,7 +52,7 @@ const FIRST_CONTACT_MS = 5000;
 
 interface AgentOptions {
   readonly client: Client;
-  readonly log: Log;
+  readonly log: DnsmasqLog;
   /** Milliseconds since 1970. */
   readonly now: () => number;
   /** Whether a hypervisor reports its VMs and calls {@link KnownVms.inspect}. Otherwise, the agent knows nothing about guests. */
@@ -60,19 +60,19 @@ interface AgentOptions {
   /** The marks that identify this machine; see {@link ./machine.ts}. */
   readonly machine?: readonly string[];
   /** Where the port filter keeps its rules. Undefined if no binding has a filter. */
-  readonly table?: Table | undefined;
+  readonly table?: FilterTable | undefined;
   /** Runs nft for the agent's other tables. */
   readonly nft?: Nft | undefined;
   /** A simulation sets these four options to replace the real folder, dnsmasq, and network interfaces. */
-  readonly folder?: Folder;
-  readonly dnsmasqOf?: (binding: Binding) => DhcpServer;
-  readonly ports?: () => readonly Port[];
+  readonly folder?: AgentFolder;
+  readonly dnsmasqOf?: (binding: Binding) => SegmentDnsmasq;
+  readonly ports?: () => readonly AttachedPort[];
   readonly ownAddresses?: () => readonly string[];
 }
 
 /** The parts that are opened before the agent is constructed. */
 interface Parts {
-  readonly folder: Folder;
+  readonly folder: AgentFolder;
   readonly book: AddressBook;
   readonly ownership: Ownership;
 }
@@ -92,14 +92,14 @@ export class Agent {
   readonly records: Records;
   readonly book: AddressBook;
   readonly reporter: Reporter;
-  readonly reconciler: Reconciler;
+  readonly reconciler: ServiceReconciler;
   readonly guests: GuestReporter;
   readonly filter: PortFilter | undefined;
   readonly #monitor: FilterMonitor | undefined;
   readonly #replies: ReplyFilter | undefined;
-  readonly #folder: Folder;
-  readonly #follower: Follower;
-  readonly #status: Status;
+  readonly #folder: AgentFolder;
+  readonly #follower: FeedFollower;
+  readonly #status: StatusCollector;
   readonly #upkeep: Upkeep;
   readonly #observer: Observer;
   readonly #stopped = new AbortController();
@@ -135,8 +135,8 @@ export class Agent {
         this.#follower.restart();
       },
     });
-    const reconciler = new Reconciler({ ...shared, reporter });
-    const follower = new Follower({ ...shared, reporter, reconciler });
+    const reconciler = new ServiceReconciler({ ...shared, reporter });
+    const follower = new FeedFollower({ ...shared, reporter, reconciler });
     const guests = new GuestReporter(shared);
     const unservedNics = new UnservedNics(records, book.segments);
     this.gate = new StartGate({ ...shared, guests });
@@ -156,7 +156,7 @@ export class Agent {
     this.filter = filter;
     this.#replies = replies;
     this.#monitor = filter && new FilterMonitor(filter, all);
-    this.#status = new Status({ ...all, settings, monitor: this.#monitor, replies, vms: this.vms });
+    this.#status = new StatusCollector({ ...all, settings, monitor: this.#monitor, replies, vms: this.vms });
     this.#upkeep = new Upkeep(all);
     this.#observer = new Observer({ ...shared, segments: book.segments.filter(({ binding }) => binding.observe) });
   }
@@ -169,7 +169,7 @@ export class Agent {
   static async open(settings: AgentSettings, options: AgentOptions): Promise<Agent> {
     const { log, machine = [], dnsmasqOf = openDnsmasq } = options;
     const segments: Segment[] = [];
-    let folder: Folder | undefined;
+    let folder: AgentFolder | undefined;
     let agent: Agent;
     try {
       for (const binding of settings.bindings) segments.push(new Segment(binding, await dnsmasqOf(binding), log));
@@ -235,7 +235,7 @@ export class Agent {
 }
 
 /** @throws PoolError as {@link Dnsmasq.open} */
-function openDnsmasq(binding: Binding): Promise<DhcpServer> {
+function openDnsmasq(binding: Binding): Promise<SegmentDnsmasq> {
   const { dnsmasq, pid_file, leases_file } = binding;
   return Dnsmasq.open(dnsmasq, { pidFile: pid_file, leasesFile: leases_file }, restartDnsmasqCommand(binding));
 }

@@ -5,7 +5,7 @@ const ROUNDS = 30;
  * The VMs that have asked for their first addresses, and have got no answer yet. The service may have stored such a VM, so its record is
  * kept although it is empty. Without the record, the agent would take the VM for one that a user has entered, and never release it.
  */
-export class Attempts {
+export class UnansweredStarts {
   /** The rounds that are left, by the ID of the VM. */
   readonly #left = new Map<string, number>();
 

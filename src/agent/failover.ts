@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
-import { reasonOf } from '../client/errors.ts';
+import { fetchFailureOf } from '../client/errors.ts';
 import type { Fetch, FetchInit, FetchResponse } from '../client/fetch.ts';
 import { apiErrorOf } from '../client/response.ts';
-import type { Log } from '../dnsmasq/keeper.ts';
+import type { DnsmasqLog } from '../dnsmasq/keeper.ts';
 import { sleep } from '../retry.ts';
 import { CONFLICT } from './refusals.ts';
 
@@ -30,7 +30,7 @@ export interface FailoverOptions {
   readonly servers: readonly string[];
   readonly host: string;
   readonly fetch: Fetch;
-  readonly log: Log;
+  readonly log: DnsmasqLog;
   /** Milliseconds since any fixed time. */
   readonly now: () => number;
   /** Called when another node comes into use. */
@@ -143,7 +143,7 @@ export class Failover {
       if (this.#failed.has(this.#server)) this.#use(server);
       return response;
     } catch (error) {
-      return { reason: `${server}: ${reasonOf(error)}` };
+      return { reason: `${server}: ${fetchFailureOf(error)}` };
     } finally {
       clearTimeout(timer);
     }

@@ -1,12 +1,12 @@
 import { type HostFeedMessage, MAX_KNOWN } from '../api/schemas/hosts.ts';
 import type { Client } from '../client/client.ts';
 import { KeyedHash } from '../collections/keyed-hash.ts';
-import type { Log } from '../dnsmasq/keeper.ts';
+import type { DnsmasqLog } from '../dnsmasq/keeper.ts';
 import { foldVm } from '../pool/owner/uuid.ts';
 import { backoffMs, sleep } from '../retry.ts';
 import type { AddressBook } from './address-book.ts';
 import type { Ownership } from './ownership.ts';
-import type { Reconciler } from './reconciler.ts';
+import type { ServiceReconciler } from './reconciler.ts';
 import type { Records } from './records.ts';
 import type { Reporter } from './reporter.ts';
 
@@ -29,12 +29,12 @@ interface FollowerOptions {
   readonly ownership: Ownership;
   readonly records: Records;
   readonly reporter: Reporter;
-  readonly reconciler: Reconciler;
-  readonly log: Log;
+  readonly reconciler: ServiceReconciler;
+  readonly log: DnsmasqLog;
 }
 
 /** Follows the feed of this host, and connects again whenever it ends. */
-export class Follower {
+export class FeedFollower {
   readonly #options: FollowerOptions;
   readonly #stopped = new AbortController();
   #connection = new AbortController();

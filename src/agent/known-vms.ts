@@ -4,9 +4,9 @@ import { nearestHostName } from '../net/host-name.ts';
 import { shellWord } from '../shell-quote.ts';
 import type { AddressBook } from './address-book.ts';
 import { withEntries } from './entries.ts';
-import type { Follower } from './follower.ts';
+import type { FeedFollower } from './follower.ts';
 import { withImages, withRun } from './memory.ts';
-import type { Reconciler } from './reconciler.ts';
+import type { ServiceReconciler } from './reconciler.ts';
 import { type Image, type ImageName, isLive, type VmRecord, type VmState } from './record.ts';
 import type { Records } from './records.ts';
 import type { RunningGuests } from './running-guests.ts';
@@ -15,7 +15,7 @@ import {
   asDeleted,
   asRunning,
   asStopped,
-  type Ending,
+  type GuestEnding,
   withEnding,
   withHostname,
   withMissing,
@@ -49,7 +49,7 @@ export interface KnownVm {
 }
 
 /** One comparison of all VMs with the hypervisor. */
-export interface Inspection {
+export interface VmInspection {
   /** Reports the running guests and their NICs. Call it before {@link images}, which lets the agent confirm holds. */
   readonly nics: UnservedNics['update'];
   /**
@@ -66,8 +66,8 @@ export interface Inspection {
 interface KnownVmsOptions {
   readonly records: Records;
   readonly book: AddressBook;
-  readonly reconciler: Reconciler;
-  readonly follower: Follower;
+  readonly reconciler: ServiceReconciler;
+  readonly follower: FeedFollower;
   readonly unservedNics: UnservedNics;
   readonly running: RunningGuests;
   /** Milliseconds since 1970. */
@@ -81,8 +81,8 @@ interface KnownVmsOptions {
 export class KnownVms {
   readonly #records: Records;
   readonly #book: AddressBook;
-  readonly #reconciler: Reconciler;
-  readonly #follower: Follower;
+  readonly #reconciler: ServiceReconciler;
+  readonly #follower: FeedFollower;
   readonly #unserved: UnservedNics;
   readonly #running: RunningGuests;
   readonly #now: () => number;
@@ -139,12 +139,12 @@ export class KnownVms {
   }
 
   /** Notes what has become of the guest of a stopped VM. After a migration, only the service can let it start here again. */
-  explain(id: string, ending: Ending): Promise<void> {
+  explain(id: string, ending: GuestEnding): Promise<void> {
     return this.#change(id, (record) => withEnding(record, ending));
   }
 
   /** Call it before the hypervisor is asked for its VMs. Until one inspection is complete, the agent confirms and releases nothing. */
-  inspect(): Inspection {
+  inspect(): VmInspection {
     const before = new Map(this.#records.all.map(({ id, unchecked }) => [id, unchecked]));
     return {
       nics: (running, exists) => {

@@ -10,17 +10,17 @@
  */
 import type { KeptHold } from '../api/schemas/hosts.ts';
 import {
+  addressKeyOf,
   type Image,
   type ImageName,
   includes,
   isAllocated,
   isGuarded,
   isLive,
-  keyOf,
   mayBeLive,
-  type Place,
   type Remembered,
   type VmRecord,
+  type VrfAddress,
 } from './record.ts';
 
 /**
@@ -105,7 +105,7 @@ export function withoutRetired(record: VmRecord, givenUp: readonly Remembered[])
 }
 
 /** The addresses that the running guest gets by DHCP, or may still have in its memory. */
-export function addressesInUse({ dhcp, retired }: VmRecord): Place[] {
+export function addressesInUse({ dhcp, retired }: VmRecord): VrfAddress[] {
   return [...dhcp, ...without(retired, dhcp)].map(({ vrf, ip }) => ({ vrf, ip }));
 }
 
@@ -114,7 +114,7 @@ export function isSaved({ kind }: ImageName): boolean {
 }
 
 /** Whether the pool keeps an address from other VMs for this host. */
-export function isProtected({ view }: VmRecord, place: Place): boolean {
+export function isProtected({ view }: VmRecord, place: VrfAddress): boolean {
   return isAllocated(view, place) || includes(view.held, place);
 }
 
@@ -186,14 +186,14 @@ function isSameImage(a: ImageName, b: ImageName): boolean {
 
 /** An address whose MAC is unknown matches on any NIC. */
 function isSameUse(a: Remembered, b: Remembered): boolean {
-  return keyOf(a) === keyOf(b) && (a.mac === undefined || b.mac === undefined || a.mac === b.mac);
+  return addressKeyOf(a) === addressKeyOf(b) && (a.mac === undefined || b.mac === undefined || a.mac === b.mac);
 }
 
 function isSame(a: readonly Remembered[], b: readonly Remembered[]): boolean {
   return a.length === b.length && a.every((address) => b.some((other) => isSameUse(address, other)));
 }
 
-function without<T extends Place>(all: readonly T[], others: readonly Place[]): T[] {
+function without<T extends VrfAddress>(all: readonly T[], others: readonly VrfAddress[]): T[] {
   return all.filter((place) => !includes(others, place));
 }
 
@@ -206,7 +206,7 @@ function unique(all: readonly Remembered[]): Remembered[] {
   for (const address of all) {
     const mac = address.mac ?? all.find((each) => each.mac !== undefined && isSameUse(address, each))?.mac;
     byKey.set(
-      `${keyOf(address)} ${mac ?? ''}`,
+      `${addressKeyOf(address)} ${mac ?? ''}`,
       mac === undefined || mac === address.mac ? address : { ...address, mac },
     );
   }

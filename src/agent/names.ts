@@ -1,13 +1,13 @@
 import { type NameBlock, NameBlocks, type NamedAddress } from '../api/name-blocks.ts';
 import { parseAddress } from '../net/address.ts';
 import { type Cidr, contains, parseCidr } from '../net/cidr.ts';
-import { keyOf, type Place } from './record.ts';
+import { addressKeyOf, type VrfAddress } from './record.ts';
 import type { SavedNetworks } from './state-folder.ts';
 
 type SavedNames = Pick<SavedNetworks, 'names' | 'aliased'>;
 
 /** The DNS names of the networks that this host serves, divided into the same blocks as in the service. */
-export class Names {
+export class ServedNames {
   readonly #networks = new Map<string, { readonly vrf: string; readonly cidr: Cidr; readonly blocks: NameBlocks }>();
 
   constructor(networks: readonly { readonly vrf: string; readonly cidr: string }[], names: Iterable<NamedAddress>) {
@@ -26,7 +26,7 @@ export class Names {
     for (const { names } of this.#blocks) yield* names.values();
   }
 
-  get(place: Place): NamedAddress | undefined {
+  get(place: VrfAddress): NamedAddress | undefined {
     return this.#blockOf(place)?.names.get(place.ip);
   }
 
@@ -39,13 +39,13 @@ export class Names {
   toSaved(): SavedNames {
     const all = [...this];
     return {
-      names: all.flatMap((each) => (each.name === null ? [] : [[keyOf(each), each.name] as const])),
+      names: all.flatMap((each) => (each.name === null ? [] : [[addressKeyOf(each), each.name] as const])),
       aliased: all.filter(({ aliases }) => aliases),
     };
   }
 
   /** Returns the named addresses of all blocks whose digest is not among these. */
-  outside(digests: ReadonlySet<string>): Place[] {
+  outside(digests: ReadonlySet<string>): VrfAddress[] {
     const others = this.#blocks.filter(({ digest }) => !digests.has(digest));
     return others.flatMap(({ vrf, names }) => Array.from(names.keys(), (ip) => ({ vrf, ip })));
   }
@@ -54,7 +54,7 @@ export class Names {
     return [...this.#networks.values()].flatMap(({ blocks }) => blocks.all);
   }
 
-  #blockOf(place: Place): NameBlock | undefined {
+  #blockOf(place: VrfAddress): NameBlock | undefined {
     const address = parseAddress(place.ip);
     if (!address) return undefined;
     for (const { vrf, cidr, blocks } of this.#networks.values())

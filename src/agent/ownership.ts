@@ -1,21 +1,21 @@
 import { Mutex } from 'async-mutex';
 import { isSameMachine } from '../api/machine.ts';
-import type { Folder, Owner } from './state-folder.ts';
+import type { AgentFolder, CacheOwner } from './state-folder.ts';
 
 /**
  * Knows whether the cache belongs to this machine. A clone has a copy of another machine's cache, and must neither start the VMs in it
  * nor answer their DHCP requests.
  */
 export class Ownership {
-  readonly #folder: Folder;
+  readonly #folder: AgentFolder;
   readonly #machine: readonly string[];
   readonly #onChange: (isForeign: boolean) => void;
   readonly #writing = new Mutex();
-  #saved: Owner | undefined;
+  #saved: CacheOwner | undefined;
   #isForeign = false;
   #isVouched = false;
 
-  private constructor(folder: Folder, machine: readonly string[], onChange: (isForeign: boolean) => void) {
+  private constructor(folder: AgentFolder, machine: readonly string[], onChange: (isForeign: boolean) => void) {
     this.#folder = folder;
     this.#machine = machine;
     this.#onChange = onChange;
@@ -23,7 +23,7 @@ export class Ownership {
 
   /** Reads the owner of the state folder. A folder without an owner is assigned to this machine. @throws PoolError `data_io` */
   static async open(
-    folder: Folder,
+    folder: AgentFolder,
     machine: readonly string[],
     onChange: (isForeign: boolean) => void,
   ): Promise<Ownership> {
@@ -59,14 +59,14 @@ export class Ownership {
   }
 
   /** Notes whether the service takes this machine for its host. If that cannot be written, the next report tries again. */
-  async decide({ isRefused }: Pick<Owner, 'isRefused'>): Promise<void> {
+  async decide({ isRefused }: Pick<CacheOwner, 'isRefused'>): Promise<void> {
     if (isRefused && this.#isVouched) return;
     this.#isVouched = false;
     this.#set(isRefused);
     await this.#save({ isRefused }).catch(() => undefined);
   }
 
-  #save(verdict: Omit<Owner, 'machine'>): Promise<void> {
+  #save(verdict: Omit<CacheOwner, 'machine'>): Promise<void> {
     return this.#writing.runExclusive(async () => {
       const machine = this.#machine.length > 0 ? this.#machine : (this.#saved?.machine ?? []);
       const owner = { machine, ...verdict };

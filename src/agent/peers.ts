@@ -1,6 +1,6 @@
 // What the agent needs from a hypervisor whose hosts can start each other's VMs without the service. proxmox/takeovers.ts implements it.
 import type { HostVm, PeerStates } from '../api/schemas/hosts.ts';
-import type { Place } from './record.ts';
+import type { VrfAddress } from './record.ts';
 
 export interface Peers {
   /** The hosts of the cluster, including this one. Empty while they are not known. */
@@ -17,7 +17,7 @@ export interface Peers {
    * @param lost the held addresses that the VM no longer has on this host
    * @throws Error if another host may still use one of them without the knowledge of the service
    */
-  withdraw(id: string, lost: readonly Place[]): Promise<void>;
+  withdraw(id: string, lost: readonly VrfAddress[]): Promise<void>;
 }
 
 /** Addresses that a peer protects from other VMs, and with which this host may start the VM while the service is unreachable. */

@@ -2,7 +2,7 @@ import { Semaphore } from 'async-mutex';
 import type { DhcpEntry, DisputedAddress, HostVm, HostVmChange } from '../api/schemas/hosts.ts';
 import type { ApiError } from '../client/client.ts';
 import type { HostsClient } from '../client/hosts.ts';
-import type { Log } from '../dnsmasq/keeper.ts';
+import type { DnsmasqLog } from '../dnsmasq/keeper.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
 import { foldVm } from '../pool/owner/uuid.ts';
 import { shellWord } from '../shell-quote.ts';
@@ -15,10 +15,10 @@ import {
   isAllocated,
   isHome,
   isRenewalDue,
-  type Place,
   type Remembered,
   type ServedEntry,
   type VmRecord,
+  type VrfAddress,
 } from './record.ts';
 import type { Records } from './records.ts';
 import { refusesAddress } from './refusals.ts';
@@ -54,7 +54,7 @@ interface ReconcilerOptions {
   readonly reporter: Reporter;
   readonly running: RunningGuests;
   readonly peers: () => Peers | undefined;
-  readonly log: Log;
+  readonly log: DnsmasqLog;
   /** Milliseconds since 1970. */
   readonly now: () => number;
 }
@@ -63,7 +63,7 @@ interface ReconcilerOptions {
  * Brings the service and the records of VMs into agreement. It works from state instead of events, so any step can be repeated after
  * a failure or a crash.
  */
-export class Reconciler {
+export class ServiceReconciler {
   readonly #options: ReconcilerOptions;
   readonly #slots = new Semaphore(CONCURRENCY);
   /** How many reconciliations of each VM are queued or under way. */
@@ -196,7 +196,7 @@ export class Reconciler {
    * Whether the outdated record of an entered VM still serves one of these addresses. A link takes an address from the entered ID without
    * a hold, so the hold of the linked VM must cover that record too.
    */
-  async #isServedUnderFormerId({ view }: VmRecord, places: readonly Place[]): Promise<boolean> {
+  async #isServedUnderFormerId({ view }: VmRecord, places: readonly VrfAddress[]): Promise<boolean> {
     const { hosts, host, book } = this.#options;
     // After a restore, the hold may be the outdated one, and the other VM cannot register its address until that hold has ended.
     if (view.awaited === 'this_host') return false;
@@ -348,7 +348,7 @@ function lostHoldsOf(record: VmRecord): Remembered[] {
   return record.view.awaited === 'this_host' ? unprotectedOf(record) : [];
 }
 
-function requestedOf({ vrf, ip, mac }: Remembered): Place & { mac?: string } {
+function requestedOf({ vrf, ip, mac }: Remembered): VrfAddress & { mac?: string } {
   return { vrf, ip, ...(mac !== undefined && { mac }) };
 }
 

@@ -6,13 +6,13 @@ const NO_START = 0;
 /** `unknown`: the service places the VM on this host, but the hypervisor has not reported it. */
 export type VmState = 'unknown' | 'incoming' | 'running' | 'stopped' | 'deleted';
 
-export interface Place {
+export interface VrfAddress {
   readonly vrf: string;
   readonly ip: string;
 }
 
 /** An address that a guest may have in its memory. The MAC is unknown if this host has never served the address. */
-export interface Remembered extends Place {
+export interface Remembered extends VrfAddress {
   readonly mac?: string | undefined;
 }
 
@@ -39,7 +39,7 @@ export interface ForcedStart {
   readonly at: number;
   readonly macs: readonly string[];
   /** The addresses that the guest got, or may have had in its memory. */
-  readonly addresses: readonly Place[];
+  readonly addresses: readonly VrfAddress[];
 }
 
 /** What the agent knows about a VM. transitions.ts has its changes. */
@@ -106,11 +106,11 @@ export function newRecord(id: string): VmRecord {
   return { id, state: 'unknown', view, epoch: NO_START, dhcp: [], retired: [], unchecked: [], images: [], news: {} };
 }
 
-export function keyOf({ vrf, ip }: Place): string {
+export function addressKeyOf({ vrf, ip }: VrfAddress): string {
   return `${vrf} ${ip}`;
 }
 
-export function includes(places: readonly Place[], { vrf, ip }: Place): boolean {
+export function includes(places: readonly VrfAddress[], { vrf, ip }: VrfAddress): boolean {
   return places.some((place) => place.ip === ip && place.vrf === vrf);
 }
 
@@ -125,7 +125,7 @@ export function mayBeLive(record: VmRecord): boolean {
 }
 
 /** Whether a record holds nothing that the agent needs to remember. */
-export function isEmpty(record: VmRecord): boolean {
+export function isEmptyRecord(record: VmRecord): boolean {
   const { view, dhcp, unchecked, images } = record;
   const lists = [view.vm.nics, view.held, dhcp, unchecked, ...images.map(({ addresses }) => addresses)];
   return !isLive(record) && !record.forcedStarts && lists.every(({ length }) => length === 0);
@@ -147,7 +147,7 @@ export function ranHereLast({ state, view, news, hasDeparted, isStopUnexplained 
  * Whether the service says that an agent has started the VM with its addresses. Early services send no epoch; then this and {@link
  * hasNeverStarted} are both false.
  */
-export function hasStarted({ epoch }: HostVm): boolean {
+export function hasStartedBefore({ epoch }: HostVm): boolean {
   return epoch !== undefined && epoch !== NO_START;
 }
 
@@ -157,7 +157,7 @@ export function hasNeverStarted({ epoch }: HostVm): boolean {
 }
 
 /** Whether the pool gives an address to the VM on this host. */
-export function isAllocated({ vm }: HostVm, place: Place): boolean {
+export function isAllocated({ vm }: HostVm, place: VrfAddress): boolean {
   return vm.nics.some(({ addresses }) => includes(addresses, place));
 }
 

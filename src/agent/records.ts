@@ -1,25 +1,25 @@
 import { Mutex } from 'async-mutex';
-import type { Log } from '../dnsmasq/keeper.ts';
+import type { DnsmasqLog } from '../dnsmasq/keeper.ts';
 import { foldVm } from '../pool/owner/uuid.ts';
 import type { AddressBook } from './address-book.ts';
-import { Attempts } from './attempts.ts';
+import { UnansweredStarts } from './attempts.ts';
 import { addedOf, hasLostSince, onlyGuarded, withEntries, withoutEntries } from './entries.ts';
 import type { PortFilter } from './filter/filter.ts';
 import { withMemory, withPossibleRun } from './memory.ts';
-import { isEmpty, isLive, newRecord, ranHereLast, type VmRecord } from './record.ts';
+import { isEmptyRecord, isLive, newRecord, ranHereLast, type VmRecord } from './record.ts';
 import type { ReplyFilter } from './shared-dhcp/reply-filter.ts';
-import type { Folder } from './state-folder.ts';
+import type { AgentFolder } from './state-folder.ts';
 import { withEpochOfView, withoutPreviousGuest, withoutRemovedNics } from './transitions.ts';
 
 interface RecordsOptions {
   readonly host: string;
-  readonly folder: Folder;
+  readonly folder: AgentFolder;
   readonly book: AddressBook;
   readonly filter?: PortFilter | undefined;
   readonly replies?: ReplyFilter | undefined;
   /** Whether a hypervisor reports the VMs of this host. */
   readonly hasHypervisor: boolean;
-  readonly log: Log;
+  readonly log: DnsmasqLog;
   /** Milliseconds since 1970. */
   readonly now: () => number;
 }
@@ -28,7 +28,7 @@ const EFFECT_OF_UNSAVED = 'Until then, VMs start only with unchanged addresses, 
 
 /** The VMs of this host: in memory, in the state folder, and in the entries of dnsmasq. */
 export class Records {
-  readonly attempts = new Attempts();
+  readonly attempts = new UnansweredStarts();
   readonly #records = new Map<string, VmRecord>();
   readonly #mutexes = new Map<string, Mutex>();
   /** For each record that is newer than its file: the record in the file, and the reason why the write has failed. */
@@ -45,7 +45,7 @@ export class Records {
     for (const saved of folder.readVms()) {
       const resumed = hasHypervisor ? withoutRemovedNics(saved) : saved;
       const record = this.follow(saved, withEntries(isLive(saved) ? resumed : onlyGuarded(resumed), now()));
-      if (isEmpty(saved)) this.attempts.add(saved.id);
+      if (isEmptyRecord(saved)) this.attempts.add(saved.id);
       this.#records.set(record.id, record);
       book.changeVm(undefined, record);
     }
@@ -176,7 +176,7 @@ export class Records {
   }
 
   #isNeedless(record: VmRecord): boolean {
-    return isEmpty(record) && !this.attempts.has(record.id);
+    return isEmptyRecord(record) && !this.attempts.has(record.id);
   }
 
   #isChanged(record: VmRecord): boolean {

@@ -1,4 +1,4 @@
-import { keyOf, type Remembered, type VmRecord } from './record.ts';
+import { addressKeyOf, type Remembered, type VmRecord } from './record.ts';
 
 /** The expiry of each lease of dnsmasq, by VRF and address. The values are only compared, to notice a renewal. */
 export type Expiries = ReadonlyMap<string, string>;
@@ -24,10 +24,10 @@ export class Renewals {
     // Only a changed expiry proves a renewal. A lease that appears may be an old one that an earlier read missed, because dnsmasq rewrites
     // its file in place.
     const renewed = dhcp.filter((entry) => {
-      const expiry = expiries.get(keyOf(entry));
+      const expiry = expiries.get(addressKeyOf(entry));
       if (expiry === undefined) return false;
-      if (!first.has(keyOf(entry))) first.set(keyOf(entry), expiry);
-      return first.get(keyOf(entry)) !== expiry;
+      if (!first.has(addressKeyOf(entry))) first.set(addressKeyOf(entry), expiry);
+      return first.get(addressKeyOf(entry)) !== expiry;
     });
     return retired.filter(({ vrf, ip, mac }) => {
       if (mac === undefined && hasUnservedNic) return false;

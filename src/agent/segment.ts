@@ -1,16 +1,16 @@
 import type { DhcpEntry, RegisteredHost, ServedNetwork } from '../api/schemas/hosts.ts';
 import { isIn } from '../dnsmasq/datagrams.ts';
 import type { Dnsmasq } from '../dnsmasq/dnsmasq.ts';
-import type { Entry, Subnet } from '../dnsmasq/entry.ts';
+import type { DnsmasqEntry, DnsmasqSubnet } from '../dnsmasq/entry.ts';
 import { type Fault, faultsOf } from '../dnsmasq/faults.ts';
-import { Keeper, type Log, unreachedText } from '../dnsmasq/keeper.ts';
+import { type DnsmasqLog, Keeper, unreachedText } from '../dnsmasq/keeper.ts';
 import type { NameFault } from '../dnsmasq/name-claims.ts';
 import { overlaps, parseCidr } from '../net/cidr.ts';
 import { isInRanges } from '../net/range.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
 import { waitWhile, within } from '../retry.ts';
 import { competes } from './entries.ts';
-import { keyOf, type Place } from './record.ts';
+import { addressKeyOf, type VrfAddress } from './record.ts';
 import type { Binding } from './settings.ts';
 
 /** How long the agent waits for dnsmasq; milliseconds. */
@@ -26,12 +26,12 @@ const SLOW =
   'dnsmasq has not confirmed a change in time. Check that it is neither stopped nor overloaded, and that no firewall drops UDP port 53';
 
 /** What is served at an address. */
-export type Content = Omit<Entry, 'ip' | 'subnet'>;
+export type ServedContent = Omit<DnsmasqEntry, 'ip' | 'subnet'>;
 
-type ServedSubnet = Subnet & Pick<ServedNetwork, 'ranges'>;
+type ServedSubnet = DnsmasqSubnet & Pick<ServedNetwork, 'ranges'>;
 
 /** What the agent needs of a dnsmasq. */
-export type DhcpServer = Omit<Pick<Dnsmasq, keyof Dnsmasq>, 'files'> & {
+export type SegmentDnsmasq = Omit<Pick<Dnsmasq, keyof Dnsmasq>, 'files'> & {
   readonly files: Pick<Dnsmasq['files'], 'set' | 'replace' | 'nameFaultAt'>;
 };
 
@@ -40,7 +40,7 @@ export class Segment {
   readonly binding: Binding;
   readonly vrf: string;
   readonly keeper: Keeper;
-  readonly #dnsmasq: DhcpServer;
+  readonly #dnsmasq: SegmentDnsmasq;
   #networks: readonly ServedNetwork[] = [];
   #subnets: readonly ServedSubnet[] = [];
   /** The subnets of other segments whose names this one serves too. */
@@ -48,7 +48,7 @@ export class Segment {
   /** Why the service does not give us some networks of the binding. */
   #unresolved: readonly string[] = [];
 
-  constructor(binding: Binding, dnsmasq: DhcpServer, log: Log) {
+  constructor(binding: Binding, dnsmasq: SegmentDnsmasq, log: DnsmasqLog) {
     this.binding = binding;
     this.vrf = binding.vrf ?? DEFAULT_VRF;
     this.#dnsmasq = dnsmasq;
@@ -65,7 +65,7 @@ export class Segment {
     return this.#networks;
   }
 
-  get coverage(): DhcpServer['coverage'] {
+  get coverage(): SegmentDnsmasq['coverage'] {
     return this.#dnsmasq.coverage;
   }
 
@@ -122,7 +122,7 @@ export class Segment {
 
   /** Returns the expiry of each lease; see {@link ./renewals.ts}. */
   expiries(): [key: string, expiry: string][] {
-    return [...this.#dnsmasq.expiries()].map(([ip, expiry]) => [keyOf({ vrf: this.vrf, ip }), expiry]);
+    return [...this.#dnsmasq.expiries()].map(([ip, expiry]) => [addressKeyOf({ vrf: this.vrf, ip }), expiry]);
   }
 
   leases(): ReturnType<Dnsmasq['leases']> {
@@ -130,16 +130,16 @@ export class Segment {
   }
 
   /** Returns the fault of an address's DNS names, if it has one and is in this segment. @param own all addresses of its VM */
-  nameFaultAt({ vrf, ip }: Place, own: readonly string[]): NameFault | undefined {
+  nameFaultAt({ vrf, ip }: VrfAddress, own: readonly string[]): NameFault | undefined {
     return this.includes({ vrf, ip }) ? this.#dnsmasq.files.nameFaultAt(ip, own) : undefined;
   }
 
-  includes(place: Place): boolean {
+  includes(place: VrfAddress): boolean {
     return this.#subnetOf(place) !== undefined;
   }
 
   /** Whether an address is in the ranges from which ippool allocates. Undefined if it is in another segment, or the service is too old. */
-  isInRanges(place: Place): boolean | undefined {
+  isInRanges(place: VrfAddress): boolean | undefined {
     const ranges = this.#subnetOf(place)?.ranges;
     return ranges && isInRanges(ranges, place.ip);
   }
@@ -164,7 +164,7 @@ export class Segment {
    */
   setNetworks({ networks, problems }: RegisteredHost['bindings'][number]): boolean {
     const current = networks.flatMap(subnetOf);
-    const isApart = ({ cidr }: Subnet) => !current.some((other) => overlaps(cidr, other.cidr));
+    const isApart = ({ cidr }: DnsmasqSubnet) => !current.some((other) => overlaps(cidr, other.cidr));
     const former = problems.length > 0 ? this.#networks.filter((each) => subnetOf(each).every(isApart)) : [];
     const all = [...networks, ...former];
     this.#unresolved = problems;
@@ -185,14 +185,14 @@ export class Segment {
   }
 
   /** Sets what is served at an address, unless this segment does not answer for it. An undefined `content` stops serving it. */
-  set(place: Place, content: Content | undefined): void {
+  set(place: VrfAddress, content: ServedContent | undefined): void {
     const entry = this.#entryOf(place, content ?? {});
     if (!entry) return;
     this.#dnsmasq.files.set(place.ip, content && entry);
     this.keeper.schedule();
   }
 
-  replace(all: readonly (readonly [Place, Content])[]): void {
+  replace(all: readonly (readonly [VrfAddress, ServedContent])[]): void {
     const entries = all.flatMap(([place, content]) => this.#entryOf(place, content) ?? []);
     this.#dnsmasq.files.replace(this.#subnets, entries);
     this.keeper.schedule();
@@ -206,7 +206,7 @@ export class Segment {
     return problem;
   }
 
-  #entryOf(place: Place, content: Content): Entry | undefined {
+  #entryOf(place: VrfAddress, content: ServedContent): DnsmasqEntry | undefined {
     const { ip } = place;
     const subnet = this.#subnetOf(place);
     if (subnet) return { ip, subnet, ...content };
@@ -214,7 +214,7 @@ export class Segment {
     return sibling && { ip, subnet: sibling, name: content.name, aliases: content.aliases };
   }
 
-  #subnetOf({ vrf, ip }: Place, subnets = this.#subnets): ServedSubnet | undefined {
+  #subnetOf({ vrf, ip }: VrfAddress, subnets = this.#subnets): ServedSubnet | undefined {
     return vrf === this.vrf ? subnets.find(({ cidr }) => isIn(cidr, ip)) : undefined;
   }
 }

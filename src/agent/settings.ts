@@ -137,7 +137,7 @@ export function problemOfNodes(server: string[]): string | undefined {
 }
 
 /** @throws PoolError `usage` */
-export function readSettingsFile(path: string): SettingsFile {
+export function readAgentSettingsFile(path: string): SettingsFile {
   try {
     return checkSettings(readSettingsJson(path, '--config'));
   } catch (cause) {
@@ -152,7 +152,7 @@ export function readSettingsFile(path: string): SettingsFile {
 
 /** Reads a settings file, and adds the defaults. @throws PoolError `usage` */
 export function readSettings(path = DEFAULT_SETTINGS_FILE): AgentSettings {
-  return withDefaults(readSettingsFile(path));
+  return withDefaults(readAgentSettingsFile(path));
 }
 
 export function withDefaults(file: SettingsFile): AgentSettings {

@@ -4,7 +4,7 @@ import { open, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { NamedAddress } from '../api/name-blocks.ts';
 import type { ServedNetwork } from '../api/schemas/hosts.ts';
-import type { Log } from '../dnsmasq/keeper.ts';
+import type { DnsmasqLog } from '../dnsmasq/keeper.ts';
 import { PoolError } from '../errors.ts';
 import { lockFolder, syncFolder, unwritableText } from '../process/folder.ts';
 import { isUuid } from '../pool/owner/uuid.ts';
@@ -48,7 +48,7 @@ export interface SavedNetworks {
 }
 
 /** The machine that the cache belongs to. */
-export interface Owner {
+export interface CacheOwner {
   readonly machine: readonly string[];
   /** Whether the service has said that another machine is this host. */
   readonly isRefused: boolean;
@@ -57,24 +57,24 @@ export interface Owner {
 }
 
 /** What the agent needs of its state folder. */
-export type Folder = Pick<StateFolder, keyof StateFolder>;
+export type AgentFolder = Pick<StateFolder, keyof StateFolder>;
 
 /** What an agent remembers, so that it works while the service is unreachable. Each file is replaced atomically and durably. */
 export class StateFolder {
   readonly #dir: string;
   readonly #lock: number;
-  readonly #log: Log;
+  readonly #log: DnsmasqLog;
   /** The VMs whose files have the extension .old. */
   readonly #outdated = new Set<string>();
 
-  private constructor(dir: string, lock: number, log: Log) {
+  private constructor(dir: string, lock: number, log: DnsmasqLog) {
     this.#dir = dir;
     this.#lock = lock;
     this.#log = log;
   }
 
   /** Creates the folder and locks it. @throws PoolError `usage`, `data_locked` */
-  static async open(dir: string, log: Log): Promise<StateFolder> {
+  static async open(dir: string, log: DnsmasqLog): Promise<StateFolder> {
     const lock = await lockFolder(dir, {
       create: () => mkdirSync(join(dir, STATE_FILES.vms), { recursive: true, mode: 0o700 }),
       unusable: (cause) => new PoolError('usage', unwritable(dir, cause), { field: 'state_dir' }, cause),
@@ -99,12 +99,12 @@ export class StateFolder {
     return this.#read(STATE_FILES.networks, 'networks') as SavedNetworks | undefined;
   }
 
-  readOwner(): Owner | undefined {
-    return this.#read(STATE_FILES.machine, 'owner') as Owner | undefined;
+  readOwner(): CacheOwner | undefined {
+    return this.#read(STATE_FILES.machine, 'owner') as CacheOwner | undefined;
   }
 
   /** Only one call may run at a time. @throws Error with the remedy */
-  writeOwner(owner: Owner): Promise<void> {
+  writeOwner(owner: CacheOwner): Promise<void> {
     return this.#write(STATE_FILES.machine, owner);
   }
 

@@ -4,14 +4,14 @@ import { readOwnAddresses } from '../dnsmasq/interfaces.ts';
 import { packageVersion } from '../process/version.ts';
 import type { AddressBook } from './address-book.ts';
 import type { FilterMonitor, FilterStatus } from './filter/monitor.ts';
-import type { Follower } from './follower.ts';
+import type { FeedFollower } from './follower.ts';
 import type { ForcedReporter } from './forced/reporter.ts';
 import type { GuestReporter } from './guests/guest-reporter.ts';
 import type { PortReport } from './guests/ports.ts';
 import type { KnownVms } from './known-vms.ts';
 import { keptHolds, needlessHolds } from './memory.ts';
 import type { Peers } from './peers.ts';
-import type { Reconciler } from './reconciler.ts';
+import type { ServiceReconciler } from './reconciler.ts';
 import type { VmRecord } from './record.ts';
 import type { Records } from './records.ts';
 import type { HostState } from './reporter.ts';
@@ -51,8 +51,8 @@ interface StatusOptions {
   readonly records: Records;
   readonly book: AddressBook;
   readonly vms: KnownVms;
-  readonly follower: Follower;
-  readonly reconciler: Reconciler;
+  readonly follower: FeedFollower;
+  readonly reconciler: ServiceReconciler;
   readonly forced: ForcedReporter;
   readonly guests: GuestReporter;
   readonly monitor: FilterMonitor | undefined;
@@ -63,7 +63,7 @@ interface StatusOptions {
 }
 
 /** Collects the state of this host from the parts of the agent. */
-export class Status {
+export class StatusCollector {
   readonly #options: StatusOptions;
 
   constructor(options: StatusOptions) {

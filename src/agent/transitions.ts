@@ -25,23 +25,23 @@ import { onlyGuarded } from './entries.ts';
 import { addressesInUse, withSavedImage } from './memory.ts';
 import {
   type ForcedStart,
-  hasStarted,
+  hasStartedBefore,
   includes,
   isAllocated,
-  isEmpty,
+  isEmptyRecord,
   isGuarded,
   isLive,
   newRecord,
-  type Place,
   type ServedEntry,
   type VmRecord,
+  type VrfAddress,
 } from './record.ts';
 
 /** How many forced starts of one VM wait for the service. Older ones are dropped. */
 const MAX_UNREPORTED = 20;
 
 /** What has become of a guest that has stopped. */
-export type Ending = 'migrated' | 'saved' | 'ended';
+export type GuestEnding = 'migrated' | 'saved' | 'ended';
 
 interface Guest {
   /** A valid host name. */
@@ -119,7 +119,7 @@ export function asForced(record: VmRecord): VmRecord {
 /** The VM runs with only some of its entries. The others are removed from the view too, or the next change would serve them again. */
 export function asRunningWithOnly(record: VmRecord, dhcp: readonly ServedEntry[]): VmRecord {
   const { view } = onlyGuarded(record);
-  const isKept = (place: Place) => includes(dhcp, place) || !includes(view.dhcp, place);
+  const isKept = (place: VrfAddress) => includes(dhcp, place) || !includes(view.dhcp, place);
   const nics = view.vm.nics.map((nic) => ({ ...nic, addresses: nic.addresses.filter(isKept) }));
   return {
     ...record,
@@ -154,7 +154,7 @@ export function asStopped(record: VmRecord, mayHaveLeft: boolean): VmRecord {
   };
 }
 
-export function withEnding(record: VmRecord, ending: Ending): VmRecord {
+export function withEnding(record: VmRecord, ending: GuestEnding): VmRecord {
   if (record.state !== 'stopped') return record;
   const explained = { ...(ending === 'saved' ? withSavedImage(record) : record), isStopUnexplained: undefined };
   return ending === 'migrated' ? asDeparted(explained) : explained;
@@ -240,10 +240,10 @@ export function withCauseOfUnseenRun(
   view: HostVm,
   { host, isCacheLost }: { readonly host: string; readonly isCacheLost: boolean },
 ): VmRecord {
-  const hasRun = hasStarted(view) || view.held.length > 0;
+  const hasRun = hasStartedBefore(view) || view.held.length > 0;
   if (!hasRun || view.vm.migrating_to === host) return record;
   if (isCacheLost) return { ...record, wasForgotten: true };
-  return view.awaited === 'this_host' && isEmpty(record) ? { ...record, isFromBackup: true } : record;
+  return view.awaited === 'this_host' && isEmptyRecord(record) ? { ...record, isFromBackup: true } : record;
 }
 
 /** The service knows of no migration after the guest's stop, so the guest cannot have left. */

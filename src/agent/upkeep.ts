@@ -1,19 +1,19 @@
-import type { Log } from '../dnsmasq/keeper.ts';
+import type { DnsmasqLog } from '../dnsmasq/keeper.ts';
 import { sleep } from '../retry.ts';
 import type { AddressBook } from './address-book.ts';
 import type { Claims } from './claims.ts';
 import { isOver, withEntries } from './entries.ts';
-import type { Follower } from './follower.ts';
+import type { FeedFollower } from './follower.ts';
 import { takeForcedNotes } from './forced/notes.ts';
 import type { ForcedReporter } from './forced/reporter.ts';
 import { IdleRounds } from './idle-rounds.ts';
 import { withoutRetired } from './memory.ts';
-import type { Reconciler } from './reconciler.ts';
+import type { ServiceReconciler } from './reconciler.ts';
 import { isHome, type VmRecord } from './record.ts';
 import type { Records } from './records.ts';
 import { Renewals } from './renewals.ts';
 import type { HostState, Reporter } from './reporter.ts';
-import type { Folder } from './state-folder.ts';
+import type { AgentFolder } from './state-folder.ts';
 import type { UnservedNics } from './unserved-nics.ts';
 
 /** How often unfinished work is retried; milliseconds. */
@@ -23,16 +23,16 @@ const ROUNDS_PER_REPORT = 15;
 
 interface UpkeepOptions {
   readonly host: string;
-  readonly folder: Folder;
+  readonly folder: AgentFolder;
   readonly book: AddressBook;
   readonly records: Records;
   readonly reporter: Reporter;
-  readonly reconciler: Reconciler;
-  readonly follower: Follower;
+  readonly reconciler: ServiceReconciler;
+  readonly follower: FeedFollower;
   readonly claims: Claims;
   readonly forced: ForcedReporter;
   readonly unservedNics: UnservedNics;
-  readonly log: Log;
+  readonly log: DnsmasqLog;
   readonly state: () => HostState;
   /** Milliseconds since 1970. */
   readonly now: () => number;

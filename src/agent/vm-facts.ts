@@ -2,7 +2,7 @@
 import { nearestHostName } from '../net/host-name.ts';
 import type { Agent } from './agent.ts';
 import { onlyGuarded } from './entries.ts';
-import { isAllocated, keyOf, newRecord, ranHereLast, type VmRecord, type VmState } from './record.ts';
+import { addressKeyOf, isAllocated, newRecord, ranHereLast, type VmRecord, type VmState } from './record.ts';
 
 export interface LocalVmFacts {
   readonly vm_id: string;
@@ -39,7 +39,7 @@ export function findLocalVms({ records, book, guests, settings }: Agent, text: s
       addresses: record.dhcp.map((entry) => ({
         ip: entry.ip,
         mac: entry.mac,
-        is_leased: leased.has(keyOf(entry)),
+        is_leased: leased.has(addressKeyOf(entry)),
         problem: book.segments.find((segment) => segment.includes(entry))?.dnsmasqProblems[0] ?? null,
       })),
       starts_without_service: startsFromCache(record, settings.host),

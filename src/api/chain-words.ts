@@ -26,7 +26,7 @@ export function refusalTitleOf({ is_past }: NonNullable<Chain['refused_start']>)
 }
 
 /** Whether a guest runs on a host with an agent, so that the firewall of that host matters. */
-export function isRunning({ links }: Chain): boolean {
+export function isGuestRunning({ links }: Chain): boolean {
   return links.some(({ link, status }) => link === 'start' && status === 'ok');
 }
 

@@ -2,7 +2,7 @@
 
 export const DRIFT_SEVERITIES = ['critical', 'warning', 'info'] as const;
 
-export const DRIFT_KINDS = [
+export const DRIFT_KIND_WORDS = [
   'overlap',
   'cidr_mismatch',
   'mac_mismatch',

@@ -31,13 +31,13 @@ const WORDS: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** Converts an API key to a label: `dns_servers` becomes "DNS servers", and `cooldown_seconds` becomes "Cool-down seconds". */
-export function labelOf(key: string): string {
-  const text = wordsOf(key);
+export function fieldLabelOf(key: string): string {
+  const text = fieldWordsOf(key);
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
-/** Like {@link labelOf}, but without capitalizing the first letter, for the middle of a sentence. */
-export function wordsOf(key: string): string {
+/** Like {@link fieldLabelOf}, but without capitalizing the first letter, for the middle of a sentence. */
+export function fieldWordsOf(key: string): string {
   return key
     .split(/[_ ]/)
     .map((word) => WORDS.get(word) ?? word)

@@ -26,7 +26,7 @@ export function describeSettings({ networks }: Host): string {
 }
 
 /** Finds the settings in which hosts of the same network differ. Dead hosts, and agents that do not report a setting, are skipped. */
-export function differencesOf(hosts: readonly Host[]): HostDifference[] {
+export function hostDifferencesOf(hosts: readonly Host[]): HostDifference[] {
   const all = new Map<string, HostDifference & { readonly hosts: Record<string, string[]> }>();
   for (const { name, networks } of hosts.filter(({ status }) => status !== 'dead'))
     for (const { id, cidr, vrf, settings } of networks)

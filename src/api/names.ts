@@ -6,7 +6,7 @@ import { canonicalValue } from './metadata-values.ts';
 import type { AddedMembers, Operation } from './operations/operation.ts';
 import type { Parameter } from './operations/parameter.ts';
 import { KnownNames } from './suggestion.ts';
-import { type Checked, checker } from './validate.ts';
+import { checker, type Validated } from './validate.ts';
 
 // Decides what happens to fields and query parameters that an endpoint does not declare. By default they are errors, because a request that
 // is only partly understood may not do what its sender wants. No endpoint ignores a request for a dry run.
@@ -66,7 +66,7 @@ type Declared = Pick<
 /** Maximum number of characters of an unknown name that an error message quotes. */
 const MAX_SHOWN = 64;
 /** How many ignored names a response lists. */
-export const MAX_LISTED = 10;
+export const MAX_IGNORED_NAMES = 10;
 
 /**
  * Creates a check for unknown members of a body. The check returns the ignored members, and removes them from the body, because no schema
@@ -121,7 +121,7 @@ export function stepwiseMemberRule(
         const isDefault = isEmpty(member) || (name === 'status' && member === 'active');
         const isReturned = returned.has(name) && (isSentBack || isDefault || !refusedMembers.includes(name));
         if (!isReturned) refuseUnless(isLenient, path, name, names, object);
-        const wantsSuggestion = !isReturned && ignored.length < MAX_LISTED;
+        const wantsSuggestion = !isReturned && ignored.length < MAX_IGNORED_NAMES;
         const suggestion = wantsSuggestion ? suggestionIn(names.known, name, object) : undefined;
         if (!isReturned || !isEmpty(member)) ignored.push({ path, value: member, suggestion });
       }
@@ -160,7 +160,7 @@ export function rowChecker<S extends TSchema>(
   row: S,
   resource: TSchema,
   addedMembers: readonly AddedMembers[] = [],
-): (value: unknown, ignored: Map<string, Ignored>, handling?: Handling) => Steps<Checked<Static<S>>> {
+): (value: unknown, ignored: Map<string, Ignored>, handling?: Handling) => Steps<Validated<Static<S>>> {
   const check = checker(row);
   const ignoredIn = stepwiseMemberRule(id, { body: row, responses: { 200: resource }, isFrozen: true, addedMembers });
   return function* (value, ignored, handling) {

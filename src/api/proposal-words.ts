@@ -1,6 +1,6 @@
 // These constants are separate from the schemas, so that the CLI can use them without loading the schema library.
 
-export const PROPOSAL_STATUSES = [
+export const PROPOSAL_STATUS_WORDS = [
   'pending',
   'approved',
   'running',
@@ -24,4 +24,4 @@ export const ACTION_KINDS = [
 ] as const;
 
 /** How many approvals a policy requires. The index of each word is the number of approvers. */
-export const APPROVALS = ['none', 'one', 'two'] as const;
+export const APPROVAL_WORDS = ['none', 'one', 'two'] as const;

@@ -5,18 +5,18 @@ import { type Described, FaultFinder, type SchemaError } from './fault-finder.ts
 import { identifierFault, isIdentifier } from './identifier-fault.ts';
 
 /** An invalid field, with a message that contains the rule from its schema. */
-export interface Problem {
+export interface FieldProblem {
   readonly field: string;
   readonly message: string;
 }
 
-export type Checked<T> = { readonly value: T } | { readonly problem: Problem };
+export type Validated<T> = { readonly value: T } | { readonly problem: FieldProblem };
 
 /**
  * Makes a check that returns the value, typed, or its first problem. The schema is compiled by the first check, because
  * compiling all of them would delay the start.
  */
-export function checker<S extends TSchema>(schema: S): (value: unknown) => Checked<Static<S>> {
+export function checker<S extends TSchema>(schema: S): (value: unknown) => Validated<Static<S>> {
   let compiled: Validator<S> | undefined;
   const faults = new FaultFinder();
   const lists = Object.entries((schema as Described).properties ?? {}).flatMap(
@@ -39,7 +39,7 @@ interface Bounded {
 }
 
 /** Finds a list that is too long without checking its entries. */
-function tooLong(lists: readonly Bounded[], value: unknown): Problem | undefined {
+function tooLong(lists: readonly Bounded[], value: unknown): FieldProblem | undefined {
   if (lists.length === 0 || typeof value !== 'object' || value === null) return undefined;
   for (const { field, maxItems, description } of lists) {
     const list = (value as Record<string, unknown>)[field];
@@ -49,7 +49,7 @@ function tooLong(lists: readonly Bounded[], value: unknown): Problem | undefined
   return undefined;
 }
 
-function problemOf(schema: TSchema, body: unknown, error: SchemaError | undefined): Problem {
+function problemOf(schema: TSchema, body: unknown, error: SchemaError | undefined): FieldProblem {
   const missing = (error?.params as { requiredProperties?: string[] } | undefined)?.requiredProperties?.[0];
   const steps = (error?.instancePath ?? '').split('/').slice(1);
   if (missing !== undefined) steps.push(missing);

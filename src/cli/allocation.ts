@@ -2,23 +2,23 @@ import type { LastSeen } from '../api/schemas/sightings.ts';
 import type { NetworkAllocation } from '../client/client.ts';
 import { formatAddress, parseAddress } from '../net/address.ts';
 import { metadataFacts, nameFacts } from './metadata.ts';
-import type { Listed } from './output/table.ts';
+import type { ListLayout } from './output/table.ts';
 
 // How the command line shows an allocation.
 
 /** Formats an allocation as its address, range, or prefix. */
-export function spanOf({ prefix, ip, end_ip }: NetworkAllocation): string {
+export function formatSpan({ prefix, ip, end_ip }: NetworkAllocation): string {
   return prefix ?? (end_ip === undefined ? ip : `${ip}-${end_ip}`);
 }
 
 /** Expands a range into its addresses, because scripts loop over them. A prefix is not expanded. */
-export function addressesOf({ prefix, ip, count }: NetworkAllocation): string[] {
+export function expandAddresses({ prefix, ip, count }: NetworkAllocation): string[] {
   const first = parseAddress(ip);
   if (prefix !== undefined || !first) return [prefix ?? ip];
   return Array.from({ length: Number(count) }, (_, at) => formatAddress(first.family, first.value + BigInt(at)));
 }
 
-export function factsOf(allocation: NetworkAllocation): [string, string | undefined][] {
+export function allocationFactsOf(allocation: NetworkAllocation): [string, string | undefined][] {
   const { ip, end_ip, prefix, vrf, status } = allocation;
   return [
     ['ID', allocation.id],
@@ -31,7 +31,7 @@ export function factsOf(allocation: NetworkAllocation): [string, string | undefi
     ['Gateway', allocation.gateway ?? undefined],
     ...metadataFacts(allocation),
     ['Status', status === 'allocated' ? '' : status],
-    ['VM', ownerOf(allocation)],
+    ['VM', formatOwner(allocation)],
     ['Hostname', allocation.hostname],
     ...nameFacts(allocation),
     ['MAC', allocation.mac ?? undefined],
@@ -50,14 +50,14 @@ export function lastSeenFact(seen: LastSeen | undefined): [string, string | unde
 }
 
 /** Formats the owner as `vm-1`, or as `vm-1/eth1` if the NIC has a name. */
-export function ownerOf({ vm_id, nic }: { readonly vm_id: string | null; readonly nic: string }): string {
+export function formatOwner({ vm_id, nic }: { readonly vm_id: string | null; readonly nic: string }): string {
   return `${vm_id ?? ''}${nic === '' ? '' : `/${nic}`}`;
 }
 
 /** The minimum width of a column of VM IDs in a narrow terminal. A UUID is never shortened, because people copy it. */
 export const VM_WIDTH = 36;
 
-export const ALLOCATIONS: Listed<NetworkAllocation> = {
+export const ALLOCATIONS: ListLayout<NetworkAllocation> = {
   none: 'No allocations found.',
   nameOf: ({ id }) => id,
   columns: [
@@ -66,12 +66,12 @@ export const ALLOCATIONS: Listed<NetworkAllocation> = {
       name: 'ip',
       head: 'IP',
       rank: 1,
-      cell: spanOf,
+      cell: formatSpan,
       color: ({ status }) => (status === 'allocated' ? undefined : 'dim'),
     },
     // The minimum width fits the ID of an IPv4 allocation.
     { name: 'id', head: 'ID', rank: 3, shrinksTo: 17, cell: ({ id }) => id },
-    { name: 'vm_id', head: 'VM', rank: 2, shrinksTo: VM_WIDTH, cell: ownerOf, exact: ({ vm_id }) => vm_id ?? '' },
+    { name: 'vm_id', head: 'VM', rank: 2, shrinksTo: VM_WIDTH, cell: formatOwner, exact: ({ vm_id }) => vm_id ?? '' },
     { name: 'hostname', head: 'Hostname', rank: 4, shrinksTo: 16, cell: ({ hostname }) => hostname },
     { name: 'network', head: 'Network', rank: 5, cell: ({ network }) => network },
     { name: 'vrf', head: 'VRF', rank: 7, cell: ({ vrf }) => (vrf === 'default' ? '' : vrf), exact: ({ vrf }) => vrf },
@@ -103,7 +103,7 @@ export const ALLOCATIONS: Listed<NetworkAllocation> = {
 };
 
 /** Adds the columns for `list --seen`. They are not part of {@link ALLOCATIONS}, because scripts rely on its column positions. */
-export const SEEN_ALLOCATIONS: Listed<NetworkAllocation> = {
+export const SEEN_ALLOCATIONS: ListLayout<NetworkAllocation> = {
   ...ALLOCATIONS,
   columns: [
     ...ALLOCATIONS.columns.slice(0, -1),
@@ -126,7 +126,7 @@ export const SEEN_ALLOCATIONS: Listed<NetworkAllocation> = {
 };
 
 /** Adds a column for the hypervisor. Use it only for a terminal, because scripts rely on the column positions. */
-export function withHosts(listed: Listed<NetworkAllocation>): Listed<NetworkAllocation> {
+export function withHosts(listed: ListLayout<NetworkAllocation>): ListLayout<NetworkAllocation> {
   const after = listed.columns.findIndex(({ name }) => name === 'hostname') + 1;
   const column = { name: 'host', head: 'Host', rank: 8, cell: ({ host }: NetworkAllocation) => host ?? '' };
   return { ...listed, columns: listed.columns.toSpliced(after, 0, column) };

@@ -5,7 +5,7 @@ import { PoolError } from '../errors.ts';
 import { fileError } from '../input/file-error.ts';
 import { isObject } from '../input/json.ts';
 import { messageOf } from './advice.ts';
-import { addressesOf, ALLOCATIONS } from './allocation.ts';
+import { ALLOCATIONS, expandAddresses } from './allocation.ts';
 import type { Context } from './command.ts';
 import { withTtl } from './exchange/columns.ts';
 import { describePlace, type FileRows } from '../importer/file-rows.ts';
@@ -116,7 +116,7 @@ async function report(
 ): Promise<number> {
   const allocations = outcomes.flatMap(({ allocation }) => allocation ?? []);
   if (out.isJson) await out.json(outcomes.map((outcome) => ({ ...outcome, ...source.placeOf(outcome.line) })));
-  else if (input.on('quiet')) for (const address of allocations.flatMap(addressesOf)) await out.line(address);
+  else if (input.on('quiet')) for (const address of allocations.flatMap(expandAddresses)) await out.line(address);
   else if (allocations.length > 0) await out.list(allocations, ALLOCATIONS);
   const refused = outcomes.filter(({ allocation }) => !allocation);
   for (const { line, refusal, error } of refused) {

@@ -6,7 +6,7 @@ import { parseAddress } from '../net/address.ts';
 import { nearestHostName } from '../net/host-name.ts';
 import { parseMac } from '../net/mac.ts';
 import type { Diagnosis } from './doctor/diagnosis.ts';
-import type { Probe } from './doctor/vm-probes.ts';
+import type { VmProbe } from './doctor/vm-probes.ts';
 import { formerVmIdOf, shownVmIdOf } from './find-vm.ts';
 
 /** The maximum number of VMs that an error message lists. */
@@ -80,7 +80,7 @@ export function withSilentAgent(chain: Chain, host: string): Chain {
 }
 
 /** Appends a broken link for each address of the VM at which another device has just answered a probe. */
-export function withTakenAddresses(chain: Chain, probes: readonly Probe[] = []): Chain {
+export function withTakenAddresses(chain: Chain, probes: readonly VmProbe[] = []): Chain {
   const added = probes
     .filter(({ result }) => result === 'taken')
     .map(({ text, remedy }) => ({ link: 'seen', status: 'broken', text, remedy }) as const);

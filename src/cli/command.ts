@@ -4,14 +4,14 @@ import type { Input } from './parse/input.ts';
 import type { Output } from './output/output.ts';
 
 /** The sections of the help text, in their order. */
-export type Group = 'Addresses' | 'Networks' | 'Discovery' | 'Service' | 'Cluster' | 'Data folder' | 'Shell';
+export type CommandGroup = 'Addresses' | 'Networks' | 'Discovery' | 'Service' | 'Cluster' | 'Data folder' | 'Shell';
 
 export interface Command {
   /** The name of the command, such as `network add`. */
   readonly words: string;
   /** Other words for the same command, such as `network create`. */
   readonly aliases?: readonly string[];
-  readonly group: Group;
+  readonly group: CommandGroup;
   /** The syntax of the operands: `<file>` is required, `[network]` is optional, and `[ip]...` accepts any number. */
   readonly operand?: string;
   readonly operandCompletes?: Completed;

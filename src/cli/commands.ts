@@ -3,7 +3,7 @@
  * and proposals, and commands/operate/ has those that run, set up, and maintain ippool itself.
  *
  * A typical command reads its flags from `context.input`, calls the API through `context.client()`, and prints the result with
- * `context.out`; a `Listed` object defines the columns of a list. A new command must be added here and to load-commands.ts.
+ * `context.out`; a `ListLayout` object defines the columns of a list. A new command must be added here and to load-commands.ts.
  */
 
 import type { Command } from './command.ts';

@@ -26,7 +26,7 @@ export interface DataLocation {
 }
 
 /** Builds the configuration of `serve` for a database, from its location and the values of {@link NODE_FLAGS}. */
-export async function configOf({ input, env }: Context, { kind, value }: DataLocation): Promise<Config> {
+export async function databaseConfigOf({ input, env }: Context, { kind, value }: DataLocation): Promise<Config> {
   const { loadConfig } = await import('../config/load.ts');
   const settings = defined(Object.fromEntries(NODE_FLAGS.map(({ name }) => [name, input.text(name)])));
   const setting = kind === 'node' ? { cluster: join(value, 'cluster.json') } : { [kind]: value };
@@ -52,6 +52,6 @@ export function locationsOf(input: Input, names: PlaceFlags): DataLocation[] {
   return places.flatMap(({ kind, value }) => (value === undefined ? [] : [{ kind, value }]));
 }
 
-export function nameOf({ kind, value }: DataLocation): string {
+export function databaseNameOf({ kind, value }: DataLocation): string {
   return { folder: value, node: value, etcd: 'etcd', postgres: 'PostgreSQL' }[kind];
 }

@@ -1,4 +1,4 @@
-import { DRIFT_KINDS } from '../api/drift-words.ts';
+import { DRIFT_KIND_WORDS } from '../api/drift-words.ts';
 import type { DriftFilter } from '../client/client.ts';
 import { NETWORK_FLAG } from './command.ts';
 import type { Flag } from './parse/flag.ts';
@@ -7,7 +7,7 @@ import { providerFlag } from './provider-flag.ts';
 
 /** The flags that select drift, to show it or to remedy it. */
 export const DRIFT_FILTER_FLAGS: readonly Flag[] = [
-  { name: 'kind', kind: 'list', help: `Only these kinds, separated by commas: ${DRIFT_KINDS.join(', ')}` },
+  { name: 'kind', kind: 'list', help: `Only these kinds, separated by commas: ${DRIFT_KIND_WORDS.join(', ')}` },
   providerFlag('Only from this provider'),
   { name: 'account', kind: 'text', help: 'Only in this account' },
   { name: 'region', kind: 'text', help: 'Only in this region' },

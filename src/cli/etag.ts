@@ -13,7 +13,7 @@ export function shownEtag(etag: string): string {
 }
 
 /** The value of the header If-Match. @throws PoolError `usage` */
-export function ifMatch(input: Input): string | undefined {
+export function ifMatchHeader(input: Input): string | undefined {
   const text = input.text('if-match')?.replaceAll('"', '');
   if (text === undefined || text === '*') return text;
   if (!/^\w+$/.test(text)) throw flagError('if-match', `must be an ETag from network show --json, not ${text}`);

@@ -3,7 +3,7 @@ import { TlsError } from '../client/tls-error.ts';
 import { type ErrorCode, PoolError } from '../errors.ts';
 import { messageOf } from './advice.ts';
 import type { Command } from './command.ts';
-import type { Sink } from './output/output.ts';
+import type { OutputStream } from './output/output.ts';
 import { oneLine } from './output/printable.ts';
 
 /**
@@ -52,7 +52,7 @@ interface ErrorFormat {
 }
 
 /** Prints an error on stderr: one line, or as JSON the same object that the API responds with. */
-export function printError(stderr: Sink, error: unknown, format: ErrorFormat): void {
+export function printError(stderr: OutputStream, error: unknown, format: ErrorFormat): void {
   const lead = format.cause === undefined ? '' : `${oneLine(format.cause)}. `;
   if (format.isJson) {
     const body = toBody(error, format);

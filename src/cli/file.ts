@@ -1,6 +1,6 @@
 import { readError, readUpTo, STANDARD_INPUT } from '../config/input-file.ts';
 import { PoolError } from '../errors.ts';
-import { textOf, type Warn } from '../input/decode.ts';
+import { decodeFile, type Warn } from '../input/decode.ts';
 import { FILE_BYTES } from '../input/limits.ts';
 
 export type { Warn };
@@ -27,7 +27,7 @@ export function readBytes(file: string, field: string, limit = FILE_BYTES): Uint
 
 /** Reads a text file in any common encoding, and converts line ends to \n. @throws PoolError `usage`, `import_refused` */
 export function readText(file: string, field: string, { limit, warn }: ReadOptions = {}): string {
-  return textOf(readBytes(file, field, limit), file, warn);
+  return decodeFile(readBytes(file, field, limit), file, warn);
 }
 
 export function isStandardInput(file: string): boolean {

@@ -3,7 +3,7 @@ import { ApiError } from '../client/errors.ts';
 import { PoolError } from '../errors.ts';
 import { contains, parseCidr } from '../net/cidr.ts';
 import { parseAddress } from '../net/address.ts';
-import { spanOf } from './allocation.ts';
+import { formatSpan } from './allocation.ts';
 import type { Input } from './parse/input.ts';
 
 /** The network and the VRF in which to search for an allocation. */
@@ -41,7 +41,7 @@ export async function findWhole(client: Client, text: string, place: SearchArea)
     return allocation;
   throw new PoolError(
     'address_mismatch',
-    `${text} is part of ${spanOf(allocation)}: use its first address, ${allocation.ip}`,
+    `${text} is part of ${formatSpan(allocation)}: use its first address, ${allocation.ip}`,
     {
       ip: allocation.ip,
     },

@@ -5,7 +5,7 @@ import { HOOKSCRIPT } from '../agent/proxmox/config.ts';
 import { readSettings } from '../agent/settings.ts';
 import { nodeFetch } from '../client/node-fetch.ts';
 import { Programs } from './setup/programs.ts';
-import { refusal } from './setup/steps.ts';
+import { setupRefusal } from './setup/steps.ts';
 
 const TIMEOUT_MS = 20_000;
 
@@ -19,8 +19,8 @@ export async function forceStart(vm: string, env: NodeJS.ProcessEnv): Promise<st
   const programs = new Programs(env);
   const [hook, ...args] = await hookCommand(programs, vm);
   const { status, stdout, stderr, error } = spawnSync(hook, args, { env: programs.environment, encoding: 'utf8' });
-  if (error) throw refusal(`Cannot run ${hook}: ${error.message}. Run ippool setup again to repair it`);
-  if (status !== 0) throw refusal(stderr.trim().replaceAll(/^ippool: /gm, ''));
+  if (error) throw setupRefusal(`Cannot run ${hook}: ${error.message}. Run ippool setup again to repair it`);
+  if (status !== 0) throw setupRefusal(stderr.trim().replaceAll(/^ippool: /gm, ''));
   return stdout;
 }
 
@@ -29,12 +29,12 @@ export async function acceptNewHardware(): Promise<string> {
   const { socket } = readSettings();
   const request = { method: 'POST', headers: {}, signal: AbortSignal.timeout(TIMEOUT_MS) };
   const response = await nodeFetch(socket)('http://agent/new-hardware', request).catch(() => {
-    throw refusal(`The agent does not answer at ${socket}. Start it with: systemctl start ippool-agent`);
+    throw setupRefusal(`The agent does not answer at ${socket}. Start it with: systemctl start ippool-agent`);
   });
   const text = await response.text();
   if (response.status === 404)
-    throw refusal('The agent is older than this command. Restart it with: systemctl restart ippool-agent');
-  if (response.status !== 200) throw refusal(text);
+    throw setupRefusal('The agent is older than this command. Restart it with: systemctl restart ippool-agent');
+  if (response.status !== 200) throw setupRefusal(text);
   return text;
 }
 
@@ -42,5 +42,7 @@ async function hookCommand(programs: Programs, vm: string): Promise<[hook: strin
   if (existsSync(HOOK)) return [HOOK, 'force', vm];
   const hookscript = programs.find('pvesm') && (await programs.run('pvesm', 'path', HOOKSCRIPT)).trim();
   if (hookscript && existsSync(hookscript)) return [hookscript, vm, 'force'];
-  throw refusal('This machine has no hook of ippool. Run ippool force on the hypervisor that has refused the start');
+  throw setupRefusal(
+    'This machine has no hook of ippool. Run ippool force on the hypervisor that has refused the start',
+  );
 }

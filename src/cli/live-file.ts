@@ -1,4 +1,4 @@
-import { lineError, quoted } from '../input/file-error.ts';
+import { lineError, quotedExcerpt } from '../input/file-error.ts';
 import { MIB } from '../input/limits.ts';
 import { readText } from './file.ts';
 
@@ -18,7 +18,7 @@ export function readLiveVms(file: string): string[] {
       const id = content.replace(/(?:^|\s)#.*/s, '').trim();
       if (id === '') return [];
       if (VM_ID.test(id) && !/^[.:@-]|[.:@-]$/.test(id)) return id;
-      const problem = `has ${quoted(id)}, which cannot be the ID of a VM: write one ID per line, or begin the line with #`;
+      const problem = `has ${quotedExcerpt(id)}, which cannot be the ID of a VM: write one ID per line, or begin the line with #`;
       throw lineError(file, index + 1, `${problem}. Nothing was changed`);
     });
 }

@@ -7,7 +7,7 @@ import { defined, type Input, flagError } from './parse/input.ts';
 // Reads the metadata of networks and allocations from flags, and formats it for display.
 
 /** Metadata values by their field name in the API. */
-export type Metadata = Readonly<Record<string, unknown>>;
+export type MetadataValues = Readonly<Record<string, unknown>>;
 
 const FIELDS: readonly (readonly [string, MetadataField])[] = Object.entries(METADATA_FIELDS);
 
@@ -30,7 +30,7 @@ export const NAME_FLAGS: readonly Flag[] = [
 ];
 
 /** Reads the values of {@link NAME_FLAGS}. */
-export function namesIn(input: Input) {
+export function readNameFlags(input: Input) {
   return defined({ aliases: input.clearableList('aliases'), ptr: input.clearable('ptr') });
 }
 
@@ -45,7 +45,7 @@ export function nameFacts({
 }
 
 /** Reads the values of the {@link METADATA_FLAGS} that the user has set. @throws PoolError `usage` */
-export function metadataIn(input: Input): Metadata {
+export function metadataIn(input: Input): MetadataValues {
   const set = FIELDS.flatMap(([name, field]) => {
     const text = field.kind === 'flag' ? input.switch(flagOf(name)) : input.clearable(flagOf(name));
     if (text === undefined) return [];
@@ -59,7 +59,7 @@ export function metadataIn(input: Input): Metadata {
 
 /** Returns a title and a formatted value for each metadata field. `Output.value` leaves out the fields that are not set. */
 export function metadataFacts(network: object): [string, string][] {
-  const values = network as Metadata;
+  const values = network as MetadataValues;
   return FIELDS.map(([name, { kind }]) => [
     NAMES[name] ?? capital(name),
     values[name] === true ? 'yes' : formatMetadata(kind, values[name], ', '),

@@ -1,12 +1,12 @@
 // Prints the result of `ippool why`.
 import colors from 'picocolors';
-import { IN_ORDER, isRunning, LINK_TITLES, nextStepOf, refusalTitleOf, verdictOf } from '../api/chain-words.ts';
+import { IN_ORDER, isGuestRunning, LINK_TITLES, nextStepOf, refusalTitleOf, verdictOf } from '../api/chain-words.ts';
 import type { Chain } from '../api/schemas/why.ts';
 import type { Client, Vm } from '../client/client.ts';
 import { isUuid } from '../pool/owner/uuid.ts';
 import { shellWord } from '../shell-quote.ts';
 import { AdvisedNames } from './advised-names.ts';
-import type { Probe } from './doctor/vm-probes.ts';
+import type { VmProbe } from './doctor/vm-probes.ts';
 import { wrap } from './help/wrap.ts';
 import type { Output } from './output/output.ts';
 import { oneLine, printable } from './output/printable.ts';
@@ -29,7 +29,7 @@ interface Result {
   /** Undefined if the VM has no address. */
   readonly vm: Vm | undefined;
   /** Undefined unless the command runs on the host of the VM, and the guest is running. */
-  readonly probes: readonly Probe[] | undefined;
+  readonly probes: readonly VmProbe[] | undefined;
 }
 
 type Row = Omit<Chain['links'][number], 'link'>;
@@ -61,7 +61,7 @@ export async function printChain(out: Output, client: Client, { chain, vm, probe
     const where = refused.host === null ? '' : ` on ${refused.host}`;
     await out.line(`\n${fit(`${refusalTitleOf(refused)}, at ${refused.at}${where}: ${refused.text}`)}`);
   }
-  const isElsewhere = chain.broken === null && isRunning(chain) && !probes;
+  const isElsewhere = chain.broken === null && isGuestRunning(chain) && !probes;
   const nextStep = isElsewhere ? await named(nextStepOf(shellWord(vm_id), vm?.host ?? undefined)) : undefined;
   if (isForPeople) {
     await out.line(`\n${fit(isElsewhere ? verdictOf(chain, IN_ORDER) : verdictWith(chain, probes))}`);
@@ -72,7 +72,7 @@ export async function printChain(out: Output, client: Client, { chain, vm, probe
   }
 }
 
-function verdictWith(chain: Chain, probes: readonly Probe[] = []): string {
+function verdictWith(chain: Chain, probes: readonly VmProbe[] = []): string {
   const faults = probes.flatMap(({ result, target, ip }) => {
     if (result === 'paused') return 'the guest is paused';
     if (result !== 'silent') return [];

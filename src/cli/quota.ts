@@ -1,6 +1,6 @@
 import type { Flag } from './parse/flag.ts';
 import type { Input } from './parse/input.ts';
-import type { Column } from './output/table.ts';
+import type { OutputColumn } from './output/table.ts';
 
 interface Quota {
   readonly addresses: number | null;
@@ -27,17 +27,17 @@ export const REQUESTS_FLAG: Flag = {
 };
 
 /** Reads --quota and --prefixes. A value is undefined if its flag is absent, and null for "no limit". */
-export function quotaOf(input: Input): { readonly [name in keyof Quota]: number | null | undefined } {
+export function readQuotaFlags(input: Input): { readonly [name in keyof Quota]: number | null | undefined } {
   const most = (name: string) => (input.clearable(name) === null ? null : input.whole(name, 0, 1e15));
   return { addresses: most('quota'), prefixes: most('prefixes') };
 }
 
-export function requestsOf(input: Input): { readonly requests: number | null | undefined } {
+export function readRequestsFlag(input: Input): { readonly requests: number | null | undefined } {
   return { requests: input.clearable('requests') === null ? null : input.whole('requests', 1, 1e9) };
 }
 
 /** Returns the table columns of a quota, all with the same `rank`. */
-export function quotaColumns(rank: number): readonly Column<CallerQuota>[] {
+export function quotaColumns(rank: number): readonly OutputColumn<CallerQuota>[] {
   return [
     { name: 'addresses', head: 'Quota', rank, cell: ({ addresses }) => String(addresses ?? '') },
     { name: 'prefixes', head: 'Prefixes', rank, cell: ({ prefixes }) => String(prefixes ?? '') },

@@ -67,7 +67,7 @@ interface Proposed {
 }
 
 /** Prints each proposal that was created, or would be in a dry run, with its calls to the provider. */
-export async function confirm(
+export async function confirmProposals(
   out: Output,
   proposed: readonly (Proposed | undefined)[],
   isDryRun: boolean,

@@ -3,14 +3,14 @@ import { forgetNodes } from '../agent/nodes.ts';
 import { loadConfig } from '../config/load.ts';
 import { successionFolder } from '../config/succession.ts';
 import { PoolError } from '../errors.ts';
-import { reinstate } from '../succession/stepped-down.ts';
+import { reinstateService } from '../succession/stepped-down.ts';
 import type { Context } from './command.ts';
 import { withServiceSettings } from './doctor/settings-file.ts';
 import { defined, flagError } from './parse/input.ts';
 import { serveFlags } from './serve-flags.ts';
 import { restartRunningAgent } from './setup/agent.ts';
 import { Programs } from './setup/programs.ts';
-import { localAgent } from './setup/server/local-agent.ts';
+import { agentOfLocalService } from './setup/server/local-agent.ts';
 
 /** Runs `ippool reinstate`, and returns the exit code. The service notices the change by itself. */
 export async function runReinstate({ input, out, env: ownEnv }: Context): Promise<number> {
@@ -23,12 +23,12 @@ export async function runReinstate({ input, out, env: ownEnv }: Context): Promis
   const dir = successionFolder(config);
   if (!existsSync(dir)) throw flagError('data', `must be the data folder of the service, but ${dir} does not exist`);
 
-  const successor = await reinstate(dir);
+  const successor = await reinstateService(dir);
   if (!successor) {
     await out.line(`Nothing to do: the service in ${dir} has not stepped down.`);
     return 0;
   }
-  const agent = isUnit ? await localAgent(config.port) : undefined;
+  const agent = isUnit ? await agentOfLocalService(config.port) : undefined;
   if (agent) {
     forgetNodes(agent);
     await restartRunningAgent(new Programs(ownEnv));

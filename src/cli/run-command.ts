@@ -1,6 +1,6 @@
 import { Unreachable } from '../client/errors.ts';
 import type { Command, Context } from './command.ts';
-import type { Connection } from './connect/connection.ts';
+import type { ClientConnection } from './connect/connection.ts';
 import { exitCodeOf, printError } from './exit.ts';
 import { withIdHint } from './find-vm.ts';
 import type { Io } from './io.ts';
@@ -29,7 +29,7 @@ export async function runCommand(
     if (!warnings.has(text)) out.warn(text);
     warnings.add(text);
   };
-  let connection: Connection | undefined;
+  let connection: ClientConnection | undefined;
   const client = async () => {
     const { connect, withAgentSettings } = await import('./connect/connection.ts');
     const isUnchanged = command.missingFolder === 'create' && input.on('dry-run');

@@ -1,4 +1,4 @@
-import { describeDifference, differencesOf } from '../api/host-settings.ts';
+import { describeDifference, hostDifferencesOf } from '../api/host-settings.ts';
 import { NEARLY_FULL, roundPercent } from '../api/percent.ts';
 import {
   ApiError,
@@ -70,7 +70,7 @@ export async function showStatus({ input, out, env, client }: Context): Promise<
     : [];
   const place = db === undefined ? { server: service.server } : { folder: db };
   // The settings of hosts may differ on purpose, so differences are shown but not listed under "Needs attention".
-  const host_differences = differencesOf(hosts);
+  const host_differences = hostDifferencesOf(hosts);
   // Mention that a single server cannot survive a failure only if it has several hosts. A site with one host loses its VMs together with
   // the service.
   const isSingleForMany = health.cluster_mode === false && hosts.filter(({ status }) => status !== 'dead').length > 1;

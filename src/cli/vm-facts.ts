@@ -2,7 +2,7 @@
 import type { DeclaredVm, MovedVm, Vm } from '../client/client.ts';
 import { nameFacts } from './metadata.ts';
 
-export function titleOf(text: string, { dry_run }: { readonly dry_run: boolean }): string {
+export function vmTitleOf(text: string, { dry_run }: { readonly dry_run: boolean }): string {
   return dry_run ? `${text} (dry run, nothing was changed)` : text;
 }
 
@@ -10,7 +10,7 @@ export function describeMove(vm: MovedVm, host: string): string {
   const { vm_id, hostname, moved_from } = vm;
   const name = hostname === null || hostname === vm_id ? vm_id : `${vm_id} (${hostname})`;
   const source = moved_from === null ? '' : ` from ${moved_from}`;
-  return titleOf(moved_from === host ? `VM ${name} stays on ${host}` : `VM ${name} moved${source} to ${host}`, vm);
+  return vmTitleOf(moved_from === host ? `VM ${name} stays on ${host}` : `VM ${name} moved${source} to ${host}`, vm);
 }
 
 export function releasesOf({ released }: DeclaredVm): [string, string][] {
@@ -27,7 +27,7 @@ export function releasesOf({ released }: DeclaredVm): [string, string][] {
   ];
 }
 
-export function factsOf({
+export function vmFactsOf({
   hostname,
   linked_uuid,
   host,

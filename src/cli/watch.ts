@@ -2,8 +2,8 @@ import { Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Unreachable } from '../client/errors.ts';
 import type { Context } from './command.ts';
-import { Output, type Sink } from './output/output.ts';
-import type { View } from './output/view.ts';
+import { Output, type OutputStream } from './output/output.ts';
+import type { ListView } from './output/view.ts';
 
 const INTERVAL_MS = 2000;
 /** The ANSI sequence that moves the cursor to the top left, and clears the screen. */
@@ -18,7 +18,7 @@ const REDRAW = '\u001B[H\u001B[J';
 export async function watch(
   run: (out: Output) => Promise<number>,
   { out, printError }: Context,
-  view: View,
+  view: ListView,
 ): Promise<never> {
   const { stdout, stderr } = out;
   let before: ReadonlySet<string> = new Set();
@@ -41,12 +41,12 @@ export async function watch(
 }
 
 /** Collects the output of one run, as wide as the terminal. */
-class Frame extends Writable implements Sink {
+class Frame extends Writable implements OutputStream {
   readonly isTTY: boolean;
   readonly columns: number | undefined;
   text = '';
 
-  constructor({ isTTY = false, columns }: Sink) {
+  constructor({ isTTY = false, columns }: OutputStream) {
     super({ decodeStrings: false });
     this.isTTY = isTTY;
     this.columns = columns;

@@ -21,7 +21,7 @@ import { FencedGroupsClient } from './fenced-groups.ts';
 import { FilterExemptionsClient } from './filter-exemptions.ts';
 import { NetworksClient } from './networks.ts';
 import type { AuditFilter, HistoryQuery, ImportResult, ImportRequest, SummaryQuery, UsageQuery } from './records.ts';
-import { watchActivity, watchEvents, type WatchOptions } from './events.ts';
+import { streamEvents, watchActivity, type WatchOptions } from './events.ts';
 import { ClusterClient } from './cluster.ts';
 import { DriftClient } from './drift.ts';
 import { PlansClient } from './plans.ts';
@@ -252,7 +252,7 @@ export class Client {
 
   /** Yields events as they happen. Unlike other calls, it reconnects after an interruption, and resumes after the last event. */
   watch(options: WatchOptions = {}): AsyncGenerator<Event, never> {
-    return watchEvents(this.#transport, options);
+    return streamEvents(this.#transport, options);
   }
 
   /** Yields summaries of changes, at most twice a second. It ends when the connection closes; then reload the state. */

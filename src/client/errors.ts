@@ -23,14 +23,14 @@ export class Unreachable extends Error {
   readonly server: string;
 
   constructor(server: string, cause: unknown) {
-    super(`Cannot reach ${server}: ${reasonOf(cause)}`, { cause });
+    super(`Cannot reach ${server}: ${fetchFailureOf(cause)}`, { cause });
     this.server = server;
   }
 }
 
 /** The message of fetch is only "fetch failed". The reason is in its cause, or in the first error of an AggregateError. */
-export function reasonOf(error: unknown): string {
+export function fetchFailureOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
-  if (error instanceof AggregateError && error.errors.length > 0) return reasonOf(error.errors[0]);
-  return error.cause === undefined ? error.message : reasonOf(error.cause);
+  if (error instanceof AggregateError && error.errors.length > 0) return fetchFailureOf(error.errors[0]);
+  return error.cause === undefined ? error.message : fetchFailureOf(error.cause);
 }

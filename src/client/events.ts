@@ -39,7 +39,7 @@ interface Message {
  *
  * @throws Unreachable if the first connection fails; ApiError when the service refuses to continue
  */
-export async function* watchEvents(
+export async function* streamEvents(
   transport: Transport,
   { after, since, onInterrupted, ...filter }: WatchOptions,
 ): AsyncGenerator<Event, never> {

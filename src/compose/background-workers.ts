@@ -3,7 +3,7 @@ import type { Config } from '../config/config.ts';
 import { packageVersion } from '../process/version.ts';
 import { sleep } from '../retry.ts';
 import { Deliveries } from '../webhooks/deliveries.ts';
-import { Sender } from '../webhooks/sender.ts';
+import { WebhookSender } from '../webhooks/sender.ts';
 import { Targets } from '../webhooks/target.ts';
 import type { Cluster } from '../service/cluster/cluster.ts';
 import { ClusterLog } from '../service/cluster/cluster-log.ts';
@@ -41,7 +41,7 @@ export function backgroundWorkers({ cases, system, store, cluster, config, log, 
   const { webhooks, events, changes, jobs, renumberingJob, follower, syncs, executor } = cases;
   const clusterLog = cluster && new ClusterLog({ system, cluster, changes, node: config.nodeId });
   const targets = new Targets(config.webhookAllow);
-  const sender = new Sender({ targets, now, userAgent: `ippool/${packageVersion()}` });
+  const sender = new WebhookSender({ targets, now, userAgent: `ippool/${packageVersion()}` });
   const isLeader = () => store.health().writable && (clusterLog?.isLeader ?? true);
   const deliveries = new Deliveries({ webhooks, events, sender, isLeader, log, now, random: Math.random });
   const running = new Set<Promise<void>>();

@@ -1,6 +1,6 @@
 import type { TokenAdded } from '../access/events.ts';
 import { TokenTable } from '../access/token-table.ts';
-import { digestOf } from '../http/secret.ts';
+import { secretDigestOf } from '../http/secret.ts';
 import type { Reducers } from '../store/reducers.ts';
 import type { HostReported } from '../system/hosts/events.ts';
 import { isHostEvent } from '../system/hosts/reducer.ts';
@@ -26,7 +26,7 @@ export function siteFactsOf(reducers: Reducers, now: number): SiteFacts {
     hosts: [...hosts.all.values()].flatMap(({ report, death }) => (death ? [] : [report])),
     tokenNames: Array.from(tokens, ({ name }) => name),
     isAdmin: (secret) => {
-      const token = tokens.find(digestOf(secret), now);
+      const token = tokens.find(secretDigestOf(secret), now);
       return token?.role === 'admin' && !token.networks && token.tenant === undefined && !token.join;
     },
   };

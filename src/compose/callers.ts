@@ -2,7 +2,7 @@ import type { Logger } from 'pino';
 import type { TokenTable } from '../access/token-table.ts';
 import type { Config } from '../config/config.ts';
 import { PoolError } from '../errors.ts';
-import { digestOf } from '../http/secret.ts';
+import { secretDigestOf } from '../http/secret.ts';
 import type { Tokens } from '../service/access/tokens.ts';
 
 interface Callers {
@@ -23,10 +23,15 @@ export async function openToCallers(config: Config, { log, tokens, useCase, isNe
   const { adminToken, host, isLocal, insecureNoAuth, requireToken, oidc, readsOnly } = config;
   if (tokens.isEmpty && adminToken !== undefined && !readsOnly) {
     const scope = { actor: 'ippool', requestId: 'start' };
-    await useCase.add(scope, { name: 'admin', role: 'admin', digest: digestOf(adminToken) }).catch((error: unknown) => {
-      if (isNew) throw error;
-      log.warn({ err: error }, 'could not create the token from --admin-token-file; restart this node later to retry');
-    });
+    await useCase
+      .add(scope, { name: 'admin', role: 'admin', digest: secretDigestOf(adminToken) })
+      .catch((error: unknown) => {
+        if (isNew) throw error;
+        log.warn(
+          { err: error },
+          'could not create the token from --admin-token-file; restart this node later to retry',
+        );
+      });
   }
   if (tokens.isEmpty && oidc) {
     log.warn(

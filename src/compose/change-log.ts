@@ -2,7 +2,7 @@ import type { Logger } from 'pino';
 import { auditText } from '../api/audit-text.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
 import { resourceOf } from '../pool/events/event-subject.ts';
-import type { Listener } from '../service/core/feed.ts';
+import type { FeedListener } from '../service/core/feed.ts';
 import type { Delivered } from '../store/delivered.ts';
 import type { DomainEvent } from '../store/reducers.ts';
 
@@ -10,7 +10,7 @@ import type { DomainEvent } from '../store/reducers.ts';
 const FACTS = ['actor', 'network', 'vrf', 'ip', 'end_ip', 'cidr', 'vm_id', 'nic', 'name', 'request_id'] as const;
 
 /** Logs one line for each change that this node makes. Other nodes log their own changes. */
-export class ChangeLog implements Listener {
+export class ChangeLog implements FeedListener {
   readonly name = 'change log';
   readonly #log: Logger;
   readonly #now: () => number;

@@ -1,6 +1,6 @@
 import type { Metric, Sample } from '../http/metrics/sample.ts';
 import { within } from '../retry.ts';
-import type { Cluster, ClusterState } from '../service/cluster/cluster.ts';
+import type { Cluster, ClusterOverview } from '../service/cluster/cluster.ts';
 import type { ReplicatedStore } from '../store/replicated-store.ts';
 
 /** How long a scrape waits for the cluster's database, in milliseconds, so that the scrape finishes even if the database hangs. */
@@ -18,13 +18,15 @@ interface ClusterParts {
 
 /** Returns the metrics of a cluster node. If the database does not respond, the samples that depend on it are omitted. */
 export function clusterMetrics({ store, cluster, conflicts, clock }: ClusterParts): Metric[] {
-  let pending: Promise<ClusterState | undefined> | undefined;
+  let pending: Promise<ClusterOverview | undefined> | undefined;
   /** Reads the cluster's status. All metrics of a scrape share one request. */
   const state = () => {
     pending ??= inTime(cluster.status(SCOPE)).finally(() => (pending = undefined));
     return pending;
   };
-  const ofMembers = async (read: (member: ClusterState['members'][number]) => number | undefined): Promise<Sample[]> =>
+  const ofMembers = async (
+    read: (member: ClusterOverview['members'][number]) => number | undefined,
+  ): Promise<Sample[]> =>
     ((await state())?.members ?? []).flatMap((member) => {
       const value = read(member);
       return value === undefined ? [] : [{ labels: { member: member.node }, value }];

@@ -1,12 +1,12 @@
 import type { Config } from '../config/config.ts';
 import { noteApiUrl } from '../etcd-member/api-url.ts';
-import { endpointOf } from '../config/cluster-settings.ts';
+import { memberEndpointOf } from '../config/cluster-settings.ts';
 import type { MemberSettings } from '../config/member-settings.ts';
 import type { Tls } from '../config/tls.ts';
 import type { PoolError } from '../errors.ts';
 import { waitsForOthers } from '../etcd-member/bootstrap.ts';
 import { EtcdMembership } from '../etcd-member/membership.ts';
-import { Member } from '../etcd-member/process.ts';
+import { MemberProcess } from '../etcd-member/process.ts';
 import { SpaceWatch } from '../etcd-member/space-watch.ts';
 import { thisProcess } from '../process/process-identity.ts';
 import { notify, notifyBeforeExit } from '../process/systemd.ts';
@@ -26,7 +26,7 @@ import { sharedLog, type SharedLogOptions } from './shared-log.ts';
 
 // The wiring that only the nodes of an etcd cluster need.
 
-export interface ClusterOptions extends SharedLogOptions {
+export interface EtcdNodeOptions extends SharedLogOptions {
   /** URLs of etcd. */
   readonly endpoints: readonly string[];
 }
@@ -51,7 +51,7 @@ export async function etcdTlsOf({ member, etcdTls }: Config): Promise<Tls | unde
 }
 
 /** Runs `work` on the whole state in etcd, while no node is running. The settings name the endpoints and the prefix. */
-export async function withClusterState<T>(
+export async function withEtcdState<T>(
   config: Config,
   now: () => number,
   word: string,
@@ -68,7 +68,7 @@ export async function withClusterState<T>(
 }
 
 /** Lets `work` read the whole state in etcd, in the current key layout or the legacy one. */
-export async function withClusterSource<T>(
+export async function withEtcdSource<T>(
   config: Config,
   now: () => number,
   word: string,
@@ -87,7 +87,7 @@ export async function withClusterSource<T>(
 }
 
 /** Lets `work` inspect the members and nodes of an etcd cluster without joining it. @param now milliseconds since 1970 */
-export async function withMembership<T>(
+export async function withEtcdMembership<T>(
   config: Config,
   now: () => number,
   work: (membership: Pick<Membership, 'cluster' | 'nodes'>) => Promise<T>,
@@ -104,8 +104,8 @@ export async function withMembership<T>(
   }
 }
 
-/** Creates the shared store and the {@link ClusterNode}. */
-export async function clusterParts(given: ClusterOptions): Promise<{ cluster: ReplicatedStore; node: ClusterNode }> {
+/** Creates the shared store and the {@link EtcdNode}. */
+export async function clusterParts(given: EtcdNodeOptions): Promise<{ cluster: ReplicatedStore; node: EtcdNode }> {
   const fatal = (error: PoolError) => {
     if (error.code === 'node_removed') notifyBeforeExit(given.config.notifySocket);
     given.fatal(error);
@@ -113,15 +113,15 @@ export async function clusterParts(given: ClusterOptions): Promise<{ cluster: Re
   const options = { ...given, fatal, config: { ...given.config, etcdTls: await etcdTlsOf(given.config) } };
   const { endpoints, config, now } = options;
   const engine = new EtcdEngine(new EtcdClient({ endpoints, tls: config.etcdTls, now }), config.etcdPrefix);
-  return { cluster: sharedLog(engine, options), node: new ClusterNode(options) };
+  return { cluster: sharedLog(engine, options), node: new EtcdNode(options) };
 }
 
 /** The parts of a cluster node besides its store: the list of all etcd members, and its own member if it runs one. */
-export class ClusterNode {
-  readonly #options: ClusterOptions;
+export class EtcdNode {
+  readonly #options: EtcdNodeOptions;
   readonly #client: EtcdClient;
   readonly #membership: EtcdMembership;
-  readonly #member: Member | undefined;
+  readonly #member: MemberProcess | undefined;
   readonly #endpoint: string | undefined;
   readonly #space: SpaceWatch;
   readonly cluster: Cluster;
@@ -131,15 +131,15 @@ export class ClusterNode {
   #isStarting = true;
   #hasLeader = false;
 
-  constructor(options: ClusterOptions) {
+  constructor(options: EtcdNodeOptions) {
     const { endpoints, config, fatal, log, now, clock } = options;
     const { member: settings, etcdTls: tls } = config;
     this.#options = options;
     this.#client = new EtcdClient({ endpoints, tls, now });
     const engine = new EtcdEngine(this.#client, config.etcdPrefix);
     this.#membership = new EtcdMembership({ client: this.#client, engine, tls, now });
-    this.#member = settings && new Member({ ...settings, fatal, log, clock });
-    this.#endpoint = settings && endpointOf(settings);
+    this.#member = settings && new MemberProcess({ ...settings, fatal, log, clock });
+    this.#endpoint = settings && memberEndpointOf(settings);
     this.#space = new SpaceWatch(this.#membership, log);
     this.cluster = new Cluster({
       membership: this.#membership,

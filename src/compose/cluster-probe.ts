@@ -2,7 +2,7 @@ import { nodeFetch } from '../client/node-fetch.ts';
 import type { Config } from '../config/config.ts';
 import { memberResponds } from '../etcd-member/bootstrap.ts';
 import type { ThisProcess } from '../process/process-identity.ts';
-import type { Probe } from '../service/cluster/cluster.ts';
+import type { ProcessProbe } from '../service/cluster/cluster.ts';
 
 /** The time within which a live process is expected to respond, in milliseconds. */
 const TIMEOUT_MS = 1000;
@@ -10,7 +10,7 @@ const TIMEOUT_MS = 1000;
 const LOCAL = /^(127\.|localhost$|0\.0\.0\.0$|\[::1?\]$)/;
 
 /** Probes other nodes over the network. For a node on this machine, it first checks whether the process has ended. */
-export function clusterProbe({ member: settings }: Config, { hasEnded }: ThisProcess): Probe {
+export function clusterProbe({ member: settings }: Config, { hasEnded }: ThisProcess): ProcessProbe {
   // A node may have a private CA. The probe sends no secret, and any response shows that the node is alive.
   const fetch = nodeFetch(undefined, { rejectUnauthorized: false });
   return {

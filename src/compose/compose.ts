@@ -28,7 +28,7 @@ import { LOAD_BOUNDS } from '../http/limits/load.ts';
 import { WaitingRoom } from '../http/limits/waiting-room.ts';
 import { IgnoredNames } from '../http/ignored-names.ts';
 import { joinFacts } from '../http/join-directions.ts';
-import { serverOf } from '../http/mount.ts';
+import { sharedServicesOf } from '../http/mount.ts';
 import { Requests } from '../http/metrics/requests.ts';
 import { listen, listenOnSocket } from '../http/server/server.ts';
 import { Templates } from '../http/requests/templates.ts';
@@ -55,7 +55,7 @@ import { logClock, logReady } from './startup-log.ts';
 import { listenForScrapes, metricsOf } from './metrics.ts';
 import { spansTo } from './tracing.ts';
 import { openableStore } from './stores.ts';
-import type { Succession } from './succession.ts';
+import type { SuccessionHooks } from './succession.ts';
 import { sweepExpired } from './sweep.ts';
 import { backgroundWorkers } from './background-workers.ts';
 
@@ -87,7 +87,7 @@ export async function start(
   const config = settings.autoTls
     ? await (await import('./auto-tls.ts')).withCertificates(settings, settings.autoTls, log, now)
     : settings;
-  const serve = (succession?: Succession) => startService(config, log, fatal, now, succession);
+  const serve = (succession?: SuccessionHooks) => startService(config, log, fatal, now, succession);
   const isReplaceable = config.autoTls !== undefined || existsSync(join(successionFolder(config), SUCCESSION_FILE));
   if (config.memory || !isReplaceable) return serve();
   return (await import('./succession.ts')).startReplaceable({ config, log, fatal, now }, serve);
@@ -98,7 +98,7 @@ async function startService(
   log: Logger,
   fatal: (error: PoolError) => void,
   now: () => number,
-  succession: Succession | undefined,
+  succession: SuccessionHooks | undefined,
 ): Promise<Running> {
   const origin: Origin = { at: now(), actor: 'ippool', request_id: 'start' };
   const { http, apis, parts, pool, defaultNetwork, open, run, drain, close } = await build(
@@ -341,9 +341,9 @@ async function build(
   };
   const netbox = config.hasNetbox ? await import('../integration/netbox/api.ts') : undefined;
   const apis = [
-    cniApi(cases.attachments, serverOf(http, CNI_BODY_LIMIT)),
-    ...(config.hasOvn ? [ovnApi(cases.ovn, serverOf(http))] : []),
-    ...(netbox ? [netbox.netboxApi({ cases, tenants: tokens.tenants, store }, serverOf(http))] : []),
+    cniApi(cases.attachments, sharedServicesOf(http, CNI_BODY_LIMIT)),
+    ...(config.hasOvn ? [ovnApi(cases.ovn, sharedServicesOf(http))] : []),
+    ...(netbox ? [netbox.netboxApi({ cases, tenants: tokens.tenants, store }, sharedServicesOf(http))] : []),
   ];
   let levels: FillLevels | undefined;
   const open = async () => {

@@ -3,10 +3,10 @@ import type { Config } from '../config/config.ts';
 import { environment } from '../config/environment.ts';
 import { AGENTS } from '../drift/observed/agents.ts';
 import type { Observed } from '../drift/observed/observed.ts';
-import { lastSuccess, type Source } from '../drift/observed/source.ts';
+import { lastSuccess, type ProviderSource } from '../drift/observed/source.ts';
 import { samplesOf } from '../http/metrics/histograms.ts';
 import type { Metric } from '../http/metrics/sample.ts';
-import type { Spans } from './spans.ts';
+import type { SpanTracer } from './spans.ts';
 import type { CallOutcome } from '../provider/calls.ts';
 import type { ProviderAccess } from '../service/cloud/discovery/connections.ts';
 
@@ -25,7 +25,7 @@ const DURATION = 'ippool_provider_call_duration_seconds';
 export function providerAccess(
   config: Pick<Config, 'secrets'>,
   observed: Observed,
-  spans: Spans | undefined,
+  spans: SpanTracer | undefined,
   now: () => number,
 ) {
   const measured = new Map<string, Measured>();
@@ -71,7 +71,7 @@ function callMetrics(calls: () => readonly Measured[]): Metric[] {
 
 function syncMetrics({ sources }: Observed, now: () => number): Metric[] {
   // Leave out the source for the agents' reports. It never syncs, so its lag would grow forever.
-  const ofEach = (read: (source: Source) => number) => () =>
+  const ofEach = (read: (source: ProviderSource) => number) => () =>
     [...sources]
       .filter(([provider]) => provider !== AGENTS)
       .map(([provider, source]) => ({ labels: { provider }, value: read(source) }));

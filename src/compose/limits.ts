@@ -1,6 +1,6 @@
 import type { TokenTable } from '../access/token-table.ts';
 import type { LimitSettings } from '../config/limit-settings.ts';
-import type { Log } from '../http/error-handler.ts';
+import type { HttpLog } from '../http/error-handler.ts';
 import { withFallback, localCounter, sharedCounter } from '../http/limits/counter.ts';
 import { PROFILES } from '../http/limits/profiles.ts';
 import { RateLimits } from '../http/limits/rate-limits.ts';
@@ -17,7 +17,7 @@ type Limiting = Omit<LimitSettings, 'profile'> & { readonly profile: keyof typeo
 export async function rateLimits(
   { profile, redis, proxies }: Limiting,
   tokens: TokenTable,
-  log: Log,
+  log: HttpLog,
   timeoutMs = REDIS_TIMEOUT_MS,
 ): Promise<{ readonly limits: RateLimits; close(): void }> {
   const quotas = PROFILES[profile];

@@ -2,7 +2,7 @@ import type { Resource } from '../drift/resource.ts';
 import { ProviderError } from '../provider/error.ts';
 import { kindsOf, listPages } from '../provider/listing.ts';
 import type { ProviderSettings } from '../provider/provider.ts';
-import { Connections, type ProviderAccess } from '../service/cloud/discovery/connections.ts';
+import { type ProviderAccess, ProviderConnections } from '../service/cloud/discovery/connections.ts';
 import type { PushedListing } from '../service/cloud/discovery/discovery.ts';
 
 export interface LocalReading {
@@ -22,7 +22,7 @@ export async function readProvider(
   settings: ProviderSettings,
   access: ProviderAccess,
 ): Promise<LocalReading> {
-  const provider = await new Connections(access, Date.now, Math.random).of({
+  const provider = await new ProviderConnections(access, Date.now, Math.random).of({
     provider: name,
     provider_type: type,
     settings,

@@ -3,14 +3,14 @@ import { cp, mkdtemp, open, rm } from 'node:fs/promises';
 import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { endpointOf } from '../config/cluster-settings.ts';
+import { memberEndpointOf } from '../config/cluster-settings.ts';
 import type { Config } from '../config/config.ts';
 import type { MemberSettings } from '../config/member-settings.ts';
 import type { Tls } from '../config/tls.ts';
 import { PoolError } from '../errors.ts';
 import { folderOf } from '../etcd-member/arguments.ts';
 import { EtcdMembership } from '../etcd-member/membership.ts';
-import { Member } from '../etcd-member/process.ts';
+import { MemberProcess } from '../etcd-member/process.ts';
 import { flock } from '../process/flock.ts';
 import { EtcdClient } from '../store/etcd/client.ts';
 import { EtcdEngine } from '../store/etcd/engine.ts';
@@ -26,7 +26,7 @@ import { keepMemberCertificate } from './member-tls.ts';
  * @param work receives the URL of the member
  * @throws PoolError `usage` if the folder has no etcd data; `data_locked` while the member runs; `member_ended`
  */
-export async function withLoneMember<T>(dir: string, binary: string, work: (url: string) => Promise<T>): Promise<T> {
+export async function runLoneMember<T>(dir: string, binary: string, work: (url: string) => Promise<T>): Promise<T> {
   const source = join(dir, 'etcd');
   const database = join(source, 'member/snap/db');
   if (!existsSync(database)) {
@@ -55,7 +55,7 @@ export async function withLoneMember<T>(dir: string, binary: string, work: (url:
  *
  * @throws PoolError `data_mismatch` when the node has data; `member_ended`
  */
-export async function withNewMember<T>(config: Config, work: () => Promise<T>): Promise<T> {
+export async function runNewMember<T>(config: Config, work: () => Promise<T>): Promise<T> {
   const { member } = config;
   if (!member) throw new PoolError('internal', 'no cluster file is configured');
   const folder = folderOf(member);
@@ -89,8 +89,8 @@ async function serve<T>(data_dir: string, binary: string, work: (url: string) =>
 async function run<T>(settings: MemberSettings, tls: Tls | undefined, work: (url: string) => Promise<T>): Promise<T> {
   let fatal: (error: PoolError) => void = () => undefined;
   const ended = new Promise<never>((_, reject) => (fatal = reject));
-  const member = new Member({ ...settings, fatal, log: () => undefined, clock: () => performance.now() });
-  const url = endpointOf(settings);
+  const member = new MemberProcess({ ...settings, fatal, log: () => undefined, clock: () => performance.now() });
+  const url = memberEndpointOf(settings);
   const now = () => Date.now();
   const client = new EtcdClient({ endpoints: [url], tls, now });
   const membership = new EtcdMembership({ client, engine: new EtcdEngine(client, ''), tls, now });

@@ -8,7 +8,7 @@ import { Replay } from '../store/replay.ts';
 import type { Membership } from '../store/membership.ts';
 import { FORMAT_VERSION } from '../store/journal/codec/format.ts';
 import { replayFolder } from '../store/journal/corrections.ts';
-import { formatOf, later, load, repair, setTime, verify } from '../store/journal/offline.ts';
+import { journalFormatOf, later, load, repair, setTime, verifyDataFolder } from '../store/journal/offline.ts';
 import { allReducers } from './reducers.ts';
 
 export { FIRST_SET } from '../service/core/clock.ts';
@@ -16,15 +16,16 @@ export { moveAside } from '../store/journal/create.ts';
 
 /** Runs `work` on the whole state in the configured shared database, while no node is running. */
 export async function withClusterState<T>(config: Config, work: (cluster: ClusterState) => Promise<T>): Promise<T> {
-  if (config.postgres !== undefined) return (await import('./postgres-node.ts')).withClusterState(config, word(), work);
-  const { withClusterState: open } = await import('./cluster-node.ts');
-  return open(config, () => Date.now(), word(), work);
+  if (config.postgres !== undefined)
+    return (await import('./postgres-node.ts')).withPostgresState(config, word(), work);
+  const { withEtcdState } = await import('./cluster-node.ts');
+  return withEtcdState(config, () => Date.now(), word(), work);
 }
 
 /** Lets `work` read the whole state in the configured shared database. */
 export async function withClusterSource<T>(config: Config, work: (cluster: ClusterSource) => Promise<T>): Promise<T> {
   if (config.postgres !== undefined) return withClusterState(config, work);
-  return (await import('./cluster-node.ts')).withClusterSource(config, () => Date.now(), word(), work);
+  return (await import('./cluster-node.ts')).withEtcdSource(config, () => Date.now(), word(), work);
 }
 
 /** Lets `work` inspect the members and nodes of the configured cluster without joining it. */
@@ -32,18 +33,18 @@ export async function withMembership<T>(
   config: Config,
   work: (membership: Pick<Membership, 'cluster' | 'nodes'>) => Promise<T>,
 ): Promise<T> {
-  if (config.postgres !== undefined) return (await import('./postgres-node.ts')).withMembership(config, work);
-  return (await import('./cluster-node.ts')).withMembership(config, () => Date.now(), work);
+  if (config.postgres !== undefined) return (await import('./postgres-node.ts')).withPostgresMembership(config, work);
+  return (await import('./cluster-node.ts')).withEtcdMembership(config, () => Date.now(), work);
 }
 
 /** See {@link ./lone-member.ts}. */
 export async function withNewMember<T>(config: Config, work: () => Promise<T>): Promise<T> {
-  return (await import('./lone-member.ts')).withNewMember(config, work);
+  return (await import('./lone-member.ts')).runNewMember(config, work);
 }
 
 /** See {@link ./lone-member.ts}. */
 export async function withLoneMember<T>(dir: string, binary: string, work: (url: string) => Promise<T>): Promise<T> {
-  return (await import('./lone-member.ts')).withLoneMember(dir, binary, work);
+  return (await import('./lone-member.ts')).runLoneMember(dir, binary, work);
 }
 
 /** Returns a new random string, for use as a unique ID. */
@@ -58,9 +59,9 @@ export function emptyReducers(): Reducers {
 
 /** Operations on a data folder that no server uses. */
 export const offline = {
-  verify: (dir: string) => verify(dir, emptyReducers()),
+  verify: (dir: string) => verifyDataFolder(dir, emptyReducers()),
   /** The format version of a folder, and the newest one that this ippool knows. */
-  format: async (dir: string) => ({ version: await formatOf(dir), newest: FORMAT_VERSION }),
+  format: async (dir: string) => ({ version: await journalFormatOf(dir), newest: FORMAT_VERSION }),
   /**
    * Replays a folder without locking it, and returns the number of allocations, the newest timestamp, and the tokens that expire. Call
    * this while no server uses the folder; a server may start in the meantime.

@@ -2,10 +2,10 @@ import type { Logger } from 'pino';
 import type { TokenTable } from '../access/token-table.ts';
 import type { OidcSettings } from '../config/oidc-settings.ts';
 import type { AppOptions } from '../http/app-options.ts';
-import { Login } from '../oidc/login.ts';
+import { OidcLogin } from '../oidc/login.ts';
 import { Authenticator } from '../oidc/authenticator.ts';
 import { IdentityWatch } from '../oidc/identity-watch.ts';
-import { Provider } from '../oidc/provider.ts';
+import { OidcProvider } from '../oidc/provider.ts';
 import type { Tokens } from '../service/access/tokens.ts';
 
 interface SigningInOptions {
@@ -22,7 +22,7 @@ export function signingIn(
   { tokens, useCase, now, log }: SigningInOptions,
 ): { readonly authenticator: Authenticator; readonly login: AppOptions['login'] } {
   const { clientId, clientSecret, publicUrl } = browser ?? {};
-  const provider = new Provider(
+  const provider = new OidcProvider(
     { issuer, clientId: clientId ?? audience, clientSecret },
     { log, elapsed: () => performance.now() },
   );
@@ -37,5 +37,5 @@ export function signingIn(
     new IdentityWatch(log),
   );
   if (publicUrl === undefined) return { authenticator, login: undefined };
-  return { authenticator, login: { login: new Login(provider, publicUrl), authenticator, tokens: useCase } };
+  return { authenticator, login: { login: new OidcLogin(provider, publicUrl), authenticator, tokens: useCase } };
 }

@@ -3,7 +3,7 @@ import { thisProcess } from '../process/process-identity.ts';
 import { packageVersion } from '../process/version.ts';
 import { ClusterState } from '../migration/cluster-state.ts';
 import { Cluster } from '../service/cluster/cluster.ts';
-import { Servers, type Session } from '../store/postgres/connection.ts';
+import { type PostgresSession, Servers } from '../store/postgres/connection.ts';
 import { PostgresEngine } from '../store/postgres/engine.ts';
 import { PostgresMembership } from '../store/postgres/membership.ts';
 import { DAY_MS } from '../time-units.ts';
@@ -12,7 +12,14 @@ import { sharedLog, type SharedLogOptions } from './shared-log.ts';
 
 // The wiring that only the nodes of a PostgreSQL cluster need.
 
-export { migrate, NEWEST, permit, refuseOther, stamp, stateOf } from '../store/postgres/migration.ts';
+export {
+  migrateSchema,
+  NEWEST_SCHEMA,
+  permit,
+  readSchemaState,
+  refuseOther,
+  stamp,
+} from '../store/postgres/migration.ts';
 
 /** The timeout for writing half a megabyte of a migration, including its table rows. */
 const MIGRATION_MS = 30_000;
@@ -42,7 +49,7 @@ export function postgresParts(url: string, options: SharedLogOptions) {
 }
 
 /** Runs `work` on the whole state in PostgreSQL, while no node is running. The settings name the database and the schema. */
-export async function withClusterState<T>(
+export async function withPostgresState<T>(
   config: Config,
   word: string,
   work: (cluster: ClusterState) => Promise<T>,
@@ -60,7 +67,7 @@ export async function withClusterState<T>(
  *
  * @throws PoolError also if the tables are incompatible with this version
  */
-export async function withMembership<T>(
+export async function withPostgresMembership<T>(
   config: Config,
   work: (membership: Pick<PostgresMembership, 'cluster' | 'nodes'>) => Promise<T>,
 ): Promise<T> {
@@ -76,7 +83,7 @@ export async function withMembership<T>(
 /** Runs `work` with a session to the configured database, and the name of the configured schema. */
 export async function withSchema<T>(
   { postgres = '', postgresSchema: schema }: Config,
-  work: (session: Session, schema: string, application: string) => Promise<T>,
+  work: (session: PostgresSession, schema: string, application: string) => Promise<T>,
 ): Promise<T> {
   const session = await new Servers(postgres).connect(CONNECT_MS);
   try {

@@ -22,7 +22,7 @@ const EXPORT_INTERVAL_MS = 1000;
 const MAX_QUEUED_SPANS = 4096;
 
 /** Sends OpenTelemetry spans to a collector: one for each request unless its caller samples it out, and for each provider call. */
-export class Spans implements RequestTracer {
+export class SpanTracer implements RequestTracer {
   readonly #provider: BasicTracerProvider;
   readonly #tracer: Tracer;
 

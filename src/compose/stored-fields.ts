@@ -9,7 +9,7 @@ import type { ProposalEvent } from '../drift/proposals/events.ts';
 import type { DriftEvent } from '../drift/records/events.ts';
 import type { PlanEvent } from '../plan/events.ts';
 import type { PoolEvent } from '../pool/events/events.ts';
-import { type Format, FORMATS } from '../store/formats.ts';
+import { FORMATS, type StoredFormat } from '../store/formats.ts';
 import type { DomainEvent } from '../store/reducers.ts';
 import type { SystemEvent } from '../system/events.ts';
 import type { HostEvent } from '../system/hosts/events.ts';
@@ -21,25 +21,25 @@ import type { GuestsReported } from '../system/hosts/guests.ts';
 type Table<Event extends DomainEvent> = { readonly [Each in Event as Each['type']]: Entry<Each> };
 
 /** The table entry for a value: a format for a scalar, or an entry for each field of an object. A list uses its items' entry. */
-type Entry<Value> = [ObjectsIn<Value>] extends [never] ? Format : Fields<ObjectsIn<Value>>;
+type Entry<Value> = [ObjectsIn<Value>] extends [never] ? StoredFormat : Fields<ObjectsIn<Value>>;
 type Fields<Holder> = string extends keyof Holder
   ? MapEntry<Holder[keyof Holder]>
   : { readonly [Name in NamesOf<Holder>]: Entry<ValueOf<Holder, Name>> };
 /** `*` stands for every key of a map of objects. */
-type MapEntry<Value> = [ObjectsIn<Value>] extends [never] ? Format : { readonly '*': Entry<Value> };
+type MapEntry<Value> = [ObjectsIn<Value>] extends [never] ? StoredFormat : { readonly '*': Entry<Value> };
 type ObjectsIn<Value> = Value extends readonly (infer Item)[] ? ObjectsIn<Item> : Extract<Value, object>;
 type NamesOf<Union> = Union extends unknown ? keyof Union : never;
 type ValueOf<Union, Name> = Union extends unknown ? Union[Name & keyof Union] : never;
 type Words<Text> = Text extends `${infer First} ${infer Rest}` ? First | Words<Rest> : Text & string;
-type Listed<Names, Others> = Record<Words<Names>, Format> & NoInfer<Others>;
+type Listed<Names, Others> = Record<Words<Names>, StoredFormat> & NoInfer<Others>;
 
-type AnyEntry = Format | { readonly [name: string]: AnyEntry };
+type AnyEntry = StoredFormat | { readonly [name: string]: AnyEntry };
 
 const SHARED = 'type at actor request_id';
 
 /** @param names the field names, separated by spaces @param others the entries of nested objects, and of fields with other formats */
 function fields<Names extends string, const Others = unknown>(
-  format: Format,
+  format: StoredFormat,
   names: Names,
   others?: Others,
 ): Listed<Names, Others> {
@@ -49,7 +49,7 @@ function fields<Names extends string, const Others = unknown>(
 
 /** Like {@link fields}, plus the fields that all events share. */
 function event<Names extends string, const Others = unknown>(
-  format: Format,
+  format: StoredFormat,
   names: Names,
   others?: Others,
 ): Listed<typeof SHARED, Listed<Names, Others>> {

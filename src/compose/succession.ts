@@ -14,7 +14,7 @@ import { notify } from '../process/systemd.ts';
 import { toPoolError } from '../http/errors.ts';
 import { RequestIds } from '../http/request-id.ts';
 import { JSON_TYPE } from '../http/respond.ts';
-import { refusal, sendJson } from '../http/send.ts';
+import { createRefuser, sendJson } from '../http/send.ts';
 import { listen, listenOnSocket } from '../http/server/server.ts';
 import type { Health } from '../service/core/health.ts';
 import type { Scope } from '../service/core/scope.ts';
@@ -22,9 +22,9 @@ import type { BackgroundTasks, UseCases } from '../service/use-cases.ts';
 import type { Reducers } from '../store/reducers.ts';
 import type { Store } from '../store/store.ts';
 import { readSuccession, type Successor } from '../succession/file.ts';
-import { CHALLENGE_HEADER, PROOF_HEADER, prove, type Statement } from '../succession/proof.ts';
+import { CHALLENGE_HEADER, PROOF_HEADER, prove, type SuccessionStatement } from '../succession/proof.ts';
 import { followSuccessor } from '../succession/stepped-down.ts';
-import { replacedError, type Site, SuccessorWatch } from '../succession/watch.ts';
+import { replacedError, SuccessorWatch, type WatchedSite } from '../succession/watch.ts';
 import type { Recovery } from '../system/events.ts';
 import type { HostTable } from '../system/hosts/table.ts';
 import type { SystemState } from '../system/state.ts';
@@ -56,7 +56,7 @@ interface Parts {
 }
 
 /** The hooks that a starting service must call, in this order. */
-export interface Succession {
+export interface SuccessionHooks {
   /** Adds the service's rank to the responses. */
   wrap(handler: Handler): Handler;
   /** @throws PoolError `service_replaced` */
@@ -80,7 +80,7 @@ const SELF: Scope = { actor: 'ippool', requestId: 'succession' };
  */
 export async function startReplaceable(
   options: Options,
-  startService: (succession: Succession | undefined) => Promise<Server>,
+  startService: (succession: SuccessionHooks | undefined) => Promise<Server>,
 ): Promise<Server> {
   const { config, log, fatal } = options;
   const dir = successionFolder(config);
@@ -158,7 +158,7 @@ export async function startReplaceable(
   };
 }
 
-function successionOf(watch: SuccessorWatch, key: KeyObject, options: Options, signal: AbortSignal): Succession {
+function successionOf(watch: SuccessorWatch, key: KeyObject, options: Options, signal: AbortSignal): SuccessionHooks {
   const { config, log, fatal } = options;
   let health: Health | undefined;
   let isSaved = true;
@@ -192,7 +192,7 @@ function successionOf(watch: SuccessorWatch, key: KeyObject, options: Options, s
   };
 }
 
-function siteOf({ cases, store, system, hosts }: Parts, port: string, { config, now }: Options): Site {
+function siteOf({ cases, store, system, hosts }: Parts, port: string, { config, now }: Options): WatchedSite {
   const startedAt = now();
   const remoteHosts = () => [...hosts.all.values()].filter(({ report }) => report.connection);
   // List the members only if ippool runs etcd itself, because the members of an external etcd are not ippool nodes.
@@ -233,7 +233,7 @@ async function record(recovery: Recovery, { cases, reducers, system }: Parts): P
   });
 }
 
-function announcing(handler: Handler, statementOf: () => Statement, key: KeyObject): Handler {
+function announcing(handler: Handler, statementOf: () => SuccessionStatement, key: KeyObject): Handler {
   return (request, response) => {
     const statement = statementOf();
     if (statement.rank > 0) response.setHeader(RANK_HEADER, statement.rank);
@@ -245,7 +245,7 @@ function announcing(handler: Handler, statementOf: () => Statement, key: KeyObje
 
 /** Returns a handler that refuses every request except the liveness probe. That probe succeeds, because a restart would not help. */
 function refuseAll(successorOf: () => Successor | undefined): Handler {
-  const refuse = refusal(new RequestIds());
+  const refuse = createRefuser(new RequestIds());
   return (request, response) => {
     if (request.url === '/livez') {
       sendJson(response, 200, { 'Content-Type': JSON_TYPE }, { status: 'alive' } satisfies Liveness);

@@ -42,7 +42,7 @@ const NODE_NAME = /^(?!\d+$)[\w.-]{1,64}$/;
 const NODE_RULE = 'must be a whole number of at least 1, or a name of up to 64 letters, digits, -, _ and .';
 
 /** Converts a member's `host:port` to a URL. */
-export function urlOf({ tls }: { readonly tls: unknown }, address: string): string {
+export function memberUrlOf({ tls }: { readonly tls: unknown }, address: string): string {
   return `${tls ? 'https' : 'http'}://${address}`;
 }
 
@@ -61,7 +61,7 @@ export function readClusterFile(path: string): ClusterFile {
   if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed)) {
     throw new PoolError('usage', `${path} must contain one JSON object`, { field: '--config' });
   }
-  return checked(parsed as Record<string, unknown>, (field) => `"${field}" in ${path}`);
+  return checkClusterFile(parsed as Record<string, unknown>, (field) => `"${field}" in ${path}`);
 }
 
 /**
@@ -112,7 +112,10 @@ function writeWhole(path: string, text: string): void {
  * @param nameOf returns the name of a field in its source, for error messages
  * @throws PoolError `usage`
  */
-export function checked(values: Readonly<Record<string, unknown>>, nameOf: (field: string) => string): ClusterFile {
+export function checkClusterFile(
+  values: Readonly<Record<string, unknown>>,
+  nameOf: (field: string) => string,
+): ClusterFile {
   const refuse = (field: string, rule: string): PoolError =>
     new PoolError('usage', `${nameOf(field)} ${rule}`, { field });
   const whole = (field: string, rule = 'must be a whole number of at least 1'): number => {
@@ -195,7 +198,10 @@ export function parseHostPort(text: string): HostPort | undefined {
 }
 
 /** host:port at which ippool reaches the node's own member. */
-export function clientAddress({ client_addr, raft_addr }: Pick<ClusterFile, 'client_addr' | 'raft_addr'>): string {
+export function memberClientAddress({
+  client_addr,
+  raft_addr,
+}: Pick<ClusterFile, 'client_addr' | 'raft_addr'>): string {
   if (client_addr !== undefined) return client_addr;
   const port = parseHostPort(raft_addr)?.port ?? 0;
   return `127.0.0.1:${port + CLIENT_PORTS_ABOVE <= MAX_PORT ? port + CLIENT_PORTS_ABOVE : port - CLIENT_PORTS_ABOVE}`;

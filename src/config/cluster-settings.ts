@@ -1,7 +1,7 @@
 import { join, resolve } from 'node:path';
 import { PoolError } from '../errors.ts';
 import { CA_CERTIFICATE, CA_FOLDER, MEMBER_CERTIFICATE } from './auto-tls.ts';
-import { type ClusterFile, clientAddress, parseHostPort, urlOf } from './cluster-file.ts';
+import { type ClusterFile, memberClientAddress, parseHostPort, memberUrlOf } from './cluster-file.ts';
 import type { MemberSettings } from './member-settings.ts';
 
 /** The settings that a cluster file implies, by name. Flags and variables take precedence. */
@@ -19,13 +19,13 @@ export function apiUrlOf({ api_addr }: ClusterFile, scheme: 'http' | 'https'): s
 }
 
 /** The URL at which ippool reaches its own member. */
-export function endpointOf(settings: MemberSettings): string {
-  return urlOf(settings, clientAddress(settings.file));
+export function memberEndpointOf(settings: MemberSettings): string {
+  return memberUrlOf(settings, memberClientAddress(settings.file));
 }
 
 /** Hosts at which ippool and the other members reach this member. Its certificate must name them. */
 export function hostsOf({ file }: MemberSettings): string[] {
-  return [clientAddress(file), file.raft_addr].flatMap((address) => parseHostPort(address)?.host ?? []);
+  return [memberClientAddress(file), file.raft_addr].flatMap((address) => parseHostPort(address)?.host ?? []);
 }
 
 /**

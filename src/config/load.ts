@@ -12,13 +12,13 @@ import { ServerTls, certificateFiles } from './server-tls.ts';
 import { environment, setIn, withoutEffect } from './environment.ts';
 import { parseAddress } from '../net/address.ts';
 import { readClusterFile } from './cluster-file.ts';
-import { apiUrlOf, endpointOf, hostsOf, memberOf, settingsOfFile } from './cluster-settings.ts';
+import { apiUrlOf, hostsOf, memberEndpointOf, memberOf, settingsOfFile } from './cluster-settings.ts';
 import { monitoringSettings } from './monitoring-settings.ts';
 import { oidcSettings } from './oidc-settings.ts';
 import { nodeFolder } from './node-folder.ts';
 import { PoolError } from '../errors.ts';
 import { STRATEGY_NAMES } from '../pool/space/strategy.ts';
-import { SETTINGS } from './settings.ts';
+import { SERVE_SETTINGS } from './settings.ts';
 import { completedUrl, parsePostgres, platformUrl, POSTGRES_RULE } from './postgres-url.ts';
 import { parseSchema, backendSetting, SCHEMA_RULE } from './cluster-backend.ts';
 import { limitSettings } from './limit-settings.ts';
@@ -35,8 +35,8 @@ import {
   parseExclusions,
   parseHost,
   parseHosts,
-  parseList,
-  parseNetwork,
+  parseListSetting,
+  parseNetworkSetting,
   ORIGINS_RULE,
   parseNodeId,
   parseOrigins,
@@ -56,7 +56,7 @@ import {
   wholeNumber,
 } from './setting-parsers.ts';
 
-export { type Raw, SETTINGS };
+export { type Raw, SERVE_SETTINGS };
 
 /**
  * Combines the settings from all sources and checks each of them.
@@ -98,7 +98,7 @@ export function loadConfig(
   const own = member ? [['etcd', 0] as const] : [];
   const place = backendSetting([...own, ...values.ranked(['memory', 'etcd', 'postgres', 'postgres-read'])]);
   const endpoints = member
-    ? [endpointOf(member)]
+    ? [memberEndpointOf(member)]
     : place === 'etcd'
       ? text('etcd', parseEndpoints, 'must be URLs such as http://127.0.0.1:2379, separated by commas')
       : undefined;
@@ -125,7 +125,7 @@ export function loadConfig(
   const autoTls = autoTlsSettings(values, member?.file.data_dir ?? data, [...advertised, ...allowed, host]);
   const oidc = oidcSettings(text);
   return {
-    network: text('network', parseNetwork, networkRule(values.valueOf('network'))),
+    network: text('network', parseNetworkSetting, networkRule(values.valueOf('network'))),
     initialNetwork: DEFAULT_NETWORK,
     gateway: text('gateway', parseAddress, 'must be an address such as 172.16.0.1 or fd00::1'),
     subnetLength: text('subnet-length', parseSubnetLength, 'must be a prefix length from 24 to 31, such as 30'),
@@ -160,7 +160,7 @@ export function loadConfig(
     webhookAllow: text('webhook-allow', parseTargets, TARGETS_RULE) ?? [],
     secrets: text('secrets', parsePath, 'must be a folder'),
     templates: text('templates', readObject, 'must be a readable file with a JSON object') ?? {},
-    checks: text('checks', parseList, 'must be RULE=off or TENANT/RULE=on, separated by commas, or none') ?? [],
+    checks: text('checks', parseListSetting, 'must be RULE=off or TENANT/RULE=on, separated by commas, or none') ?? [],
     networkNames: text('network-names', parsePattern, 'must be a regular expression such as ^[a-z]+-[a-z0-9]+$'),
     schedules: text('jobs', parseSchedules, SCHEDULES_RULE) ?? new Map<string, undefined>(),
     allowedOrigins: text('allow-origin', parseOrigins, ORIGINS_RULE) ?? [],
@@ -184,7 +184,7 @@ export function loadConfig(
     ...monitoringSettings(values, env, served),
     notifySocket: env.NOTIFY_SOCKET,
     journalStream: env.JOURNAL_STREAM,
-    withoutEffect: withoutEffect(env, SETTINGS),
+    withoutEffect: withoutEffect(env, SERVE_SETTINGS),
   };
 }
 

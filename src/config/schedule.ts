@@ -1,7 +1,7 @@
 import { Cron } from 'croner';
 
 /** When a background job runs. */
-export interface Schedule {
+export interface ScheduleSetting {
   /** The cron expression. */
   readonly text: string;
   /** Returns the next run after a given time, in milliseconds since 1970, or undefined if there is none. */
@@ -9,7 +9,7 @@ export interface Schedule {
 }
 
 /** The schedules by job name. A value of undefined means that the job is off. */
-export type Schedules = ReadonlyMap<string, Schedule | undefined>;
+export type Schedules = ReadonlyMap<string, ScheduleSetting | undefined>;
 
 export const SCHEDULES_RULE =
   "must be off, or jobs with cron schedules, such as 'utilization_report=0 6 * * 1; ip_conflicts=off'";
@@ -17,7 +17,7 @@ export const SCHEDULES_RULE =
 /** Parses `job=cron` pairs in UTC, separated by semicolons, or `off` for all jobs. Returns undefined if the text is invalid. */
 export function parseSchedules(text: string): Schedules | 'off' | undefined {
   if (text.trim() === 'off') return 'off';
-  const schedules = new Map<string, Schedule | undefined>();
+  const schedules = new Map<string, ScheduleSetting | undefined>();
   for (const part of text.split(';')) {
     const [, name, expression = ''] = /^\s*(\w+)\s*=\s*(.+?)\s*$/.exec(part) ?? [];
     if (name === undefined) return undefined;
@@ -31,7 +31,7 @@ export function parseSchedules(text: string): Schedules | 'off' | undefined {
 }
 
 /** @throws TypeError for an invalid expression */
-export function scheduleOf(text: string): Schedule {
+export function scheduleOf(text: string): ScheduleSetting {
   // `timezone: 'UTC'` would load the data of all time zones, which takes several MiB.
   const cron = new Cron(text, { utcOffset: 0, paused: true, mode: '5-part' });
   return { text, next: (after) => cron.nextRun(new Date(after))?.getTime() };

@@ -12,14 +12,14 @@ import { STRATEGY_NAMES, type StrategyName } from '../pool/space/strategy.ts';
 // Parsers of settings. Each returns undefined (or NaN, for a number) for a text that it refuses.
 
 /** `172.16.0` means 172.16.0.0/24, as in the Rust ippool. */
-export function parseNetwork(text: string): Cidr | undefined {
+export function parseNetworkSetting(text: string): Cidr | undefined {
   const cidr = parseCidr(/^\d+\.\d+\.\d+$/.test(text) ? `${text}.0/24` : text);
   if (!cidr) return undefined;
   const [largest, smallest] = PREFIX_LENGTHS[cidr.family];
   return cidr.prefixLength >= largest && cidr.prefixLength <= smallest - 2 ? cidr : undefined;
 }
 
-/** Explains why {@link parseNetwork} refuses a value. */
+/** Explains why {@link parseNetworkSetting} refuses a value. */
 export function networkRule(value: unknown): string {
   const network = typeof value === 'string' ? enclosingNetwork(value) : undefined;
   if (network && formatCidr(network) !== value) return `has host bits set: the network is ${formatCidr(network)}`;
@@ -71,7 +71,7 @@ export function parseHosts(text: string): string[] | undefined {
   return hosts.every((host) => /^[\w.-]+$/.test(host)) ? hosts : undefined;
 }
 
-export function parseList(text: string): string[] | undefined {
+export function parseListSetting(text: string): string[] | undefined {
   if (text === 'none') return [];
   const parts = text.split(',').map((part) => part.trim());
   return parts.every((part) => part !== '') ? parts : undefined;

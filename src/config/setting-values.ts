@@ -1,6 +1,6 @@
 import { PoolError } from '../errors.ts';
 import { setIn } from './environment.ts';
-import { type Setting, SETTINGS } from './settings.ts';
+import { SERVE_SETTINGS, type ServeSetting } from './settings.ts';
 
 /** Unparsed settings by name, as text or booleans. A value of undefined means not set. */
 export type Raw = Readonly<Record<string, string | boolean | undefined>>;
@@ -25,7 +25,7 @@ interface Found {
   readonly rank: number;
   readonly value: unknown;
   readonly source: string;
-  readonly kind: Setting['kind'];
+  readonly kind: ServeSetting['kind'];
 }
 
 const SWITCH: ReadonlyMap<string, boolean> = new Map([
@@ -42,7 +42,7 @@ export class SettingValues {
   readonly #values = new Map<string, Found>();
 
   constructor({ flags, env, file, cluster }: SettingSources) {
-    for (const { name, kind, variable: alias } of SETTINGS) {
+    for (const { name, kind, variable: alias } of SERVE_SETTINGS) {
       const variable = `IPPOOL_${name.toUpperCase().replaceAll('-', '_')}`;
       const candidates: [unknown, string, number][] = [
         [flags[name], `--${name}`, 0],

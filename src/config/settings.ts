@@ -1,6 +1,6 @@
 import { STRATEGY_NAMES } from '../pool/space/strategy.ts';
 
-export interface Setting {
+export interface ServeSetting {
   /** Name of the flag and of the key in a file; IPPOOL_NAME in the environment. */
   readonly name: string;
   readonly short?: string;
@@ -13,7 +13,7 @@ export interface Setting {
 }
 
 /** Every setting of `serve`: the only source for flags, environment, file, help, and docs/reference/settings.md. */
-export const SETTINGS: readonly Setting[] = [
+export const SERVE_SETTINGS: readonly ServeSetting[] = [
   {
     name: 'network',
     short: 'n',

@@ -4,7 +4,7 @@ import { formatAddress, parseAddress } from '../net/address.ts';
 import { type Cidr, contains, firstHost } from '../net/cidr.ts';
 import { readIfExists } from './folder.ts';
 import { readOwnAddresses } from './interfaces.ts';
-import { type Lease, releaseOf } from './leases.ts';
+import { type DnsmasqLease, releaseOf } from './leases.ts';
 
 // Sends DNS queries and DHCP releases to dnsmasq. Every datagram goes to an address of this host.
 
@@ -103,7 +103,7 @@ function isDhcpQueued(): boolean {
 }
 
 /** Sends a DHCP release on behalf of a lease's client. @param serverIp the address of dnsmasq in the lease's subnet */
-export async function release(lease: Lease, serverIp: string): Promise<void> {
+export async function sendDhcpRelease(lease: DnsmasqLease, serverIp: string): Promise<void> {
   const { port, message } = releaseOf(lease, serverIp);
   await connected(serverIp, port, (socket) => {
     return new Promise<void>((resolve, reject) => socket.send(message, (error) => (error ? reject(error) : resolve())));

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { sleep, waitWhile } from '../retry.ts';
 import { ipv4Message } from './leases.ts';
 
-export interface Offer {
+export interface DhcpOffer {
   /** The address of the DHCP server. */
   readonly server: string;
   readonly offered: string;
@@ -38,7 +38,7 @@ export async function discover(socket: Socket, mac: string): Promise<string | un
  * @param ownIp this host's address on the link, which makes Linux send the broadcast there
  * @throws Error if port 68 cannot be opened
  */
-export async function discoverServers(ownIp: string): Promise<Offer[]> {
+export async function discoverServers(ownIp: string): Promise<DhcpOffer[]> {
   // The host's own DHCP client may be bound to the same port.
   const open = () => createSocket({ type: 'udp4', reuseAddr: true });
   const [sender, listener] = [open(), open()];
@@ -57,11 +57,11 @@ export async function discoverServers(ownIp: string): Promise<Offer[]> {
 }
 
 /** Sends from the first socket until an offer arrives on any of them. Later offers are added to the returned list. */
-async function ask(sockets: readonly [Socket, ...Socket[]], mac: string, attempts: number): Promise<Offer[]> {
+async function ask(sockets: readonly [Socket, ...Socket[]], mac: string, attempts: number): Promise<DhcpOffer[]> {
   const [message, transaction] = [ipv4Message(DISCOVER, mac), randomBytes(4)];
   message.set(transaction, 4);
   message.set([0x80], 10); // asks for a broadcast, because the reply would otherwise go to the owner of the MAC
-  const offers: Offer[] = [];
+  const offers: DhcpOffer[] = [];
   for (const socket of sockets) {
     socket.on('message', (reply, { address }) => {
       if (reply.length < OPTIONS_START || !reply.subarray(4, 8).equals(transaction)) return;

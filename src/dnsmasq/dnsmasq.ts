@@ -1,5 +1,5 @@
 /*
- * This folder makes a dnsmasq serve DHCP and DNS for a list of addresses, each an `Entry` (`entry.ts`). It never starts dnsmasq.
+ * This folder makes a dnsmasq serve DHCP and DNS for a list of addresses, each a `DnsmasqEntry` (`entry.ts`). It never starts dnsmasq.
  *
  * `Files` (`files.ts`) turns the entries into files, after `mac-claims.ts` and `name-claims.ts` have resolved competing MACs and names.
  * `Dnsmasq.sync` writes the changed files, reloads dnsmasq if necessary, confirms with a DNS query that it has read them (`datagrams.ts`),
@@ -27,15 +27,15 @@ import {
   keepsOldNames,
   localAddressIn,
   NoAnswer,
-  release,
   roundTrip,
+  sendDhcpRelease,
   versionIn,
 } from './datagrams.ts';
-import { type Entry, type OwnFiles, routedGatewayOf, type Subnet } from './entry.ts';
-import { type Change, Files, unwritable } from './files.ts';
-import { createFolder, readIfExists } from './folder.ts';
+import { type DnsmasqEntry, type DnsmasqSubnet, type OwnFiles, routedGatewayOf } from './entry.ts';
+import { type DnsmasqChange, Files, unwritable } from './files.ts';
+import { createDnsmasqFolder, readIfExists } from './folder.ts';
 import { devicesIn, readOwnAddresses, spansSubnet } from './interfaces.ts';
-import { type Lease, parseExpiries, parseLeases } from './leases.ts';
+import { type DnsmasqLease, parseExpiries, parseLeases } from './leases.ts';
 import { LocalNames } from './local-names.ts';
 import type { MacConflict } from './mac-claims.ts';
 import { bootsByHttp } from './options.ts';
@@ -60,7 +60,7 @@ interface Coverage {
 /** One reading of the lease file. */
 interface LeaseFile {
   readonly text: string;
-  readonly leases: readonly Lease[];
+  readonly leases: readonly DnsmasqLease[];
   /** The expiry of each lease, by address. */
   readonly expiries: ReadonlyMap<string, string>;
 }
@@ -84,7 +84,7 @@ export class Dnsmasq {
   /** Whether dnsmasq has confirmed everything, and its leases have been checked since. */
   #isSettled = false;
   /** The subnets at dnsmasq's last confirmation. A subnet that has been removed since then may still have leases to release. */
-  #formerSubnets: readonly Subnet[] = [];
+  #formerSubnets: readonly DnsmasqSubnet[] = [];
   #unreached: readonly Cidr[] = [];
   /** The unreached subnets in which this host's address is still tentative. dnsmasq will reach them by itself when a guest starts. */
   #idle: readonly Cidr[] = [];
@@ -126,7 +126,7 @@ export class Dnsmasq {
     const dir = resolve(path);
     const lock = await lockFolder(dir, {
       create: () => {
-        createFolder(dir);
+        createDnsmasqFolder(dir);
         accessSync(dir, constants.W_OK);
       },
       unusable: (cause) => new PoolError('usage', unwritable(dir, cause), { field: '--dnsmasq' }, cause),
@@ -263,7 +263,7 @@ export class Dnsmasq {
     this.#isServing = true;
     const { ranges } = configuration;
     const source = this.#sourceOf(configuration);
-    const isLoaded = ({ cidr }: Subnet) =>
+    const isLoaded = ({ cidr }: DnsmasqSubnet) =>
       source === 'foreign' ? ranges.some((range) => isStaticFor(cidr, range)) : source === 'current';
     this.#loaded = new Set(written.filter(isLoaded).map(({ cidr }) => formatCidr(cidr)));
     const fault = this.#misconfiguration(configuration, source);
@@ -331,7 +331,7 @@ export class Dnsmasq {
     return source === 'outdated' ? `${configPath} has changed since dnsmasq started. Restart dnsmasq` : undefined;
   }
 
-  readonly #note = ({ ip, formerMac, needsReload = false, dropsName = false }: Change): void => {
+  readonly #note = ({ ip, formerMac, needsReload = false, dropsName = false }: DnsmasqChange): void => {
     this.#isSettled = false;
     this.#changes++;
     this.#needsReload ||= needsReload;
@@ -356,7 +356,7 @@ export class Dnsmasq {
       for (const lease of stale) {
         const server = servers.find(({ cidr }) => isIn(cidr, lease.ip));
         if (!server) continue;
-        await release(lease, server.ip);
+        await sendDhcpRelease(lease, server.ip);
         await roundTrip(server.ip); // so that the socket of dnsmasq cannot overflow
       }
       // dnsmasq answers a query before it handles a release that has arrived at the same time.
@@ -369,11 +369,11 @@ export class Dnsmasq {
   }
 
   /** Returns the leases of changed addresses, and the leases that a client with the wrong MAC holds on one of our addresses. */
-  async #staleLeases(server: string): Promise<Lease[]> {
+  async #staleLeases(server: string): Promise<DnsmasqLease[]> {
     // dnsmasq rewrites the file in place, so one read may miss leases.
     const first = this.#readLeases();
     await roundTrip(server);
-    const stale = new Map<string, Lease>();
+    const stale = new Map<string, DnsmasqLease>();
     for (const [ip, mac] of this.#changed) if (mac !== undefined && !ip.includes(':')) stale.set(ip, { ip, mac });
     for (const lease of [...new Set([first, this.#readLeases()])].flatMap(({ leases }) => leases)) {
       const mac = this.#files.get(lease.ip)?.mac;
@@ -388,7 +388,7 @@ export class Dnsmasq {
    * Returns a lookup for the expiry of an entry's lease. dnsmasq rewrites the lease file in place, so one read may miss leases; this reads
    * it both before and after a round trip to dnsmasq.
    */
-  async #leaseEnds(): Promise<(entry: Entry) => number> {
+  async #leaseEnds(): Promise<(entry: DnsmasqEntry) => number> {
     const first = this.#readLeases();
     // A later step of the pass reports a dnsmasq that does not answer.
     if (findDnsmasq(this.#pidFile) !== undefined) await findServers(this.#files.subnets).catch(() => []);
@@ -411,14 +411,14 @@ export class Dnsmasq {
 }
 
 /** The gateway of a routed subnet, if it is an address of this host. */
-async function ownGatewayOf(subnet: Subnet): Promise<string | undefined> {
+async function ownGatewayOf(subnet: DnsmasqSubnet): Promise<string | undefined> {
   const gateway = routedGatewayOf(subnet);
   const single = gateway === undefined ? undefined : parseCidr(`${gateway}/32`);
   return single && localAddressIn(single);
 }
 
 /** Queries dnsmasq in each subnet, and returns the addresses that answer. Of two subnets with the same CIDR, only the last is used. */
-async function findServers(subnets: readonly Subnet[]): Promise<Server[]> {
+async function findServers(subnets: readonly DnsmasqSubnet[]): Promise<Server[]> {
   const servers: Server[] = [];
   for (const subnet of new Map(subnets.map((each) => [formatCidr(each.cidr), each])).values()) {
     const { cidr } = subnet;

@@ -9,19 +9,19 @@ export interface OwnFiles {
 }
 
 /** A subnet, and the settings that its guests get. Addresses of the other family are ignored. */
-export type Subnet = GuestNetwork & NameSpace;
+export type DnsmasqSubnet = GuestNetwork & NameSpace;
 
 /** Returns the gateway of a routed IPv4 subnet. A host that owns the gateway address can serve the subnet without an address inside it. */
-export function routedGatewayOf({ cidr, gateway, gateway_on_link, point_to_point }: Subnet): string | undefined {
+export function routedGatewayOf({ cidr, gateway, gateway_on_link, point_to_point }: DnsmasqSubnet): string | undefined {
   const isRouted = cidr.family === 4 && (gateway_on_link ?? point_to_point);
   return isRouted && gateway && parseAddress(gateway) ? gateway : undefined;
 }
 
 /** An address that dnsmasq serves. If several have the same MAC, {@link ./mac-claims.ts} decides which of them DHCP offers. */
-export interface Entry extends GivenNames {
+export interface DnsmasqEntry extends GivenNames {
   /** In the form of `formatAddress`. */
   readonly ip: string;
-  readonly subnet: Subnet;
+  readonly subnet: DnsmasqSubnet;
   /** The MAC of the NIC. Without one, DHCP does not serve the address. */
   readonly mac?: string | undefined;
   /** If a new MAC has several addresses, DHCP offers the one with the lowest rank. */

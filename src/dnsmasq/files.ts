@@ -4,27 +4,35 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { unwritableText } from '../process/folder.ts';
 import { parseAddress } from '../net/address.ts';
 import { type Cidr, contains, formatCidr, overlaps, parseCidr } from '../net/cidr.ts';
-import { Domains } from '../net/host-name.ts';
+import { DnsDomains } from '../net/host-name.ts';
 import { isReloadCheaper } from './cost.ts';
-import type { Entry, OwnFiles, Subnet } from './entry.ts';
+import type { DnsmasqEntry, DnsmasqSubnet, OwnFiles } from './entry.ts';
 import {
-  createFolder,
+  createDnsmasqFolder,
+  DnsmasqFolder,
   FILES_PER_TURN,
-  Folder,
   isDiskFull,
   readIfExists,
   writeNoticed,
   writeUnnoticed,
 } from './folder.ts';
-import { configText, dhcpLine, hostsLine, includeLine, macIn, namesIn, serversFileLine } from './format.ts';
-import { MacClaims, type MacConflict, type Surroundings } from './mac-claims.ts';
+import {
+  configText,
+  dhcpLine,
+  hostsLine,
+  includeLine,
+  macInDhcpLine,
+  namesInHostsLine,
+  serversFileLine,
+} from './format.ts';
+import { MacClaims, type MacConflict, type MacSurroundings } from './mac-claims.ts';
 import { NameClaims, type NameFault } from './name-claims.ts';
 import { bootsByHttp, nicOptionLines, optionLines } from './options.ts';
 import { staticHostConflicts } from './static-hosts.ts';
 import { tagsText } from './tags.ts';
 
 /** A change of the files, and the follow-up that it needs in dnsmasq, such as a reload. */
-export interface Change {
+export interface DnsmasqChange {
   /** The address whose lease is out of date, if there is one. */
   readonly ip?: string;
   /** The MAC to which DHCP has offered the address until now. */
@@ -35,14 +43,14 @@ export interface Change {
   readonly dropsName?: boolean;
 }
 
-interface FileSurroundings extends Surroundings {
+interface FileSurroundings extends MacSurroundings {
   /** Whether dnsmasq is known to have a `servers-file` besides the one in our configuration file. */
   readonly hasOtherServersFile: () => boolean;
 }
 
 /** The new text of a file, or undefined if the file is to be removed. */
 interface Edit {
-  readonly folder: Folder;
+  readonly folder: DnsmasqFolder;
   readonly key: string;
   readonly text: string | undefined;
 }
@@ -63,17 +71,17 @@ export class Files {
   readonly localNamesPath: string;
   readonly #dir: string;
   readonly #own: OwnFiles;
-  readonly #dhcp: Folder;
-  readonly #hosts: Folder;
-  readonly #options: Folder;
-  #subnets: readonly Subnet[] = [];
+  readonly #dhcp: DnsmasqFolder;
+  readonly #hosts: DnsmasqFolder;
+  readonly #options: DnsmasqFolder;
+  #subnets: readonly DnsmasqSubnet[] = [];
   /** The CIDRs that still have a file of options, but no longer belong to a subnet. */
   #formerCidrs: readonly Cidr[] = [];
-  #domains = new Domains();
+  #domains = new DnsDomains();
   readonly #claims = new NameClaims();
   readonly #macs = new MacClaims();
   readonly #surroundings: FileSurroundings;
-  #entries = new Map<string, Entry>();
+  #entries = new Map<string, DnsmasqEntry>();
   /** The addresses whose files may be out of date. */
   readonly #dirty = new Set<string>();
   #isAllDirty = true;
@@ -91,12 +99,12 @@ export class Files {
     this.configPath = join(dir, 'ippool.conf');
     this.tagsPath = join(dir, 'tags.conf');
     this.localNamesPath = join(dir, 'local-names');
-    this.#dhcp = new Folder(join(dir, 'dhcp'));
-    this.#hosts = new Folder(join(dir, 'hosts'));
-    this.#options = new Folder(join(dir, 'options'));
+    this.#dhcp = new DnsmasqFolder(join(dir, 'dhcp'));
+    this.#hosts = new DnsmasqFolder(join(dir, 'hosts'));
+    this.#options = new DnsmasqFolder(join(dir, 'options'));
   }
 
-  get subnets(): readonly Subnet[] {
+  get subnets(): readonly DnsmasqSubnet[] {
     return this.#subnets;
   }
 
@@ -135,21 +143,21 @@ export class Files {
     return entry && this.#claims.faultOf(entry, own);
   }
 
-  get(ip: string): Entry | undefined {
+  get(ip: string): DnsmasqEntry | undefined {
     return this.#entries.get(ip);
   }
 
   /** Sets the entry of an address. An undefined entry stops serving the address. */
-  set(ip: string, entry: Entry | undefined): void {
+  set(ip: string, entry: DnsmasqEntry | undefined): void {
     if (entry) this.#entries.set(ip, entry);
     else this.#entries.delete(ip);
     this.#dirty.add(ip);
   }
 
   /** Replaces everything. @param subnets must not overlap */
-  replace(subnets: readonly Subnet[], entries: readonly Entry[]): void {
+  replace(subnets: readonly DnsmasqSubnet[], entries: readonly DnsmasqEntry[]): void {
     this.#subnets = subnets;
-    this.#domains = new Domains(subnets);
+    this.#domains = new DnsDomains(subnets);
     this.#entries = new Map(entries.map((entry) => [entry.ip, entry]));
     this.#isAllDirty = true;
   }
@@ -171,7 +179,7 @@ export class Files {
    * @param countLeases returns the number of leases that dnsmasq has
    * @returns the problem if the disk is too full for some files. Even then, no file keeps a DHCP entry that was removed
    */
-  async write(onChange: (change: Change) => void, countLeases: () => number): Promise<string | undefined> {
+  async write(onChange: (change: DnsmasqChange) => void, countLeases: () => number): Promise<string | undefined> {
     const unwritten: string[] = [];
     let problem: string | undefined;
     try {
@@ -194,7 +202,8 @@ export class Files {
           folder.set(key, text, write);
         } catch (cause) {
           if (!isDiskFull(cause)) throw cause;
-          if (folder === this.#dhcp && macIn(folder.get(key)) !== macIn(text)) folder.set(key, undefined, write);
+          if (folder === this.#dhcp && macInDhcpLine(folder.get(key)) !== macInDhcpLine(text))
+            folder.set(key, undefined, write);
           if (folder !== this.#hosts) unwritten.push(key);
           problem ??= unwritable(this.#dir, cause);
           this.#isAllDirty = true;
@@ -212,7 +221,7 @@ export class Files {
     }
   }
 
-  async #findEdits(onChange: (change: Change) => void): Promise<Edit[]> {
+  async #findEdits(onChange: (change: DnsmasqChange) => void): Promise<Edit[]> {
     const edits: Edit[] = [];
     const blocks = new Map<string, string[]>();
     if (this.#isAllDirty) {
@@ -232,13 +241,16 @@ export class Files {
       addToBlock(ip);
       if (index % FILES_PER_TURN === FILES_PER_TURN - 1) await nextTurn();
     }
-    const rivals = await this.#macs.settle(({ ip, mac }) => macIn(this.#dhcp.get(ip)) === mac, this.#surroundings);
+    const rivals = await this.#macs.settle(
+      ({ ip, mac }) => macInDhcpLine(this.#dhcp.get(ip)) === mac,
+      this.#surroundings,
+    );
     for (const [index, ip] of [...new Set([...dirty, ...rivals])].entries()) {
       edits.push(...this.#optionsEdit(ip), ...this.#dhcpEdit(ip, onChange));
       if (index % FILES_PER_TURN === FILES_PER_TURN - 1) await nextTurn();
     }
     this.#claims
-      .settle((ip, name) => namesIn(this.#hostsLines(blockOf(ip)).get(ip)).includes(name))
+      .settle((ip, name) => namesInHostsLine(this.#hostsLines(blockOf(ip)).get(ip)).includes(name))
       .forEach(addToBlock);
     for (const [index, [block, ips]] of [...blocks].entries()) {
       edits.push(...this.#hostsEdit(block, ips, onChange));
@@ -248,7 +260,7 @@ export class Files {
   }
 
   async #scan(): Promise<void> {
-    createFolder(this.#dir);
+    createDnsmasqFolder(this.#dir);
     this.#hasOtherServersFile = this.#surroundings.hasOtherServersFile();
     const tags = tagsText();
     if (readIfExists(this.tagsPath) !== tags) writeNoticed(this.tagsPath, tags);
@@ -283,7 +295,7 @@ export class Files {
     if (text !== current) writeNoticed(this.configPath, text);
   }
 
-  #writeSubnets(onChange: (change: Change) => void): void {
+  #writeSubnets(onChange: (change: DnsmasqChange) => void): void {
     this.#updateConfig();
     const options = new Map<string, string | undefined>(
       this.#subnets.map((subnet) => [formatCidr(subnet.cidr), this.#optionLines(subnet)]),
@@ -325,17 +337,17 @@ export class Files {
     return another || isOutOfReach ? this.#options.get(formatCidr(cidr)) : this.#optionLines({ ...subnet, cidr });
   }
 
-  #optionLines(subnet: Subnet): string {
+  #optionLines(subnet: DnsmasqSubnet): string {
     const hasOwnResolvers = this.#resolverFamilies.includes(subnet.cidr.family);
     return optionLines(hasOwnResolvers ? { ...subnet, other_resolvers: [] } : subnet);
   }
 
-  #dhcpEdit(ip: string, onChange: (change: Change) => void): Edit[] {
+  #dhcpEdit(ip: string, onChange: (change: DnsmasqChange) => void): Edit[] {
     const entry = this.#macs.servedAt(ip);
     const [former, text] = [this.#dhcp.get(ip), entry && dhcpLine(entry)];
     if (text === former) return [];
     // A guest keeps its lease when only the lease time changes.
-    if (macIn(former) !== macIn(text)) onChange({ ip, formerMac: macIn(former) });
+    if (macInDhcpLine(former) !== macInDhcpLine(text)) onChange({ ip, formerMac: macInDhcpLine(former) });
     return [{ folder: this.#dhcp, key: ip, text }];
   }
 
@@ -346,7 +358,7 @@ export class Files {
   }
 
   /** @param ips the addresses of the block that may be missing from its file */
-  #hostsEdit(block: string, ips: readonly string[], onChange: (change: Change) => void): Edit[] {
+  #hostsEdit(block: string, ips: readonly string[], onChange: (change: DnsmasqChange) => void): Edit[] {
     const former = this.#hostsLines(block);
     const all = [...new Set([...former.keys(), ...ips])].sort();
     const lines = all.map((ip) => hostsLine(ip, blockOf(ip) === block ? this.#claims.grantedTo(ip) : []));
@@ -355,9 +367,9 @@ export class Files {
     for (const [index, ip] of all.entries()) {
       if (!former.has(ip) || former.get(ip) === lines[index]) continue;
       onChange({ dropsName: true });
-      if (namesIn(former.get(ip))[0] === namesIn(lines[index])[0]) continue;
+      if (namesInHostsLine(former.get(ip))[0] === namesInHostsLine(lines[index])[0]) continue;
       // dnsmasq copies the first name into an IPv4 lease, and serves it from there even after the file has changed.
-      if (parseAddress(ip)?.family === 4) onChange({ ip, formerMac: macIn(this.#dhcp.get(ip)) });
+      if (parseAddress(ip)?.family === 4) onChange({ ip, formerMac: macInDhcpLine(this.#dhcp.get(ip)) });
     }
     return [{ folder: this.#hosts, key: block, text }];
   }

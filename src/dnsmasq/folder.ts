@@ -22,7 +22,7 @@ export const FILES_PER_TURN = 32;
  * Our files in a folder that dnsmasq watches. Each has an address or a CIDR as its key, and is named after it: `ippool-10.0.0.2`,
  * `ippool-10.0.0.0_24`. Files with other names are never read, changed, or removed.
  */
-export class Folder {
+export class DnsmasqFolder {
   readonly #path: string;
   #texts = new Map<string, string>();
 
@@ -45,7 +45,7 @@ export class Folder {
 
   /** Creates the folder if it is missing. @returns whether it was created */
   create(): boolean {
-    return createFolder(this.#path);
+    return createDnsmasqFolder(this.#path);
   }
 
   /** Rereads the files from disk. @returns whether they differ from their cached contents */
@@ -82,7 +82,7 @@ export class Folder {
 }
 
 /** Creates a folder that dnsmasq can read after it has dropped its privileges, whatever our umask is. @returns whether it is new */
-export function createFolder(path: string): boolean {
+export function createDnsmasqFolder(path: string): boolean {
   const isNew = mkdirSync(path, { recursive: true }) !== undefined;
   if (isNew) chmodSync(path, 0o755);
   return isNew;

@@ -3,7 +3,7 @@ import { formatAddress } from '../net/address.ts';
 import { type Cidr, formatCidr, lastHost } from '../net/cidr.ts';
 import { parseMac } from '../net/mac.ts';
 import { netmaskOf } from '../net/netmask.ts';
-import { type Entry, type OwnFiles, routedGatewayOf, type Subnet } from './entry.ts';
+import { type DnsmasqEntry, type DnsmasqSubnet, type OwnFiles, routedGatewayOf } from './entry.ts';
 import { defaultPidFile } from './process.ts';
 import { tagOf } from './tags.ts';
 
@@ -16,7 +16,7 @@ import { tagOf } from './tags.ts';
  * the guest by its MAC alone, because clones of one image send the same client ID. It sets no tag; see {@link ./tags.ts}. The lease
  * time is here, because a change of the range would need a restart.
  */
-export function dhcpLine({ ip, subnet, mac = '', isTemporary }: Entry): string | undefined {
+export function dhcpLine({ ip, subnet, mac = '', isTemporary }: DnsmasqEntry): string | undefined {
   const checked = parseMac(mac);
   if (checked === undefined) return undefined;
   const address = subnet.cidr.family === 4 ? ip : `[${ip}]`;
@@ -25,7 +25,7 @@ export function dhcpLine({ ip, subnet, mac = '', isTemporary }: Entry): string |
 }
 
 /** The MAC of a line from {@link dhcpLine}. */
-export function macIn(line = ''): string | undefined {
+export function macInDhcpLine(line = ''): string | undefined {
   return parseMac(line.split(',', 1)[0] ?? '');
 }
 
@@ -35,16 +35,20 @@ export function hostsLine(ip: string, names: readonly string[]): string | undefi
 }
 
 /** The names of a line from {@link hostsLine}. */
-export function namesIn(line = ''): string[] {
+export function namesInHostsLine(line = ''): string[] {
   return line.trimEnd().split(' ').slice(1);
 }
 
 /** Returns a configuration file with everything except the interfaces. @param dir an absolute path */
-export function configText(dir: string, subnets: readonly Subnet[], { pidFile, leasesFile }: OwnFiles = {}): string {
-  const path = (name: string) => quoted(join(dir, name));
+export function configText(
+  dir: string,
+  subnets: readonly DnsmasqSubnet[],
+  { pidFile, leasesFile }: OwnFiles = {},
+): string {
+  const path = (name: string) => quoteForDnsmasq(join(dir, name));
   const lines = [
     '# Written by ippool, which overwrites any changes. dnsmasq reads this file only when it starts.',
-    ...(pidFile === undefined ? [`pid-file=${quoted(defaultPidFile(dir))}`, 'no-hosts'] : []),
+    ...(pidFile === undefined ? [`pid-file=${quoteForDnsmasq(defaultPidFile(dir))}`, 'no-hosts'] : []),
     ...(leasesFile === undefined ? [`dhcp-leasefile=${path('leases')}`] : []),
     `dhcp-hostsdir=${path('dhcp')}`,
     `dhcp-optsdir=${path('options')}`,
@@ -63,11 +67,11 @@ export function configText(dir: string, subnets: readonly Subnet[], { pidFile, l
 }
 
 export function serversFileLine(path: string): string {
-  return `servers-file=${quoted(path)}\n`;
+  return `servers-file=${quoteForDnsmasq(path)}\n`;
 }
 
 export function includeLine(path: string): string {
-  return `conf-file=${quoted(path)}\n`;
+  return `conf-file=${quoteForDnsmasq(path)}\n`;
 }
 
 /** A static range, from which dnsmasq never picks an address by itself. Its tag selects the options of the subnet. */
@@ -79,12 +83,12 @@ function rangeLine(cidr: Cidr): string {
 }
 
 /** Makes dnsmasq serve a routed subnet if this host has the address of its gateway. */
-function sharedNetworkLine(subnet: Subnet): string[] {
+function sharedNetworkLine(subnet: DnsmasqSubnet): string[] {
   const gateway = routedGatewayOf(subnet);
   return gateway === undefined ? [] : [`shared-network=${gateway},${formatAddress(4, lastHost(subnet.cidr))}`];
 }
 
 /** Quotes any text so that dnsmasq reads it as a single value. */
-export function quoted(text: string): string {
+export function quoteForDnsmasq(text: string): string {
   return `"${text.replaceAll(/["\\]/g, '\\$&').replaceAll('\n', '\\n')}"`;
 }

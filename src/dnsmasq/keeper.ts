@@ -6,13 +6,13 @@ const RETRY_MS = 2000;
 /** How often the files are compared with what they should contain; milliseconds. */
 const REPAIR_MS = 60_000;
 
-export interface Log {
+export interface DnsmasqLog {
   info(message: string): void;
   warn(message: string): void;
 }
 
 interface KeeperOptions {
-  readonly log: Log;
+  readonly log: DnsmasqLog;
   /** How long {@link Keeper.wait} waits; milliseconds. */
   readonly waitMs: number;
   /** The problem that {@link Keeper.wait} reports when it times out. */

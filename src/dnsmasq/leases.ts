@@ -2,7 +2,7 @@ import { parseAddress } from '../net/address.ts';
 import { parseMac } from '../net/mac.ts';
 
 /** A lease that dnsmasq has granted. While it lasts, no other client gets its address, whatever the files say. */
-export type Lease = Ipv4Lease | Ipv6Lease;
+export type DnsmasqLease = Ipv4Lease | Ipv6Lease;
 
 interface Ipv4Lease {
   readonly ip: string;
@@ -26,9 +26,9 @@ const OCTETS = /^[0-9a-f]{2}(?::[0-9a-f]{2})*$/;
  *     duid SERVER-DUID
  *     EXPIRY IAID IP NAME CLIENT-DUID
  */
-export function parseLeases(text: string): Lease[] {
+export function parseLeases(text: string): DnsmasqLease[] {
   if (text.trimStart().startsWith('[')) return parseLeases(fromLibvirt(text));
-  const leases: Lease[] = [];
+  const leases: DnsmasqLease[] = [];
   let server = '';
   for (const line of text.split('\n')) {
     const [first, second = '', ip = '', , client = ''] = line.split(' ');
@@ -63,7 +63,7 @@ function fromLibvirt(json: string): string {
 }
 
 /** The datagram with which a client gives up a lease, and its port. @param serverIp the address of dnsmasq in the lease's subnet */
-export function releaseOf(lease: Lease, serverIp: string): { readonly port: number; readonly message: Buffer } {
+export function releaseOf(lease: DnsmasqLease, serverIp: string): { readonly port: number; readonly message: Buffer } {
   return 'mac' in lease
     ? { port: 67, message: ipv4Release(lease, serverIp) }
     : { port: 547, message: ipv6Release(lease) };

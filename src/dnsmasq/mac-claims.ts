@@ -1,16 +1,16 @@
 import { type Family, parseAddress } from '../net/address.ts';
 import { formatCidr } from '../net/cidr.ts';
-import { type Entry, routedGatewayOf, type Subnet } from './entry.ts';
+import { type DnsmasqEntry, type DnsmasqSubnet, routedGatewayOf } from './entry.ts';
 import { devicesIn, type OwnAddress } from './interfaces.ts';
 
 /** The maximum number of addresses that a message lists, because the message must fit into an HTTP header. */
 const MAX_LISTED = 3;
 
 /** The facts about the host that decide which address of a MAC is served. They are read only if a MAC has several of one family. */
-export interface Surroundings {
+export interface MacSurroundings {
   ownAddresses(): readonly OwnAddress[];
   /** Resolves with a function that tells when the lease of an entry ends, in seconds since 1970, or 0 if it has none. */
-  leaseEnds(): Promise<(entry: Entry) => number>;
+  leaseEnds(): Promise<(entry: DnsmasqEntry) => number>;
 }
 
 /** A MAC that dnsmasq cannot serve properly. */
@@ -23,7 +23,7 @@ export interface MacConflict {
   readonly text: string;
 }
 
-interface Claim extends Entry {
+interface Claim extends DnsmasqEntry {
   /** The interfaces on which dnsmasq can offer the address. */
   readonly devices: readonly string[];
 }
@@ -44,9 +44,9 @@ interface Contest {
  * whose gateway a user has chosen, which replaces the others of its VM.
  */
 export class MacClaims {
-  readonly #byAddress = new Map<string, Entry>();
+  readonly #byAddress = new Map<string, DnsmasqEntry>();
   /** The entries, keyed by MAC and address family. `#contests` has the same keys. */
-  readonly #byMac = new Map<string, readonly Entry[]>();
+  readonly #byMac = new Map<string, readonly DnsmasqEntry[]>();
   readonly #contests = new Map<string, Contest>();
   readonly #refused = new Set<string>();
 
@@ -60,15 +60,15 @@ export class MacClaims {
   }
 
   /** Returns the entry of an address if the address gets a DHCP line. */
-  servedAt(ip: string): Entry | undefined {
+  servedAt(ip: string): DnsmasqEntry | undefined {
     return this.#refused.has(ip) ? undefined : this.#byAddress.get(ip);
   }
 
-  entriesOf(mac: string, family: Family): readonly Entry[] {
+  entriesOf(mac: string, family: Family): readonly DnsmasqEntry[] {
     return this.#byMac.get(`${mac} ${family}`) ?? [];
   }
 
-  set(ip: string, entry: Entry | undefined): void {
+  set(ip: string, entry: DnsmasqEntry | undefined): void {
     const former = this.#byAddress.get(ip);
     this.#byAddress.delete(ip);
     this.#refused.delete(ip);
@@ -84,11 +84,11 @@ export class MacClaims {
    * @param hasLine whether the files currently give an entry's address to its MAC
    * @returns the addresses whose lines may have to change
    */
-  async settle(hasLine: (entry: Entry) => boolean, surroundings: Surroundings): Promise<string[]> {
+  async settle(hasLine: (entry: DnsmasqEntry) => boolean, surroundings: MacSurroundings): Promise<string[]> {
     if (this.#contests.size === 0) return [];
     const own = surroundings.ownAddresses();
     const affected: string[] = [];
-    let leaseEndOf: ((entry: Entry) => number) | undefined;
+    let leaseEndOf: ((entry: DnsmasqEntry) => number) | undefined;
     for (const [key, contest] of this.#contests) {
       const entries = this.#byMac.get(key) ?? [];
       const claims = entries.map((entry) => ({ ...entry, devices: devicesOf(entry.subnet, own) }));
@@ -96,7 +96,7 @@ export class MacClaims {
       if (devices === contest.devices) continue;
       // If the files have several lines or none, only a lease shows which address a running guest has.
       if (claims.length > 1 && claims.filter(hasLine).length !== 1) leaseEndOf ??= await surroundings.leaseEnds();
-      const byLease = (a: Entry, b: Entry) => (leaseEndOf ? leaseEndOf(b) - leaseEndOf(a) : 0);
+      const byLease = (a: DnsmasqEntry, b: DnsmasqEntry) => (leaseEndOf ? leaseEndOf(b) - leaseEndOf(a) : 0);
       claims.sort((a, b) => Number(hasLine(b)) - Number(hasLine(a)) || byLease(a, b) || byRank(a, b));
       const chosen = claims.findIndex(({ vm, defaultRoute }) => vm === claims[0]?.vm && defaultRoute === 'chosen');
       if (chosen > 0) claims.unshift(...claims.splice(chosen, 1));
@@ -115,7 +115,7 @@ export class MacClaims {
     return affected;
   }
 
-  #regroup(key: string, change: (all: readonly Entry[]) => readonly Entry[]): void {
+  #regroup(key: string, change: (all: readonly DnsmasqEntry[]) => readonly DnsmasqEntry[]): void {
     const all = change(this.#byMac.get(key) ?? []);
     if (all.length === 0) this.#byMac.delete(key);
     else this.#byMac.set(key, all);
@@ -125,14 +125,14 @@ export class MacClaims {
 }
 
 /** If this host is the gateway of a routed subnet, dnsmasq offers its addresses on all interfaces (`complete_context`). */
-function devicesOf(subnet: Subnet, own: readonly OwnAddress[]): string[] {
+function devicesOf(subnet: DnsmasqSubnet, own: readonly OwnAddress[]): string[] {
   const gateway = routedGatewayOf(subnet);
   if (!own.some(({ ip }) => ip === gateway)) return devicesIn(subnet.cidr, own);
   return [...new Set(own.flatMap(({ devices }) => devices))].sort();
 }
 
 /** Orders a MAC's addresses when it is not known which one its guest uses. Every host must compute the same order. */
-function byRank(a: Entry, b: Entry): number {
+function byRank(a: DnsmasqEntry, b: DnsmasqEntry): number {
   const valueOf = (ip: string) => parseAddress(ip)?.value ?? 0n;
   return (a.rank ?? 0) - (b.rank ?? 0) || Number(valueOf(a.ip) - valueOf(b.ip));
 }
@@ -172,6 +172,6 @@ function listOf(claims: readonly Claim[]): string {
   return [...texts.sort().slice(0, MAX_LISTED), ...(rest > 0 ? [`and ${rest} more`] : [])].join(', ');
 }
 
-function keyOf({ mac = '', subnet }: Entry): string {
+function keyOf({ mac = '', subnet }: DnsmasqEntry): string {
   return `${mac} ${subnet.cidr.family}`;
 }

@@ -1,5 +1,5 @@
-import { Domains, type QualifiedNames } from '../net/host-name.ts';
-import type { Entry } from './entry.ts';
+import { DnsDomains, type QualifiedNames } from '../net/host-name.ts';
+import type { DnsmasqEntry } from './entry.ts';
 
 /** A DNS name that does not resolve to its VM alone. */
 export interface NameFault {
@@ -54,9 +54,9 @@ export class NameClaims {
   }
 
   /** The first fault among the valid names of an entry, as of the last {@link settle}. @param own all addresses of its VM */
-  faultOf(entry: Entry, own: readonly string[]): NameFault | undefined {
+  faultOf(entry: DnsmasqEntry, own: readonly string[]): NameFault | undefined {
     // Qualify with this subnet's domain alone, so that the list includes names that are withheld because of other domains.
-    const wanted = claimsOf(entry, new Domains([entry.subnet]).qualifyAll(entry, entry.subnet));
+    const wanted = claimsOf(entry, new DnsDomains([entry.subnet]).qualifyAll(entry, entry.subnet));
     const granted = this.grantedTo(entry.ip);
     for (const { name, isAlias } of wanted) {
       if (this.#changed.has(name)) continue;
@@ -68,7 +68,7 @@ export class NameClaims {
   }
 
   /** Replaces the claims of an address. An undefined entry removes them. */
-  set(ip: string, entry: Entry | undefined, domains: Domains): void {
+  set(ip: string, entry: DnsmasqEntry | undefined, domains: DnsDomains): void {
     const former = this.#byAddress.get(ip) ?? [];
     const claims = entry ? claimsOf(entry, domains.qualifyAll(entry, entry.subnet)) : [];
     if (claims.length === former.length && claims.every((claim, index) => isSame(claim, former[index]))) return;
@@ -112,7 +112,7 @@ export class NameClaims {
   }
 }
 
-function claimsOf({ ip, subnet: { realm } }: Entry, { name: hostName, aliases }: QualifiedNames): Claim[] {
+function claimsOf({ ip, subnet: { realm } }: DnsmasqEntry, { name: hostName, aliases }: QualifiedNames): Claim[] {
   const names = hostName === undefined ? aliases : [hostName, ...aliases];
   return names.map((name) => ({ ip, name, realm, isAlias: name !== hostName, isGranted: false }));
 }

@@ -1,13 +1,13 @@
 import { dhcp4SettingsOf, dhcp6SettingsOf, encodeRoutes } from '../guest/dhcp.ts';
 import { MAX_HOST_NAME_LENGTH } from '../guest/names.ts';
-import { isDefault, linkRouteTo, type Route } from '../guest/settings.ts';
+import { type GuestRoute, isDefault, linkRouteTo } from '../guest/settings.ts';
 import { parseAddress } from '../net/address.ts';
 import { type Cidr, parseCidr } from '../net/cidr.ts';
 import { dnsName } from '../net/host-name.ts';
 import { parseMac } from '../net/mac.ts';
-import type { Entry, Subnet } from './entry.ts';
-import { quoted } from './format.ts';
-import { hexOf, HTTP_BOOT_TAG, tagOf, tagsOfMac, UEFI_TAG } from './tags.ts';
+import type { DnsmasqEntry, DnsmasqSubnet } from './entry.ts';
+import { quoteForDnsmasq } from './format.ts';
+import { hexByte, HTTP_BOOT_TAG, tagOf, tagsOfMac, UEFI_TAG } from './tags.ts';
 
 // The lines for `dhcp-optsdir`; see dnsmasq(8). Every value is checked or quoted, so none can add a field or a line.
 
@@ -18,17 +18,17 @@ const ALL_ONES = '255.255.255.255';
 const HTTP_CLASS = 'HTTPClient';
 
 /** Whether the boot file for UEFI is an HTTP or HTTPS URL. Only for IPv4: dnsmasq encodes a DHCPv6 vendor class incorrectly. */
-export function bootsByHttp({ cidr, boot_file, boot_file_uefi }: Subnet): boolean {
+export function bootsByHttp({ cidr, boot_file, boot_file_uefi }: DnsmasqSubnet): boolean {
   return cidr.family === 4 && /^https?:\/\//i.test(boot_file_uefi ?? boot_file ?? '');
 }
 
 /** The options of all guests in a subnet. */
-export function optionLines(subnet: Subnet): string {
+export function optionLines(subnet: DnsmasqSubnet): string {
   return linesOf([tagOf(subnet.cidr)], subnet.cidr.family === 4 ? ipv4Options(subnet) : ipv6Options(subnet));
 }
 
 /** Returns the options of one NIC, or undefined if it has none. @param formerCidrs old CIDRs by which dnsmasq may still know its subnet */
-export function nicOptionLines(entry: Entry, formerCidrs: readonly Cidr[]): string | undefined {
+export function nicOptionLines(entry: DnsmasqEntry, formerCidrs: readonly Cidr[]): string | undefined {
   const names = [entry.subnet.cidr, ...formerCidrs].map((cidr) => hostNameLine(entry, cidr));
   return [defaultRouteLines(entry), ...names].join('') || undefined;
 }
@@ -37,7 +37,7 @@ export function nicOptionLines(entry: Entry, formerCidrs: readonly Cidr[]): stri
  * Returns the option that tells a guest its host name, without the network's domain. The name cannot go into the guest's DHCP line, where
  * it would become a DNS name outside the domain.
  */
-function hostNameLine({ subnet, name, aliases, mac = '' }: Entry, cidr: Cidr): string | undefined {
+function hostNameLine({ subnet, name, aliases, mac = '' }: DnsmasqEntry, cidr: Cidr): string | undefined {
   const [given = '', domain, checked] = [dnsName(name), dnsName(subnet.domain), parseMac(mac)];
   if (checked === undefined || subnet.cidr.family === 6) return undefined;
   // Without a domain, dnsmasq sends the first name in `hostsdir` by itself, even if that is an alias.
@@ -45,13 +45,13 @@ function hostNameLine({ subnet, name, aliases, mac = '' }: Entry, cidr: Cidr): s
   if (domain === undefined && !given.includes('.') && !maySendAlias) return undefined;
   const short = domain !== undefined && given.endsWith(`.${domain}`) ? given.slice(0, -domain.length - 1) : given;
   const tags = [tagOf(cidr), ...tagsOfMac(checked)];
-  if (short !== '' && short.length <= MAX_HOST_NAME_LENGTH) return linesOf(tags, [`12,${quoted(short)}`]);
+  if (short !== '' && short.length <= MAX_HOST_NAME_LENGTH) return linesOf(tags, [`12,${quoteForDnsmasq(short)}`]);
   // An empty option stops dnsmasq from sending an alias as the host name, possibly shortened by its own `domain` setting.
   return aliases?.length ? linesOf(tags, ['12']) : undefined;
 }
 
 /** Returns the options that withhold the default route from a NIC, if needed. dnsmasq prefers them to options with a range's tag. */
-function defaultRouteLines({ subnet, mac = '', defaultRoute }: Entry): string | undefined {
+function defaultRouteLines({ subnet, mac = '', defaultRoute }: DnsmasqEntry): string | undefined {
   if (defaultRoute !== 'withheld' || subnet.cidr.family === 6) return undefined;
   const { router, routes } = dhcp4SettingsOf(subnet);
   const checked = parseMac(mac);
@@ -63,14 +63,14 @@ function defaultRouteLines({ subnet, mac = '', defaultRoute }: Entry): string | 
   return linesOf(tagsOfMac(checked), ['option:router', ...routesOption(others)]);
 }
 
-function ipv4Options(subnet: Subnet): string[] {
+function ipv4Options(subnet: DnsmasqSubnet): string[] {
   const { router, routes, dnsServers, domains, ntpServers, mtu, bootServer } = dhcp4SettingsOf(subnet);
   const { cidr, domain, point_to_point } = subnet;
   return [
     ...option('option:server-ip-address', addresses([bootServer])),
     ...option('option:tftp-server', addresses([bootServer])),
     ...bootFileOptions(subnet),
-    ...(bootsByHttp(subnet) ? [`tag:${HTTP_BOOT_TAG},60,${quoted(HTTP_CLASS)}`] : []),
+    ...(bootsByHttp(subnet) ? [`tag:${HTTP_BOOT_TAG},60,${quoteForDnsmasq(HTTP_CLASS)}`] : []),
     ...option('option:ntp-server', addresses(ntpServers)),
     // Without a value, this keeps dnsmasq from announcing itself as the router.
     ['option:router', ...addresses([router])].join(','),
@@ -86,7 +86,7 @@ function ipv4Options(subnet: Subnet): string[] {
   ];
 }
 
-function ipv6Options(subnet: Subnet): string[] {
+function ipv6Options(subnet: DnsmasqSubnet): string[] {
   const { dnsServers, domains, ntpServers, bootUrl } = dhcp6SettingsOf(subnet);
   const bracketed = (ips: readonly string[]) => addresses(ips).map((ip) => `[${ip}]`);
   return [
@@ -95,21 +95,22 @@ function ipv6Options(subnet: Subnet): string[] {
     // Send both NTP options, because dhclient asks only for the older one, `sntp-server`.
     ...option('option6:ntp-server', bracketed(ntpServers)),
     ...option('option6:sntp-server', bracketed(ntpServers)),
-    ...option('option6:bootfile-url', [bootUrl && quoted(bootUrl)]),
+    ...option('option6:bootfile-url', [bootUrl && quoteForDnsmasq(bootUrl)]),
   ];
 }
 
-function bootFileOptions({ boot_file, boot_file_uefi }: Subnet): string[] {
-  const optionFor = (tag: string, file?: string) => option(`${tag}option:bootfile-name`, [file && quoted(file)]);
+function bootFileOptions({ boot_file, boot_file_uefi }: DnsmasqSubnet): string[] {
+  const optionFor = (tag: string, file?: string) =>
+    option(`${tag}option:bootfile-name`, [file && quoteForDnsmasq(file)]);
   if (boot_file_uefi === undefined) return optionFor('', boot_file);
   return [...optionFor(`tag:!${UEFI_TAG},`, boot_file), ...optionFor(`tag:${UEFI_TAG},`, boot_file_uefi)];
 }
 
-function routesOption(all: readonly Route[]): string[] {
+function routesOption(all: readonly GuestRoute[]): string[] {
   const routes = all.filter(({ to, via }) => parseCidr(to)?.family === 4 && parseAddress(via)?.family === 4);
   const values = routes.flatMap(({ to, via }) => [to, via]);
   const isLong = values.join(',').length > MAX_VALUE_LENGTH;
-  return option('option:classless-static-route', isLong ? [encodeRoutes(routes).map(hexOf).join(':')] : values);
+  return option('option:classless-static-route', isLong ? [encodeRoutes(routes).map(hexByte).join(':')] : values);
 }
 
 /** Formats an option as a list of one line, or as an empty list if it has no value. */

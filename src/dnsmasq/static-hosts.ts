@@ -1,7 +1,7 @@
 import { formatAddress, parseAddress } from '../net/address.ts';
 import { contains, formatCidr } from '../net/cidr.ts';
 import { parseMac } from '../net/mac.ts';
-import type { Entry } from './entry.ts';
+import type { DnsmasqEntry } from './entry.ts';
 import type { MacClaims, MacConflict } from './mac-claims.ts';
 
 /**
@@ -27,7 +27,7 @@ export function staticHostConflicts(hosts: readonly string[], claims: MacClaims)
   });
 }
 
-function conflictOf(host: string, { ip, mac = '', subnet }: Entry): MacConflict {
+function conflictOf(host: string, { ip, mac = '', subnet }: DnsmasqEntry): MacConflict {
   const text =
     `dnsmasq has the static host ${host}, but ippool gives ${ip} to ${mac}. ` +
     'Remove that host from dnsmasq, or with virsh net-update from its libvirt network';

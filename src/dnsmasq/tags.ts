@@ -26,7 +26,7 @@ export function tagsOfMac(mac: string): string[] {
 /** The configuration file that sets the tags of MACs and of firmware. */
 export function tagsText(): string {
   const anyMac = Array<string>(6).fill('*');
-  const bytes = Array.from({ length: 256 }, (_, byte) => hexOf(byte));
+  const bytes = Array.from({ length: 256 }, (_, byte) => hexByte(byte));
   const lines = [
     '# Written by ippool. With these tags, options can depend on the firmware or the MAC of a guest.',
     ...[...UEFI_ARCHITECTURES, ...HTTP_ARCHITECTURES].map(
@@ -40,7 +40,7 @@ export function tagsText(): string {
   return `${lines.join('\n')}\n`;
 }
 
-export function hexOf(byte: number): string {
+export function hexByte(byte: number): string {
   return byte.toString(16).padStart(2, '0');
 }
 

@@ -1,6 +1,6 @@
 /** The most severe first. */
-export const SEVERITIES = ['critical', 'warning', 'info'] as const;
-export type Severity = (typeof SEVERITIES)[number];
+export const DRIFT_SEVERITY_ORDER = ['critical', 'warning', 'info'] as const;
+export type DriftSeverity = (typeof DRIFT_SEVERITY_ORDER)[number];
 
 /** The kinds of drift, each with its severity unless a rule sets another. docs/concepts/drift.md explains them. */
 export const DEFAULT_SEVERITIES = {
@@ -17,7 +17,7 @@ export const DEFAULT_SEVERITIES = {
   tag_mismatch: 'info',
   declined: 'info',
   default_network: 'info',
-} as const satisfies Readonly<Record<string, Severity>>;
+} as const satisfies Readonly<Record<string, DriftSeverity>>;
 export type DriftKind = keyof typeof DEFAULT_SEVERITIES;
 export const DRIFT_KINDS = Object.keys(DEFAULT_SEVERITIES) as readonly DriftKind[];
 

@@ -1,11 +1,11 @@
 import { isIP } from 'node:net';
 import { join } from 'node:path';
-import { clientAddress, parseHostPort, urlOf } from '../config/cluster-file.ts';
+import { memberClientAddress, memberUrlOf, parseHostPort } from '../config/cluster-file.ts';
 import type { MemberSettings } from '../config/member-settings.ts';
 import { isLoopback } from '../config/setting-parsers.ts';
 
 /** How a member starts: as part of a new cluster, or as an additional member of an existing one. */
-export interface Beginning {
+export interface InitialCluster {
   readonly state: 'new' | 'existing';
   /** URL of every member, including this one, by name. */
   readonly members: Readonly<Record<string, string>>;
@@ -19,10 +19,10 @@ const HISTORY = '5m';
 const QUOTA_BYTES = 8 * 1024 * 1024 * 1024;
 
 /** The command line of etcd. Its client port listens on the loopback interface unless `client_addr` names another address. */
-export function argumentsOf(settings: MemberSettings, { state, members }: Beginning): string[] {
+export function argumentsOf(settings: MemberSettings, { state, members }: InitialCluster): string[] {
   const { file, tls, isAlone } = settings;
-  const client = urlOf(settings, clientAddress(file));
-  const peer = urlOf(settings, file.raft_addr);
+  const client = memberUrlOf(settings, memberClientAddress(file));
+  const peer = memberUrlOf(settings, file.raft_addr);
   // At boot, the machine may not have its address yet, and etcd would exit.
   const listened = file.tls_auto ? onEveryAddress(file.raft_addr) : file.raft_addr;
   return [
@@ -34,9 +34,9 @@ export function argumentsOf(settings: MemberSettings, { state, members }: Beginn
       .join(',')}`,
     `--initial-cluster-state=${state}`,
     `--initial-advertise-peer-urls=${peer}`,
-    `--listen-peer-urls=${urlOf(settings, bound(listened))}`,
+    `--listen-peer-urls=${memberUrlOf(settings, bound(listened))}`,
     `--advertise-client-urls=${client}`,
-    `--listen-client-urls=${urlOf(settings, bound(clientAddress(file)))}`,
+    `--listen-client-urls=${memberUrlOf(settings, bound(memberClientAddress(file)))}`,
     '--auto-compaction-mode=periodic',
     `--auto-compaction-retention=${HISTORY}`,
     `--quota-backend-bytes=${QUOTA_BYTES}`,

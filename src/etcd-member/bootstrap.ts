@@ -2,8 +2,8 @@ import { existsSync, readFileSync } from 'node:fs';
 import { request as plain } from 'node:http';
 import { request as secure } from 'node:https';
 import { join } from 'node:path';
-import { urlOf } from '../config/cluster-file.ts';
-import { type Beginning, folderOf } from './arguments.ts';
+import { memberUrlOf } from '../config/cluster-file.ts';
+import { folderOf, type InitialCluster } from './arguments.ts';
 import type { MemberSettings } from '../config/member-settings.ts';
 import { sleep } from '../retry.ts';
 
@@ -31,12 +31,14 @@ const SAY_AGAIN_MS = 10_000;
  *
  * A member that already has data resumes from it, and etcd then ignores these arguments.
  */
-export async function beginningOf(settings: MemberSettings, log: Log): Promise<Beginning> {
+export async function beginningOf(settings: MemberSettings, log: Log): Promise<InitialCluster> {
   const { file } = settings;
-  const urls = Object.entries(file.initial_members).map(([name, address]) => [name, urlOf(settings, address)] as const);
-  const begin: Beginning = { state: 'new', members: Object.fromEntries(urls) };
+  const urls = Object.entries(file.initial_members).map(
+    ([name, address]) => [name, memberUrlOf(settings, address)] as const,
+  );
+  const begin: InitialCluster = { state: 'new', members: Object.fromEntries(urls) };
   if (!isJoining(settings)) return begin;
-  const own = urlOf(settings, file.raft_addr);
+  const own = memberUrlOf(settings, file.raft_addr);
   const others = urls.flatMap(([, url]) => (url === own ? [] : [url]));
   const isListed = others.length < urls.length;
   for (let waited = 0; ; waited += AGAIN_MS) {
@@ -67,9 +69,9 @@ function isJoining(settings: MemberSettings): boolean {
 export async function waitsForOthers(settings: MemberSettings, isLate: boolean): Promise<boolean> {
   if (isJoining(settings)) return true;
   const { raft_addr } = settings.file;
-  const own = urlOf(settings, raft_addr);
+  const own = memberUrlOf(settings, raft_addr);
   // Until the machine has its address, only the loopback address leads to the member.
-  const local = urlOf(settings, raft_addr.replace(/^.*:/, '127.0.0.1:'));
+  const local = memberUrlOf(settings, raft_addr.replace(/^.*:/, '127.0.0.1:'));
   const urls = settings.file.tls_auto ? [own, local] : [own];
   const peers = (await firstResponse(urls.map((url) => requestMembers(settings, url, PROBE_MS)))) ?? [];
   const voters = peers.filter(({ isLearner }) => !isLearner);
@@ -95,7 +97,7 @@ async function firstResponse(requests: readonly Promise<Peer[]>[]): Promise<Peer
 
 /** Whether the member at a `raft_addr` responds on its peer port within `timeout` milliseconds. */
 export function memberResponds(settings: MemberSettings, address: string, timeout: number): Promise<boolean> {
-  return requestMembers(settings, urlOf(settings, address), timeout).then(
+  return requestMembers(settings, memberUrlOf(settings, address), timeout).then(
     () => true,
     () => false,
   );

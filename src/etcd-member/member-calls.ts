@@ -1,7 +1,7 @@
 import type { EtcdClient } from '../store/etcd/client.ts';
-import type { Header } from '../store/etcd/messages.ts';
+import type { EtcdHeader } from '../store/etcd/messages.ts';
 
-export interface Member {
+export interface EtcdMember {
   readonly ID: string;
   /** The member's name, which is empty until the member has started. */
   readonly name: string;
@@ -10,12 +10,12 @@ export interface Member {
   readonly isLearner: boolean;
 }
 export interface MembersResponse {
-  readonly header: Header;
-  readonly members: readonly Member[];
+  readonly header: EtcdHeader;
+  readonly members: readonly EtcdMember[];
 }
 
 export interface StatusResponse {
-  readonly header: Header;
+  readonly header: EtcdHeader;
   readonly version: string;
   readonly dbSize: string;
   /** The leader's ID, or "0" if the member knows no leader. */

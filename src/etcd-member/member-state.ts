@@ -2,7 +2,7 @@ import type { MemberState } from '../store/membership.ts';
 import type { StatusResponse } from './member-calls.ts';
 
 /** Converts etcd's status response to a `MemberState`. @param quota the size limit of the member's database, in bytes */
-export function stateOf(status: StatusResponse, quota: number | undefined): MemberState {
+export function memberStateOf(status: StatusResponse, quota: number | undefined): MemberState {
   const { header, leader, version, raftTerm, raftIndex, raftAppliedIndex, dbSize, dbSizeInUse, errors } = status;
   // Take the alarms from the status errors, because etcd's call for listing alarms needs a leader, and there may be none.
   const alarms = errors.flatMap((error) => {
@@ -10,7 +10,7 @@ export function stateOf(status: StatusResponse, quota: number | undefined): Memb
     return alarm !== undefined && member === header.member_id ? [alarm] : [];
   });
   return {
-    leader: leader === '0' ? undefined : hexOf(leader),
+    leader: leader === '0' ? undefined : hexMemberId(leader),
     version,
     term: Number(raftTerm),
     index: Number(raftIndex),
@@ -23,7 +23,7 @@ export function stateOf(status: StatusResponse, quota: number | undefined): Memb
 }
 
 /** Converts a 64-bit ID from the decimal form in etcd's messages to the hexadecimal form that etcdctl shows. */
-export function hexOf(id: string): string {
+export function hexMemberId(id: string): string {
   return /^\d+$/.test(id) ? BigInt(id).toString(16) : id;
 }
 

@@ -1,20 +1,20 @@
 import { PoolError } from '../errors.ts';
 import type { LiveNode, Member, Membership, MemberState } from '../store/membership.ts';
 import { EtcdClient } from '../store/etcd/client.ts';
-import type { Tls } from '../store/etcd/endpoint.ts';
-import { EngineError, type Engine, type View } from '../store/replicated/engine.ts';
-import { JOIN, named, textIn } from '../store/replicated/names.ts';
+import type { EtcdTls } from '../store/etcd/endpoint.ts';
+import { EngineError, type Engine, type DocumentView } from '../store/replicated/engine.ts';
+import { escapedName, JOIN, textIn } from '../store/replicated/names.ts';
 import { fenceOff, type PublishedNode, publishedNodes } from '../store/replicated/nodes.ts';
-import { MemberCalls, type Member as EtcdMember } from './member-calls.ts';
-import { Quotas } from './quota.ts';
-import { decimalOf, hexOf, stateOf } from './member-state.ts';
+import { MemberCalls, type EtcdMember } from './member-calls.ts';
+import { MemberQuotas } from './quota.ts';
+import { decimalOf, hexMemberId, memberStateOf } from './member-state.ts';
 import { sleep } from '../retry.ts';
 
 export interface EtcdMembershipOptions {
   readonly client: EtcdClient;
   /** The engine for the same etcd cluster, which stores the registrations of nodes. */
   readonly engine: Engine;
-  readonly tls: Tls | undefined;
+  readonly tls: EtcdTls | undefined;
   /** Milliseconds since 1970. */
   readonly now: () => number;
 }
@@ -38,12 +38,12 @@ export class EtcdMembership implements Membership {
   readonly #options: EtcdMembershipOptions;
   readonly #calls: MemberCalls;
   readonly #clients = new Map<string, EtcdClient>();
-  readonly #quotas: Quotas;
+  readonly #quotas: MemberQuotas;
 
   constructor(options: EtcdMembershipOptions) {
     this.#options = options;
     this.#calls = new MemberCalls(options.client);
-    this.#quotas = new Quotas(options.tls, options.now);
+    this.#quotas = new MemberQuotas(options.tls, options.now);
   }
 
   async cluster(): Promise<{ id: string; members: Member[] }> {
@@ -58,14 +58,15 @@ export class EtcdMembership implements Membership {
       const [url = ''] = member.peerURLs;
       const address = url.replace(/^\w+:\/\//, '');
       return {
-        id: hexOf(member.ID),
-        node: member.name === '' ? ((places as Map<string, string>).get(address) ?? hexOf(member.ID)) : member.name,
+        id: hexMemberId(member.ID),
+        node:
+          member.name === '' ? ((places as Map<string, string>).get(address) ?? hexMemberId(member.ID)) : member.name,
         address,
         isLearner: member.isLearner,
-        state: (await this.#ask(member)) ?? states.get(hexOf(member.ID)),
+        state: (await this.#ask(member)) ?? states.get(hexMemberId(member.ID)),
       };
     });
-    return { id: hexOf(header.cluster_id), members: await Promise.all(found) };
+    return { id: hexMemberId(header.cluster_id), members: await Promise.all(found) };
   }
 
   nodes(): Promise<LiveNode[]> {
@@ -74,7 +75,7 @@ export class EtcdMembership implements Membership {
 
   async add(node: string, address: string): Promise<void> {
     const { engine } = this.#options;
-    const place = named(JOIN, node);
+    const place = escapedName(JOIN, node);
     // The new member's URL uses the same scheme as the existing members.
     const { members } = await this.#calls.list();
     const scheme = members[0]?.peerURLs[0]?.startsWith('https:') === true ? 'https' : 'http';
@@ -132,8 +133,8 @@ export class EtcdMembership implements Membership {
   async #state(url: string, isHopeless: (error: EngineError) => boolean): Promise<Response | undefined> {
     try {
       const status = await new MemberCalls(this.#client(url)).status();
-      const state = stateOf(status, await this.#quotas.of(url));
-      return { id: hexOf(status.header.member_id), isLearner: status.isLearner, state };
+      const state = memberStateOf(status, await this.#quotas.of(url));
+      return { id: hexMemberId(status.header.member_id), isLearner: status.isLearner, state };
     } catch (error) {
       if (!(error instanceof EngineError)) throw error;
       if (isHopeless(error)) throw error;
@@ -149,7 +150,7 @@ export class EtcdMembership implements Membership {
   /** Asks a member for its state. The response's ID is checked, because a loopback URL reaches this node's own member instead. */
   async #ask({ ID, clientURLs }: EtcdMember): Promise<MemberState | undefined> {
     const responses = await Promise.all(clientURLs.map((url) => this.state(url)));
-    return responses.find((response) => response?.id === hexOf(ID))?.state;
+    return responses.find((response) => response?.id === hexMemberId(ID))?.state;
   }
 
   async #registered(): Promise<PublishedNode[]> {
@@ -165,7 +166,7 @@ export class EtcdMembership implements Membership {
   }
 
   /** Returns a linearizable view, or one member's local view if there is no leader. */
-  #view(): Promise<View> {
+  #view(): Promise<DocumentView> {
     const { engine } = this.#options;
     return engine.view().catch(() => engine.view(true));
   }

@@ -8,8 +8,8 @@ import { beginningOf } from './bootstrap.ts';
 import type { MemberSettings } from '../config/member-settings.ts';
 
 /*
- * This folder runs a node's own etcd member, and manages the members of the etcd cluster. `Member` (below) starts and stops the child
- * process: bootstrap.ts decides whether it forms a new cluster or joins a running one, and arguments.ts builds its command line.
+ * This folder runs a node's own etcd member, and manages the members of the etcd cluster. `MemberProcess` (below) starts and stops the
+ * child process: bootstrap.ts decides whether it forms a new cluster or joins a running one, and arguments.ts builds its command line.
  *
  * `EtcdMembership` (membership.ts) implements `Membership`: it lists, adds, promotes, and removes members through the calls in
  * member-calls.ts. quota.ts and space-watch.ts warn before a member's database is full.
@@ -53,7 +53,7 @@ exit "$status"
 `;
 
 /** The node's own etcd member, a child process. */
-export class Member {
+export class MemberProcess {
   readonly #options: MemberOptions;
   #child: ChildProcessByStdio<Writable, null, Readable> | undefined;
   #ended: Promise<void> = Promise.resolve();

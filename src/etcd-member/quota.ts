@@ -2,7 +2,7 @@ import { get as getPlain } from 'node:http';
 import { get as getSecure } from 'node:https';
 import { text } from 'node:stream/consumers';
 import type { IncomingMessage } from 'node:http';
-import type { Tls } from '../store/etcd/endpoint.ts';
+import type { EtcdTls } from '../store/etcd/endpoint.ts';
 
 const METRIC = /^etcd_server_quota_backend_bytes (\S+)$/m;
 const TIMEOUT_MS = 1000;
@@ -15,13 +15,13 @@ interface Known {
 }
 
 /** Reads and caches the database size limits of members. Before etcd 3.6, the limit is available only from a member's metrics. */
-export class Quotas {
-  readonly #tls: Tls | undefined;
+export class MemberQuotas {
+  readonly #tls: EtcdTls | undefined;
   readonly #now: () => number;
   readonly #known = new Map<string, Known>();
 
   /** @param now milliseconds since 1970 */
-  constructor(tls: Tls | undefined, now: () => number) {
+  constructor(tls: EtcdTls | undefined, now: () => number) {
     this.#tls = tls;
     this.#now = now;
   }

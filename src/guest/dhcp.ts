@@ -5,21 +5,21 @@ import {
   defaultNicOf,
   defaultRoutesOf,
   familyOf,
+  type GuestNetworkSettings,
+  type GuestNic,
+  type GuestRoute,
+  interfaceSettingsOf,
   isDefault,
   isPrimary,
   linkRouteTo,
-  type NetworkSettings,
-  type Nic,
   type NicAddress,
   offersDefault,
-  type Route,
-  settingsOf,
-  type Warn,
+  type WarnAboutGuest,
 } from './settings.ts';
 
 // Computes the network settings that DHCP can deliver. dnsmasq/ writes them to its configuration, and the service warns about the rest.
 
-export interface GuestNetwork extends NetworkSettings {
+export interface GuestNetwork extends GuestNetworkSettings {
   readonly cidr: Cidr;
   /** Other hosts that resolve the same names. */
   readonly other_resolvers?: readonly string[] | undefined;
@@ -37,7 +37,7 @@ interface DhcpSettings {
 interface Dhcp4Settings extends DhcpSettings {
   readonly router: string | undefined;
   /** A client that gets routes ignores the router (RFC 3442), so they include the default route. */
-  readonly routes: readonly Route[];
+  readonly routes: readonly GuestRoute[];
   readonly mtu: number | undefined;
 }
 
@@ -56,10 +56,10 @@ const MAX_OPTION_BYTES = 255;
 /** Many clients accept no larger message, and no smaller MTU. */
 const MIN_MESSAGE_BYTES = 576;
 
-const ignore: Warn = () => undefined;
+const ignore: WarnAboutGuest = () => undefined;
 
 /** Returns a placeholder NIC with an address in the network, which represents any guest's NIC. */
-export function nicIn({ cidr, ...settings }: GuestNetwork): Nic {
+export function nicIn({ cidr, ...settings }: GuestNetwork): GuestNic {
   const prefix_length = settings.point_to_point ? BITS[cidr.family] : cidr.prefixLength;
   // The address of a /32 must not be mistaken for its gateway.
   const ip = formatAddress(cidr.family, settings.point_to_point ? 0n : cidr.base);
@@ -79,7 +79,7 @@ export function dhcpObstacleOf({ cidr: { family, prefixLength }, gateway_on_link
 export function dhcp4SettingsOf(network: GuestNetwork, warn = ignore): Dhcp4Settings {
   const obstacle = dhcpObstacleOf(network);
   if (obstacle !== undefined) warn(obstacle);
-  const settings = settingsOf(nicIn(network));
+  const settings = interfaceSettingsOf(nicIn(network));
   const { gateway4: router, onLink, mtu } = settings;
   const listed = ofFamily(network, 'routes', network.routes?.map(({ to }) => to) ?? [], warn);
   const all = [...onLink.map(linkRouteTo), ...settings.routes, ...defaultRoutesOf(settings)];
@@ -124,7 +124,7 @@ export function dhcp6SettingsOf(network: GuestNetwork, warn = ignore): Dhcp6Sett
  * the gateway of its network.
  */
 export function defaultRouteOf(
-  nics: readonly Nic[],
+  nics: readonly GuestNic[],
   { vrf, ip }: Pick<NicAddress, 'vrf' | 'ip'>,
 ): DefaultRoute | undefined {
   if (!nics.some(isPrimary)) return undefined;
@@ -137,15 +137,15 @@ export function defaultRouteOf(
 }
 
 /** The bytes of option 121 (RFC 3442): for each route, the prefix length, the bytes that it covers, and the next hop. */
-export function encodeRoutes(routes: readonly Route[]): number[] {
+export function encodeRoutes(routes: readonly GuestRoute[]): number[] {
   return routes.flatMap(({ to, via }) => {
     const [base = '', length] = to.split('/');
     return [length, ...base.split('.').slice(0, Math.ceil(Number(length) / 8)), ...via.split('.')].map(Number);
   });
 }
 
-function commonSettingsOf(network: GuestNetwork, warn: Warn): DhcpSettings {
-  const { dnsServers, domains, ntpServers } = settingsOf(nicIn(network));
+function commonSettingsOf(network: GuestNetwork, warn: WarnAboutGuest): DhcpSettings {
+  const { dnsServers, domains, ntpServers } = interfaceSettingsOf(nicIn(network));
   const fitting = domains.filter((_, index) => sizeOfNames(domains.slice(0, index + 1)) <= MAX_OPTION_BYTES);
   if (fitting.length < domains.length)
     warn(
@@ -165,7 +165,12 @@ function defaultResolversOf({ cidr, other_resolvers = [] }: GuestNetwork): strin
   return other_resolvers.length === 0 ? [] : [formatAddress(cidr.family, 0n), ...other_resolvers];
 }
 
-function ofFamily({ cidr: { family } }: GuestNetwork, field: string, ips: readonly string[], warn: Warn): string[] {
+function ofFamily(
+  { cidr: { family } }: GuestNetwork,
+  field: string,
+  ips: readonly string[],
+  warn: WarnAboutGuest,
+): string[] {
   const other = ips.find((ip) => familyOf(ip) !== family);
   if (other !== undefined)
     warn(

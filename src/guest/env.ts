@@ -1,10 +1,10 @@
-import type { Guest, GuestInterface } from './guest.ts';
+import type { GuestInterface, GuestNetworking } from './guest.ts';
 import { familyOf, withPrefix } from './settings.ts';
 import { netmaskOf } from '../net/netmask.ts';
 import { shellQuoted } from '../shell-quote.ts';
 
 /** Variables for a POSIX shell. All but `ON_LINK` and `NTP_SERVERS` are set even if they are empty; lists are separated by spaces. */
-export function renderEnv({ id, hostname, interfaces }: Guest): string[] {
+export function renderEnv({ id, hostname, interfaces }: GuestNetworking): string[] {
   return [
     assign('VM_ID', id),
     assign('VM_HOSTNAME', hostname),

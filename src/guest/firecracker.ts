@@ -1,15 +1,15 @@
-import { describeNic, formatError, type Guest, type GuestInterface } from './guest.ts';
-import { deviceNumberOf, hostnameOf } from './names.ts';
-import { familyOf, type Warn, withPrefix } from './settings.ts';
+import { describeNic, formatError, type GuestInterface, type GuestNetworking } from './guest.ts';
+import { deviceNumberOf, guestHostnameOf } from './names.ts';
+import { familyOf, type WarnAboutGuest, withPrefix } from './settings.ts';
 
 /**
  * Renders the body of Firecracker's `PUT /mmds`, in the layout of EC2's metadata. MMDS can serve only strings and objects as plain text.
  */
-export function renderFirecracker(guest: Guest, warn: Warn): string[] {
+export function renderFirecracker(guest: GuestNetworking, warn: WarnAboutGuest): string[] {
   const macs = Object.fromEntries(guest.interfaces.map((nic) => [macOf(nic), entryOf(guest, nic, warn)]));
   const metaData = {
     'instance-id': guest.id,
-    'local-hostname': hostnameOf(guest, warn),
+    'local-hostname': guestHostnameOf(guest, warn),
     network: { interfaces: { macs } },
   };
   return [JSON.stringify({ latest: { 'meta-data': metaData } }, undefined, 2)];
@@ -20,7 +20,11 @@ function macOf(nic: GuestInterface): string {
   throw formatError(`The format firecracker lists NICs by MAC, and ${describeNic(nic)} has none: set its mac, or auto`);
 }
 
-function entryOf(guest: Guest, nic: GuestInterface, warn: Warn): Record<string, string | undefined> {
+function entryOf(
+  guest: GuestNetworking,
+  nic: GuestInterface,
+  warn: WarnAboutGuest,
+): Record<string, string | undefined> {
   const ips = nic.addresses.map(({ ip }) => ip);
   return {
     'device-number': String(deviceNumberOf(guest, nic, warn)),

@@ -4,9 +4,9 @@ import {
   familyOf,
   foreignRoutesOf,
   type InterfaceSettings,
+  interfaceSettingsOf,
   type NicAddress,
-  settingsOf,
-  type Warn,
+  type WarnAboutGuest,
 } from './settings.ts';
 
 /** A VM as the API describes it. */
@@ -21,12 +21,12 @@ interface GuestNic {
   readonly mac: string | null;
   /** The NIC's position in the VM's declaration, if that differs from its index in `nics`. */
   readonly position?: number;
-  readonly addresses: readonly GuestAddress[];
+  readonly addresses: readonly ConfiguredAddress[];
 }
 
 type NumberedNic = GuestNic & Pick<GuestInterface, 'position' | 'isDeclared'>;
 
-export interface GuestAddress extends NicAddress {
+export interface ConfiguredAddress extends NicAddress {
   readonly vrf: string;
   readonly declared?: boolean;
   readonly expires_at: string | null;
@@ -36,7 +36,7 @@ export interface GuestAddress extends NicAddress {
 }
 
 /** The network configuration of a guest, independent of any output format. */
-export interface Guest {
+export interface GuestNetworking {
   readonly id: string;
   readonly hostname: string | undefined;
   readonly interfaces: readonly [GuestInterface, ...GuestInterface[]];
@@ -54,7 +54,7 @@ export interface GuestInterface extends InterfaceSettings {
   /** Whether the number comes from a declaration, instead of the names of the NICs. */
   readonly isDeclared: boolean;
   readonly mac: string | undefined;
-  readonly addresses: readonly GuestAddress[];
+  readonly addresses: readonly ConfiguredAddress[];
 }
 
 /** Selects one NIC or address family of a VM, for formats that cannot describe all of them. */
@@ -77,12 +77,12 @@ export function formatError(text: string, field = 'format'): PoolError {
  *
  * @throws PoolError `invalid_request` if no address is left, or two NICs cannot be told apart
  */
-export function guestOf(vm: GuestVm, { nic, family }: Selection, warn: Warn): Guest {
+export function guestOf(vm: GuestVm, { nic, family }: Selection, warn: WarnAboutGuest): GuestNetworking {
   const nics = staticNicsOf(vm);
-  const isSelected = ({ ip }: GuestAddress) => (family ?? familyOf(ip)) === familyOf(ip);
+  const isSelected = ({ ip }: ConfiguredAddress) => (family ?? familyOf(ip)) === familyOf(ip);
   // Gateways are chosen before the selection, so that files for single NICs add up to the whole configuration.
   const selected = nics.map((each) => ({ ...each, addresses: each.addresses.filter(isSelected) }));
-  const all = selected.map((each) => ({ ...each, mac: each.mac ?? undefined, ...settingsOf(each, selected) }));
+  const all = selected.map((each) => ({ ...each, mac: each.mac ?? undefined, ...interfaceSettingsOf(each, selected) }));
   const [first, ...others] = all.filter(({ name, addresses }) => (nic ?? name) === name && addresses.length > 0);
   const nicNames = nics.map(({ name }) => name);
   if (!first) {
@@ -104,20 +104,20 @@ export function guestOf(vm: GuestVm, { nic, family }: Selection, warn: Warn): Gu
 }
 
 /** The number in a name such as `eth1` or `net1`. */
-export function numberIn(name: string): number | undefined {
+export function interfaceNumberIn(name: string): number | undefined {
   const digits = /^(?:eth|net)(0|[1-9]\d?)$/.exec(name)?.[1];
   return digits === undefined ? undefined : Number(digits);
 }
 
 /** The only interface of a guest. @throws PoolError `invalid_request` */
-export function onlyInterface({ interfaces }: Guest, format: string): GuestInterface {
+export function onlyInterface({ interfaces }: GuestNetworking, format: string): GuestInterface {
   if (interfaces.length === 1) return interfaces[0];
   const names = interfaces.map(({ name }) => JSON.stringify(name)).join(', ');
   throw formatError(`The format ${format} describes one NIC: set nic to one of ${names}`, 'nic');
 }
 
 /** Returns the NIC's only address of a family, or undefined if it has none. @throws PoolError `invalid_request` if there are several */
-export function onlyAddress(nic: GuestInterface, family: 4 | 6, format: string): GuestAddress | undefined {
+export function onlyAddress(nic: GuestInterface, family: 4 | 6, format: string): ConfiguredAddress | undefined {
   const [address, second] = nic.addresses.filter(({ ip }) => familyOf(ip) === family);
   if (!second) return address;
   throw formatError(
@@ -125,7 +125,7 @@ export function onlyAddress(nic: GuestInterface, family: 4 | 6, format: string):
   );
 }
 
-function isStatic({ floating, replaced_by, end_ip }: GuestAddress): boolean {
+function isStatic({ floating, replaced_by, end_ip }: ConfiguredAddress): boolean {
   return !floating && replaced_by === undefined && end_ip === undefined;
 }
 
@@ -135,7 +135,7 @@ function staticNicsOf(vm: GuestVm): NumberedNic[] {
   for (const [index, nic] of vm.nics.entries()) {
     const addresses = nic.addresses.filter(isStatic);
     const isDeclared = nic.addresses.some(({ declared }) => declared);
-    let position = isDeclared ? (nic.position ?? index) : (numberIn(nic.name) ?? nics.length);
+    let position = isDeclared ? (nic.position ?? index) : (interfaceNumberIn(nic.name) ?? nics.length);
     while (nics.some((other) => other.position === position)) position++;
     if (addresses.length > 0) nics.push({ ...nic, addresses, position, isDeclared });
   }

@@ -1,10 +1,17 @@
-import { describeNic, formatError, type Guest, type GuestInterface, onlyAddress, onlyInterface } from './guest.ts';
-import { hostnameOf, isInterfaceName } from './names.ts';
-import { familyOf, type Warn } from './settings.ts';
+import {
+  describeNic,
+  formatError,
+  type GuestInterface,
+  type GuestNetworking,
+  onlyAddress,
+  onlyInterface,
+} from './guest.ts';
+import { guestHostnameOf, isInterfaceName } from './names.ts';
+import { familyOf, type WarnAboutGuest } from './settings.ts';
 import { netmaskOf } from '../net/netmask.ts';
 
 /** The `ip=` parameter of Linux and of klibc: `client:server:gateway:netmask:hostname:device:autoconf:dns0:dns1:ntp0`. */
-export function renderKernelIp(guest: Guest, warn: Warn): string[] {
+export function renderKernelIp(guest: GuestNetworking, warn: WarnAboutGuest): string[] {
   const nic = onlyInterface(guest, 'kernel-ip');
   const address = onlyAddress(nic, 4, 'kernel-ip');
   if (!address || nic.addresses.length > 1)
@@ -27,13 +34,21 @@ export function renderKernelIp(guest: Guest, warn: Warn): string[] {
   if (address.prefix_length === 32)
     warn('The format kernel-ip has no /32, because a guest reads that netmask as unset: use another format');
   const { ip, prefix_length } = address;
-  const fields = [ip, '', nic.gateway4 ?? '', netmaskOf(prefix_length), hostnameOf(guest, warn) ?? '', device, 'off'];
+  const fields = [
+    ip,
+    '',
+    nic.gateway4 ?? '',
+    netmaskOf(prefix_length),
+    guestHostnameOf(guest, warn) ?? '',
+    device,
+    'off',
+  ];
   const optional = ntp.length === 0 ? servers : [servers[0] ?? '', servers[1] ?? '', ...ntp];
   return [`ip=${[...fields, ...optional].join(':')}`];
 }
 
 /** Returns the `device` field. It is usually empty for a VM with one NIC, and the guest then uses its only interface, whatever its name. */
-function deviceOf({ nicNames }: Guest, nic: GuestInterface, warn: Warn): string {
+function deviceOf({ nicNames }: GuestNetworking, nic: GuestInterface, warn: WarnAboutGuest): string {
   const { name, position, isDeclared } = nic;
   if (nicNames.length > 1) {
     if (isInterfaceName(name)) return name;

@@ -1,6 +1,6 @@
 import { isHostName } from '../net/host-name.ts';
-import { describeNic, formatError, type Guest, type GuestInterface, numberIn } from './guest.ts';
-import type { Warn } from './settings.ts';
+import { describeNic, formatError, type GuestInterface, type GuestNetworking, interfaceNumberIn } from './guest.ts';
+import type { WarnAboutGuest } from './settings.ts';
 
 // Validates interface and host names, because ippool accepts names that a guest does not.
 
@@ -18,7 +18,7 @@ export function isInterfaceName(name: string): boolean {
  *
  * @throws PoolError `invalid_request` if the guest can find the NIC neither by its MAC nor by its name
  */
-export function interfaceNameOf({ nicNames, nicCount }: Guest, nic: GuestInterface): string {
+export function interfaceNameOf({ nicNames, nicCount }: GuestNetworking, nic: GuestInterface): string {
   if (isInterfaceName(nic.name)) return nic.name;
   if (nic.mac === undefined) {
     const text = `The guest cannot find ${describeNic(nic)}: give it a MAC, or the name of the guest's interface, such as eth0`;
@@ -31,12 +31,12 @@ export function interfaceNameOf({ nicNames, nicCount }: Guest, nic: GuestInterfa
 }
 
 /** The number of a NIC's device, for formats that have no names. It warns if the number is a guess, or contradicts the name. */
-export function deviceNumberOf({ nicNames }: Guest, nic: GuestInterface, warn: Warn): number {
+export function deviceNumberOf({ nicNames }: GuestNetworking, nic: GuestInterface, warn: WarnAboutGuest): number {
   const { name, position, isDeclared } = nic;
   const isCertain =
     isDeclared || name === ''
-      ? (numberIn(name) ?? position) === position
-      : numberIn(name) === position && position < nicNames.length;
+      ? (interfaceNumberIn(name) ?? position) === position
+      : interfaceNumberIn(name) === position && position < nicNames.length;
   if (!isCertain)
     warn(
       `${describeNic(nic)} has the number ${position}: if that is not its device, declare all NICs in the order of their devices`,
@@ -45,7 +45,7 @@ export function deviceNumberOf({ nicNames }: Guest, nic: GuestInterface, warn: W
 }
 
 /** The host name, if a guest can have it. Any other name is left out with a warning, so that the guest still gets its addresses. */
-export function hostnameOf({ hostname }: Guest, warn: Warn): string | undefined {
+export function guestHostnameOf({ hostname }: GuestNetworking, warn: WarnAboutGuest): string | undefined {
   const name = hostname?.replace(/\.$/, '');
   if (name === undefined || (name.length <= MAX_HOST_NAME_LENGTH && isHostName(name))) return name;
   warn('The host name is left out, because a guest needs one of at most 64 letters, digits, hyphens, and dots');

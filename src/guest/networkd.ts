@@ -1,13 +1,13 @@
-import { type Guest, onlyInterface } from './guest.ts';
+import { type GuestNetworking, onlyInterface } from './guest.ts';
 import { interfaceNameOf } from './names.ts';
-import { defaultRoutesOf, type Route, withPrefix } from './settings.ts';
+import { defaultRoutesOf, type GuestRoute, withPrefix } from './settings.ts';
 
 /** A .network file of systemd-networkd, which describes one interface. */
-export function renderNetworkd(guest: Guest): string[] {
+export function renderNetworkd(guest: GuestNetworking): string[] {
   const nic = onlyInterface(guest, 'networkd');
   const { mac, addresses, routes, onLink, dnsServers, domains, ntpServers, mtu } = nic;
   const defaults = defaultRoutesOf(nic);
-  const isOnLink = ({ via }: Route) => onLink.includes(via);
+  const isOnLink = ({ via }: GuestRoute) => onLink.includes(via);
   // `Type=ether` excludes a VLAN or a bridge that has inherited the same MAC.
   const match = mac === undefined ? [`Name=${interfaceNameOf(guest, nic)}`] : [`MACAddress=${mac}`, 'Type=ether'];
   return [

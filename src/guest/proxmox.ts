@@ -1,9 +1,9 @@
-import { type Guest, onlyAddress } from './guest.ts';
+import { type GuestNetworking, onlyAddress } from './guest.ts';
 import { deviceNumberOf } from './names.ts';
-import { defaultRoutesOf, type Warn, withPrefix } from './settings.ts';
+import { defaultRoutesOf, type WarnAboutGuest, withPrefix } from './settings.ts';
 
 /** Options of a Proxmox VM, as `qm config` prints them. `ipconfigN` configures the device `netN`. */
-export function renderProxmox(guest: Guest, warn: Warn): string[] {
+export function renderProxmox(guest: GuestNetworking, warn: WarnAboutGuest): string[] {
   const { interfaces, nicNames } = guest;
   const hasDeviceNames = nicNames.every((name) => /^net(?:0|[1-9]\d?)$/.test(name));
   const lines = interfaces.map((nic) => {
@@ -32,7 +32,7 @@ export function renderProxmox(guest: Guest, warn: Warn): string[] {
  * Returns the search domains, but only the first if the VM's name has no dot. Proxmox appends the whole option to such a name, as in
  * `fqdn: db1.a.example b.example` (get_hostname_fqdn in Cloudinit.pm).
  */
-function searchDomainsOf({ hostname, interfaces }: Guest, warn: Warn): string[] {
+function searchDomainsOf({ hostname, interfaces }: GuestNetworking, warn: WarnAboutGuest): string[] {
   const domains = [...new Set(interfaces.flatMap((nic) => nic.domains))];
   if (domains.length < 2 || hostname?.includes('.')) return domains;
   warn(

@@ -1,17 +1,17 @@
 /*
  * This folder computes the network configuration of a VM's guest. settings.ts derives the gateways, routes, and DNS settings of one
- * interface from its addresses. guest.ts combines all NICs of a VM into a `Guest`, and `renderConfig`, below, passes that to the renderer
- * of a format, such as cloud-init (yaml.ts). dhcp.ts derives DHCP options from the same settings. A setting that cannot reach the guest
- * is reported through a `Warn` callback.
+ * interface from its addresses. guest.ts combines all NICs of a VM into a `GuestNetworking`, and `renderConfig`, below, passes that to the
+ * renderer of a format, such as cloud-init (yaml.ts). dhcp.ts derives DHCP options from the same settings. A setting that cannot reach the
+ * guest is reported through a `WarnAboutGuest` callback.
  */
 
 import { renderEnv } from './env.ts';
 import { renderFirecracker } from './firecracker.ts';
-import { type Guest, guestOf, type GuestVm, type Selection } from './guest.ts';
+import { type GuestNetworking, guestOf, type GuestVm, type Selection } from './guest.ts';
 import { renderKernelIp } from './kernel-ip.ts';
 import { renderNetworkd } from './networkd.ts';
 import { renderProxmox } from './proxmox.ts';
-import type { Warn } from './settings.ts';
+import type { WarnAboutGuest } from './settings.ts';
 import { renderCloudInit, renderMetaData, renderNetplan } from './yaml.ts';
 
 /** The renderer of each format, which returns the lines of the output. */
@@ -24,7 +24,7 @@ const RENDERERS = {
   proxmox: renderProxmox,
   firecracker: renderFirecracker,
   env: renderEnv,
-} as const satisfies Record<string, (guest: Guest, warn: Warn) => string[]>;
+} as const satisfies Record<string, (guest: GuestNetworking, warn: WarnAboutGuest) => string[]>;
 
 /**
  * The network configuration of a VM's guest. A setting that the format cannot hold is left out with a warning; an address never is.

@@ -4,11 +4,11 @@ import { contains, enclosingNetwork } from '../net/cidr.ts';
 // Computes the settings of one guest interface. DHCP, CNI, and all static formats are based on this result.
 
 /** The settings that a network passes to its guests, under their names in the API. */
-export interface NetworkSettings {
+export interface GuestNetworkSettings {
   readonly gateway?: string | null | undefined;
   readonly gateway_on_link?: boolean | undefined;
   readonly point_to_point?: boolean | undefined;
-  readonly routes?: readonly Route[] | undefined;
+  readonly routes?: readonly GuestRoute[] | undefined;
   readonly dns_servers?: readonly string[] | undefined;
   readonly domain?: string | undefined;
   readonly search_domains?: readonly string[] | undefined;
@@ -20,13 +20,13 @@ export interface NetworkSettings {
   readonly boot_file_uefi?: string | undefined;
 }
 
-export interface Route {
+export interface GuestRoute {
   readonly to: string;
   readonly via: string;
 }
 
 /** An address with the settings of its network. */
-export interface NicAddress extends NetworkSettings {
+export interface NicAddress extends GuestNetworkSettings {
   readonly ip: string;
   readonly prefix_length: number;
   readonly vrf?: string;
@@ -34,7 +34,7 @@ export interface NicAddress extends NetworkSettings {
   readonly primary?: boolean | undefined;
 }
 
-export interface Nic {
+export interface GuestNic {
   readonly addresses: readonly NicAddress[];
 }
 
@@ -43,7 +43,7 @@ export interface InterfaceSettings {
   readonly gateway4: string | undefined;
   readonly gateway6: string | undefined;
   /** All other routes, including a default route that has no next hop. */
-  readonly routes: readonly Route[];
+  readonly routes: readonly GuestRoute[];
   /** The gateways and next hops outside the interface's prefixes. A guest uses them only if it is told that they are on the link. */
   readonly onLink: readonly string[];
   readonly dnsServers: readonly string[];
@@ -54,24 +54,24 @@ export interface InterfaceSettings {
 }
 
 /** Reports something that will not reach the guest, or that makes its configuration risky. */
-export type Warn = (text: string) => void;
+export type WarnAboutGuest = (text: string) => void;
 
 /** The minimum MTU for IPv6 (RFC 8200, section 5). With a smaller MTU, Linux turns IPv6 off for the interface. */
 const MIN_IPV6_MTU = 1280;
 
 export const familyOf = (ip: string): Family => (ip.includes(':') ? 6 : 4);
 export const withPrefix = ({ ip, prefix_length }: NicAddress): string => `${ip}/${prefix_length}`;
-export const isDefault = ({ to }: Pick<Route, 'to'>): boolean => to.endsWith('/0');
+export const isDefault = ({ to }: Pick<GuestRoute, 'to'>): boolean => to.endsWith('/0');
 
 /** @param nics all NICs of the VM, which compete for the default routes */
-export function settingsOf(nic: Nic, nics: readonly Nic[] = [nic]): InterfaceSettings {
+export function interfaceSettingsOf(nic: GuestNic, nics: readonly GuestNic[] = [nic]): InterfaceSettings {
   const { addresses } = nic;
-  const gatewayFor = (family: Family) => (defaultNicOf(nics, family) === nic ? gatewayOf(nic, family) : undefined);
+  const gatewayFor = (family: Family) => (defaultNicOf(nics, family) === nic ? nicGatewayOf(nic, family) : undefined);
   const [gateway4, gateway6] = [gatewayFor(4), gatewayFor(6)];
   const listed = routesOf(addresses).filter((route) => {
     const family = familyOf(route.via);
     if (!isDefault(route)) return hasFamily(nic, family);
-    return defaultNicOf(nics, family) === nic && gatewayOf(nic, family) === undefined;
+    return defaultNicOf(nics, family) === nic && nicGatewayOf(nic, family) === undefined;
   });
   const routes = listed.filter((route, index) => listed.findIndex(({ to }) => to === route.to) === index);
   const hops = unique([gateway4, gateway6, ...routes.map(({ via }) => via)]);
@@ -89,8 +89,8 @@ export function settingsOf(nic: Nic, nics: readonly Nic[] = [nic]): InterfaceSet
 }
 
 /** Returns a warning for each contradiction among a NIC's settings. They do not depend on how the settings reach the guest. */
-export function conflictsOf(nic: Nic): string[] {
-  const { mtu = MIN_IPV6_MTU, routes } = settingsOf(nic);
+export function conflictsOf(nic: GuestNic): string[] {
+  const { mtu = MIN_IPV6_MTU, routes } = interfaceSettingsOf(nic);
   const texts: string[] = [];
   if (mtu < MIN_IPV6_MTU && hasFamily(nic, 6))
     texts.push(`The MTU ${mtu} turns IPv6 off in a guest: set mtu to at least ${MIN_IPV6_MTU}`);
@@ -98,7 +98,7 @@ export function conflictsOf(nic: Nic): string[] {
   if (lost)
     texts.push(`A guest gets only the first route to ${lost.to}, not the one via ${lost.via}: remove one of them`);
   const direct = routesOf(nic.addresses).find(
-    (route) => isDefault(route) && isZero(route.via) && gatewayOf(nic, familyOf(route.via)),
+    (route) => isDefault(route) && isZero(route.via) && nicGatewayOf(nic, familyOf(route.via)),
   );
   if (direct)
     texts.push(`A guest uses the gateway instead of the route to ${direct.to} via ${direct.via}: remove one of them`);
@@ -109,7 +109,7 @@ export function conflictsOf(nic: Nic): string[] {
 }
 
 /** A warning if a NIC lacks the address family of some of its routes. @param name what the warning calls the NIC */
-export function foreignRoutesOf(nic: Nic, name: string): string[] {
+export function foreignRoutesOf(nic: GuestNic, name: string): string[] {
   const route = routesOf(nic.addresses).find(({ via }) => !hasFamily(nic, familyOf(via)));
   return route
     ? [`The route to ${route.to} is left out, because ${name} has no IPv${familyOf(route.via)} address`]
@@ -117,27 +117,27 @@ export function foreignRoutesOf(nic: Nic, name: string): string[] {
 }
 
 /** Whether the `routes` of a NIC's networks include a default route. */
-export function listsDefault({ addresses }: Nic, family: Family): boolean {
+export function listsDefault({ addresses }: GuestNic, family: Family): boolean {
   return routesOf(addresses).some((route) => isDefault(route) && familyOf(route.to) === family);
 }
 
 /** Whether a NIC could have the default route. */
-export function offersDefault(nic: Nic, family: Family): boolean {
-  return gatewayOf(nic, family) !== undefined || (hasFamily(nic, family) && listsDefault(nic, family));
+export function offersDefault(nic: GuestNic, family: Family): boolean {
+  return nicGatewayOf(nic, family) !== undefined || (hasFamily(nic, family) && listsDefault(nic, family));
 }
 
 /** The NIC that has a VM's default route: the primary one if it has a gateway of that family, or else the first that has one. */
-export function defaultNicOf<N extends Nic>(nics: readonly N[], family: Family): N | undefined {
+export function defaultNicOf<N extends GuestNic>(nics: readonly N[], family: Family): N | undefined {
   const candidates = nics.filter((nic) => offersDefault(nic, family));
   return candidates.find(isPrimary) ?? candidates[0];
 }
 
-export function isPrimary({ addresses }: Nic): boolean {
+export function isPrimary({ addresses }: GuestNic): boolean {
   return addresses.some(({ primary }) => primary);
 }
 
 /** Returns a NIC's gateway. The network of a primary address takes precedence, and a default route in `routes` overrides `gateway`. */
-export function gatewayOf(nic: Nic, family: Family): string | undefined {
+export function nicGatewayOf(nic: GuestNic, family: Family): string | undefined {
   if (!hasFamily(nic, family)) return undefined;
   const routers = [nic.addresses.filter(({ primary }) => primary), nic.addresses].flatMap((addresses) => [
     ...routesOf(addresses).flatMap((route) => (isDefault(route) ? route.via : [])),
@@ -146,7 +146,7 @@ export function gatewayOf(nic: Nic, family: Family): string | undefined {
   return routers.find((ip) => familyOf(ip) === family && !isZero(ip));
 }
 
-export function defaultRoutesOf({ gateway4, gateway6 }: InterfaceSettings): Route[] {
+export function defaultRoutesOf({ gateway4, gateway6 }: InterfaceSettings): GuestRoute[] {
   return [
     ...(gateway4 === undefined ? [] : [{ to: '0.0.0.0/0', via: gateway4 }]),
     ...(gateway6 === undefined ? [] : [{ to: '::/0', via: gateway6 }]),
@@ -154,7 +154,7 @@ export function defaultRoutesOf({ gateway4, gateway6 }: InterfaceSettings): Rout
 }
 
 /** Whether a next hop lies outside the NIC's prefixes; see {@link InterfaceSettings.onLink}. Every interface has the link-local prefix. */
-export function needsOnLink({ addresses }: Nic, hop: string): boolean {
+export function needsOnLink({ addresses }: GuestNic, hop: string): boolean {
   const address = parseAddress(hop);
   if (!address || isZero(hop)) return false;
   const prefixes = ['fe80::/10', ...addresses.map(withPrefix)].flatMap((text) => enclosingNetwork(text) ?? []);
@@ -162,11 +162,11 @@ export function needsOnLink({ addresses }: Nic, hop: string): boolean {
 }
 
 /** A direct route to a next hop, for consumers that have no flag for "on the link". */
-export function linkRouteTo(hop: string): Route {
+export function linkRouteTo(hop: string): GuestRoute {
   return familyOf(hop) === 4 ? { to: `${hop}/32`, via: '0.0.0.0' } : { to: `${hop}/128`, via: '::' };
 }
 
-export function hasFamily({ addresses }: Nic, family: Family): boolean {
+export function hasFamily({ addresses }: GuestNic, family: Family): boolean {
   return addresses.some(({ ip }) => familyOf(ip) === family);
 }
 
@@ -175,7 +175,7 @@ function isZero(hop: string): boolean {
   return parseAddress(hop)?.value === 0n;
 }
 
-function routesOf(addresses: readonly NicAddress[]): Route[] {
+function routesOf(addresses: readonly NicAddress[]): GuestRoute[] {
   return addresses.flatMap(({ routes = [] }) => routes);
 }
 

@@ -1,6 +1,6 @@
-import type { Guest, GuestInterface } from './guest.ts';
-import { hostnameOf, interfaceNameOf } from './names.ts';
-import { defaultRoutesOf, linkRouteTo, type Route, type Warn, withPrefix } from './settings.ts';
+import type { GuestInterface, GuestNetworking } from './guest.ts';
+import { guestHostnameOf, interfaceNameOf } from './names.ts';
+import { defaultRoutesOf, type GuestRoute, linkRouteTo, type WarnAboutGuest, withPrefix } from './settings.ts';
 
 // The formats of cloud-init and netplan. Every text is quoted, because YAML 1.1 reads `no`, `4711`, and some MACs as other types.
 
@@ -9,7 +9,7 @@ import { defaultRoutesOf, linkRouteTo, type Route, type Warn, withPrefix } from 
  * on `to: default` and turns `::/0` into `::/64`. cloud-init also drops `on-link` unless the guest has netplan, so an on-link next hop gets
  * a direct route of its own.
  */
-export function renderCloudInit(guest: Guest, warn: Warn): string[] {
+export function renderCloudInit(guest: GuestNetworking, warn: WarnAboutGuest): string[] {
   return ethernets(guest, warn, ({ gateway4, gateway6, routes, onLink }) => [
     ...(gateway4 === undefined ? [] : [`gateway4: ${quote(gateway4)}`]),
     ...(gateway6 === undefined ? [] : [`gateway6: ${quote(gateway6)}`]),
@@ -21,19 +21,19 @@ export function renderCloudInit(guest: Guest, warn: Warn): string[] {
 }
 
 /** A file for /etc/netplan/. */
-export function renderNetplan(guest: Guest, warn: Warn): string[] {
+export function renderNetplan(guest: GuestNetworking, warn: WarnAboutGuest): string[] {
   const routing = (nic: GuestInterface) =>
     section('routes', routeLines([...defaultRoutesOf(nic), ...nic.routes], nic.onLink));
   return section('network', ethernets(guest, warn, routing));
 }
 
 /** The `meta-data` of a NoCloud seed. */
-export function renderMetaData(guest: Guest, warn: Warn): string[] {
-  const hostname = hostnameOf(guest, warn);
+export function renderMetaData(guest: GuestNetworking, warn: WarnAboutGuest): string[] {
+  const hostname = guestHostnameOf(guest, warn);
   return [`instance-id: ${quote(guest.id)}`, ...(hostname === undefined ? [] : [`local-hostname: ${quote(hostname)}`])];
 }
 
-function ethernets(guest: Guest, warn: Warn, routing: (nic: GuestInterface) => string[]): string[] {
+function ethernets(guest: GuestNetworking, warn: WarnAboutGuest, routing: (nic: GuestInterface) => string[]): string[] {
   if (guest.interfaces.some(({ ntpServers }) => ntpServers.length > 0))
     warn("This format leaves out the NTP servers: set them in the guest, or with ntp in cloud-init's user-data");
   const entries = guest.interfaces.flatMap((nic) => {
@@ -50,11 +50,11 @@ function ethernets(guest: Guest, warn: Warn, routing: (nic: GuestInterface) => s
   return ['version: 2', ...section('ethernets', entries)];
 }
 
-function routeLines(routes: readonly Route[], onLink: readonly string[]): string[] {
+function routeLines(routes: readonly GuestRoute[], onLink: readonly string[]): string[] {
   return routes.map((route) => routeLine(route, onLink.includes(route.via) ? ['on-link: true'] : []));
 }
 
-function routeLine({ to, via }: Route, more: readonly string[]): string {
+function routeLine({ to, via }: GuestRoute, more: readonly string[]): string {
   return `- { ${[`to: ${quote(to)}`, `via: ${quote(via)}`, ...more].join(', ')} }`;
 }
 

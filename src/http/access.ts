@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import type { Context } from 'koa';
 import { joinSecretError } from '../access/decide-join.ts';
-import type { Join } from '../access/events.ts';
+import type { JoinState } from '../access/events.ts';
 import { isPermitted } from '../access/permissions.ts';
 import type { Token, TokenTable } from '../access/token-table.ts';
 import type { Role } from '../access/roles.ts';
@@ -10,7 +10,7 @@ import { isPartOfJoining } from '../api/join-rights.ts';
 import { PoolError } from '../errors.ts';
 import type { Authenticator } from '../oidc/authenticator.ts';
 import type { Scope } from '../service/core/scope.ts';
-import { digestOf } from './secret.ts';
+import { secretDigestOf } from './secret.ts';
 import { sessionOf } from './session.ts';
 
 /**
@@ -95,7 +95,7 @@ export function byToken({ tokens, now, authenticator, store }: TokenOptions): Id
       );
     }
     if (secret === undefined) throw unauthorized('missing', 'The request has no token');
-    const digest = digestOf(secret);
+    const digest = secretDigestOf(secret);
     const ofToken = (token: Token | undefined) => {
       if (!token && operation === 'POST /api/v1/hosts/{host}/join') throw joinSecretError(tokens.fateOf(digest));
       if (!token && operation === 'POST /api/v1/cluster/invitations/{name}/claim')
@@ -114,7 +114,7 @@ export function byToken({ tokens, now, authenticator, store }: TokenOptions): Id
 }
 
 /** Refuses requests that are not part of joining. The APIs of other products reuse our operation IDs, so the path must match too. */
-function requireJoining(join: Join, { url = '' }: IncomingMessage, operation: OperationId): void {
+function requireJoining(join: JoinState, { url = '' }: IncomingMessage, operation: OperationId): void {
   const [, start = ''] = operation.split(/[ {]/);
   if (isPartOfJoining(join, operation) && url.startsWith(start)) return;
   const command = join.node ? 'ippool setup server' : 'ippool setup';

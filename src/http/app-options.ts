@@ -7,7 +7,7 @@ import type { Deliveries } from '../webhooks/deliveries.ts';
 import type { Health } from '../service/core/health.ts';
 import type { UseCases } from '../service/use-cases.ts';
 import type { Identify } from './access.ts';
-import type { Log } from './error-handler.ts';
+import type { HttpLog } from './error-handler.ts';
 import type { IgnoredNames } from './ignored-names.ts';
 import type { PageFile } from './routes/console.ts';
 import type { BrowserLogin } from './routes/login.ts';
@@ -55,7 +55,7 @@ export interface AppOptions {
   readonly allowedOrigins?: readonly string[];
   /** The network templates from `--templates`, if any. */
   readonly templates?: Templates | undefined;
-  readonly log: Log;
+  readonly log: HttpLog;
   /** Counts the unknown names in requests. */
   readonly ignoredNames: IgnoredNames;
   /** Whether to log every request. */

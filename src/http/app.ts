@@ -7,7 +7,7 @@ import { admission, refuseUnreadable } from './admission.ts';
 import { allowOrigins } from './browser.ts';
 import { CallerIds } from './caller-ids.ts';
 import { CLUSTER_ENDPOINTS, NODE_ENDPOINTS } from '../api/endpoints.ts';
-import { type Handlers, routerOf } from './endpoints.ts';
+import { createRouter, type Handlers } from './endpoints.ts';
 import { fencedGroupHandlers } from './routes/fenced-groups.ts';
 import { filterHandlers } from './routes/filter.ts';
 import { hotPath } from './sidecar/hot-path.ts';
@@ -16,7 +16,7 @@ import { errorHandler, logLateErrors } from './error-handler.ts';
 import { paceAgents } from './limits/agent-pace.ts';
 import { bounded } from './limits/load.ts';
 import type { RateLimits } from './limits/rate-limits.ts';
-import { counted } from './metrics/requests.ts';
+import { countRequests } from './metrics/requests.ts';
 import { mounted } from './mount.ts';
 import { warnOfGuests } from './guest-warning.ts';
 import { RequestIds } from './request-id.ts';
@@ -63,7 +63,7 @@ import { sightingHandlers } from './routes/sightings.ts';
 import { vmHandlers } from './routes/vms.ts';
 import { webhookHandlers } from './routes/webhooks.ts';
 import { whyHandlers } from './routes/why.ts';
-import { type Refuse, refusal } from './send.ts';
+import { type Refuse, createRefuser } from './send.ts';
 import { Templates } from './requests/templates.ts';
 import { unrouted } from './unrouted.ts';
 
@@ -83,7 +83,7 @@ export type { AppOptions };
 export function createHandler(options: AppOptions): (request: IncomingMessage, response: ServerResponse) => unknown {
   const handler = hotPath(options, createApp(options).callback());
   if (!options.load) return paceAgents(handler);
-  const refuse = refusal(new RequestIds());
+  const refuse = createRefuser(new RequestIds());
   const shed: Refuse = (request, response, error) => {
     if (options.requests) options.requests.shed++;
     refuse(request, response, error);
@@ -110,7 +110,7 @@ export function createApp(options: AppOptions): Koa {
   logLateErrors(app, log);
   const admit = admission(options);
   app.use(sendStreams);
-  if (requests) app.use(counted(requests));
+  if (requests) app.use(countRequests(requests));
   app.use(errorHandler(log, logRequests));
   if (allowedOrigins.length > 0) app.use(allowOrigins(allowedOrigins));
   app.use(refuseUnreadable);
@@ -130,11 +130,11 @@ export function createApp(options: AppOptions): Koa {
   const { revisions, published } = options;
   const refusedAgents = new RefusedAgents();
   const router = { identify: refusedAgents.watching(identify), limits, ignoredNames, revisions, published, addNames };
-  app.use(routerOf(NODE_ENDPOINTS, nodeHandlers(options, refusedAgents), router).routes());
+  app.use(createRouter(NODE_ENDPOINTS, nodeHandlers(options, refusedAgents), router).routes());
   if (options.cluster) {
     const { cluster, clusterLog, invitations } = options;
     const handlers = { ...clusterHandlers(cluster, clusterLog), ...invitationHandlers(invitations, options) };
-    app.use(routerOf(CLUSTER_ENDPOINTS, handlers, router).routes());
+    app.use(createRouter(CLUSTER_ENDPOINTS, handlers, router).routes());
   }
   return app;
 }

@@ -7,7 +7,7 @@ import type { AddressReport } from '../api/schemas/search.ts';
 import { markOf } from '../marks.ts';
 import { countOf } from '../net/count.ts';
 import { firstHost, lastHost, parseCidr, sizeOf } from '../net/cidr.ts';
-import type { Listing } from '../service/allocations/listing.ts';
+import type { AllocationListing } from '../service/allocations/listing.ts';
 import type { Network } from '../service/networks/networks.ts';
 import type { Scope } from '../service/core/scope.ts';
 import { DAY_MS, MINUTE_MS } from '../time-units.ts';
@@ -47,7 +47,7 @@ export interface RequestedNames {
 }
 
 /** Creates a function that returns the {@link AddNames} for a request, or undefined if the client does not expect DotMac's names. */
-export function dotmacNames(listing: Pick<Listing, 'now' | 'find'>) {
+export function dotmacNames(listing: Pick<AllocationListing, 'now' | 'find'>) {
   return (operation: OperationId, { query, body }: RequestedNames, ctx: Context): AddNames | undefined => {
     const add = ADDED[operation];
     if (!add) return undefined;
@@ -120,7 +120,7 @@ function ofReservation({ id, range, reason, vm_id, expires_at, created_at }: Res
 }
 
 /** Computes DotMac's usage statistics for a network, except for the counts that our own statistics already have. */
-export async function usageOf(listing: Listing, scope: Scope, { id, settings }: Network) {
+export async function usageOf(listing: AllocationListing, scope: Scope, { id, settings }: Network) {
   const { name = '', tags = [], meta } = settings;
   const breakdown = new Map<string, number>();
   let [recent_allocations, expiring_soon] = [0, 0];

@@ -40,7 +40,7 @@ interface RouterOptions extends AccessRules {
 }
 
 /** Creates the router for a table of endpoints. */
-export function routerOf<Table extends Operations>(
+export function createRouter<Table extends Operations>(
   table: Table,
   handlers: Handlers<Table>,
   { ignoredNames, revisions, published, addNames, ...rules }: RouterOptions,

@@ -4,12 +4,12 @@ import type { Context, Middleware } from 'koa';
 import type { PoolError } from '../errors.ts';
 import { browserHeaders } from './browser.ts';
 import { respondError, STATUS, toPoolError } from './errors.ts';
-import { factsOf, REQUEST_ID_HEADER, type RequestFacts, RequestIds } from './request-id.ts';
+import { REQUEST_ID_HEADER, type RequestFacts, requestFactsOf, RequestIds } from './request-id.ts';
 
 /** How long a refused client may continue to send its body before it gets the response anyway. */
 const DISCARD_MS = 1_000;
 
-export interface Log {
+export interface HttpLog {
   debug(facts: object, message: string): void;
   warn(facts: object, message: string): void;
   error(facts: object, message: string): void;
@@ -21,7 +21,7 @@ export interface Log {
  *
  * @param logRequests whether to log every request; internal errors are always logged
  */
-export function errorHandler(log: Log, logRequests: boolean): Middleware {
+export function errorHandler(log: HttpLog, logRequests: boolean): Middleware {
   const ids = new RequestIds();
   const always = Object.entries(browserHeaders());
   return async (ctx, next) => {
@@ -51,13 +51,13 @@ export function errorHandler(log: Log, logRequests: boolean): Middleware {
  * Logs errors that occur after the middleware has finished, while a body is streamed. They close the connection, so that the
  * client sees that the body is incomplete. A client that disconnects is not an error.
  */
-export function logLateErrors(app: Koa, log: Log): void {
+export function logLateErrors(app: Koa, log: HttpLog): void {
   const logged = new WeakSet<Error>(); // the stream, the response, and the socket report the same error
   app.on('error', (error: Error & { code?: string }, ctx?: Context) => {
     if (CLIENT_ERROR.test(error.code ?? '') || logged.has(error)) return;
     logged.add(error);
     const id = String(ctx?.state.requestId);
-    logFailure(log, toPoolError(error), ctx ? factsOf(ctx.req, id) : { request_id: id });
+    logFailure(log, toPoolError(error), ctx ? requestFactsOf(ctx.req, id) : { request_id: id });
   });
 }
 
@@ -65,8 +65,8 @@ export function logLateErrors(app: Koa, log: Log): void {
  * Returns the IDs that identify a request in the log. The log line of a change has only the request ID, so this function logs an extra line
  * that links a trace ID to the request ID.
  */
-export function traced(log: Log, request: IncomingMessage, id: string): RequestFacts {
-  const facts = factsOf(request, id);
+export function traced(log: HttpLog, request: IncomingMessage, id: string): RequestFacts {
+  const facts = requestFactsOf(request, id);
   if (facts.trace_id !== undefined) log.debug(facts, 'a request belongs to a trace');
   return facts;
 }
@@ -78,7 +78,7 @@ const CLIENT_ERROR = /^(?:ECONNRESET|EPIPE|ETIMEDOUT|ERR_STREAM_PREMATURE_CLOSE|
  * Logs internal errors and exhausted networks, and ignores other errors. Koa's `error` event cannot do this, because it is emitted only for
  * errors that no middleware catches.
  */
-export function logFailure(log: Log, error: PoolError, request: RequestFacts): void {
+export function logFailure(log: HttpLog, error: PoolError, request: RequestFacts): void {
   if (error.code === 'pool_exhausted') {
     logExhausted(log, error, request);
     return;
@@ -88,14 +88,14 @@ export function logFailure(log: Log, error: PoolError, request: RequestFacts): v
   log.error({ err: error.cause ?? error, code: error.code, ...request }, error.message);
 }
 
-function logExhausted(log: Log, { message, details }: PoolError, request: RequestFacts): void {
+function logExhausted(log: HttpLog, { message, details }: PoolError, request: RequestFacts): void {
   const { network, vrf, cidr, vm_id, nic } = details as Readonly<Record<string, string | undefined>>;
   const owner = vm_id === undefined ? 'an owner without vm_id' : `${vm_id}${nic ? `/${nic}` : ''}`;
   const text = `${message}: network ${network ?? ''} (${cidr ?? ''}, VRF ${vrf ?? ''}), for ${owner}`;
   log.warn({ network, vrf, cidr, vm_id, nic, ...request }, text);
 }
 
-function logRequest(log: Log, ctx: Context, request: RequestFacts, started: number): void {
+function logRequest(log: HttpLog, ctx: Context, request: RequestFacts, started: number): void {
   const path = ctx.req.url?.split('?', 1)[0];
   const ms = Math.round((performance.now() - started) * 1000) / 1000;
   const facts = { method: ctx.method, path, status: ctx.status, ms, ...request };

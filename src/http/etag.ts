@@ -26,7 +26,7 @@ export function respondTagged(ctx: Context, status: number, representation: obje
  * @param represent converts the current object to the representation from which its ETag is computed
  * @throws PoolError `invalid_request` if the header is malformed
  */
-export function ifMatch<T>(ctx: Context, represent: (current: T) => object): Precondition<T> | undefined {
+export function parseIfMatch<T>(ctx: Context, represent: (current: T) => object): Precondition<T> | undefined {
   const text = ctx.req.headers['if-match'];
   if (text === undefined || text.trim() === '*') return undefined; // a missing object gets a 404 anyway
   const etag = /(?:W\/)?"[\x21\x23-\x7e\x80-\xff]*"/g; // section 8.8.3; it may contain commas

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http';
-import { type Handling, type Ignored, MAX_LISTED } from '../api/names.ts';
-import type { Log } from './error-handler.ts';
+import { type Handling, type Ignored, MAX_IGNORED_NAMES } from '../api/names.ts';
+import type { HttpLog } from './error-handler.ts';
 import { warningOf } from './warning.ts';
 
 /** Maximum number of distinct names that are counted separately. Further names share one counter. */
@@ -11,10 +11,10 @@ const MAX_NAMES = 1000;
  * counted for /api/v1/health.
  */
 export class IgnoredNames {
-  readonly #log: Log;
+  readonly #log: HttpLog;
   readonly #counts = new Map<string, number>();
 
-  constructor(log: Log) {
+  constructor(log: HttpLog) {
     this.#log = log;
   }
 
@@ -34,7 +34,7 @@ export class IgnoredNames {
    * @param endpoint such as `POST /api/v1/allocations`
    */
   add(endpoint: string, ignored: readonly Ignored[]): string[] {
-    for (const { path } of ignored.slice(0, MAX_LISTED)) {
+    for (const { path } of ignored.slice(0, MAX_IGNORED_NAMES)) {
       const name = printable(path);
       const key = `${endpoint} ${name.replaceAll(/\[\d+\]/g, '[]')}`;
       const counted = this.#counts.has(key) || this.#counts.size < MAX_NAMES ? key : 'others';
@@ -52,7 +52,7 @@ export class IgnoredNames {
 export function describeIgnored(ignored: readonly Ignored[]): string[] {
   const unknown = ignored.filter(({ problem }) => problem === undefined);
   const shown = unknown
-    .slice(0, MAX_LISTED)
+    .slice(0, MAX_IGNORED_NAMES)
     .map(({ path, suggestion }) => `${printable(path)}${suggestion ? ` (did you mean ${suggestion}?)` : ''}`);
   const more = unknown.length > shown.length ? ` and ${unknown.length - shown.length} more` : '';
   const invalid = ignored.flatMap(({ path, problem }) =>
@@ -60,7 +60,7 @@ export function describeIgnored(ignored: readonly Ignored[]): string[] {
   );
   return [
     ...(shown.length > 0 ? [`Unknown names are ignored: ${shown.join(', ')}${more}`] : []),
-    ...invalid.slice(0, MAX_LISTED),
+    ...invalid.slice(0, MAX_IGNORED_NAMES),
   ];
 }
 

@@ -6,10 +6,10 @@ import { invalid, PoolError } from '../errors.ts';
 import { certificatesIn } from '../process/certificates.ts';
 import { parseAddress } from '../net/address.ts';
 import { type Cidr, contains } from '../net/cidr.ts';
-import type { ClusterState } from '../service/cluster/cluster.ts';
+import type { ClusterOverview } from '../service/cluster/cluster.ts';
 import type { AppOptions } from './app-options.ts';
 
-type LiveNode = NonNullable<ClusterState['nodes']>[number];
+type LiveNode = NonNullable<ClusterOverview['nodes']>[number];
 
 export type Directions = Pick<AppOptions, 'cluster' | 'advertiseUrl' | 'tls'>;
 

@@ -1,14 +1,14 @@
 import type { Context, Middleware } from 'koa';
 import type { OperationId } from '../api/endpoints.ts';
 import { refuseDryRun } from '../api/intent.ts';
-import type { Checked } from '../api/validate.ts';
+import type { Validated } from '../api/validate.ts';
 import type { Scope } from '../service/core/scope.ts';
 import { anonymous, untilAbandoned } from './access.ts';
 import type { AppOptions, MountedApi } from './app-options.ts';
 import { Caller } from './caller.ts';
 import { bodyReader, hasBody, strayReader } from './requests/body.ts';
 import { errorHead, toPoolError } from './errors.ts';
-import { prefixOf } from './prefix.ts';
+import { pathPrefixOf } from './prefix.ts';
 
 /** @param admit the checks that apply to every API; the API's own error handler converts their errors */
 export function mounted({ prefix, errorHandler, routes }: MountedApi, admit: Middleware): Middleware {
@@ -25,13 +25,13 @@ export function mounted({ prefix, errorHandler, routes }: MountedApi, admit: Mid
 }
 
 /** Returns the services that a mounted API shares with ours: access checks, rate limits, body parsing, and the logging of failures. */
-export function serverOf({ health, identify = anonymous, limits }: AppOptions, bodyLimit?: number) {
+export function sharedServicesOf({ health, identify = anonymous, limits }: AppOptions, bodyLimit?: number) {
   const [read, readStray] = [bodyReader(bodyLimit), strayReader()];
   const callerOf = ({ req, state }: Context) =>
     new Caller({ identify, limits }, req, state.requestId as string, state.operation as OperationId);
   return {
     health,
-    prefixOf,
+    prefixOf: pathPrefixOf,
     admit: async (ctx: Context, operation: OperationId): Promise<Scope> => {
       ctx.state.operation = operation;
       const scope = await callerOf(ctx).admit((headers) => ctx.set(headers));
@@ -41,7 +41,7 @@ export function serverOf({ health, identify = anonymous, limits }: AppOptions, b
       refuseDryRuns(Object.entries(await readStray(ctx)));
       return callerOf(ctx).identify(); // the token may have been revoked while the body was on its way
     },
-    readBody: async <T>(ctx: Context, check: (value: unknown) => Checked<T>): Promise<T> => {
+    readBody: async <T>(ctx: Context, check: (value: unknown) => Validated<T>): Promise<T> => {
       const body = await read(ctx, (value) => {
         refuseDryRuns(Object.entries(value as object));
         return check(value);

@@ -2,7 +2,7 @@ import { Readable } from 'node:stream';
 import type { Context } from 'koa';
 import { nextSlice } from '../time-slicer.ts';
 
-export const LINES_TYPE = 'application/x-ndjson';
+export const NDJSON_TYPE = 'application/x-ndjson';
 
 /** How the entries of a list are joined. */
 export interface ListFormat {
@@ -19,7 +19,7 @@ export interface ListFormat {
 
 export const ARRAY: ListFormat = { type: 'application/json', open: '[', between: ',', end: '', close: ']' };
 /** https://github.com/ndjson/ndjson-spec */
-export const LINES: ListFormat = { type: LINES_TYPE, open: '', between: '', end: '\n', close: '' };
+export const LINES: ListFormat = { type: NDJSON_TYPE, open: '', between: '', end: '\n', close: '' };
 
 /** Characters in one chunk of a streamed list, about eighty entries. Encoding a chunk blocks other requests. */
 const CHUNK_LENGTH = 32 * 1024;

@@ -4,7 +4,7 @@ import { ownPathOf } from './prefix.ts';
 import { stopIfAbandoned, TimeSlicer } from '../time-slicer.ts';
 import { scopeOf } from './access.ts';
 import { respondJson, respondParts } from './respond.ts';
-import { respondStream, ARRAY, LINES, LINES_TYPE } from './ndjson.ts';
+import { respondStream, ARRAY, LINES, NDJSON_TYPE } from './ndjson.ts';
 
 // A list is paged by `?limit=` and `?cursor=`, with the next page in the Link header (RFC 8288), or streamed as a whole.
 
@@ -34,7 +34,7 @@ export function pageRequestOf(ctx: Context, limit: number | undefined, defaultLi
   if (lines || limit <= MAX_LIMIT) return { lines, limit };
   throw new PoolError(
     'invalid_request',
-    `limit is invalid: it must be at most ${MAX_LIMIT}, unless you request ${LINES_TYPE}`,
+    `limit is invalid: it must be at most ${MAX_LIMIT}, unless you request ${NDJSON_TYPE}`,
     {
       field: 'limit',
     },
@@ -95,12 +95,12 @@ export async function respondList<T>(
 
 /** Responds with a short list that has no pages. */
 export async function respondAll(ctx: Context, entries: readonly object[]): Promise<void> {
-  if (prefersLines(ctx)) await respondStream(ctx, LINES, slicesOf(entries), (entry) => entry);
+  if (prefersLines(ctx)) await respondStream(ctx, LINES, toSlices(entries), (entry) => entry);
   else respondJson(ctx, 200, entries);
 }
 
 /** Filters the entries in each slice of a list. */
-export async function* only<T>(
+export async function* filterSlices<T>(
   slices: AsyncIterable<readonly T[]>,
   isListed: (entry: T) => boolean,
 ): AsyncGenerator<T[]> {
@@ -108,7 +108,7 @@ export async function* only<T>(
 }
 
 /** Turns single entries into the slices that {@link respondList} reads. */
-export async function* slicesOf<T>(entries: AsyncIterable<T> | Iterable<T>): AsyncGenerator<T[]> {
+export async function* toSlices<T>(entries: AsyncIterable<T> | Iterable<T>): AsyncGenerator<T[]> {
   for await (const entry of entries) yield [entry];
 }
 
@@ -118,7 +118,7 @@ export async function* slicesOf<T>(entries: AsyncIterable<T> | Iterable<T>): Asy
  */
 function prefersLines(ctx: Context): boolean {
   ctx.vary('Accept');
-  return ctx.req.httpVersion !== '1.0' && ctx.accepts('application/json', LINES_TYPE) === LINES_TYPE;
+  return ctx.req.httpVersion !== '1.0' && ctx.accepts('application/json', NDJSON_TYPE) === NDJSON_TYPE;
 }
 
 /** Sets the `Link` header for the next page. The position of the last entry is encoded, because clients must not construct cursors. */

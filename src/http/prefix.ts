@@ -11,7 +11,7 @@ const MAX_LENGTH = 200;
  * The path of this service for the client, such as `/ippool`; empty without a proxy, or if the header is not a plain path. Any
  * client may send the header, because it changes nothing but the links in the response to that client.
  */
-export function prefixOf(ctx: Context): string {
+export function pathPrefixOf(ctx: Context): string {
   const prefix = ctx.get(HEADER).replace(/\/$/, '');
   if (prefix.length > MAX_LENGTH || !PREFIX.test(prefix)) return '';
   ctx.vary(HEADER);
@@ -24,7 +24,7 @@ export function prefixOf(ctx: Context): string {
  * append the result to the URL of the server. That URL already has the prefix.
  */
 export function ownPathOf(ctx: Context): string {
-  if (prefixOf(ctx) === '') return ctx.path;
+  if (pathPrefixOf(ctx) === '') return ctx.path;
   const segments = ctx.path.split('/').slice(1);
   return `${'../'.repeat(segments.length - 1)}${segments.join('/')}`;
 }

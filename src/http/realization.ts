@@ -1,19 +1,15 @@
 import { invalid } from '../api/fields.ts';
 import type { Network as NetworkBody } from '../api/schemas/networks.ts';
-import type {
-  Confirmation,
-  Realization as RealizationBody,
-  RealizationRequest as Requested,
-} from '../api/schemas/realization.ts';
+import type { Confirmation, Realization, RealizationRequest } from '../api/schemas/realization.ts';
 import type { Block } from '../service/networks/containers.ts';
 import {
   type Proposing,
-  type Realization,
-  type RealizationRequest,
+  type ProposingOptions,
   type Realizations,
+  type RealizationSpec,
   type Realized,
   stateOfRealization,
-  type Terms,
+  type StoredRealization,
 } from '../service/cloud/realization/realizations.ts';
 import type { Scope } from '../service/core/scope.ts';
 import type { Views } from './views/view.ts';
@@ -24,12 +20,12 @@ const ONLY_WITH = 'it works only with "realize":true';
 export interface Realizing {
   /** Undefined if the body does not set `realize`. */
   readonly realize: boolean | undefined;
-  readonly request: RealizationRequest;
-  readonly terms: Terms;
+  readonly request: RealizationSpec;
+  readonly terms: ProposingOptions;
 }
 
 /** Separates the realization fields from the rest of a body. @throws PoolError `invalid_request` for a field that would have no effect */
-export function takeRealizing<Body extends Requested>(body: Body) {
+export function takeRealizing<Body extends RealizationRequest>(body: Body) {
   const { realize, provider, provider_network, zone, range_of, dry_run, reason, ...rest } = body;
   const placement = { provider, provider_network, zone, range_of };
   const needless = { ...(!realize && placement), ...(realize === undefined && { dry_run: dry_run || undefined }) };
@@ -72,7 +68,7 @@ export function realizedViews(view: Views, realizations: Realizations, scope: Sc
 }
 
 /** Converts a realization that has just been proposed, including the confirmation details of its proposal. */
-export function viewProposing({ realization, proposal, warning }: Proposing, isDryRun: boolean): RealizationBody {
+export function viewProposing({ realization, proposal, warning }: Proposing, isDryRun: boolean): Realization {
   return {
     ...viewRealization(realization),
     ...(isDryRun && { proposal: null }),
@@ -85,7 +81,7 @@ export function confirmationOf({ made }: Proposing['proposal'], warning: string 
   return { description, calls: [...calls], required, ...(warning !== undefined && { warning }) };
 }
 
-function viewRealization(realization: Realization): RealizationBody {
+function viewRealization(realization: StoredRealization): Realization {
   const { provider, account, region, outcome } = realization;
   const { parent = null, zone = null, range_of = null, subnet = null, proposed_in: proposal = null } = realization;
   const ending = outcome?.status === 'done' ? undefined : outcome;

@@ -13,7 +13,7 @@ export interface RequestFacts {
 }
 
 /** @param request_id the result of {@link RequestIds.of} */
-export function factsOf({ headers }: IncomingMessage, request_id: string): RequestFacts {
+export function requestFactsOf({ headers }: IncomingMessage, request_id: string): RequestFacts {
   const trace_id = headers.traceparent === undefined ? undefined : parseTraceparent(headers.traceparent)?.trace;
   return trace_id === undefined || trace_id === request_id ? { request_id } : { request_id, trace_id };
 }

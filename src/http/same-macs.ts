@@ -1,9 +1,9 @@
 import type { Context } from 'koa';
-import type { Outcome } from '../service/allocations/allocations.ts';
+import type { AllocationOutcome } from '../service/allocations/allocations.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import { findSameMac } from '../pool/decide/mac.ts';
 import { scopeOf } from './access.ts';
-import type { Log } from './error-handler.ts';
+import type { HttpLog } from './error-handler.ts';
 import { addWarnings } from './warning.ts';
 
 /** Maximum number of duplicate MACs that one response reports. */
@@ -14,15 +14,15 @@ const MAX_LISTED = 10;
  * The client gets a `Warning` header, and the operator a line in the log.
  */
 export class SameMacs {
-  readonly #log: Log;
+  readonly #log: HttpLog;
   readonly #texts: string[] = [];
 
-  constructor(log: Log) {
+  constructor(log: HttpLog) {
     this.#log = log;
   }
 
   /** @param changed the allocations in the response, which must already be durable */
-  add(changed: readonly (LocatedAllocation | Outcome)[]): this {
+  add(changed: readonly (LocatedAllocation | AllocationOutcome)[]): this {
     for (const located of changed) {
       if (this.#texts.length < MAX_LISTED && 'allocation' in located) this.#check(located);
     }

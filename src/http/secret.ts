@@ -17,6 +17,6 @@ export function newIdKey(): string {
 }
 
 /** Returns the hash that is stored instead of a secret. Secrets are random, so a slow hash would add no protection. */
-export function digestOf(secret: string): string {
+export function secretDigestOf(secret: string): string {
   return hash('sha256', secret);
 }

@@ -22,7 +22,7 @@ export function sendJson(response: ServerResponse, status: number, headers: Outg
 /** Responds with an error to a request that does not reach the application. Node discards the rest of its body. */
 export type Refuse = (request: IncomingMessage, response: ServerResponse, error: PoolError) => void;
 
-export function refusal(ids: RequestIds): Refuse {
+export function createRefuser(ids: RequestIds): Refuse {
   const always = browserHeaders();
   return (request, response, error) => {
     const id = ids.of(request);

@@ -1,7 +1,7 @@
 import type { Context } from 'koa';
 import { WARNING_LIMITS } from '../api/warning-limits.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
-import type { Outcome } from '../service/allocations/allocations.ts';
+import type { AllocationOutcome } from '../service/allocations/allocations.ts';
 import type { ObservedStrangers } from '../service/cloud/sightings/strangers.ts';
 import { addWarnings } from './warning.ts';
 
@@ -9,7 +9,7 @@ import { addWarnings } from './warning.ts';
 export function warnOfStrangers(
   ctx: Context,
   strangers: ObservedStrangers,
-  results: readonly (LocatedAllocation | Outcome)[],
+  results: readonly (LocatedAllocation | AllocationOutcome)[],
 ): void {
   if (strangers.isEmpty) return;
   for (const result of results) {

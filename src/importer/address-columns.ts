@@ -1,25 +1,25 @@
 import { macsIn } from '../input/address-list.ts';
 import { IGNORE } from '../input/columns.ts';
-import { quoted } from '../input/file-error.ts';
+import { quotedExcerpt } from '../input/file-error.ts';
 import { hasAddress } from '../input/spelling.ts';
 import { mapFlag } from './choices.ts';
 import {
   agree,
   alwaysRepeats,
   AS_HEADINGS_SAY,
-  type Evidence,
+  type ColumnEvidence,
   hasAddresses,
-  isEmpty,
+  isEmptyColumn,
   mostly,
   namesAddresses,
   preferring,
-  type Reading,
   repeats,
+  type TableReading,
   unreadOf,
   type Verdict,
   withField,
 } from './column-evidence.ts';
-import type { Names } from './name-columns.ts';
+import type { NameColumns } from './name-columns.ts';
 import type { HasOwnAddress } from './safeguards.ts';
 import type { TableKind } from './table-kind.ts';
 import { OF_NO_MACHINE, PLAIN_ADDRESS } from './vocabulary.ts';
@@ -50,8 +50,8 @@ const FIT = {
   doubtful: 6,
 } as const;
 
-export interface AddressQuestion extends Omit<Names, 'verdicts'> {
-  readonly columns: readonly Evidence[];
+export interface AddressQuestion extends Omit<NameColumns, 'verdicts'> {
+  readonly columns: readonly ColumnEvidence[];
   readonly kind: TableKind;
   readonly hasOwnAddress: HasOwnAddress;
 }
@@ -86,7 +86,7 @@ function judgeMain(question: AddressQuestion): Verdict {
   );
   const bestFit = Math.min(...fits.values());
   const fitting = (test: (fit: number) => boolean) => [...fits].flatMap(([column, fit]) => (test(fit) ? [column] : []));
-  const isUnique = (column: Evidence) => !isShared(column, question);
+  const isUnique = (column: ColumnEvidence) => !isShared(column, question);
   const tied = preferring(
     fitting((fit) => fit === bestFit),
     hasAddresses,
@@ -95,7 +95,7 @@ function judgeMain(question: AddressQuestion): Verdict {
   );
   // The column that the headings have chosen wins a tie, unless it directly follows the hypervisor's column and the tied columns disagree.
   // In `Host, IP, VM, VM IP`, the column `IP` may belong to the host or to the VM.
-  const isSettled = (column: Evidence) =>
+  const isSettled = (column: ColumnEvidence) =>
     column === known && (hypervisor?.index !== known.index - 1 || tied.every((other) => agree(known, other)));
   const best = tied.some(isSettled)
     ? tied.filter(isSettled)
@@ -115,17 +115,17 @@ function judgeMain(question: AddressQuestion): Verdict {
   if (!isClear) return { readings: [asAddress(first), [[first, IGNORE]]] };
   if (first !== known) return { readings: [asAddress(first)] };
   if (bestFit !== FIT.host || machine?.field !== 'vm_id') return AS_HEADINGS_SAY;
-  const warning = `${quoted(first.heading)} is read as the address of each VM. If it has the addresses of hypervisors, add ${mapFlag(first, IGNORE)}`;
+  const warning = `${quotedExcerpt(first.heading)} is read as the address of each VM. If it has the addresses of hypervisors, add ${mapFlag(first, IGNORE)}`;
   return { readings: [], warning };
 }
 
 /** Returns undefined for a column that cannot have the main address. */
-function fitOf(column: Evidence, question: AddressQuestion): number | undefined {
+function fitOf(column: ColumnEvidence, question: AddressQuestion): number | undefined {
   const { words, field, values } = column;
   const isKnown = field === 'ip';
   const isPlain = PLAIN_ADDRESS.test(words);
-  if (isKnown ? !isEmpty(column) && !values.some(hasAddress) : !hasAddresses(column))
-    return isKnown || (isPlain && isEmpty(column)) ? FIT.vacant : undefined;
+  if (isKnown ? !isEmptyColumn(column) && !values.some(hasAddress) : !hasAddresses(column))
+    return isKnown || (isPlain && isEmptyColumn(column)) ? FIT.vacant : undefined;
   if (isPlain) return FIT.plain;
   if (isKnown) {
     if (isOfHypervisor(column, question)) return FIT.doubtful;
@@ -142,12 +142,12 @@ function fitOf(column: Evidence, question: AddressQuestion): number | undefined 
   return namesAddresses(words) && !/\b(?:public|external)\b/.test(words) ? FIT.qualified : FIT.unnamed;
 }
 
-function isShared(column: Evidence, { columns, machine }: AddressQuestion): boolean {
+function isShared(column: ColumnEvidence, { columns, machine }: AddressQuestion): boolean {
   return repeats(column, machine, withField(columns, 'vrf'));
 }
 
 /** Whether a column has a setting of the machines, such as their gateway or the proxy that they share. */
-function isSetting(column: Evidence, { columns, machine }: AddressQuestion): boolean {
+function isSetting(column: ColumnEvidence, { columns, machine }: AddressQuestion): boolean {
   const { words, field } = column;
   if (field === 'ip' || PLAIN_ADDRESS.test(words)) return false;
   if (OF_NO_MACHINE.test(words)) return true;
@@ -157,7 +157,7 @@ function isSetting(column: Evidence, { columns, machine }: AddressQuestion): boo
 }
 
 /** Whether a heading such as `Host IP` means the hypervisor: the table names hypervisors too, or its machines share the address. */
-function isOfHypervisor(column: Evidence, question: AddressQuestion): boolean {
+function isOfHypervisor(column: ColumnEvidence, question: AddressQuestion): boolean {
   const { machine, hypervisor } = question;
   if (!OF_HYPERVISOR.test(column.words) || !machine || machine.words === 'host') return false;
   return (hypervisor !== undefined && !agree(hypervisor, machine)) || isShared(column, question);
@@ -166,7 +166,7 @@ function isOfHypervisor(column: Evidence, question: AddressQuestion): boolean {
 function judgeMac({ columns, machine }: AddressQuestion): Verdict {
   if (withField(columns, 'mac')) return AS_HEADINGS_SAY;
   // Twelve digits without separators may be a serial number.
-  const hasMacs = (column: Evidence) =>
+  const hasMacs = (column: ColumnEvidence) =>
     mostly(
       column,
       (value) =>
@@ -181,14 +181,14 @@ function judgeMac({ columns, machine }: AddressQuestion): Verdict {
   return only && !other ? { readings: [[[only, 'mac']]] } : AS_HEADINGS_SAY;
 }
 
-function hasNetworks(columns: readonly Evidence[]): boolean {
+function hasNetworks(columns: readonly ColumnEvidence[]): boolean {
   return withField(columns, 'network', 'network_id', 'cidr', 'subnet', 'prefix') !== undefined;
 }
 
-function hasIpv4(column: Evidence): boolean {
+function hasIpv4(column: ColumnEvidence): boolean {
   return mostly(column, (value) => value.includes('.'));
 }
 
-function asAddress(column: Evidence): Reading {
+function asAddress(column: ColumnEvidence): TableReading {
   return [[column, 'ip']];
 }

@@ -1,26 +1,26 @@
 import { METADATA_FIELDS } from '../api/metadata-fields.ts';
 import { macsIn } from '../input/address-list.ts';
-import { type Fields, keyOf } from '../input/columns.ts';
+import { type Fields, headingKeyOf } from '../input/columns.ts';
 import { dateIn } from '../input/date.ts';
-import { lineError, quoted } from '../input/file-error.ts';
+import { lineError, quotedExcerpt } from '../input/file-error.ts';
 import { addressIn, completed, endsIn, networkIn, prefixLengthIn, withoutPadding } from '../input/spelling.ts';
-import type { Row } from '../input/table.ts';
+import type { InputRow } from '../input/table.ts';
 import { BITS, parseAddress } from '../net/address.ts';
 import { type Cidr, contains, formatCidr, parseCidr } from '../net/cidr.ts';
 import type { Warn } from '../input/decode.ts';
 import { parseMetadata } from '../api/metadata-text.ts';
-import { commonOf, flagOf, FREE, wholeOf } from './cells.ts';
+import { commonOf, flagOf, FREE, parseWholeNumber } from './cells.ts';
 import type { Converted, ImpliedNetwork } from './file-rows.ts';
 import type { VrfNames } from './foreign-names.ts';
 import { aliasesAmong, ptrIn } from './further-names.ts';
-import type { Layout } from './layout.ts';
+import type { TableLayout } from './layout.ts';
 import type { ReadChoices } from './choices.ts';
 import { type TitledNetwork, titledNetworkOf } from './titled-network.ts';
 
 export interface AddressRowsOptions {
   /** The name of the table, for messages. */
   readonly file: string;
-  readonly layout: Layout;
+  readonly layout: TableLayout;
   readonly choices: ReadChoices;
   readonly vrfs: VrfNames;
   /** The network that the title or the name of the sheet mentions. */
@@ -31,7 +31,7 @@ export interface AddressRowsOptions {
   /** Called with a gateway whose network the row does not describe. */
   readonly onGateway: (ip: string) => void;
   /** Whether a row, or the title of its table, says that the range of the row is in use. */
-  readonly isInUse: (row: Row) => boolean;
+  readonly isInUse: (row: InputRow) => boolean;
   /** Called for a range that has no owner, with whether its row says that it is in use. */
   readonly onBareRange: (line: number, range: { readonly isInUse: boolean }) => void;
 }
@@ -75,7 +75,7 @@ export class AddressRows {
   }
 
   /** @throws PoolError `import_refused` for a date or a VRF that is ambiguous */
-  convert(values: Fields, row: Row): Converted {
+  convert(values: Fields, row: InputRow): Converted {
     const { line } = row;
     const { layout, vrfs, choices } = this.#options;
     const { status = '', vm_id, labels, mac, nic } = values;
@@ -93,7 +93,7 @@ export class AddressRows {
     const place = this.#placeOf(values, block.ip, common.vrf, line, changes);
     if (FREE.test(status)) return { skipped: `it is ${status.toLowerCase()}` };
     if (status !== '' && !IN_USE.test(status) && !OF_MACHINE.test(status) && this.#notes.size < 20)
-      this.#note(line, `the status ${quoted(status)} is unknown, and counts as in use`);
+      this.#note(line, `the status ${quotedExcerpt(status)} is unknown, and counts as in use`);
     if (block.ip === undefined && vm_id === undefined && (place.network ?? place.cidr) !== undefined)
       this.#note(line, 'a row without an address or a VM gets a new address at each run');
     if (block.ip !== undefined && this.#hasNames && NAMING.every((field) => FREE.test(values[field] ?? 'free'))) {
@@ -104,11 +104,12 @@ export class AddressRows {
       );
     }
     if (block.end_ip !== undefined) this.#noteRange(values, row);
-    if (nic !== undefined && vm_id === undefined) changes.push(`without the NIC ${quoted(nic)}: the row names no VM`);
+    if (nic !== undefined && vm_id === undefined)
+      changes.push(`without the NIC ${quotedExcerpt(nic)}: the row names no VM`);
     const [firstMac = mac, secondMac] = mac === undefined ? [] : macsIn(mac);
     if (secondMac !== undefined) changes.push('without a MAC, because it has several: give each NIC its own row');
     const primary = flagOf(values.primary);
-    if (typeof primary === 'string') changes.push(`without primary ${quoted(primary)}: expected true or false`);
+    if (typeof primary === 'string') changes.push(`without primary ${quotedExcerpt(primary)}: expected true or false`);
     // The fields are listed one by one, because spreading the objects would take longer than the rest of this method.
     const item = {
       network: place.network,
@@ -121,12 +122,12 @@ export class AddressRows {
       description: common.description,
       role: common.role,
       tags: common.tags,
-      count: wholeOf(values.count),
+      count: parseWholeNumber(values.count),
       vm_id,
       nic: vm_id && nic,
       hostname: layout.isForeign ? values.hostname?.replace(/\.$/, '') : values.hostname,
       mac: secondMac === undefined ? firstMac : undefined,
-      ttl: wholeOf(values.ttl),
+      ttl: parseWholeNumber(values.ttl),
       expires_at: this.#endOf(values.expires_at, line),
       purpose: values.purpose,
       environment: values.environment,
@@ -152,10 +153,12 @@ export class AddressRows {
     else if (note.last !== line) [note.last, note.count] = [line, note.count + 1];
   }
 
-  #noteRange(values: Fields, row: Row): void {
+  #noteRange(values: Fields, row: InputRow): void {
     const { layout, onBareRange } = this.#options;
     // Under the heading "Name", the hostname may be the name of a network.
-    const isHost = layout.columns.some(({ field, heading }) => field === 'hostname' && keyOf(heading) !== 'name');
+    const isHost = layout.columns.some(
+      ({ field, heading }) => field === 'hostname' && headingKeyOf(heading) !== 'name',
+    );
     if ((values.vm_id ?? values.mac ?? (isHost ? values.hostname : undefined)) !== undefined) return;
     const { heading = '', isChosen = false } = layout.columns.find(({ field }) => field === 'ip') ?? {};
     // The ranges are in use if the user has said so, or if they come from an export of NetBox or ippool, which lists only used ranges.
@@ -179,16 +182,19 @@ export class AddressRows {
   #blockOf(values: Fields, line: number): Block | Exclude<Converted, { item: unknown }> {
     const { ip: cell, prefix, end_ip } = values;
     if (prefix !== undefined && !isLength(prefix)) return { ip: cell ?? prefix.split('/')[0], prefix };
-    const prefix_length = wholeOf(values.prefix_length);
+    const prefix_length = parseWholeNumber(values.prefix_length);
     if (cell === undefined) return { ip: undefined, end_ip, prefix_length };
     if (Object.keys(values).length === 1 && !/\d[.:,]|:[\d:a-f]/i.test(cell))
-      return { skipped: `${quoted(cell)} is a heading or a remark, not an address` };
+      return { skipped: `${quotedExcerpt(cell)} is a heading or a remark, not an address` };
     const [first = '', last = end_ip, more] = endsIn(cell);
     const [text = ''] = first.split(/[ /]/, 1);
     const ip = withoutPadding(text);
     const around = text === first ? undefined : networkIn(first);
     if (!parseAddress(ip) || more !== undefined || (text !== first && !around))
-      return { invalid: `${quoted(cell)} is not an IP address, or a range such as 10.0.1.10-10.0.1.20`, field: 'ip' };
+      return {
+        invalid: `${quotedExcerpt(cell)} is not an IP address, or a range such as 10.0.1.10-10.0.1.20`,
+        field: 'ip',
+      };
     if (ip !== text) this.#note(line, `leading zeros in an address are read as decimal`);
     const subnet = text === first || this.#options.layout.isNetBox ? undefined : parseCidr(withoutPadding(first));
     if (subnet && subnet.prefixLength < BITS[subnet.family] - 1 && last === undefined) {
@@ -210,7 +216,7 @@ export class AddressRows {
     const titled = this.#titled;
     const masked = mask === undefined ? undefined : networkIn(isLength(mask) ? `${ip}/${mask}` : mask);
     if (mask !== undefined && !masked)
-      changes.push(`without the netmask ${quoted(mask)}: expected one such as 255.255.255.0 or /24`);
+      changes.push(`without the netmask ${quotedExcerpt(mask)}: expected one such as 255.255.255.0 or /24`);
     const mentioned = networkIn(subnet ?? '') ?? masked;
     const around = [mentioned, titled?.cidr].find((each) => each && isAround(each, ip));
     // phpIPAM marks the row of the gateway with Yes.
@@ -231,7 +237,7 @@ export class AddressRows {
     if (cell === undefined || /^(?:never|infinite)$/i.test(cell)) return undefined;
     const date = dateIn(cell, this.#options.choices.dates);
     if (typeof date === 'string') return date;
-    throw lineError(this.#options.file, line, `has the expiry ${quoted(cell)}, which ${date.ambiguity}`);
+    throw lineError(this.#options.file, line, `has the expiry ${quotedExcerpt(cell)}, which ${date.ambiguity}`);
   }
 }
 

@@ -6,7 +6,7 @@ import { describePlace, type FileRows, type RowListName } from './file-rows.ts';
 import type { ImportPart } from './parts.ts';
 
 /** The rows of one request, by their indexes. */
-export interface Batch extends Readonly<Record<RowListName, readonly number[]>> {
+export interface ImportBatch extends Readonly<Record<RowListName, readonly number[]>> {
   /** Whether an earlier batch has the same networks. A dry run needs them again, because it adds none. */
   readonly isRepeating: boolean;
 }
@@ -24,7 +24,7 @@ const PART_ALLOCATIONS = 10_000;
  * @throws PoolError `import_refused` if the file has allocations and more networks than fit into a request, or if it needs several
  *   requests and a second run could not safely finish an interrupted import
  */
-export function batchesOf(rows: FileRows, file: string): Batch[] {
+export function batchesOf(rows: FileRows, file: string): ImportBatch[] {
   const [networks, allocations] = [rows.networks.indexes(), rows.allocations.indexes()];
   if (allocations.length === 0) {
     const runs = fill(singly(networks), MAX_NETWORKS, MAX_BYTES, (index) => rows.networks.sizeOf(index));
@@ -63,7 +63,7 @@ export function batchesOfGroups(
   rows: FileRows,
   groups: Iterable<readonly number[]>,
   count = PART_ALLOCATIONS,
-): Batch[] {
+): ImportBatch[] {
   const networks = rows.networks.indexes();
   const bytes = networks.reduce((left, index) => left - rows.networks.sizeOf(index) - 1, MAX_BYTES);
   const runs = fill(groups, count, bytes, (index) => rows.allocations.sizeOf(index));
@@ -71,12 +71,12 @@ export function batchesOfGroups(
 }
 
 /** A batch without the rows that have been removed. */
-export function remainingOf(rows: FileRows, batch: Batch): Batch {
+export function remainingOf(rows: FileRows, batch: ImportBatch): ImportBatch {
   const left = (list: RowListName) => batch[list].filter((index) => rows[list].has(index));
   return { ...batch, networks: left('networks'), allocations: left('allocations') };
 }
 
-export function partOfBatch(rows: FileRows, batch: Batch): ImportPart {
+export function partOfBatch(rows: FileRows, batch: ImportBatch): ImportPart {
   const valuesOf = (list: RowListName) => batch[list].map((index) => rows[list].at(index));
   const linesOf = (list: RowListName) => batch[list].map((index) => rows[list].lineOf(index));
   return {

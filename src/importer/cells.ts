@@ -27,7 +27,7 @@ const NOTHING = /^(?:none|null|noobject|#?n\/?a)$/i;
 const NO_WORDS = /^(?:mac|end_ip|expires_at|vlan|netmask)$/;
 
 /** Drops the cells that stand for an empty value, and removes the escaping that protects against spreadsheet formulas. */
-export function valuesOf(fields: Fields, { isForeign }: Dialect): Fields {
+export function cellValuesOf(fields: Fields, { isForeign }: Dialect): Fields {
   const values: Record<string, string> = {};
   for (const [field, cell = ''] of Object.entries(fields)) {
     const isWord = field === 'gateway' ? /^none$/i.test(cell) : !NO_WORDS.test(field);
@@ -62,7 +62,7 @@ export function commonOf(values: Fields, { isForeign, isNetBox }: Dialect, vrfs:
 }
 
 /** Parses a whole number. Other text, and a number too large for a double, is returned unchanged so that the service explains the error. */
-export function wholeOf(cell: string | undefined): number | string | undefined {
+export function parseWholeNumber(cell: string | undefined): number | string | undefined {
   // A spreadsheet may show 10 as 10.00 or 1.0E+01.
   const plain = /^\d(?:\.\d{1,14})?E\+?\d\d?$/i.test(cell ?? '') ? String(Number(cell)) : cell;
   const digits = /^(\d{1,15})(?:[.,]0{1,2})?$/.exec(plain ?? '')?.[1];
@@ -71,7 +71,7 @@ export function wholeOf(cell: string | undefined): number | string | undefined {
 
 /** Restores the number of a VM that a spreadsheet has written as 101.0 or 1.01E+02. */
 export function withWholeVmId(values: Fields): Fields {
-  const id = /^[1-9].*\./.test(values.vm_id ?? '') ? wholeOf(values.vm_id) : undefined;
+  const id = /^[1-9].*\./.test(values.vm_id ?? '') ? parseWholeNumber(values.vm_id) : undefined;
   return typeof id === 'number' ? { ...values, vm_id: String(id) } : values;
 }
 

@@ -1,5 +1,5 @@
 import { PoolError } from '../errors.ts';
-import type { Column, ColumnChoice } from '../input/columns.ts';
+import type { ColumnChoice, InputColumn } from '../input/columns.ts';
 import type { DateStyle } from '../input/date.ts';
 import { parseCidr } from '../net/cidr.ts';
 import { isVrfName, VRF_RULE } from '../net/vrf.ts';
@@ -7,11 +7,11 @@ import { shellQuoted } from '../shell-quote.ts';
 
 // The user's choices where a file is ambiguous. Messages refer to each choice by its flag of `ippool import`.
 
-export const FORMATS = ['csv', 'json'] as const;
+export const IMPORT_FORMATS = ['csv', 'json'] as const;
 
 export interface ReadChoices {
   /** If undefined, the format is detected from the content. */
-  readonly format: (typeof FORMATS)[number] | undefined;
+  readonly format: (typeof IMPORT_FORMATS)[number] | undefined;
   readonly columns: readonly ColumnChoice[];
   /** The sheets of a workbook to read. If the list is empty, all sheets are read. */
   readonly sheets: readonly string[];
@@ -43,7 +43,7 @@ export function isMapped({ columns, vrfs, sheets }: ReadChoices): boolean {
 }
 
 /** The flag that gives a column a meaning, for messages. */
-export function mapFlag({ heading, index }: Column, field: string): string {
+export function mapFlag({ heading, index }: InputColumn, field: string): string {
   return `--map ${shellQuoted(`${heading || `#${index + 1}`}=${field}`)}`;
 }
 

@@ -1,36 +1,36 @@
 import { addressesIn, saysNoAddress } from '../input/address-list.ts';
-import { type Column, keyOf } from '../input/columns.ts';
+import { headingKeyOf, type InputColumn } from '../input/columns.ts';
 import { isPlaceholder } from '../input/placeholder.ts';
-import type { Row } from '../input/table.ts';
+import type { InputRow } from '../input/table.ts';
 
 /** A column, with what its heading and its first values reveal. */
-export interface Evidence extends Column {
-  /** See {@link wordsOf}. */
+export interface ColumnEvidence extends InputColumn {
+  /** See {@link headingWordsOf}. */
   readonly words: string;
   /** One value for each row of the sample. A placeholder such as `n/a` becomes an empty string. */
   readonly values: readonly string[];
 }
 
 /** One interpretation of a table: the field of each of some columns. */
-export type Reading = readonly (readonly [column: Column, field: string])[];
+export type TableReading = readonly (readonly [column: InputColumn, field: string])[];
 
 /** The result of one decision about a table, such as which column has the addresses. */
 export interface Verdict {
   /** The possible interpretations. If there is none, the headings decide; if there are several, the user must choose. */
-  readonly readings: readonly Reading[];
+  readonly readings: readonly TableReading[];
   readonly warning?: string | undefined;
 }
 
 export const AS_HEADINGS_SAY: Verdict = { readings: [] };
 
-export function evidenceOf(column: Column, sample: readonly Row[]): Evidence {
+export function evidenceOf(column: InputColumn, sample: readonly InputRow[]): ColumnEvidence {
   const cells = sample.map((row) => row.cells[column.index] ?? '');
   const values = cells.map((cell) => (saysNoAddress(cell) || isPlaceholder(cell) ? '' : cell));
-  return { ...column, words: wordsOf(column.heading), values };
+  return { ...column, words: headingWordsOf(column.heading), values };
 }
 
 /** A heading as lowercase words: `Guest.IPAddress` is `guest ip address`. */
-export function wordsOf(heading: string): string {
+export function headingWordsOf(heading: string): string {
   const spaced = heading
     .slice(0, 100)
     .replaceAll(/IP(?:[vV][46]|s\b|(?!MI))|(?<=[a-z]{2})(?=[A-Z])|^VM(?=[A-Z])/g, ' $& ')
@@ -46,40 +46,40 @@ export function namesAddresses(words: string): boolean {
   );
 }
 
-export function withField(columns: readonly Evidence[], ...fields: string[]): Evidence | undefined {
+export function withField(columns: readonly ColumnEvidence[], ...fields: string[]): ColumnEvidence | undefined {
   return columns.find(({ field = '' }) => fields.includes(field));
 }
 
 /** The columns that have no meaning yet. */
-export function unreadOf(columns: readonly Evidence[]): Evidence[] {
+export function unreadOf(columns: readonly ColumnEvidence[]): ColumnEvidence[] {
   return columns.filter(({ field, isChosen, isJudged }) => field === undefined && !isChosen && !isJudged);
 }
 
 /** The unread columns that have values and one of these headings, in the order of the headings. */
-export function unreadUnder(columns: readonly Evidence[], headings: readonly string[]): Evidence[] {
-  const unread = unreadOf(columns).filter((column) => !isEmpty(column));
-  return headings.map(keyOf).flatMap((key) => unread.filter(({ heading }) => keyOf(heading) === key));
+export function unreadUnder(columns: readonly ColumnEvidence[], headings: readonly string[]): ColumnEvidence[] {
+  const unread = unreadOf(columns).filter((column) => !isEmptyColumn(column));
+  return headings.map(headingKeyOf).flatMap((key) => unread.filter(({ heading }) => headingKeyOf(heading) === key));
 }
 
 /** Narrows columns by each test in turn, and skips a test that no column passes. */
 export function preferring(
-  columns: readonly Evidence[],
-  ...tests: readonly ((column: Evidence) => boolean)[]
-): readonly Evidence[] {
+  columns: readonly ColumnEvidence[],
+  ...tests: readonly ((column: ColumnEvidence) => boolean)[]
+): readonly ColumnEvidence[] {
   return tests.reduce((left, test) => (left.some(test) ? left.filter(test) : left), columns);
 }
 
-export function isEmpty({ values }: Evidence): boolean {
+export function isEmptyColumn({ values }: ColumnEvidence): boolean {
   return values.every((value) => value === '');
 }
 
 /** Whether at least half of the cells that have a value pass a test. An empty column does not. */
-export function mostly({ values }: Evidence, test: (value: string, row: number) => boolean): boolean {
+export function mostly({ values }: ColumnEvidence, test: (value: string, row: number) => boolean): boolean {
   const results = values.flatMap((value, row) => (value === '' ? [] : test(value, row)));
   return results.length > 0 && 2 * results.filter(Boolean).length >= results.length;
 }
 
-export function hasAddresses(column: Evidence): boolean {
+export function hasAddresses(column: ColumnEvidence): boolean {
   return mostly(column, (value) => addressesIn(value).length > 0);
 }
 
@@ -89,18 +89,26 @@ export function hasAddresses(column: Evidence): boolean {
  * @param machine the column that identifies the machine; without it, each row is a separate machine
  * @param vrf the column of VRFs; equal values in different VRFs do not count as shared
  */
-export function repeats(column: Evidence, machine: Evidence | undefined, vrf?: Evidence): boolean {
+export function repeats(column: ColumnEvidence, machine: ColumnEvidence | undefined, vrf?: ColumnEvidence): boolean {
   const isShared = sharingOf(column, machine, vrf);
   return mostly(column, (_, row) => isShared(row));
 }
 
 /** Like {@link repeats}, but every value must be shared. */
-export function alwaysRepeats(column: Evidence, machine: Evidence | undefined, vrf?: Evidence): boolean {
+export function alwaysRepeats(
+  column: ColumnEvidence,
+  machine: ColumnEvidence | undefined,
+  vrf?: ColumnEvidence,
+): boolean {
   const isShared = sharingOf(column, machine, vrf);
   return column.values.every((value, row) => value === '' || isShared(row));
 }
 
-function sharingOf(column: Evidence, machine: Evidence | undefined, vrf?: Evidence): (row: number) => boolean {
+function sharingOf(
+  column: ColumnEvidence,
+  machine: ColumnEvidence | undefined,
+  vrf?: ColumnEvidence,
+): (row: number) => boolean {
   const keyAt = (row: number) => `${vrf?.values[row] ?? ''} ${column.values[row] ?? ''}`;
   const machines = new Map<string, Set<unknown>>();
   for (const row of column.values.keys()) {
@@ -111,7 +119,7 @@ function sharingOf(column: Evidence, machine: Evidence | undefined, vrf?: Eviden
 }
 
 /** Whether two columns mostly name the same thing, as `web1` and `WEB1.example.com` do. */
-export function agree(one: Evidence, other: Evidence): boolean {
+export function agree(one: ColumnEvidence, other: ColumnEvidence): boolean {
   const short = (name = '') => name.toLowerCase().replace(/\.[a-z].*/s, '');
   return mostly(one, (value, row) => short(value) === short(other.values[row]));
 }

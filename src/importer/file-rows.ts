@@ -19,7 +19,7 @@ export interface ImpliedNetwork {
 }
 
 /** The position of a row in the file. */
-export interface Place {
+export interface RowPosition {
   readonly sheet?: string;
   readonly line: number;
 }
@@ -137,13 +137,13 @@ export class FileRows {
     this.#sheets.push({ sheet, offset });
   }
 
-  placeOf(line: number): Place {
+  placeOf(line: number): RowPosition {
     const found = this.#sheets.findLast(({ offset }) => offset < line);
     return found ? { sheet: found.sheet, line: line - found.offset } : { line };
   }
 }
 
 /** `line 3`, or `line 3 of sheet "Office"`. */
-export function describePlace({ sheet, line }: Place): string {
+export function describePlace({ sheet, line }: RowPosition): string {
   return sheet === undefined ? `line ${line}` : `line ${line} of sheet "${sheet}"`;
 }

@@ -1,4 +1,4 @@
-import { fileError, quoted } from '../input/file-error.ts';
+import { fileError, quotedExcerpt } from '../input/file-error.ts';
 import { DEFAULT_VRF, isVrfName } from '../net/vrf.ts';
 import type { Warn } from '../input/decode.ts';
 
@@ -33,13 +33,14 @@ export class VrfNames {
     const remedy = `add --rename-vrf '${text.slice(0, 100)}=NAME'`;
     const other = this.#originals.get(name);
     if (name === '' || (name === DEFAULT_VRF && text !== name))
-      throw fileError(this.#file, `has the VRF ${quoted(text)}, whose name is not valid in ippool: ${remedy}`);
+      throw fileError(this.#file, `has the VRF ${quotedExcerpt(text)}, whose name is not valid in ippool: ${remedy}`);
     if (other !== undefined)
       throw fileError(
         this.#file,
-        `has the VRFs ${quoted(other)} and ${quoted(text)}, which would both be named ${name}: ${remedy}`,
+        `has the VRFs ${quotedExcerpt(other)} and ${quotedExcerpt(text)}, which would both be named ${name}: ${remedy}`,
       );
-    if (name !== text) this.#warn(`The VRF ${quoted(text)} is named ${name} in ippool. To choose its name, ${remedy}`);
+    if (name !== text)
+      this.#warn(`The VRF ${quotedExcerpt(text)} is named ${name} in ippool. To choose its name, ${remedy}`);
     this.#names.set(text, name);
     this.#originals.set(name, text);
     return name;

@@ -1,5 +1,5 @@
 import { isObject } from '../input/json.ts';
-import { addressIn, macIn } from '../input/spelling.ts';
+import { addressIn, parseLooseMac } from '../input/spelling.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
 import { shellWord } from '../shell-quote.ts';
 import type { FileRows } from './file-rows.ts';
@@ -14,7 +14,7 @@ export async function noteFormerAddresses(rows: FileRows, client: ImportClient):
   const byMac = new Map<string, number[]>();
   for (const index of allocations.indexes()) {
     const row = allocations.at(index);
-    const mac = isObject(row) && typeof row.mac === 'string' ? macIn(row.mac) : undefined;
+    const mac = isObject(row) && typeof row.mac === 'string' ? parseLooseMac(row.mac) : undefined;
     if (mac === undefined) continue;
     const indexes = byMac.get(mac);
     if (indexes) indexes.push(index);

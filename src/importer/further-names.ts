@@ -1,4 +1,4 @@
-import { quoted } from '../input/file-error.ts';
+import { quotedExcerpt } from '../input/file-error.ts';
 import { dnsName, MAX_ALIASES } from '../net/host-name.ts';
 
 // Parses aliases and PTR names. Users' files may have anything in these columns, such as `yes` under the heading PTR, so an invalid
@@ -10,7 +10,7 @@ export function aliasesAmong(words: readonly string[], changes: string[]): strin
   const others = words.filter((word) => !aliases.includes(word));
   if (others.length > 0)
     changes.push(
-      `without aliases ${quoted(others.join(' '))}: expected at most ${MAX_ALIASES} names of letters, digits, hyphens, and dots`,
+      `without aliases ${quotedExcerpt(others.join(' '))}: expected at most ${MAX_ALIASES} names of letters, digits, hyphens, and dots`,
     );
   return aliases.length === 0 ? undefined : aliases;
 }
@@ -18,6 +18,6 @@ export function aliasesAmong(words: readonly string[], changes: string[]): strin
 /** Returns the cell if it is a valid PTR name. @param changes receives a note if it is left out */
 export function ptrIn(cell: string, changes: string[]): string | undefined {
   if (dnsName(cell)?.includes('.')) return cell;
-  changes.push(`without ptr ${quoted(cell)}: expected a fully qualified name such as mail.example.org`);
+  changes.push(`without ptr ${quotedExcerpt(cell)}: expected a fully qualified name such as mail.example.org`);
   return undefined;
 }

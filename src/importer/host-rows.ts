@@ -1,7 +1,7 @@
 import { IGNORE } from '../input/columns.ts';
-import { fileError, quoted } from '../input/file-error.ts';
+import { fileError, quotedExcerpt } from '../input/file-error.ts';
 import type { StaticHost, StaticHosts } from '../input/hosts/static-hosts.ts';
-import { addressIn, macIn, withoutPadding } from '../input/spelling.ts';
+import { addressIn, parseLooseMac, withoutPadding } from '../input/spelling.ts';
 import { parseCidr } from '../net/cidr.ts';
 import { choiceError } from './choices.ts';
 import { type Converted, FileRows } from './file-rows.ts';
@@ -36,11 +36,13 @@ function requestOf(
 ): Converted {
   const [ip, prefix] = [addressIn(text.split('/')[0] ?? ''), text.includes('/') ? text : undefined];
   if (ip === undefined || (prefix !== undefined && !parseCidr(prefix)))
-    return { invalid: `${quoted(text)} is not an IP address`, field: 'ip' };
+    return { invalid: `${quotedExcerpt(text)} is not an IP address`, field: 'ip' };
   const changes = [
     ...(withoutPadding(text) === text ? [] : [`${text} is read as decimal`]),
-    ...(unread.length === 0 ? [] : [`without ${quoted(unread.join(' '))}: only DNS names and the first MAC are read`]),
+    ...(unread.length === 0
+      ? []
+      : [`without ${quotedExcerpt(unread.join(' '))}: only DNS names and the first MAC are read`]),
   ];
   const aliases = aliasesAmong(otherNames, changes);
-  return { item: { ip, prefix, vm_id, hostname, aliases, mac: mac && (macIn(mac) ?? mac) }, changes };
+  return { item: { ip, prefix, vm_id, hostname, aliases, mac: mac && (parseLooseMac(mac) ?? mac) }, changes };
 }

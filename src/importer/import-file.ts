@@ -5,7 +5,7 @@
  * parts.ts instead, and is checked and sent by import-run.ts.
  *
  * Most of the code interprets tables, starting in table-rows.ts: vocabulary.ts lists the known headings, inferred-columns.ts
- * chooses among the columns that fit a field, layout.ts combines both into a `Layout`, and address-rows.ts and network-rows.ts convert
+ * chooses among the columns that fit a field, layout.ts combines both into a `TableLayout`, and address-rows.ts and network-rows.ts convert
  * each row. safeguards.ts limits the harm of a wrong choice. Totals and notes are reported through totals.ts and outcome.ts.
  */
 
@@ -24,7 +24,7 @@ import { counterOf, tolerantCounterOf } from './layout.ts';
 import { implyChosen } from './missing-networks.ts';
 import { joinRvTools } from './rvtools.ts';
 import { type ReadOptions, rowsOfTables } from './table-rows.ts';
-import { chosenSheets, type Content, tablesOf } from './tables.ts';
+import { chosenSheets, type FileContent, tablesOf } from './tables.ts';
 
 /** An export of ippool, which is restored unchanged. */
 export interface ExportFile {
@@ -33,7 +33,7 @@ export interface ExportFile {
 }
 
 /** Reads a file of any known format. @throws PoolError `usage`, `import_refused` */
-export async function readImportFile(content: Content, options: ReadOptions): Promise<ExportFile | FileRows> {
+export async function readImportFile(content: FileContent, options: ReadOptions): Promise<ExportFile | FileRows> {
   const { file, choices } = options;
   const source = await reading(file, () => readContent(content, options));
   if (!choices.networks?.length) return source;
@@ -42,7 +42,7 @@ export async function readImportFile(content: Content, options: ReadOptions): Pr
   return source;
 }
 
-async function readContent(found: Content, options: ReadOptions): Promise<ExportFile | FileRows> {
+async function readContent(found: FileContent, options: ReadOptions): Promise<ExportFile | FileRows> {
   const { file, choices, warn } = options;
   const content = overridden(found, options);
   if (content.format !== 'workbook') {
@@ -85,7 +85,7 @@ async function readContent(found: Content, options: ReadOptions): Promise<Export
  * Applies --format, and corrects a detected format that is really a table. The extension `.json` counts only if the content is not
  * recognized, so that broken JSON is reported as such.
  */
-function overridden(content: Content, { file, choices }: ReadOptions): Content {
+function overridden(content: FileContent, { file, choices }: ReadOptions): FileContent {
   if (content.format === 'workbook') return content;
   const { format, text } = content;
   if (choices.format === 'csv') return { format: 'table', text };

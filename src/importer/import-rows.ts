@@ -1,6 +1,6 @@
 import type { Warn } from '../input/decode.ts';
 import type { Progress } from './progress.ts';
-import { type Batch, batchesOf, batchesOfGroups, partOfBatch } from './batches.ts';
+import { batchesOf, batchesOfGroups, type ImportBatch, partOfBatch } from './batches.ts';
 import type { FileRows } from './file-rows.ts';
 import { noteFormerAddresses } from './former-addresses.ts';
 import { type ImportClient, runImport } from './import-run.ts';
@@ -94,7 +94,7 @@ export async function importRows(rows: FileRows, options: RowImportOptions): Pro
   }
 }
 
-function countOf(batches: readonly Batch[]): number {
+function countOf(batches: readonly ImportBatch[]): number {
   return batches.reduce(
     (sum, each) => sum + each.allocations.length + (each.isRepeating ? 0 : each.networks.length),
     0,

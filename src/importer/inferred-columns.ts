@@ -1,23 +1,23 @@
 import { PoolError } from '../errors.ts';
 import {
-  type Column,
   type ColumnChoice,
   columnNameOf,
   ColumnReader,
+  headingKeyOf,
+  type InputColumn,
   isChoiceOf,
-  keyOf,
   matchColumns,
 } from '../input/columns.ts';
-import { fileError, quoted } from '../input/file-error.ts';
+import { fileError, quotedExcerpt } from '../input/file-error.ts';
 import { hasAddress, networkIn, onOneLine, rangeIn } from '../input/spelling.ts';
-import type { Row } from '../input/table.ts';
+import type { InputRow } from '../input/table.ts';
 import { formatCidr, lastAddress } from '../net/cidr.ts';
 import { judgeAddresses } from './address-columns.ts';
 import { cidrOf, rangeTextOf } from './cells.ts';
-import { evidenceOf, namesAddresses, type Reading, type Verdict, wordsOf } from './column-evidence.ts';
+import { evidenceOf, headingWordsOf, namesAddresses, type TableReading, type Verdict } from './column-evidence.ts';
 import { judgeNames, judgeVmColumn } from './name-columns.ts';
-import { hasOwnAddress, type ListedNetwork, networkOfRow } from './safeguards.ts';
-import { kindOf } from './table-kind.ts';
+import { hasOwnAddress, type KnownNetwork, networkOfRow } from './safeguards.ts';
+import { tableKindOf } from './table-kind.ts';
 import { ADDRESS_FIELDS, NETWORK_FIELDS, RANGE_HEADINGS } from './vocabulary.ts';
 
 // This file infers the meaning of a table's columns. The headings decide, and the values are used to check that decision. table-kind.ts
@@ -34,13 +34,13 @@ const SECOND_ADDRESS =
 const SECOND_MAC = /^(?:(?:second|secondary|nic2)mac|mac(?=.*2$))(?:addr|address|adresse)?2?$/;
 
 /** A header, with the first rows below it. */
-export interface Beginning {
-  readonly header: Row;
-  readonly sample: readonly Row[];
+export interface TableSample {
+  readonly header: InputRow;
+  readonly sample: readonly InputRow[];
 }
 
 /** Whether a row, or the title of its table, says that the range of the row is in use. */
-type IsInUse = (row: Row) => boolean;
+type IsInUse = (row: InputRow) => boolean;
 
 /** Tells the user how to choose one reading of an ambiguous table. */
 export type DescribeReading = (choices: readonly ColumnChoice[]) => string;
@@ -51,7 +51,7 @@ export interface InferOptions {
   readonly file: string;
   readonly choices: readonly ColumnChoice[];
   readonly isInUse: IsInUse;
-  readonly networks: readonly ListedNetwork[];
+  readonly networks: readonly KnownNetwork[];
   readonly describeReading?: DescribeReading | undefined;
 }
 
@@ -64,7 +64,7 @@ export interface Inferred {
 }
 
 /** @throws PoolError `import_refused` if several readings are plausible */
-export function inferColumns(beginning: Beginning, options: InferOptions): Inferred {
+export function inferColumns(beginning: TableSample, options: InferOptions): Inferred {
   const { header, sample } = beginning;
   const { file, choices, isInUse, networks, describeReading = asPairs } = options;
   const columnsWith = (judged: readonly ColumnChoice[]) =>
@@ -74,7 +74,7 @@ export function inferColumns(beginning: Beginning, options: InferOptions): Infer
     });
   const flags = judgeVmColumn(columnsWith([]), sample);
   const columns = columnsWith(settledBy([flags]));
-  const kind = kindOf(columns);
+  const kind = tableKindOf(columns);
   if (kind === 'networks') return { choices: [], warnings: [] };
 
   const reader = new ColumnReader(columns);
@@ -85,7 +85,7 @@ export function inferColumns(beginning: Beginning, options: InferOptions): Infer
   const [open, ...others] = verdicts.map(({ readings }) => readings).filter((readings) => readings.length > 1);
   if (open) {
     const all = others.reduce((some, more) => some.flatMap((one) => more.map((other) => [...one, ...other])), open);
-    const describe = (reading: Reading) =>
+    const describe = (reading: TableReading) =>
       describeReading(reading.map(([{ index }, field]) => ({ column: columnNameOf(header, index), field })));
     throw ambiguityError(beginning, all.slice(0, MAX_READINGS).map(describe), file);
   }
@@ -105,20 +105,20 @@ function settledBy(verdicts: readonly Verdict[]): ColumnChoice[] {
 }
 
 /** Refuses a file in which PowerShell's Export-Csv has written the type of a list instead of its addresses. */
-function refuseLostLists(columns: readonly Column[], sample: readonly Row[], file: string): void {
+function refuseLostLists(columns: readonly InputColumn[], sample: readonly InputRow[], file: string): void {
   for (const { heading, index, isChosen } of columns) {
     const value = sample[0]?.cells[index] ?? '';
-    if (isChosen || !namesAddresses(wordsOf(heading)) || !/^System\.\w+\[\]$/.test(value)) continue;
+    if (isChosen || !namesAddresses(headingWordsOf(heading)) || !/^System\.\w+\[\]$/.test(value)) continue;
     const remedy =
       "export it again with the list joined, as in Select-Object VMName, @{n='IP';e={$_.IPAddresses -join ' '}}";
-    throw fileError(file, `has ${value} instead of addresses under ${quoted(heading)}: ${remedy}`);
+    throw fileError(file, `has ${value} instead of addresses under ${quotedExcerpt(heading)}: ${remedy}`);
   }
 }
 
-function ambiguityError({ header, sample }: Beginning, readings: readonly string[], file: string): PoolError {
+function ambiguityError({ header, sample }: TableSample, readings: readonly string[], file: string): PoolError {
   const columns = header.cells.flatMap((heading, index) => {
     const value = sample.find(({ cells }) => cells[index])?.cells[index] ?? '';
-    return heading + value === '' ? [] : `${heading || `#${index + 1}`}: ${quoted(value)}`;
+    return heading + value === '' ? [] : `${heading || `#${index + 1}`}: ${quotedExcerpt(value)}`;
   });
   const indented = (text: string) => `  ${onOneLine(text)}`;
   const lines = [
@@ -132,7 +132,7 @@ function ambiguityError({ header, sample }: Beginning, readings: readonly string
 
 /** Finds ranges and second addresses, once the main column of addresses is known. */
 function inferFurther(
-  { header, sample }: Beginning,
+  { header, sample }: TableSample,
   isInUse: IsInUse,
   choices: readonly ColumnChoice[],
   file: string,
@@ -146,7 +146,7 @@ function inferFurther(
       field === undefined && !isChosen && !isJudged && sample.some(({ cells }) => hasAddress(cells[index] ?? '')),
   );
   const choose = (index: number, field: string) => ({ column: `#${index + 1}`, field });
-  const isRange = RANGE_HEADINGS.some((heading) => keyOf(heading) === keyOf(ip.heading));
+  const isRange = RANGE_HEADINGS.some((heading) => headingKeyOf(heading) === headingKeyOf(ip.heading));
   // A heading that is merged across two columns stands above the first and the last address.
   const end = unread.find(({ heading, index }) => isRange && heading === '' && index === ip.index + 1);
   const ends = end && !hasField('end_ip') ? [choose(end.index, 'end_ip')] : [];
@@ -158,10 +158,10 @@ function inferFurther(
     );
     if (isSubnetPlan(sample, reader, isInUse)) return [...ends, choose(ip.index, 'ranges')];
   }
-  const second = unread.find(({ heading }) => SECOND_ADDRESS.test(keyOf(heading)));
+  const second = unread.find(({ heading }) => SECOND_ADDRESS.test(headingKeyOf(heading)));
   const isChosen = choices.some(({ field }) => field === 'second_ip');
   if (!second || isChosen) return ends;
-  const mac = columns.find(({ heading }) => SECOND_MAC.test(keyOf(heading)));
+  const mac = columns.find(({ heading }) => SECOND_MAC.test(headingKeyOf(heading)));
   // Pair the second MAC only with a heading that says "2" or "second". A column such as `IPv6` belongs to the first NIC.
   const hasMac = mac && /2|second/i.test(second.heading) && !choices.some(({ field }) => field === 'second_mac');
   return [...ends, choose(second.index, 'second_ip'), ...(hasMac ? [choose(mac.index, 'second_mac')] : [])];
@@ -172,7 +172,7 @@ function inferFurther(
  * repeats its networks, leaves part of each for other hosts, or says what the ranges are used for. When in doubt, a range counts as in
  * use, because the opposite mistake would give its addresses to VMs.
  */
-function isSubnetPlan(rows: readonly Row[], reader: ColumnReader, isInUse: IsInUse): boolean {
+function isSubnetPlan(rows: readonly InputRow[], reader: ColumnReader, isInUse: IsInUse): boolean {
   const planned = rows.flatMap((row) => {
     const values = reader.read(row);
     const cidr = networkIn(cidrOf(values) ?? '');

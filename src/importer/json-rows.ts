@@ -1,5 +1,5 @@
 import { fromProxmoxIpam } from '../api/proxmox-row.ts';
-import { fileError, quoted } from '../input/file-error.ts';
+import { fileError, quotedExcerpt } from '../input/file-error.ts';
 import { isObject, linesOfItems } from '../input/json.ts';
 import { ROW_LIMIT } from '../input/limits.ts';
 import { addressIn } from '../input/spelling.ts';
@@ -37,7 +37,7 @@ export function rowsOfJson(value: unknown, text: string, file: string, warn: (te
   }
   for (const name of unreadAddressesOf(allocations))
     warn(
-      `${file}: the field ${quoted(name)} contains addresses, which are not imported. If they are in use, give each its own row`,
+      `${file}: the field ${quotedExcerpt(name)} contains addresses, which are not imported. If they are in use, give each its own row`,
     );
   const lines = linesOfItems(text);
   const rows = new FileRows();

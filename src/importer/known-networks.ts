@@ -9,7 +9,7 @@ import { MAX_NETWORKS } from './batches.ts';
 import { describePlace, type FileRows } from './file-rows.ts';
 import type { ImportClient } from './import-run.ts';
 import { suggestNetworks } from './missing-networks.ts';
-import { rangeOf } from './overlapping-rows.ts';
+import { requestedRangeOf } from './overlapping-rows.ts';
 
 interface Known {
   readonly cidr: Cidr;
@@ -105,7 +105,7 @@ export class KnownNetworks {
     for (const index of rows.allocations.indexes()) {
       const line = rows.allocations.lineOf(index);
       const bare = rows.bareRanges.get(line);
-      const range = bare && rangeOf(rows.allocations.at(index));
+      const range = bare && requestedRangeOf(rows.allocations.at(index));
       if (!range) continue;
       // A range that takes most of a network crosses its middle, so that network is the smallest prefix around the range.
       const { family, first, last } = range;

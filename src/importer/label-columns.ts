@@ -1,6 +1,6 @@
 import { formatMetadata } from '../api/metadata-text.ts';
 import type { ColumnChoice, Fields, Vocabulary } from '../input/columns.ts';
-import { quoted } from '../input/file-error.ts';
+import { quotedExcerpt } from '../input/file-error.ts';
 import { onOneLine } from '../input/spelling.ts';
 import { nearestHostName } from '../net/host-name.ts';
 import { choiceError } from './choices.ts';
@@ -27,7 +27,7 @@ export function labelFieldFor(heading: string, index: number): string {
 export function checkLabelField(field: string): void {
   const key = labelKeyOf(field) ?? '';
   if (!KEY.test(key))
-    throw choiceError('map', `needs a label of 1 to 63 letters, digits, and . _ / -, not ${quoted(key)}`);
+    throw choiceError('map', `needs a label of 1 to 63 letters, digits, and . _ / -, not ${quotedExcerpt(key)}`);
   if (key.startsWith('ippool/'))
     throw choiceError('map', `cannot set ${key}: choose a label without the prefix ippool/`);
 }

@@ -1,26 +1,26 @@
 import { establishedNamesOf } from '../api/established-names.ts';
 import { suggestionFor } from '../api/suggestion.ts';
 import {
-  type Column,
   type ColumnChoice,
   headingCounter,
+  headingKeyOf,
   IGNORE,
+  type InputColumn,
   isChoiceOf,
-  keyOf,
   matchColumns,
   type Vocabulary,
 } from '../input/columns.ts';
 import { fileError } from '../input/file-error.ts';
-import type { HeadingCounter, Row } from '../input/table.ts';
+import type { HeadingCounter, InputRow } from '../input/table.ts';
 import type { Dialect } from './cells.ts';
-import { namesAddresses, wordsOf } from './column-evidence.ts';
+import { headingWordsOf, namesAddresses } from './column-evidence.ts';
 import { labelFieldsOf } from './label-columns.ts';
 import { ADDRESS_FIELDS, FOREIGN_FIELDS, HYPERVISOR_HEADINGS, NETWORK_FIELDS } from './vocabulary.ts';
 
 /** How a table is interpreted. It follows from the header, the user's choices, and the choices inferred in inferred-columns.ts. */
-export interface Layout extends Dialect {
+export interface TableLayout extends Dialect {
   readonly list: 'networks' | 'allocations';
-  readonly columns: readonly Column[];
+  readonly columns: readonly InputColumn[];
   /** Whether ippool has written the table, so that nothing needs to be guessed. */
   readonly isExport: boolean;
 }
@@ -29,7 +29,7 @@ export interface Layout extends Dialect {
 export type Purpose = 'import' | 'allocate';
 
 /** The fields that `--map` accepts. */
-export const FIELDS: readonly string[] = Object.keys({
+export const MAPPABLE_FIELDS: readonly string[] = Object.keys({
   ...ADDRESS_FIELDS,
   second_ip: [],
   second_mac: [],
@@ -43,7 +43,7 @@ const REQUIRED: readonly string[] = ['ip', 'prefix', 'network', 'network_id', 'c
 const OF_ALLOCATIONS: readonly string[] = ['ip', 'vm_id', 'hostname', 'mac', 'count', 'ttl', 'expires_at'];
 /** The fields that only describe a row. */
 const REMARKS: readonly string[] = ['description', 'role', 'purpose', 'environment', 'tags'];
-const IP_HEADINGS: ReadonlySet<string> = new Set(['ip', ...(ADDRESS_FIELDS.ip ?? [])].map(keyOf));
+const IP_HEADINGS: ReadonlySet<string> = new Set(['ip', ...(ADDRESS_FIELDS.ip ?? [])].map(headingKeyOf));
 
 export function counterOf(choices: readonly ColumnChoice[]): HeadingCounter {
   const subnet = ['network address', 'subnet address'];
@@ -58,28 +58,33 @@ export function tolerantCounterOf(choices: readonly ColumnChoice[]): HeadingCoun
   const count = counterOf(choices);
   return (cells) => {
     if (cells.filter((cell) => cell !== '').length < 2) return 0;
-    return count(cells.map((cell) => (namesAddresses(wordsOf(cell)) ? 'ip' : cell)));
+    return count(cells.map((cell) => (namesAddresses(headingWordsOf(cell)) ? 'ip' : cell)));
   };
 }
 
 /** Whether any column says which address or network a row is about. */
-export function hasPlaces(header: Row, choices: readonly ColumnChoice[], file: string): boolean {
+export function hasPlaces(header: InputRow, choices: readonly ColumnChoice[], file: string): boolean {
   const vocabulary = { ...ADDRESS_FIELDS, second_ip: [] };
-  const isPlace = ({ field = '', heading }: Column) =>
+  const isPlace = ({ field = '', heading }: InputColumn) =>
     field === 'second_ip' ||
     (field !== 'vm_id' && REQUIRED.includes(field)) ||
-    /^(?:network|subnet)address$/.test(keyOf(heading));
+    /^(?:network|subnet)address$/.test(headingKeyOf(heading));
   return matchColumns(header, vocabulary, choices, file).some(isPlace);
 }
 
 /** Whether a row among the data is the header of a table of addresses. */
-export function isAddressHeader({ cells }: Row, count: HeadingCounter): boolean {
-  return count(cells) > 1 && cells.some((cell) => IP_HEADINGS.has(keyOf(cell)));
+export function isAddressHeader({ cells }: InputRow, count: HeadingCounter): boolean {
+  return count(cells) > 1 && cells.some((cell) => IP_HEADINGS.has(headingKeyOf(cell)));
 }
 
 /** @throws PoolError `import_refused` for a column that is there twice, or is probably misspelled */
-export function layoutOf(header: Row, choices: readonly ColumnChoice[], purpose: Purpose, file: string): Layout {
-  const keys = new Set(header.cells.map(keyOf));
+export function layoutOf(
+  header: InputRow,
+  choices: readonly ColumnChoice[],
+  purpose: Purpose,
+  file: string,
+): TableLayout {
+  const keys = new Set(header.cells.map(headingKeyOf));
   const hasHeading = (...some: string[]) => some.some((key) => keys.has(key));
   const fields = new Set(matchColumns(header, ADDRESS_FIELDS, choices, file).map(({ field }) => field));
   const hasField = (...some: string[]) => some.some((field) => fields.has(field));
@@ -135,7 +140,7 @@ export function layoutOf(header: Row, choices: readonly ColumnChoice[], purpose:
 }
 
 /** Whether a header is that of `ippool export --format csv`, in any release. */
-export function isExportHeader({ cells }: Row): boolean {
+export function isExportHeader({ cells }: InputRow): boolean {
   return ['ip', 'vm_id', 'allocated_at'].every((heading) => cells.includes(heading));
 }
 
@@ -143,15 +148,15 @@ export function isExportHeader({ cells }: Row): boolean {
  * Whether the column of VMs contains their names rather than IDs. It does not under a heading such as `vm_id` or in a NetBox export, where
  * a missing host name is intended.
  */
-export function hasVmNames({ columns, isNetBox }: Layout): boolean {
-  const isExport = isNetBox && columns.some(({ heading }) => keyOf(heading) === 'dnsname');
-  return !isExport && columns.some(({ field, heading }) => field === 'vm_id' && !keyOf(heading).endsWith('id'));
+export function hasVmNames({ columns, isNetBox }: TableLayout): boolean {
+  const isExport = isNetBox && columns.some(({ heading }) => headingKeyOf(heading) === 'dnsname');
+  return !isExport && columns.some(({ field, heading }) => field === 'vm_id' && !headingKeyOf(heading).endsWith('id'));
 }
 
 /** Returns the heading of an unused column that may name the VM, such as `Owner` or `Server`. */
-export function possibleOwnerOf({ list, columns }: Layout): string | undefined {
+export function possibleOwnerOf({ list, columns }: TableLayout): string | undefined {
   if (list === 'networks' || columns.some(({ field }) => field === 'vm_id')) return undefined;
-  const isOwner = ({ heading }: Column) => suggestionFor(plainOf(heading), ['vm_id'], () => false) !== undefined;
+  const isOwner = ({ heading }: InputColumn) => suggestionFor(plainOf(heading), ['vm_id'], () => false) !== undefined;
   return columns.find((column) => column.field === undefined && !column.isChosen && !column.isJudged && isOwner(column))
     ?.heading;
 }
@@ -160,12 +165,12 @@ export function possibleOwnerOf({ list, columns }: Layout): string | undefined {
  * Returns the fields in which an invalid value does not stop the import: remarks, and columns whose meaning is only a guess, such as
  * `Interface` for `nic`. `vm_id` is never included, because it names the owner.
  */
-export function guessedFieldsOf({ columns }: Layout): string[] {
+export function guessedFieldsOf({ columns }: TableLayout): string[] {
   return columns.flatMap(({ heading, field, isChosen }) => {
     if (field === undefined || field === 'vm_id' || isChosen) return [];
     if (REMARKS.includes(field)) return field;
     if (field === 'host' && !columns.some((each) => each.field === 'hostname')) return field;
-    return [keyOf(field), 'macaddress'].includes(keyOf(heading)) ? [] : field;
+    return [headingKeyOf(field), 'macaddress'].includes(headingKeyOf(heading)) ? [] : field;
   });
 }
 
@@ -188,7 +193,7 @@ function hostFields(hasField: (field: string) => boolean, choices: readonly Colu
 }
 
 function refuseTypos(
-  columns: readonly Column[],
+  columns: readonly InputColumn[],
   known: readonly string[],
   row: 'network row' | 'allocation row',
   file: string,

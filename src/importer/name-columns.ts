@@ -1,18 +1,18 @@
-import { IGNORE, keyOf } from '../input/columns.ts';
-import { quoted } from '../input/file-error.ts';
-import type { Row } from '../input/table.ts';
-import { wholeOf } from './cells.ts';
+import { headingKeyOf, IGNORE } from '../input/columns.ts';
+import { quotedExcerpt } from '../input/file-error.ts';
+import type { InputRow } from '../input/table.ts';
+import { parseWholeNumber } from './cells.ts';
 import { mapFlag } from './choices.ts';
 import {
   agree,
   AS_HEADINGS_SAY,
-  type Evidence,
+  type ColumnEvidence,
   hasAddresses,
-  isEmpty,
+  isEmptyColumn,
   mostly,
   preferring,
-  type Reading,
   repeats,
+  type TableReading,
   unreadOf,
   unreadUnder,
   type Verdict,
@@ -37,16 +37,16 @@ const FLAG =
 /** A text such as `Mini PC` or `Tower`, which describes a machine instead of naming it. */
 const DESCRIPTIVE = /\s|^\p{Lu}\p{Ll}+$/u;
 
-export interface Names {
+export interface NameColumns {
   readonly verdicts: readonly Verdict[];
   /** The column that tells the machines apart. */
-  readonly machine: Evidence | undefined;
+  readonly machine: ColumnEvidence | undefined;
   /** The column that names their hypervisors, even if it is not imported. */
-  readonly hypervisor?: Evidence | undefined;
+  readonly hypervisor?: ColumnEvidence | undefined;
 }
 
 /** Ignores a column with the heading `VM` if it only says whether each machine is virtual. */
-export function judgeVmColumn(columns: readonly Evidence[], sample: readonly Row[]): Verdict {
+export function judgeVmColumn(columns: readonly ColumnEvidence[], sample: readonly InputRow[]): Verdict {
   const vm = withField(columns, 'vm_id');
   if (!vm || vm.isChosen || !/^(?:vm|virtual machine)$/.test(vm.words)) return AS_HEADINGS_SAY;
   const cells = sample.map((row) => row.cells[vm.index] ?? '');
@@ -55,22 +55,23 @@ export function judgeVmColumn(columns: readonly Evidence[], sample: readonly Row
   const hasOnlyFlags = vm.values.every((value) => value === '' || value === '1' || isFlag(value));
   const name = withField(columns, 'hostname') ?? unreadUnder(columns, [...NAME_HEADINGS, 'host'])[0];
   if (!hasOnlyFlags || !(cells.some(isFlag) || (name && repeats(vm, name)))) return AS_HEADINGS_SAY;
-  const warning = `the column ${quoted(vm.heading)} is not imported, because it only says whether a machine is virtual. If it has the IDs of VMs, add ${mapFlag(vm, 'vm_id')}`;
+  const warning = `the column ${quotedExcerpt(vm.heading)} is not imported, because it only says whether a machine is virtual. If it has the IDs of VMs, add ${mapFlag(vm, 'vm_id')}`;
   return { readings: [[[vm, IGNORE]]], warning };
 }
 
-export function judgeNames(columns: readonly Evidence[], kind: TableKind): Names {
+export function judgeNames(columns: readonly ColumnEvidence[], kind: TableKind): NameColumns {
   const vm = withField(columns, 'vm_id');
   return vm ? namesOfVms(columns, vm) : namesOfMachines(columns, kind);
 }
 
-function namesOfVms(columns: readonly Evidence[], vm: Evidence): Names {
+function namesOfVms(columns: readonly ColumnEvidence[], vm: ColumnEvidence): NameColumns {
   const known = withField(columns, 'hostname');
-  const isId = keyOf(vm.heading).endsWith('id') || mostly(vm, (value) => typeof wholeOf(value) === 'number');
+  const isId =
+    headingKeyOf(vm.heading).endsWith('id') || mostly(vm, (value) => typeof parseWholeNumber(value) === 'number');
   // If the table has ippool's own heading `vm_id`, a name that several VMs share is more likely the name of their network.
-  const isOfVms = (column: Evidence) => !namesPorts(column) && (vm.heading !== 'vm_id' || !repeats(column, vm));
+  const isOfVms = (column: ColumnEvidence) => !namesPorts(column) && (vm.heading !== 'vm_id' || !repeats(column, vm));
   const name = isId ? unreadUnder(columns, NAME_HEADINGS).find(isOfVms) : vm;
-  const named: Reading = name && name !== vm ? [[name, 'hostname']] : [];
+  const named: TableReading = name && name !== vm ? [[name, 'hostname']] : [];
   const hosts = withField(columns, 'host') ? [] : unreadUnder(columns, ['host', ...HYPERVISOR_HEADINGS]);
   const [hypervisor] = preferring(
     hosts,
@@ -80,7 +81,9 @@ function namesOfVms(columns: readonly Evidence[], vm: Evidence): Names {
   );
   const ofHosts = hypervisor ? judgeHypervisor(columns, hosts, hypervisor, vm, known ?? name) : AS_HEADINGS_SAY;
   // A heading such as `Server` is too vague to import, but its values still tell two VMs of one name apart.
-  const places = unreadOf(columns).filter((it) => PLACE_OF_VM.test(it.words) && !hasAddresses(it) && !isEmpty(it));
+  const places = unreadOf(columns).filter(
+    (it) => PLACE_OF_VM.test(it.words) && !hasAddresses(it) && !isEmptyColumn(it),
+  );
   const [place] = preferring(places, ({ words }) => !words.endsWith('cluster'));
   const names = { machine: vm, hypervisor: hypervisor ?? place };
   if (!known) return { ...names, verdicts: [{ readings: [named] }, ofHosts] };
@@ -102,13 +105,13 @@ function namesOfVms(columns: readonly Evidence[], vm: Evidence): Names {
  * @param name the column that gives the VMs their host names
  */
 function judgeHypervisor(
-  columns: readonly Evidence[],
-  hosts: readonly Evidence[],
-  best: Evidence,
-  vm: Evidence,
-  name: Evidence | undefined,
+  columns: readonly ColumnEvidence[],
+  hosts: readonly ColumnEvidence[],
+  best: ColumnEvidence,
+  vm: ColumnEvidence,
+  name: ColumnEvidence | undefined,
 ): Verdict {
-  const heading = quoted(best.heading);
+  const heading = quotedExcerpt(best.heading);
   const isOurs = best.heading === 'host';
   // No agent runs on VMware, Nutanix, XCP-ng, or Hyper-V, so a VM that is assigned to such a host could not start anywhere.
   const isForeign =
@@ -121,7 +124,7 @@ function judgeHypervisor(
   if (hasAddresses(best)) return AS_HEADINGS_SAY;
   // If another column names the hypervisor, `Host` names the VM itself.
   const own = hosts.filter((column) => column !== best && column.words === 'host');
-  const readings: Reading[] = [
+  const readings: TableReading[] = [
     [[best, 'host'], ...own.map((it) => [it, name || hasAddresses(it) ? IGNORE : 'hostname'] as const)],
   ];
   if (namesProducts(best))
@@ -137,13 +140,13 @@ function judgeHypervisor(
 }
 
 /** Chooses between a heading such as `Host`, which ranks first, and one such as `Name`. */
-function namesOfMachines(columns: readonly Evidence[], kind: TableKind): Names {
+function namesOfMachines(columns: readonly ColumnEvidence[], kind: TableKind): NameColumns {
   const known = withField(columns, 'hostname') ?? unreadUnder(columns, ['host'])[0];
   const [name] = unreadUnder(columns, [...NAME_HEADINGS, ...VAGUE_NAME_HEADINGS]);
   const other = unreadUnder(columns, ['host', ...HYPERVISOR_HEADINGS]).find(
     (column) => column !== known && !namesProducts(column) && (kind === 'vms' || repeats(column, known ?? name)),
   );
-  const decided = (verdict: Verdict, machine = known ?? name, hypervisor = other): Names => ({
+  const decided = (verdict: Verdict, machine = known ?? name, hypervisor = other): NameColumns => ({
     verdicts: [verdict],
     machine,
     hypervisor,
@@ -160,7 +163,7 @@ function namesOfMachines(columns: readonly Evidence[], kind: TableKind): Names {
     return decided(isDoubtful ? mayBeHypervisor(known, mapFlag(known, IGNORE)) : AS_HEADINGS_SAY);
   }
 
-  const named: Reading = [[name, 'hostname']];
+  const named: TableReading = [[name, 'hostname']];
   if (known.words === 'host' && hasAddresses(known)) return decided({ readings: [[...named, [known, IGNORE]]] }, name);
   const signs = signsOfHypervisors(known, name);
   const isHost = known.words === 'host' || known.heading === 'ComputerName';
@@ -178,20 +181,20 @@ function namesOfMachines(columns: readonly Evidence[], kind: TableKind): Names {
   return decided(isOpen || signs.length > 0 ? mayBeHypervisor(known, mapFlag(name, 'hostname')) : AS_HEADINGS_SAY);
 }
 
-function namesProducts(column: Evidence): boolean {
+function namesProducts(column: ColumnEvidence): boolean {
   return mostly(column, (value) => PRODUCT.test(value));
 }
 
-function namesPorts(column: Evidence): boolean {
+function namesPorts(column: ColumnEvidence): boolean {
   return mostly(column, (value) => PORT_NAME.test(value));
 }
 
 type Sign = 'shared' | 'named';
 
 /** Returns the signs that a column names hypervisors: several machines share a value, or the values look like `esx1`. */
-function signsOfHypervisors(column: Evidence, machine: Evidence | undefined): Sign[] {
+function signsOfHypervisors(column: ColumnEvidence, machine: ColumnEvidence | undefined): Sign[] {
   if (machine && agree(column, machine)) return [];
-  const isNamedSo = (each: Evidence) => mostly(each, (value) => HYPERVISOR_NAME.test(value));
+  const isNamedSo = (each: ColumnEvidence) => mostly(each, (value) => HYPERVISOR_NAME.test(value));
   return [
     ...(repeats(column, machine) ? ['shared' as const] : []),
     ...(isNamedSo(column) && !(machine && isNamedSo(machine)) ? ['named' as const] : []),
@@ -202,18 +205,18 @@ function signsOfHypervisors(column: Evidence, machine: Evidence | undefined): Si
  * Whether the signs suffice to treat a column of host names as the hypervisor. One sign is enough for a heading that also fits a
  * hypervisor, and other headings need both. ippool's own heading `hostname` is never overruled.
  */
-function isOverruled({ heading, words }: Evidence, signs: readonly Sign[]): boolean {
+function isOverruled({ heading, words }: ColumnEvidence, signs: readonly Sign[]): boolean {
   return heading !== 'hostname' && signs.length >= (MACHINE_OR_HYPERVISOR.test(words) ? 1 : 2);
 }
 
-function takenForHypervisor(column: Evidence, named: Reading): Verdict {
-  const warning = `the column ${quoted(column.heading)} is not imported, because it seems to name hypervisors. If it has the machines' own names, add ${mapFlag(column, 'hostname')}`;
+function takenForHypervisor(column: ColumnEvidence, named: TableReading): Verdict {
+  const warning = `the column ${quotedExcerpt(column.heading)} is not imported, because it seems to name hypervisors. If it has the machines' own names, add ${mapFlag(column, 'hostname')}`;
   return { readings: [[...named, [column, IGNORE]]], warning };
 }
 
-function mayBeHypervisor({ heading }: Evidence, flag: string): Verdict {
+function mayBeHypervisor({ heading }: ColumnEvidence, flag: string): Verdict {
   return {
     readings: [],
-    warning: `${quoted(heading)} is read as the host name. If it names the hypervisors of the machines, add ${flag}`,
+    warning: `${quotedExcerpt(heading)} is read as the host name. If it names the hypervisors of the machines, add ${flag}`,
   };
 }

@@ -3,7 +3,7 @@ import type { ListedNetwork } from '../client/client.ts';
 import type { Fields } from '../input/columns.ts';
 import { readJson } from '../input/json.ts';
 import { formatMetadata, parseMetadata } from '../api/metadata-text.ts';
-import { flagOf, wholeOf } from './cells.ts';
+import { flagOf, parseWholeNumber } from './cells.ts';
 
 // Converts networks and containers with all their settings to and from CSV rows, which `export --networks` writes and `import` reads.
 
@@ -43,7 +43,7 @@ export function networkOf(cells: Fields): Readonly<Record<string, unknown>> {
   const values = NETWORK_COLUMNS.flatMap((name): (readonly [string, unknown])[] => {
     const text = cells[name];
     if (text === undefined) return [];
-    if (name === SUBNET_LENGTH) return [['subnet_length', wholeOf(text) ?? text] as const];
+    if (name === SUBNET_LENGTH) return [['subnet_length', parseWholeNumber(text) ?? text] as const];
     const field = METADATA[name];
     const kind = field?.kind === 'whole' || field?.kind === 'flag' ? field.kind : SETTINGS[name];
     const value = field && !kind ? parseMetadata(field, text) : parse(kind, text);
@@ -56,7 +56,7 @@ export function networkOf(cells: Fields): Readonly<Record<string, unknown>> {
 function parse(kind: Kind | undefined, text: string): unknown {
   switch (kind) {
     case 'whole':
-      return wholeOf(text);
+      return parseWholeNumber(text);
     case 'flag':
       return flagOf(text);
     case 'list':

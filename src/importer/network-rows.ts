@@ -1,14 +1,14 @@
-import { type Fields, keyOf } from '../input/columns.ts';
-import { quoted } from '../input/file-error.ts';
+import { type Fields, headingKeyOf } from '../input/columns.ts';
+import { quotedExcerpt } from '../input/file-error.ts';
 import { addressIn, networkIn, rangeIn } from '../input/spelling.ts';
 import { BITS } from '../net/address.ts';
 import { type Cidr, contains, formatCidr, lastAddress, parseCidr } from '../net/cidr.ts';
 import { formatRange } from '../net/range.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
-import { cidrOf, commonOf, FREE, rangeTextOf, wholeOf } from './cells.ts';
+import { cidrOf, commonOf, FREE, parseWholeNumber, rangeTextOf } from './cells.ts';
 import type { Converted } from './file-rows.ts';
 import { asName, type VrfNames } from './foreign-names.ts';
-import type { Layout } from './layout.ts';
+import type { TableLayout } from './layout.ts';
 import { networkOf } from './network-columns.ts';
 
 interface NetworkRow {
@@ -27,7 +27,7 @@ const STATUS = /^(?:planned|active|reserved|blocked)$/;
  */
 export function convertNetworks(
   rows: readonly NetworkRow[],
-  layout: Layout,
+  layout: TableLayout,
   vrfs: VrfNames,
 ): { readonly line: number; readonly row: Converted }[] {
   const hasKind = layout.columns.some(({ field }) => field === 'kind');
@@ -40,7 +40,7 @@ export function convertNetworks(
   return converted;
 }
 
-function ownRow(values: Fields, layout: Layout, vrfs: VrfNames) {
+function ownRow(values: Fields, layout: TableLayout, vrfs: VrfNames) {
   const changes: string[] = [];
   const { kind, status, gateway } = values;
   const item = {
@@ -56,21 +56,22 @@ function ownRow(values: Fields, layout: Layout, vrfs: VrfNames) {
   return { item, changes };
 }
 
-function listedRow(values: Fields, layout: Layout, vrfs: VrfNames): Converted {
+function listedRow(values: Fields, layout: TableLayout, vrfs: VrfNames): Converted {
   const status = values.status?.toLowerCase() ?? 'active';
   if (FREE.test(status)) return { skipped: `it is ${status}` };
   if (values.cidr?.endsWith('(folder)')) return { skipped: 'it is a folder' };
   const { item, changes } = ownRow(values, layout, vrfs);
   const isContainer = status === 'container' || values.type?.toLowerCase() === 'container';
-  if (!STATUS.test(status) && !isContainer) changes.push(`the status ${quoted(status)} becomes active`);
+  if (!STATUS.test(status) && !isContainer) changes.push(`the status ${quotedExcerpt(status)} becomes active`);
   const name = values.name && asName(values.name);
-  if (name !== values.name) changes.push(`the name ${quoted(values.name ?? '')} becomes ${quoted(name ?? '')}`);
+  if (name !== values.name)
+    changes.push(`the name ${quotedExcerpt(values.name ?? '')} becomes ${quotedExcerpt(name ?? '')}`);
   const known = {
     kind: isContainer ? 'container' : undefined,
     status: STATUS.test(status) ? status : undefined,
     name: name === '' ? undefined : name,
     // NetBox shows a VLAN as "Servers (12)".
-    vlan: wholeOf(/\((\d+)\)$/.exec(values.vlan ?? '')?.[1] ?? values.vlan),
+    vlan: parseWholeNumber(/\((\d+)\)$/.exec(values.vlan ?? '')?.[1] ?? values.vlan),
   };
   return { item: { ...item, ...known }, changes };
 }
@@ -79,17 +80,17 @@ function listedRow(values: Fields, layout: Layout, vrfs: VrfNames): Converted {
  * Returns the ranges in a cell, in canonical form. Under our own heading, an invalid range is passed on, so that the service explains
  * the error. Under any other heading, it is dropped and the network is still imported.
  */
-function rangesOf(field: 'ranges' | 'excluded', values: Fields, layout: Layout, changes: string[]) {
+function rangesOf(field: 'ranges' | 'excluded', values: Fields, layout: TableLayout, changes: string[]) {
   const text = field === 'ranges' ? rangeTextOf(values.ranges, values.end_ip) : values.excluded;
   if (text === undefined) return undefined;
   const cidr = networkIn(cidrOf(values) ?? '');
-  const isOwn = layout.columns.some((column) => column.field === field && keyOf(column.heading) === field);
+  const isOwn = layout.columns.some((column) => column.field === field && headingKeyOf(column.heading) === field);
   return text.split(/[,;\n]/).flatMap((part) => {
     const range = cidr && rangeIn(part, cidr);
     if (cidr && range?.family === cidr.family && cidr.base <= range.first && range.last <= lastAddress(cidr))
       return formatRange(range);
     if (isOwn) return part.trim();
-    changes.push(`without ${quoted(part.trim())}, which is not a range in the network`);
+    changes.push(`without ${quotedExcerpt(part.trim())}, which is not a range in the network`);
     return [];
   });
 }

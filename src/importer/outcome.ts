@@ -14,7 +14,7 @@ export interface ListOutcome {
 }
 
 /** The outcome of importing a file. The rows are in the order of their lines. */
-export interface Outcome {
+export interface ImportOutcome {
   readonly lists: readonly ListOutcome[];
   readonly changed: readonly RowNote[];
   readonly leftOut: readonly RowNote[];
@@ -22,7 +22,7 @@ export interface Outcome {
 }
 
 /** @param source provides the rows that were changed or not sent; undefined for an export */
-export function outcomeOf(totals: Totals, source: FileRows | undefined): Outcome {
+export function importOutcomeOf(totals: Totals, source: FileRows | undefined): ImportOutcome {
   const refused = totals.refused.toSorted(byLine);
   const leftOut = [...(source?.leftOut ?? []), ...totals.leftOut].sort(byLine);
   const gone = new Set([...leftOut, ...(source?.unsafe ?? [])].map(({ list, line }) => `${list} ${line}`));
@@ -37,7 +37,7 @@ export function describeStop({ totals, failed }: ImportStop, source?: FileRows):
   const lines = (rows.length > 0 ? rows : networks).toSorted((a, b) => a - b);
   const [first, last] = [lines[0], lines.at(-1)].map((line = 1) => describePlace(source?.placeOf(line) ?? { line }));
   return (
-    `${sentenceOf(totals, 0, 'Before it stopped, this run imported')}. The request for ${first} to ${last} was not confirmed, ` +
+    `${importSentenceOf(totals, 0, 'Before it stopped, this run imported')}. The request for ${first} to ${last} was not confirmed, ` +
     'and no later one was sent. Run the same command again to import the rest'
   );
 }
@@ -71,7 +71,7 @@ function linesOf(counts: Totals['counts'], ...notes: readonly (readonly RowNote[
 }
 
 /** Returns a summary such as `Imported 1 network and 2 allocations (1 left out)`. */
-export function sentenceOf({ counts, unchanged }: Totals, leftOut: number, verb: string): string {
+export function importSentenceOf({ counts, unchanged }: Totals, leftOut: number, verb: string): string {
   const { networks, reservations, allocations, released, accounts } = counts;
   const parts = [
     plural(networks, 'network'),

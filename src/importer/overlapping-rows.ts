@@ -1,25 +1,28 @@
 import { isObject } from '../input/json.ts';
 import { BITS, parseAddress } from '../net/address.ts';
 import { parseRange, type Range } from '../net/range.ts';
-import type { Batch } from './batches.ts';
+import type { ImportBatch } from './batches.ts';
 import type { RowList } from './row-list.ts';
 
 /** The union of overlapping ranges, with the rows that lie in it. */
 interface Span extends Omit<Range, 'last'> {
   last: bigint;
   readonly rows: number[];
-  readonly batches: Set<Batch>;
+  readonly batches: Set<ImportBatch>;
 }
 
 /** Finds the ranges and prefixes that overlap a row of another batch. Each group has all rows that overlap. */
-export function overlappingRows(allocations: RowList, batches: readonly Batch[]): number[][] {
-  const ranges = batches.flatMap((batch) => batch.allocations.flatMap((index) => rangeOf(allocations.at(index)) ?? []));
+export function overlappingRows(allocations: RowList, batches: readonly ImportBatch[]): number[][] {
+  const ranges = batches.flatMap((batch) =>
+    batch.allocations.flatMap((index) => requestedRangeOf(allocations.at(index)) ?? []),
+  );
   const spans = merge(ranges);
   if (spans.length === 0) return [];
   for (const batch of batches) {
     for (const index of batch.allocations) {
       const row = allocations.at(index);
-      const start = rangeOf(row) ?? (isObject(row) && typeof row.ip === 'string' ? parseRange(row.ip) : undefined);
+      const start =
+        requestedRangeOf(row) ?? (isObject(row) && typeof row.ip === 'string' ? parseRange(row.ip) : undefined);
       const span = start && spanAt(spans, start);
       span?.rows.push(index);
       span?.batches.add(batch);
@@ -29,7 +32,7 @@ export function overlappingRows(allocations: RowList, batches: readonly Batch[])
 }
 
 /** Returns the range that a row asks for, or undefined if the row has at most one address or is invalid. */
-export function rangeOf(row: unknown): Range | undefined {
+export function requestedRangeOf(row: unknown): Range | undefined {
   if (!isObject(row)) return undefined;
   const { ip, end_ip, prefix, count, prefix_length } = row;
   if (typeof prefix === 'string') return parseRange(prefix);

@@ -24,7 +24,7 @@ const MAX_NETWORKS = 1000;
  * Divides an export into requests. An export that fits into a single request is imported atomically. Otherwise the networks come first,
  * and each later part repeats the networks that its rows are in.
  */
-export async function* partsOf(
+export async function* exportPartsOf(
   records: AsyncIterable<ExportRecord> | Iterable<ExportRecord>,
 ): AsyncGenerator<ImportPart> {
   const networks = new Map<unknown, ExportRecord>();

@@ -1,6 +1,6 @@
 import { isObject } from '../input/json.ts';
 import { addressIn } from '../input/spelling.ts';
-import type { Batch } from './batches.ts';
+import type { ImportBatch } from './batches.ts';
 import { overlappingRows } from './overlapping-rows.ts';
 import type { RowList } from './row-list.ts';
 
@@ -11,13 +11,13 @@ const POSITIONS = 2 ** 22;
  * Finds the groups of rows that may contradict each other, but lie in different batches, where the service would not see them
  * together. A group may also have rows that only seem alike, such as those of different VRFs; the service decides.
  */
-export function* rivalsOf(allocations: RowList, batches: readonly Batch[]): Generator<readonly number[]> {
+export function* rivalsOf(allocations: RowList, batches: readonly ImportBatch[]): Generator<readonly number[]> {
   yield* withSameKey(allocations, batches);
   yield* overlappingRows(allocations, batches);
 }
 
 /** Rows that have the same address, owner, or MAC, as far as their hashes tell. */
-function* withSameKey(allocations: RowList, batches: readonly Batch[]): Generator<number[]> {
+function* withSameKey(allocations: RowList, batches: readonly ImportBatch[]): Generator<number[]> {
   const all = batches.flatMap(({ allocations: some }) => some);
   const batchOf = new Uint16Array(all.length);
   const entries = new Float64Array(3 * all.length);

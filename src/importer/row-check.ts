@@ -2,12 +2,12 @@ import { establishedNamesOf } from '../api/established-names.ts';
 import { METADATA_FIELDS } from '../api/metadata-fields.ts';
 import type { ImportResult } from '../client/client.ts';
 import { isLinkLocal } from '../input/address-list.ts';
-import { quoted } from '../input/file-error.ts';
+import { quotedExcerpt } from '../input/file-error.ts';
 import { isObject } from '../input/json.ts';
 import { addressIn } from '../input/spelling.ts';
 import { parseCidr } from '../net/cidr.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
-import { type Batch, partOfBatch, remainingOf } from './batches.ts';
+import { type ImportBatch, partOfBatch, remainingOf } from './batches.ts';
 import type { FileRows, RowListName } from './file-rows.ts';
 import { type ImportClient, send } from './import-run.ts';
 import type { KnownNetworks } from './known-networks.ts';
@@ -44,7 +44,7 @@ export interface RowCheckOptions {
 /** Tries a batch in dry runs, and changes or removes the rows that need not stop the import. Returns the last dry run. */
 export async function checkBatch(
   options: RowCheckOptions,
-  whole: Batch,
+  whole: ImportBatch,
 ): Promise<{ part: ImportPart; result: ImportResult }> {
   // The loop ends, because each iteration that does not return removes a field or a row.
   for (;;) {
@@ -136,7 +136,7 @@ function remedyOf(
     /^(?:network_not_found|invalid_request)$/.test(code) &&
     rows.possibleBridges.has(network)
   ) {
-    const unknown = `ippool has no network ${quoted(String(network))}`;
+    const unknown = `ippool has no network ${quotedExcerpt(String(network))}`;
     if (ip !== undefined) return { reason: `${unknown}, so the address decides`, fields: { network: undefined } };
     return { reason: `${typeof vm_id === 'string' ? vm_id : 'it'} has no address, and ${unknown}` };
   }

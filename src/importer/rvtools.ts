@@ -1,6 +1,6 @@
 import { addressesIn, isLinkLocal } from '../input/address-list.ts';
-import { type ColumnChoice, IGNORE, keyOf } from '../input/columns.ts';
-import type { Row, Table } from '../input/table.ts';
+import { type ColumnChoice, headingKeyOf, IGNORE } from '../input/columns.ts';
+import type { InputRow, InputTable } from '../input/table.ts';
 
 // RVTools exports a VMware site as some twenty sheets. vNetwork has a row for each NIC, and vInfo has one for each VM.
 
@@ -14,17 +14,17 @@ const HEADINGS = {
   hostname: ['dnsname'],
 } as const;
 
-function indexOf({ header }: Table, keys: readonly string[]): number {
-  return header.cells.findIndex((heading) => keys.includes(keyOf(heading)));
+function indexOf({ header }: InputTable, keys: readonly string[]): number {
+  return header.cells.findIndex((heading) => keys.includes(headingKeyOf(heading)));
 }
 
-function readerOf(table: Table | undefined, keys: readonly string[]): (row: Row | undefined) => string {
+function readerOf(table: InputTable | undefined, keys: readonly string[]): (row: InputRow | undefined) => string {
   const index = table ? indexOf(table, keys) : -1;
   return (row) => row?.cells[index] ?? '';
 }
 
 /** Whether a table is vInfo or vNetwork, in a workbook or as a CSV file. */
-export function isRvTools(table: Table): boolean {
+export function isRvTools(table: InputTable): boolean {
   const has = (...keys: string[]) => indexOf(table, keys) !== -1;
   if (!has('vm')) return false;
   if (/^(?:tab)?v(?:Info|Network)$/i.test(table.sheet ?? '')) return true;
@@ -32,7 +32,7 @@ export function isRvTools(table: Table): boolean {
 }
 
 /** Returns the meaning of each column of an RVTools table, except for the fields that the user has chosen. */
-export function rvToolsColumns(table: Table, chosen: readonly ColumnChoice[]): ColumnChoice[] {
+export function rvToolsColumns(table: InputTable, chosen: readonly ColumnChoice[]): ColumnChoice[] {
   const open = Object.entries(HEADINGS).filter(([name]) => !chosen.some(({ field }) => field === name));
   const fields = new Map(open.map(([field, keys]) => [indexOf(table, keys), field]));
   return table.header.cells.map((_, index) => ({ column: `#${index + 1}`, field: fields.get(index) ?? IGNORE }));
@@ -42,7 +42,7 @@ export function rvToolsColumns(table: Table, chosen: readonly ColumnChoice[]): C
  * Returns the lines of running VMs whose address an earlier VM also has. Stopped VMs are ignored, because their address may be
  * outdated.
  */
-export function conflictingLinesOf(table: Table): number[] {
+export function conflictingLinesOf(table: InputTable): number[] {
   const [vmOf, ipsOf, stateOf] = [
     readerOf(table, HEADINGS.vm_id),
     readerOf(table, HEADINGS.ip),
@@ -61,14 +61,14 @@ export function conflictingLinesOf(table: Table): number[] {
 }
 
 /** Merges the data of vInfo into vNetwork. vInfo keeps only the rows that add an address or a VM. Other tables are unchanged. */
-export function joinRvTools(tables: readonly Table[]): readonly Table[] {
+export function joinRvTools(tables: readonly InputTable[]): readonly InputTable[] {
   const own = tables.filter(isRvTools);
   const nics = own.find((table) => /vNetwork/i.test(table.sheet ?? '') || indexOf(table, HEADINGS.mac) !== -1);
   const info = own.find((table) => table !== nics);
   const hasIds = own.every((table) => indexOf(table, ['vmid']) !== -1);
   const [ofInfo, ofNics] = [rowsByVm(info, hasIds), rowsByVm(nics, hasIds)];
   const [primaryOf, dnsNameOf] = [readerOf(info, HEADINGS.ip), readerOf(info, HEADINGS.hostname)];
-  const joined = new Map<Table, Table>();
+  const joined = new Map<InputTable, InputTable>();
   if (nics) {
     const [at, ipv6Of] = [indexOf(nics, HEADINGS.ip), readerOf(nics, HEADINGS.second_ip)];
     const headings = nics.header.cells;
@@ -76,8 +76,8 @@ export function joinRvTools(tables: readonly Table[]): readonly Table[] {
     const rows = [...ofNics].flatMap(([key, some]) => {
       const vm = ofInfo.get(key)?.[0];
       const [primary = ''] = addressesIn(primaryOf(vm)).filter((ip) => !isLinkLocal(ip));
-      const ipsOf = (row: Row) => addressesIn(row.cells[at] ?? '');
-      const hasPrimary = (row: Row) => [...ipsOf(row), ...addressesIn(ipv6Of(row))].includes(primary);
+      const ipsOf = (row: InputRow) => addressesIn(row.cells[at] ?? '');
+      const hasPrimary = (row: InputRow) => [...ipsOf(row), ...addressesIn(ipv6Of(row))].includes(primary);
       const main = some.length === 1 ? some[0] : some.find(hasPrimary);
       if (main !== undefined || primary === '') ofInfo.delete(key);
       return some.map((row, position) => {
@@ -98,12 +98,12 @@ export function joinRvTools(tables: readonly Table[]): readonly Table[] {
 }
 
 /** Groups rows by VM, under a name that is made unique. Running VMs come first, so that a stopped clone does not get their address. */
-function rowsByVm(table: Table | undefined, hasIds: boolean): Map<string, Row[]> {
-  const byVm = new Map<string, Row[]>();
+function rowsByVm(table: InputTable | undefined, hasIds: boolean): Map<string, InputRow[]> {
+  const byVm = new Map<string, InputRow[]>();
   if (!table) return byVm;
   const nameAt = indexOf(table, HEADINGS.vm_id);
   const [idOf, stateOf] = [readerOf(table, hasIds ? ['vmid'] : []), readerOf(table, ['powerstate'])];
-  const rankOf = (row: Row) => Number(stateOf(row) !== 'poweredOn');
+  const rankOf = (row: InputRow) => Number(stateOf(row) !== 'poweredOn');
   const rows = [...table.rows].sort((a, b) => rankOf(a) - rankOf(b));
   const lastIds = new Map(rows.map((row) => [row.cells[nameAt], idOf(row)]));
   const shared = new Set(

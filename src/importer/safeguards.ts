@@ -9,19 +9,26 @@
  */
 
 import type { Network } from '../client/client.ts';
-import { type Column, type ColumnChoice, type Fields, IGNORE, isChoiceOf, keyOf } from '../input/columns.ts';
-import { quoted } from '../input/file-error.ts';
+import {
+  type ColumnChoice,
+  type Fields,
+  headingKeyOf,
+  IGNORE,
+  type InputColumn,
+  isChoiceOf,
+} from '../input/columns.ts';
+import { quotedExcerpt } from '../input/file-error.ts';
 import { isObject } from '../input/json.ts';
 import { isPlaceholder } from '../input/placeholder.ts';
 import { addressesWithin, networkIn } from '../input/spelling.ts';
-import type { Row } from '../input/table.ts';
+import type { InputRow } from '../input/table.ts';
 import { formatAddress, parseAddress } from '../net/address.ts';
 import { contains, parseCidr } from '../net/cidr.ts';
-import { isSameHost } from '../net/host-name.ts';
+import { isSameHostOrShortName } from '../net/host-name.ts';
 import { FREE } from './cells.ts';
 import { mapFlag } from './choices.ts';
 import { describePlace, type FileRows } from './file-rows.ts';
-import type { Layout } from './layout.ts';
+import type { TableLayout } from './layout.ts';
 import type { StoredAllocations } from './stored-allocations.ts';
 
 const NAMES = { vm_id: 'VM', hostname: 'host name', host: 'hypervisor', nic: 'NIC', mac: 'MAC' } as const;
@@ -29,7 +36,7 @@ const UUID_HEADING = /^(?:vm|instance|domain|guest|machine|system|smbios|bios)?(
 const HOST_ADDRESS_HEADING = /^(?:host|hypervisor|node)(?:ip|address|ipaddress)$/;
 const UUID = /^\{?([\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12})\}?$/i;
 
-export type ListedNetwork = Pick<Network, 'id' | 'name' | 'cidr' | 'gateway'>;
+export type KnownNetwork = Pick<Network, 'id' | 'name' | 'cidr' | 'gateway'>;
 
 /** Whether a cell of a sampled row has an address that may be the row's own. */
 export type HasOwnAddress = (cell: string, row: number) => boolean;
@@ -38,7 +45,7 @@ export type HasOwnAddress = (cell: string, row: number) => boolean;
  * Whether a cell contains an address in the row's network, other than the network address and the gateway. If the network is unknown, any
  * address counts.
  */
-export function hasOwnAddress(cell: string, network: string | undefined, networks: readonly ListedNetwork[]): boolean {
+export function hasOwnAddress(cell: string, network: string | undefined, networks: readonly KnownNetwork[]): boolean {
   const named = networks.filter(({ id, name, cidr }) => [id, name, cidr].some((each) => each === network));
   const cidrs = [networkIn(network ?? '') ?? named.flatMap(({ cidr }) => parseCidr(cidr) ?? [])].flat();
   const shared = [...named.map(({ gateway }) => gateway), ...cidrs.map((it) => formatAddress(it.family, it.base))];
@@ -55,36 +62,36 @@ export function networkOfRow({ network, network_id, cidr, subnet }: Fields): str
 
 export interface SafeguardOptions {
   readonly rows: FileRows;
-  readonly layout: Layout;
+  readonly layout: TableLayout;
   readonly choices: readonly ColumnChoice[];
   /** The index of the column that names hypervisors, even if it is not imported. */
   readonly hypervisor: number | undefined;
-  readonly networks: readonly ListedNetwork[];
+  readonly networks: readonly KnownNetwork[];
 }
 
 /** Checks the rows below one header. */
 export class Safeguards {
   readonly #options: SafeguardOptions;
   /** The columns that the user has not mapped. */
-  readonly #guessed: readonly Column[];
+  readonly #guessed: readonly InputColumn[];
   readonly #names: readonly (readonly [field: string, noun: string])[];
-  readonly #vm: Column | undefined;
-  readonly #host: Column | undefined;
-  readonly #uuids: readonly Column[];
+  readonly #vm: InputColumn | undefined;
+  readonly #host: InputColumn | undefined;
+  readonly #uuids: readonly InputColumn[];
 
   constructor(options: SafeguardOptions) {
     const { layout, choices, hypervisor } = options;
     this.#options = options;
-    const isMapped = ({ heading, index }: Column) => choices.some((choice) => isChoiceOf(choice, heading, index));
+    const isMapped = ({ heading, index }: InputColumn) => choices.some((choice) => isChoiceOf(choice, heading, index));
     const guessed = (this.#guessed = layout.isExport ? [] : layout.columns.filter((column) => !isMapped(column)));
     this.#names = Object.entries(NAMES).filter(([name]) => guessed.some(({ field }) => field === name));
     this.#vm = guessed.find(({ field }) => field === 'vm_id');
     this.#host =
       guessed.find(({ index }) => index === hypervisor) ??
-      guessed.find(({ field, heading }) => field === undefined && HOST_ADDRESS_HEADING.test(keyOf(heading)));
+      guessed.find(({ field, heading }) => field === undefined && HOST_ADDRESS_HEADING.test(headingKeyOf(heading)));
     // In Nautobot, the column `id` has the UUID of the address, not of the VM.
     const isUuid = (key: string) => UUID_HEADING.test(key) && !(layout.isNetBox && key === 'id');
-    this.#uuids = guessed.filter(({ heading }) => isUuid(keyOf(heading)));
+    this.#uuids = guessed.filter(({ heading }) => isUuid(headingKeyOf(heading)));
   }
 
   /** Removes the placeholders among the names of a row, and notes each. */
@@ -94,7 +101,7 @@ export class Safeguards {
       const cell = values[field];
       // Keep `localhost` as the name of a hypervisor, because a hypervisor without a host name registers under it.
       if (cell === undefined || !isPlaceholder(cell) || (field === 'host' && cell.startsWith('localhost'))) continue;
-      const reason = `without the ${noun} ${quoted(cell)}, which is a placeholder`;
+      const reason = `without the ${noun} ${quotedExcerpt(cell)}, which is a placeholder`;
       this.#options.rows.changed.push({ list: 'allocations', line, reason });
       // A row marked `reserved` or `unknown` must not look free to --skip-unnamed.
       const added = FREE.test(cell) || Object.keys(values).length === 1 ? {} : { status: 'used' };
@@ -104,12 +111,12 @@ export class Safeguards {
   }
 
   /** Refuses a row that is about to be imported, if that would be unsafe. */
-  check(values: Fields, row: Row, line: number): void {
+  check(values: Fields, row: InputRow, line: number): void {
     this.#checkAddress(values, row, line);
     this.#checkVm(values, row, line);
   }
 
-  #checkAddress(values: Fields, { cells }: Row, line: number): void {
+  #checkAddress(values: Fields, { cells }: InputRow, line: number): void {
     const { rows, networks } = this.#options;
     if (values.ip !== undefined || addressesWithin(values.prefix ?? '').length > 0) return;
     const unread = this.#guessed.find(({ field, isChosen, isJudged, index }) => {
@@ -120,11 +127,11 @@ export class Safeguards {
     });
     if (!unread) return;
     const name = values.vm_id ?? values.hostname ?? 'it';
-    const problem = `${name} would get a new address, but has one under ${quoted(unread.heading || `#${unread.index + 1}`)}`;
+    const problem = `${name} would get a new address, but has one under ${quotedExcerpt(unread.heading || `#${unread.index + 1}`)}`;
     rows.refuse(line, 'ip', `${problem}: add ${mapFlag(unread, 'ip')} or ${mapFlag(unread, IGNORE)}`);
   }
 
-  #checkVm({ vm_id, vrf = '' }: Fields, { cells }: Row, line: number): void {
+  #checkVm({ vm_id, vrf = '' }: Fields, { cells }: InputRow, line: number): void {
     const { rows } = this.#options;
     if (vm_id === undefined || !this.#vm) return;
     const cell = cells[this.#host?.index ?? -1] ?? '';
@@ -140,13 +147,13 @@ export class Safeguards {
     const first = rows.identities.get(key) ?? { line, host, uuid };
     // Remember the hypervisor's longest name for later comparisons, because a name without a domain matches any domain.
     const isFuller =
-      host !== undefined && host.length > (first.host?.length ?? 0) && isSameHost(host, first.host ?? host);
+      host !== undefined && host.length > (first.host?.length ?? 0) && isSameHostOrShortName(host, first.host ?? host);
     rows.identities.set(key, { ...first, ...(isFuller && { line, host }), uuid: first.uuid ?? uuid });
     const place = () => describePlace(rows.placeOf(first.line));
-    if (host !== undefined && first.host !== undefined && !isSameHost(host, first.host))
-      refuseNamesake(rows, line, `${quoted(vm_id)} is on ${host} here, but on ${first.host} in ${place()}`);
+    if (host !== undefined && first.host !== undefined && !isSameHostOrShortName(host, first.host))
+      refuseNamesake(rows, line, `${quotedExcerpt(vm_id)} is on ${host} here, but on ${first.host} in ${place()}`);
     else if (uuid !== undefined && uuid !== (first.uuid ?? uuid))
-      refuseNamesake(rows, line, `${quoted(vm_id)} has another UUID in ${place()}`);
+      refuseNamesake(rows, line, `${quotedExcerpt(vm_id)} has another UUID in ${place()}`);
   }
 }
 
@@ -161,9 +168,9 @@ export function checkAgainstStored(rows: FileRows, stored: StoredAllocations): v
     const own = stored.ofVm(vm_id, row.vrf);
     if ((ip ?? mac) === undefined || own.some((each) => each.ip === ip || each.mac === mac)) recognized.add(vm_id);
     if (typeof host !== 'string' || !rows.withGuessedVm.has(line) || strangers.has(vm_id)) continue;
-    const other = own.find((each) => each.host !== undefined && !isSameHost(each.host, host));
+    const other = own.find((each) => each.host !== undefined && !isSameHostOrShortName(each.host, host));
     const problem =
-      other && `${quoted(vm_id)} is on ${host} here, but ippool has it on ${other.host ?? ''}, with ${other.ip}`;
+      other && `${quotedExcerpt(vm_id)} is on ${host} here, but ippool has it on ${other.host ?? ''}, with ${other.ip}`;
     if (problem) strangers.set(vm_id, { line, problem });
   }
   for (const [vm_id, { line, problem }] of strangers) if (!recognized.has(vm_id)) refuseNamesake(rows, line, problem);

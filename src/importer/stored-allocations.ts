@@ -3,11 +3,14 @@ import { isObject } from '../input/json.ts';
 import type { FileRows } from './file-rows.ts';
 import type { ImportClient } from './import-run.ts';
 
-export type Stored = Pick<NetworkAllocation, 'ip' | 'vrf' | 'vm_id' | 'nic' | 'mac' | 'hostname' | 'host' | 'labels'>;
+export type StoredAllocation = Pick<
+  NetworkAllocation,
+  'ip' | 'vrf' | 'vm_id' | 'nic' | 'mac' | 'hostname' | 'host' | 'labels'
+>;
 
 /** The existing allocations in the service whose address or VM appears in the imported file. */
 export class StoredAllocations {
-  readonly #byKey = new Map<string, Stored[]>();
+  readonly #byKey = new Map<string, StoredAllocation[]>();
 
   static async read({ allocations }: FileRows, client: ImportClient): Promise<StoredAllocations> {
     const stored = new StoredAllocations();
@@ -23,15 +26,15 @@ export class StoredAllocations {
   }
 
   /** The allocation that a row would change: the one with its address, or else one of its VM. */
-  ofRow({ ip, vm_id, vrf }: Readonly<Record<string, unknown>>): Stored | undefined {
+  ofRow({ ip, vm_id, vrf }: Readonly<Record<string, unknown>>): StoredAllocation | undefined {
     return this.#find(keysOf(ip === undefined ? { vm_id } : { ip }), vrf).at(-1);
   }
 
-  ofVm(vm_id: string, vrf: unknown): readonly Stored[] {
+  ofVm(vm_id: string, vrf: unknown): readonly StoredAllocation[] {
     return this.#find(keysOf({ vm_id }), vrf).filter((each) => each.vm_id === vm_id);
   }
 
-  #find([key = '']: readonly string[], vrf: unknown): readonly Stored[] {
+  #find([key = '']: readonly string[], vrf: unknown): readonly StoredAllocation[] {
     return this.#byKey.get(key)?.filter((each) => vrf === undefined || each.vrf === vrf) ?? [];
   }
 }

@@ -1,6 +1,6 @@
 import { hasAddress } from '../input/spelling.ts';
 import {
-  type Evidence,
+  type ColumnEvidence,
   hasAddresses,
   mostly,
   namesAddresses,
@@ -16,7 +16,7 @@ export type TableKind = 'networks' | 'vms' | 'machines';
 
 const POWER_STATE = /^(?:running|halted|paused|saved|shut ?off|powered ?on)$/i;
 
-export function kindOf(columns: readonly Evidence[]): TableKind {
+export function tableKindOf(columns: readonly ColumnEvidence[]): TableKind {
   if (listsNetworks(columns)) return 'networks';
   if (withField(columns, 'vm_id') ?? columns.some(({ words }) => /^(?:vm|guest)(?:$| vm| ip| addr)/.test(words)))
     return 'vms';
@@ -27,9 +27,9 @@ export function kindOf(columns: readonly Evidence[]): TableKind {
   return unreadUnder(columns, NAME_HEADINGS).length > 0 && (hasPowerStates || hasHypervisors) ? 'vms' : 'machines';
 }
 
-function listsNetworks(columns: readonly Evidence[]): boolean {
+function listsNetworks(columns: readonly ColumnEvidence[]): boolean {
   if (withField(columns, 'ip', 'vm_id', 'hostname', 'mac')) return false;
-  const isOfNetworks = ({ field = '', words }: Evidence) =>
+  const isOfNetworks = ({ field = '', words }: ColumnEvidence) =>
     /^(?:network|cidr|subnet|prefix)$/.test(field) || /^(?:network|subnet) address$/.test(words);
   const networks = columns.find((column) => isOfNetworks(column) && mostly(column, hasAddress));
   if (!networks) return false;

@@ -1,36 +1,42 @@
 import { VM_ID } from '../api/vm-id.ts';
 import { saysNoAddress } from '../input/address-list.ts';
-import { type Column, ColumnReader, type Fields, keyOf } from '../input/columns.ts';
-import { fileError, quoted } from '../input/file-error.ts';
+import { ColumnReader, type Fields, headingKeyOf, type InputColumn } from '../input/columns.ts';
+import { fileError, quotedExcerpt } from '../input/file-error.ts';
 import { hasAddress, networkIn } from '../input/spelling.ts';
-import type { HeadingCounter, Row, Table } from '../input/table.ts';
+import type { HeadingCounter, InputRow, InputTable } from '../input/table.ts';
 import type { Warn } from '../input/decode.ts';
 import type { Progress } from './progress.ts';
 import { AddressRows } from './address-rows.ts';
-import { rangeTextOf, saysInUse, valuesOf, withWholeVmId } from './cells.ts';
+import { cellValuesOf, rangeTextOf, saysInUse, withWholeVmId } from './cells.ts';
 import { type Converted, FileRows } from './file-rows.ts';
 import { VrfNames } from './foreign-names.ts';
-import { type Beginning, type DescribeReading, inferColumns, type Inferred, SAMPLE_ROWS } from './inferred-columns.ts';
+import {
+  type DescribeReading,
+  inferColumns,
+  type Inferred,
+  SAMPLE_ROWS,
+  type TableSample,
+} from './inferred-columns.ts';
 import { ANY_LABEL, labelKeyOf, withLabels } from './label-columns.ts';
 import {
   counterOf,
-  FIELDS,
   guessedFieldsOf,
   hasPlaces,
   hasVmNames,
   isAddressHeader,
   isExportHeader,
-  type Layout,
   layoutOf,
+  MAPPABLE_FIELDS,
   possibleOwnerOf,
   type Purpose,
+  type TableLayout,
 } from './layout.ts';
 import { convertNetworks } from './network-rows.ts';
 import { mapFlag, type ReadChoices } from './choices.ts';
 import { conflictingLinesOf, isRvTools, rvToolsColumns } from './rvtools.ts';
-import { type ListedNetwork, Safeguards } from './safeguards.ts';
+import { type KnownNetwork, Safeguards } from './safeguards.ts';
 import { splitByAddress } from './split-row.ts';
-import { checkChoices, headingsOf, nameOf, warnOfUnused } from './tables.ts';
+import { checkChoices, headingsOf, tableNameOf, warnOfUnused } from './tables.ts';
 import { type TitledNetwork, titledNetworkOf } from './titled-network.ts';
 
 /** Matches the name of a bridge or port group. Under ippool's own headings, any other unknown network is an error. */
@@ -45,25 +51,25 @@ export interface ReadOptions {
   readonly progress?: (lines: number) => Promise<Progress>;
   readonly describeReading?: DescribeReading;
   /** Lists the networks of the service. It is called only if they decide how a table is read. */
-  readonly listNetworks?: () => Promise<readonly ListedNetwork[]>;
+  readonly listNetworks?: () => Promise<readonly KnownNetwork[]>;
   /** Called with all tables of the file, before any is interpreted. */
-  readonly onTables?: (tables: readonly Table[]) => void;
+  readonly onTables?: (tables: readonly InputTable[]) => void;
   /** Called with the interpretation of each header. */
-  readonly onLayout?: (table: Table, header: Row, layout: Layout) => void;
+  readonly onLayout?: (table: InputTable, header: InputRow, layout: TableLayout) => void;
 }
 
 /** Reads the networks and allocations of tables. @throws PoolError `import_refused`, `usage` */
 export async function rowsOfTables(
-  tables: readonly Table[],
+  tables: readonly InputTable[],
   options: ReadOptions,
   count: HeadingCounter = counterOf(options.choices.columns),
 ): Promise<FileRows> {
   const { file, choices, warn } = options;
-  checkChoices(choices.columns, tables, [...FIELDS, ANY_LABEL]);
+  checkChoices(choices.columns, tables, [...MAPPABLE_FIELDS, ANY_LABEL]);
   const known = tables.filter(({ header }) => count(header.cells) > 0);
   if (known.length === 0) throw noColumnError(tables, file);
   for (const table of tables)
-    if (count(table.header.cells) === 0) warn(`Ignored ${nameOf(table, file)}: ${whyIgnored(table)}`);
+    if (count(table.header.cells) === 0) warn(`Ignored ${tableNameOf(table, file)}: ${whyIgnored(table)}`);
   const rows = new FileRows();
   rows.isForeign = true;
   rows.hasLabelColumns = choices.columns.some(({ field }) => labelKeyOf(field) !== undefined);
@@ -81,7 +87,8 @@ export async function rowsOfTables(
           const networks = needsNetworks(part) ? ((await options.listNetworks?.()) ?? []) : [];
           const section = startSection({ table, ...part, titled, networks, offset, rows, vrfs }, options);
           if (section) sections.push(section);
-          else if (known.length > 1) warn(`Ignored ${nameOf(table, file)}: it has no column of addresses or networks`);
+          else if (known.length > 1)
+            warn(`Ignored ${tableNameOf(table, file)}: it has no column of addresses or networks`);
         } else sections.at(-1)?.add(part);
         progress?.advance(1);
       }
@@ -98,8 +105,8 @@ export async function rowsOfTables(
 }
 
 /** Whether rows name their networks, and have addresses under an unknown heading. */
-function needsNetworks({ header, sample }: Beginning): boolean {
-  const keys = header.cells.map(keyOf);
+function needsNetworks({ header, sample }: TableSample): boolean {
+  const keys = header.cells.map(headingKeyOf);
   const isNetwork = (key: string) => /^(?:network|networkid|cidr|subnet)$/.test(key);
   const hasAddresses = (key: string, index: number) =>
     !isNetwork(key) &&
@@ -108,22 +115,22 @@ function needsNetworks({ header, sample }: Beginning): boolean {
   return keys.some(isNetwork) && keys.some(hasAddresses);
 }
 
-function noColumnError([first]: readonly Table[], file: string): Error {
+function noColumnError([first]: readonly InputTable[], file: string): Error {
   const remedy = "add a header, or name the column with --map 'HEADING=ip'";
   return fileError(file, `needs a column ip, address, prefix, or network (${headingsOf(first)}): ${remedy}`);
 }
 
-function whyIgnored({ header, rows }: Table): string {
+function whyIgnored({ header, rows }: InputTable): string {
   return [header, ...rows].some(({ cells }) => cells.some(hasAddress))
     ? "it contains addresses, but no known heading: add a header, or name the column with --map 'HEADING=ip'"
     : 'it has no column of addresses or networks';
 }
 
 /** The beginning of each section of a table, followed by all of its rows. */
-function* partsOf(table: Table, count: HeadingCounter): Generator<Beginning | Row> {
+function* partsOf(table: InputTable, count: HeadingCounter): Generator<TableSample | InputRow> {
   let { header } = table;
   /** The rows buffered for the section's sample; undefined once the section's beginning has been yielded. */
-  let sample: Row[] | undefined = [];
+  let sample: InputRow[] | undefined = [];
   for (const row of table.rows) {
     const isHeader = isAddressHeader(row, count) && !isSame(row, header);
     if (sample && (isHeader || sample.length === SAMPLE_ROWS)) {
@@ -137,11 +144,11 @@ function* partsOf(table: Table, count: HeadingCounter): Generator<Beginning | Ro
   if (sample) yield* [{ header, sample }, ...sample];
 }
 
-interface Reading extends Beginning {
-  readonly table: Table;
+interface Reading extends TableSample {
+  readonly table: InputTable;
   /** The network of the last title or heading. */
   readonly titled: TitledNetwork | undefined;
-  readonly networks: readonly ListedNetwork[];
+  readonly networks: readonly KnownNetwork[];
   /** The number of lines in earlier tables. */
   readonly offset: number;
   readonly rows: FileRows;
@@ -151,7 +158,7 @@ interface Reading extends Beginning {
 /** The rows below one header. A sheet may have several, such as a list of subnets above a list of addresses. */
 interface Section {
   readonly titled: () => TitledNetwork | undefined;
-  readonly add: (row: Row) => void;
+  readonly add: (row: InputRow) => void;
   /** Call this after the last row. It adds the networks, which depend on each other, and prints the warnings. */
   readonly finish: () => void;
 }
@@ -162,9 +169,9 @@ function startSection(
   options: ReadOptions,
 ): Section | undefined {
   const { purpose, choices, warn } = options;
-  const file = nameOf(table, options.file);
+  const file = tableNameOf(table, options.file);
   const isAllInUse = saysInUse([table.sheet ?? '', ...table.titles.flatMap(({ cells }) => cells)]);
-  const isInUse = (row: Row) => isAllInUse || saysInUse(row.cells);
+  const isInUse = (row: InputRow) => isAllInUse || saysInUse(row.cells);
   const isImport = purpose === 'import';
   const preset = isImport && isRvTools(table) ? rvToolsColumns(table, choices.columns) : undefined;
   if (preset) for (const line of conflictingLinesOf(table)) rows.conflicting.add(offset + line);
@@ -209,7 +216,7 @@ function startSection(
   );
   const isOurNetwork = !isVmList && header.cells.includes('network');
   const isOurHost = !isVmList && layout.columns.some(({ heading }) => heading === 'host');
-  const addAllocations = (values: Fields, row: Row) => {
+  const addAllocations = (values: Fields, row: InputRow) => {
     const line = offset + row.line;
     const { vm_id, network } = values;
     if (isVmList && vm_id !== undefined) {
@@ -233,9 +240,9 @@ function startSection(
     rows.add('allocations', line, outcome);
     for (const other of others) rows.addSecond(line, addresses.convert(other, row));
   };
-  const add = (row: Row) => {
+  const add = (row: InputRow) => {
     const line = offset + row.line;
-    const cells = withLabels(valuesOf(reader.read(row), layout), choices.columns);
+    const cells = withLabels(cellValuesOf(reader.read(row), layout), choices.columns);
     const values = safeguards?.withoutPlaceholders(hasOwnIds ? cells : withWholeVmId(cells), line) ?? cells;
     const skipped = whyNoData(row, header, values);
     if (row.merged)
@@ -278,28 +285,28 @@ function withoutAddress(values: Fields, hasIps: boolean): Converted | undefined 
   return hasIps && (network ?? network_id ?? cidr) === undefined ? { skipped: `${name} has no address` } : undefined;
 }
 
-function unreadAddresses(column: Column, { list, columns }: Layout): string {
+function unreadAddresses(column: InputColumn, { list, columns }: TableLayout): string {
   const { heading, index, isJudged } = column;
   const name = heading || `#${index + 1}`;
   if (isJudged)
-    return `the column ${quoted(name)} is not imported, because its addresses are not those of the listed machines`;
+    return `the column ${quotedExcerpt(name)} is not imported, because its addresses are not those of the listed machines`;
   const mapTo = (field: string) => `add ${mapFlag(column, field)}`;
   const hasFirst = columns.some(({ field }) => field === 'ip');
   const remedy =
     list === 'networks'
       ? `If ippool must not allocate them, ${mapTo('excluded')}; if it may allocate only these, ${mapTo('ranges')}`
       : `If they are in use, ${mapTo(hasFirst ? 'second_ip' : 'ip')}`;
-  return `the column ${quoted(name)} contains addresses, which are not imported. ${remedy}`;
+  return `the column ${quotedExcerpt(name)} contains addresses, which are not imported. ${remedy}`;
 }
 
-function readAsPlan({ columns }: Layout): string {
+function readAsPlan({ columns }: TableLayout): string {
   const heading = columns.find(({ field }) => field === 'ranges')?.heading ?? '';
   const remedy = `If these ranges are in use instead, add --map '${heading}=ip'`;
-  return `is read as a list of networks, with the addresses that ippool may allocate in ${quoted(heading)}. Existing networks are not changed. ${remedy}`;
+  return `is read as a list of networks, with the addresses that ippool may allocate in ${quotedExcerpt(heading)}. Existing networks are not changed. ${remedy}`;
 }
 
 /** Returns why a row has no data, such as a repeated header or a total, or undefined for a data row. */
-function whyNoData(row: Row, header: Row, values: Fields): string | undefined {
+function whyNoData(row: InputRow, header: InputRow, values: Fields): string | undefined {
   if (Object.keys(values).length === 0) return 'it has no value in a known column';
   if (isSame(row, header)) return 'it repeats the header';
   const [first = '', ...others] = row.cells;
@@ -307,9 +314,9 @@ function whyNoData(row: Row, header: Row, values: Fields): string | undefined {
   return isTotal ? 'it is a total' : undefined;
 }
 
-function isSame({ cells }: Row, header: Row): boolean {
+function isSame({ cells }: InputRow, header: InputRow): boolean {
   return header.cells.every((heading, index) => {
     const cell = cells[index] ?? '';
-    return cell.length === heading.length && keyOf(cell) === keyOf(heading);
+    return cell.length === heading.length && headingKeyOf(cell) === headingKeyOf(heading);
   });
 }

@@ -1,5 +1,5 @@
 import { addressIn, networkIn, prefixLengthIn } from '../input/spelling.ts';
-import type { Table } from '../input/table.ts';
+import type { InputTable } from '../input/table.ts';
 import { formatCidr } from '../net/cidr.ts';
 import type { ImpliedNetwork } from './file-rows.ts';
 
@@ -13,7 +13,10 @@ const SHEET_CIDR = /(\d+\.\d+\.\d+\.0*\d+)[ _-]+(\d\d?)$/;
  * The one network that the rows above a header or the name of a sheet describe: `Office (10.0.1.0/24)`, or rows such as
  * `Network, 10.0.1.0`, `Netmask, 255.255.255.0`, and `Gateway, 10.0.1.1`.
  */
-export function titledNetworkOf({ titles, sheet = '' }: Pick<Table, 'titles' | 'sheet'>): TitledNetwork | undefined {
+export function titledNetworkOf({
+  titles,
+  sheet = '',
+}: Pick<InputTable, 'titles' | 'sheet'>): TitledNetwork | undefined {
   const text = titles.map(({ cells }) => cells.filter((cell) => cell !== '').join(' ')).join('\n');
   const after = (label: string) =>
     new RegExp(String.raw`(?:${label})(?: address)?[ :=]{1,5}([\da-f.:/]*[\da-f:])`, 'i').exec(text)?.[1];

@@ -1,5 +1,5 @@
 import { VM_ID } from '../api/vm-id.ts';
-import { quoted } from '../input/file-error.ts';
+import { quotedExcerpt } from '../input/file-error.ts';
 import { isObject } from '../input/json.ts';
 import { nearestHostName } from '../net/host-name.ts';
 import type { FileRows } from './file-rows.ts';
@@ -42,7 +42,7 @@ export async function deriveVmIds(rows: FileRows, client: ImportClient): Promise
     const id = ids.get(name);
     if (id === undefined) continue;
     allocations.replace(index, { ...row, vm_id: id });
-    const reason = `the VM ${quoted(name)} gets the ID ${id}`;
+    const reason = `the VM ${quotedExcerpt(name)} gets the ID ${id}`;
     if (!rows.seconds.has(index)) rows.changed.push({ list: 'allocations', line: allocations.lineOf(index), reason });
   }
 }

@@ -1,10 +1,10 @@
 import { isObject } from '../input/json.ts';
 import { markOf, userLabelsOf } from '../marks.ts';
-import { isSameHost, nearestHostName } from '../net/host-name.ts';
+import { isSameHostOrShortName, nearestHostName } from '../net/host-name.ts';
 import type { FileRows } from './file-rows.ts';
 import type { ImportClient } from './import-run.ts';
 import { checkAgainstStored } from './safeguards.ts';
-import { type Stored, StoredAllocations } from './stored-allocations.ts';
+import { type StoredAllocation, StoredAllocations } from './stored-allocations.ts';
 
 /** A number or a UUID. */
 const NOT_A_NAME = /^(?:\d+|[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12})$/i;
@@ -52,10 +52,15 @@ async function erasesMarks(client: ImportClient): Promise<boolean> {
  * Returns the host to set, or undefined to keep the current one. A sheet does not track migrations, so it must not move a VM that has
  * been started or declared.
  */
-function hypervisorOf({ host }: Row, name: string, known: Stored | undefined, note: (reason: string) => void): unknown {
+function hypervisorOf(
+  { host }: Row,
+  name: string,
+  known: StoredAllocation | undefined,
+  note: (reason: string) => void,
+): unknown {
   // Under the heading "Host", some sheets repeat the name of the VM.
   if (name === '' || `${String(host)}.`.toLowerCase().startsWith(`${name.toLowerCase()}.`)) return undefined;
   if (known?.host === undefined || markOf(known, 'position') === undefined) return host;
-  if (!isSameHost(known.host, String(host))) note(`without its hypervisor: ${name} is on ${known.host}`);
+  if (!isSameHostOrShortName(known.host, String(host))) note(`without its hypervisor: ${name} is on ${known.host}`);
   return undefined;
 }

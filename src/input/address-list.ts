@@ -1,4 +1,4 @@
-import { addressIn, macIn } from './spelling.ts';
+import { addressIn, parseLooseMac } from './spelling.ts';
 
 const NO_ADDRESS =
   /^(?:\(?(?:(?:via )?dhcp(?:v?[46])?(?:[ /-][a-z ()]+)?|0\.0\.0\.0|dynamic|auto(?:matic)?|slaac|none|null|unknown|unassigned|not (?:set|assigned|available|running)|no (?:ip(?: address)?|address|(?:guest )?agent)|stopped|powered ?off|off(?:line)?|tb[ad]|#?n\/?a)\)?|<none>|[-?\u2013\u2014]+|\{\}|\[\])$/i;
@@ -10,7 +10,9 @@ export function saysNoAddress(cell: string): boolean {
 
 /** Returns the MACs in a cell, or an empty list if the cell contains anything else. */
 export function macsIn(cell: string): string[] {
-  const macs = (macIn(cell) === undefined ? (cell.match(/[^\s,;{}]+/g) ?? []) : [cell]).map((word) => macIn(word));
+  const macs = (parseLooseMac(cell) === undefined ? (cell.match(/[^\s,;{}]+/g) ?? []) : [cell]).map((word) =>
+    parseLooseMac(word),
+  );
   return macs.every((mac) => mac !== undefined) ? macs : [];
 }
 

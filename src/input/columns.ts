@@ -1,6 +1,6 @@
-import { lineError, quoted } from './file-error.ts';
+import { lineError, quotedExcerpt } from './file-error.ts';
 import { hasAddress, onOneLine } from './spelling.ts';
-import type { HeadingCounter, Row } from './table.ts';
+import type { HeadingCounter, InputRow } from './table.ts';
 
 // Decides what each column of a table means.
 
@@ -19,7 +19,7 @@ export interface ColumnChoice {
 
 export const IGNORE = 'ignore';
 
-export interface Column {
+export interface InputColumn {
   /** The position of the column, from 0. */
   readonly index: number;
   /** As in the file; may be empty. */
@@ -36,7 +36,7 @@ export interface Column {
 export type Fields = Readonly<Partial<Record<string, string>>>;
 
 /** Normalizes a heading for comparison: `IP-Address:` and `ip_address` have the same key. */
-export function keyOf(heading: string): string {
+export function headingKeyOf(heading: string): string {
   return heading
     .normalize('NFC')
     .toLowerCase()
@@ -44,16 +44,19 @@ export function keyOf(heading: string): string {
 }
 
 /** The name by which a choice refers to a column: its heading if that is unique, and otherwise its position. */
-export function columnNameOf({ cells }: Row, index: number): string {
+export function columnNameOf({ cells }: InputRow, index: number): string {
   const heading = cells[index] ?? '';
-  const key = keyOf(heading);
-  const isUnique = key !== '' && !/^#\d+$/.test(heading) && cells.filter((cell) => keyOf(cell) === key).length === 1;
+  const key = headingKeyOf(heading);
+  const isUnique =
+    key !== '' && !/^#\d+$/.test(heading) && cells.filter((cell) => headingKeyOf(cell) === key).length === 1;
   return isUnique ? onOneLine(heading) : `#${index + 1}`;
 }
 
 /** Whether a choice refers to this column. */
 export function isChoiceOf({ column }: ColumnChoice, heading: string, index: number): boolean {
-  return /^#\d+$/.test(column) ? column === `#${index + 1}` : keyOf(column) !== '' && keyOf(column) === keyOf(heading);
+  return /^#\d+$/.test(column)
+    ? column === `#${index + 1}`
+    : headingKeyOf(column) !== '' && headingKeyOf(column) === headingKeyOf(heading);
 }
 
 /**
@@ -71,7 +74,7 @@ export function headingCounter(
     if (cells.some((cell) => /^\d+\.\d+\.\d+\.\d|^[\da-f]{2,4}:[\da-f]{0,4}:/i.test(cell))) return 0; // an address rules out a header
     const fields = cells.flatMap((heading, index) => {
       const choice = choices.find((each) => isChoiceOf(each, heading, index));
-      return heading === '' ? [] : (choice?.field ?? meanings.get(keyOf(heading))?.field ?? []);
+      return heading === '' ? [] : (choice?.field ?? meanings.get(headingKeyOf(heading))?.field ?? []);
     });
     return fields.some((field) => required.includes(field)) ? fields.length : 0;
   };
@@ -83,16 +86,16 @@ export function headingCounter(
  * @throws PoolError `import_refused` if two columns match a field equally well
  */
 export function matchColumns(
-  { line, cells }: Row,
+  { line, cells }: InputRow,
   vocabulary: Vocabulary,
   choices: readonly ColumnChoice[],
   file: string,
-): Column[] {
+): InputColumn[] {
   const meanings = meaningsOf(vocabulary);
   const candidates = cells.map((heading, index) => {
     const choice = choices.find((each) => isChoiceOf(each, heading, index));
     const chosen = choice && Object.hasOwn(vocabulary, choice.field) ? { field: choice.field, rank: -1 } : undefined;
-    return { index, heading, choice, meaning: choice ? chosen : meanings.get(keyOf(heading)) };
+    return { index, heading, choice, meaning: choice ? chosen : meanings.get(headingKeyOf(heading)) };
   });
   const winners = new Map<number, string>();
   for (const field of Object.keys(vocabulary)) {
@@ -100,7 +103,7 @@ export function matchColumns(
       .flatMap(({ meaning, ...column }) => (meaning?.field === field ? { ...column, rank: meaning.rank } : []))
       .sort((a, b) => a.rank - b.rank);
     if (best && next?.rank === best.rank) {
-      const both = `${quoted(best.heading)} (#${best.index + 1}) and ${quoted(next.heading)} (#${next.index + 1})`;
+      const both = `${quotedExcerpt(best.heading)} (#${best.index + 1}) and ${quotedExcerpt(next.heading)} (#${next.index + 1})`;
       const remedy = `remove one, or add --map '#${next.index + 1}=${IGNORE}'`;
       throw lineError(file, line, `has two columns for ${field}, ${both}: ${remedy}`);
     }
@@ -117,17 +120,17 @@ export function matchColumns(
 
 /** Reads rows by their columns, and notices which columns are left out. */
 export class ColumnReader {
-  readonly #columns: readonly Column[];
+  readonly #columns: readonly InputColumn[];
   /** The indexes of the unused columns that have content. A column without a heading causes a warning only if it has content. */
   readonly #filled = new Set<number>();
   readonly #withAddresses = new Set<number>();
 
-  constructor(columns: readonly Column[]) {
+  constructor(columns: readonly InputColumn[]) {
     this.#columns = columns;
   }
 
   /** Returns the fields of a row. It returns none if all would come from merged cells above, because the row is then a continuation. */
-  read({ cells, merged }: Row): Fields {
+  read({ cells, merged }: InputRow): Fields {
     const fields: Record<string, string> = {};
     cells.forEach((cell, index) => {
       if (cell === '') return;
@@ -151,7 +154,7 @@ export class ColumnReader {
   }
 
   /** The columns that contain addresses but were left out, except those that the user chose to ignore. */
-  get ignoredAddresses(): Column[] {
+  get ignoredAddresses(): InputColumn[] {
     return this.#columns.filter(({ index, isChosen }) => this.#withAddresses.has(index) && !isChosen);
   }
 }
@@ -159,7 +162,7 @@ export class ColumnReader {
 function meaningsOf(vocabulary: Vocabulary): Map<string, { field: string; rank: number }> {
   return new Map(
     Object.entries(vocabulary).flatMap(([field, others]) =>
-      [field, ...others].map((heading, rank) => [keyOf(heading), { field, rank }] as const),
+      [field, ...others].map((heading, rank) => [headingKeyOf(heading), { field, rank }] as const),
     ),
   );
 }

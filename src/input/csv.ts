@@ -2,7 +2,14 @@ import { type CsvError, parse } from 'csv-parse/sync';
 import { PoolError } from '../errors.ts';
 import { fileError, lineError } from './file-error.ts';
 import { COLUMN_LIMIT, MIB, ROW_LIMIT } from './limits.ts';
-import { HEADER_WITHIN, type HeadingCounter, headOf, type Row, rowOf, type Table } from './table.ts';
+import {
+  findTableHead,
+  HEADER_WITHIN,
+  type HeadingCounter,
+  type InputRow,
+  inputRowOf,
+  type InputTable,
+} from './table.ts';
 
 const SEPARATORS: readonly string[] = [',', ';', '\t', '|'];
 /** The number of characters that are parsed at once, so that the rows of a large file are never all in memory. */
@@ -17,13 +24,13 @@ const ROW_LENGTH = MIB;
  * @param text decoded, with \n for line ends
  * @throws PoolError `import_refused` that names the line, also from iterating the rows
  */
-export function readCsv(text: string, file: string, count: HeadingCounter): Table {
+export function readCsv(text: string, file: string, count: HeadingCounter): InputTable {
   const lines = countLines(text, file, ROW_LENGTH);
   const [declaration = '', declared] = /^"?sep=(.)"?[,;\t]*(?=\n)/i.exec(text) ?? [];
   const body = text.slice(declaration.length);
   // Choose the separator that yields the most known headings, whatever the titles contain.
   const { separator, titles, header } = (declared === undefined ? SEPARATORS : [declared])
-    .map((separator) => ({ separator, ...headOf(firstRows(body, file, separator), count) }))
+    .map((separator) => ({ separator, ...findTableHead(firstRows(body, file, separator), count) }))
     .reduce((best, other) =>
       (other.known - best.known || other.header.cells.length - best.header.cells.length) > 0 ? other : best,
     );
@@ -56,8 +63,8 @@ export function countLines(text: string, file: string, maxLength = Infinity): nu
 }
 
 /** The rows before the first error, which may come from trying the wrong separator. */
-function firstRows(text: string, file: string, separator: string): Row[] {
-  const rows: Row[] = [];
+function firstRows(text: string, file: string, separator: string): InputRow[] {
+  const rows: InputRow[] = [];
   try {
     for (const row of rowsOf(text, file, separator)) if (rows.push(row) === HEADER_WITHIN) break;
   } catch (error) {
@@ -66,7 +73,7 @@ function firstRows(text: string, file: string, separator: string): Row[] {
   return rows;
 }
 
-function* rowsOf(text: string, file: string, separator: string): Generator<Row, void> {
+function* rowsOf(text: string, file: string, separator: string): Generator<InputRow, void> {
   let line = 1;
   for (let from = 0; from < text.length;) {
     const { records, end, problem } = parseChunk(text, from, separator);
@@ -74,7 +81,7 @@ function* rowsOf(text: string, file: string, separator: string): Generator<Row, 
       if (record.length > COLUMN_LIMIT) throw lineError(file, line, `has more than the limit of ${COLUMN_LIMIT} cells`);
       const multiline = record.filter((cell) => cell.includes('\n'));
       if (multiline.some((cell) => hasSwallowedRows(cell, separator))) throw lineError(file, line, OPEN_QUOTE);
-      const row = rowOf(line, record);
+      const row = inputRowOf(line, record);
       if (row) yield row;
       line += multiline.join('').split('\n').length;
     }

@@ -33,6 +33,6 @@ export function reading<T>(file: string, read: () => T): T {
 }
 
 /** Quotes the beginning of a text from a file, for a message. */
-export function quoted(text: string): string {
+export function quotedExcerpt(text: string): string {
   return `"${text.length > 60 ? `${text.slice(0, 60)}…` : text}"`;
 }

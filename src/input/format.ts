@@ -1,7 +1,7 @@
 /*
- * This folder reads the files that users bring, without any knowledge of the pool. decode.ts turns bytes into text, and `formatOf` in
+ * This folder reads the files that users bring, without any knowledge of the pool. decode.ts turns bytes into text, and `textFormatOf` in
  * this file recognizes the format from the content. A CSV file (csv.ts), a workbook (workbook.ts), or a printed table
- * (printed-table.ts) becomes a `Table` of rows, and columns.ts maps its headings to fields. hosts/ reads the static hosts of DHCP
+ * (printed-table.ts) becomes an `InputTable` of rows, and columns.ts maps its headings to fields. hosts/ reads the static hosts of DHCP
  * servers and similar files. spelling.ts and date.ts normalize values, and other-kinds.ts explains files that cannot be imported.
  */
 
@@ -49,7 +49,7 @@ const MAC_OR_TAG = /^(?:(?:[\da-f*]{1,2}[:-]){5,6}[\da-f*]{1,2}|(?:id|set|tag|ne
 const GROUP = /^\[[\w.-]+(?::\w+)?\]$/;
 
 /** Recognizes the format of a decoded text. A text that matches no other format is taken for a table. */
-export function formatOf(text: string): TextFormat {
+export function textFormatOf(text: string): TextFormat {
   const lines = firstLinesOf(text);
   const [first = '', second = first] = lines;
   const start = lines.slice(0, 5).join('\n');

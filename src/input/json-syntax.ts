@@ -1,4 +1,4 @@
-import { quoted } from './file-error.ts';
+import { quotedExcerpt } from './file-error.ts';
 
 // Explains why JSON.parse has refused a text. Its own messages differ between engines, often lack the position, and quote the
 // text around the error, which may be a secret.
@@ -48,7 +48,7 @@ function problemOf(token: string, previous: string, state: State): string {
   if (previous === ',' && (token === '}' || token === ']')) return `remove the comma before ${token}`;
   if (state === 'end' && token === '{')
     return 'it has several values, as in JSON Lines, which must be joined into one list';
-  return `expected ${EXPECTED[state]}, but found ${token.startsWith('"') ? 'a text' : quoted(token)}`;
+  return `expected ${EXPECTED[state]}, but found ${token.startsWith('"') ? 'a text' : quotedExcerpt(token)}`;
 }
 
 function positionOf(text: string, index: number): string {

@@ -1,5 +1,5 @@
 import { readCsv } from './csv.ts';
-import type { HeadingCounter, Row, Table } from './table.ts';
+import type { HeadingCounter, InputRow, InputTable } from './table.ts';
 
 /** `incus list --format csv` and `lxc list --format csv` print no header. */
 const INCUS_ROW = /^[\w-]+,[A-Z]+,(?:(?:"[^"]*"|[^,"\n]*),){2}(?:CONTAINER|VIRTUAL-MACHINE)[^,\n]*,\d+(,.*)?(?:\n|$)/;
@@ -11,7 +11,7 @@ const MARKDOWN_RULE = /^(?=.*\|)(?=.*-)[ \t|:+-]+$/m;
 const BAR = '\uE000';
 
 /** Reads the list of Incus, a table in Markdown, or any table with borders of `+---+`. Returns undefined for any other text. */
-export function readPrintedTable(text: string, file: string, count: HeadingCounter): Table | undefined {
+export function readPrintedTable(text: string, file: string, count: HeadingCounter): InputTable | undefined {
   if (/^\s*\+-[-+]+\n\|/.test(text)) {
     const borders = /^\+[-+= ]+\+$/gm;
     const table = readCsv(text.replaceAll(borders, ''), file, count);
@@ -23,7 +23,7 @@ export function readPrintedTable(text: string, file: string, count: HeadingCount
   const incus = INCUS_ROW.exec(text);
   if (!incus) return undefined;
   const table = readCsv(`${INCUS_HEADER}${incus[1] === undefined ? '' : ',LOCATION'}\n${text}`, file, count);
-  const moveUp = (row: Row): Row => ({ ...row, line: row.line - 1 });
+  const moveUp = (row: InputRow): InputRow => ({ ...row, line: row.line - 1 });
   return { ...table, header: moveUp(table.header), rows: Array.from(table.rows, moveUp) };
 }
 
@@ -34,9 +34,9 @@ function isMarkdown(text: string): boolean {
   );
 }
 
-function readMarkdown(text: string, file: string, count: HeadingCounter): Table {
+function readMarkdown(text: string, file: string, count: HeadingCounter): InputTable {
   const table = readCsv(text.replaceAll(new RegExp(MARKDOWN_RULE, 'gm'), '').replaceAll('\\|', BAR), file, count);
-  const plain = (row: Row): Row => ({ ...row, cells: row.cells.map(withoutMarks) });
+  const plain = (row: InputRow): InputRow => ({ ...row, cells: row.cells.map(withoutMarks) });
   function* rows() {
     for (const row of table.rows) yield plain(row);
   }
@@ -55,7 +55,7 @@ function withoutMarks(cell: string): string {
     .trim();
 }
 
-function joinLines(lines: Iterable<Row>): Row[] {
+function joinLines(lines: Iterable<InputRow>): InputRow[] {
   const rows: { line: number; cells: readonly string[] }[] = [];
   let previous = 0;
   for (const { line, cells } of lines) {

@@ -16,7 +16,7 @@ export function attributeOf(tag: string, name: string): string | undefined {
 }
 
 /** The opening tags of an element, whatever their prefix. */
-export function tagsOf(xml: string, element: string): string[] {
+export function openingTagsOf(xml: string, element: string): string[] {
   return xml.match(new RegExp(String.raw`<(?:\w+:)?${element}\s(?:[^<>"']|"[^"<]*"|'[^'<]*')*>`, 'g')) ?? [];
 }
 
@@ -46,7 +46,7 @@ function withPositions(data: string): string {
 }
 
 export function mergesOf(xml: string): Merge[] {
-  return tagsOf(xml, 'mergeCell').flatMap((tag) => {
+  return openingTagsOf(xml, 'mergeCell').flatMap((tag) => {
     const [name, left = '', top, right = '', bottom] =
       /^([A-Z]{1,3})([1-9]\d*):([A-Z]{1,3})(\d+)$/.exec(attributeOf(tag, 'ref') ?? '') ?? [];
     if (name === undefined) return [];

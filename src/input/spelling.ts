@@ -75,7 +75,7 @@ export function prefixLengthIn(text: string): number | undefined {
  * Parses a MAC like {@link parseMac}, and also accepts `52 54 00 ab cd 01`, `525400-abcd01`, `5254-00ab-cd01`, and `52:54:0:ab:cd:1`.
  * Returns undefined for any other text.
  */
-export function macIn(text: string): string | undefined {
+export function parseLooseMac(text: string): string | undefined {
   const groups = text.split(/[\s:.-]/, 7);
   if (groups.length === 6 && groups.every((group) => group.length === 1 || group.length === 2))
     return parseMac(groups.map((group) => group.padStart(2, '0')).join(''));

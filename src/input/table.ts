@@ -1,5 +1,5 @@
 /** A row that is not empty. */
-export interface Row {
+export interface InputRow {
   /** The line in which it begins, or its number in a sheet; counted from 1. */
   readonly line: number;
   /** The cells, without surrounding whitespace. */
@@ -8,14 +8,14 @@ export interface Row {
   readonly merged?: readonly number[];
 }
 
-export interface Table {
+export interface InputTable {
   /** The name of its sheet in a workbook. */
   readonly sheet?: string;
   /** The rows above the header. */
-  readonly titles: readonly Row[];
+  readonly titles: readonly InputRow[];
   /** The header row; if no row has a known heading, the first row. */
-  readonly header: Row;
-  readonly rows: Iterable<Row>;
+  readonly header: InputRow;
+  readonly rows: Iterable<InputRow>;
   /** The number of the last line. */
   readonly lines: number;
   /** Warnings about how the sheet was read. */
@@ -25,7 +25,7 @@ export interface Table {
 /** Counts the known headings among the cells of a row; 0 if the row cannot be the header. */
 export type HeadingCounter = (cells: readonly string[]) => number;
 
-export interface Head extends Pick<Table, 'titles' | 'header'> {
+export interface Head extends Pick<InputTable, 'titles' | 'header'> {
   /** The number of known headings. */
   readonly known: number;
 }
@@ -37,7 +37,7 @@ export const HEADER_WITHIN = 50;
  * Finds the header among the first rows. A title may be a heading by chance ("Network"), so a row with one known heading is
  * the header only if no row has more.
  */
-export function headOf(first: readonly Row[], count: HeadingCounter): Head {
+export function findTableHead(first: readonly InputRow[], count: HeadingCounter): Head {
   const counts = first.map(({ cells }) => count(cells));
   const several = counts.findIndex((known) => known > 1);
   const index = several === -1 ? Math.max(counts.indexOf(1), 0) : several;
@@ -45,7 +45,7 @@ export function headOf(first: readonly Row[], count: HeadingCounter): Head {
 }
 
 /** Builds a row from raw cells, or returns undefined if all of them are empty. */
-export function rowOf(line: number, raw: readonly string[]): Row | undefined {
+export function inputRowOf(line: number, raw: readonly string[]): InputRow | undefined {
   const cells = raw.map(trimmed);
   return cells.some((cell) => cell !== '') ? { line, cells } : undefined;
 }

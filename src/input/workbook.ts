@@ -4,8 +4,15 @@ import { PoolError } from '../errors.ts';
 import { fileError } from './file-error.ts';
 import { MIB } from './limits.ts';
 import { zipProblemOf } from './other-kinds.ts';
-import { areaOf, attributeOf, type Merge, mergesOf, normalized, tagsOf } from './sheet-xml.ts';
-import { HEADER_WITHIN, type HeadingCounter, headOf, type Row, rowOf, type Table } from './table.ts';
+import { areaOf, attributeOf, type Merge, mergesOf, normalized, openingTagsOf } from './sheet-xml.ts';
+import {
+  findTableHead,
+  HEADER_WITHIN,
+  type HeadingCounter,
+  type InputRow,
+  inputRowOf,
+  type InputTable,
+} from './table.ts';
 
 /** Maximum size of the XML in a workbook, which is read as a whole. */
 const UNPACKED_BYTES = 100 * MIB;
@@ -23,7 +30,7 @@ type Parts = Map<string, string>;
  *
  * @throws PoolError `import_refused`
  */
-export async function readWorkbook(bytes: Uint8Array, file: string, count: HeadingCounter): Promise<Table[]> {
+export async function readWorkbook(bytes: Uint8Array, file: string, count: HeadingCounter): Promise<InputTable[]> {
   try {
     const parts = unpack(bytes, file);
     refuseUncalculated(parts, file);
@@ -31,9 +38,9 @@ export async function readWorkbook(bytes: Uint8Array, file: string, count: Headi
     const sheets = await readXlsxFile<string>(repack(parts), { parseNumber: numberAsShown });
     // A sheet that is a chart, a dialog, or a macro has no data.
     return sheets.flatMap(({ sheet, data = [] }, at) => {
-      const all = data.flatMap((values, index) => rowOf(index + 1, values.map(textOf)) ?? []);
+      const all = data.flatMap((values, index) => inputRowOf(index + 1, values.map(textOf)) ?? []);
       if (all.length === 0) return [];
-      const { titles, header } = headOf(all.slice(0, HEADER_WITHIN), count);
+      const { titles, header } = findTableHead(all.slice(0, HEADER_WITHIN), count);
       const { xml = '', isHidden = false } = entries[at] ?? {};
       const { rows, remarks } = withMerges(all.slice(titles.length + 1), mergesOf(xml), data.length, file);
       if (isHidden) remarks.push('it is hidden, but was read too; to leave it out, choose the other sheets');
@@ -50,9 +57,9 @@ export async function readWorkbook(bytes: Uint8Array, file: string, count: Headi
 
 /** Returns the XML and the visibility of each sheet, which the library does not expose, in the library's order. */
 function entriesOf(parts: Parts): { readonly xml: string | undefined; readonly isHidden: boolean }[] {
-  const relations = tagsOf(parts.get('xl/_rels/workbook.xml.rels') ?? '', 'Relationship');
+  const relations = openingTagsOf(parts.get('xl/_rels/workbook.xml.rels') ?? '', 'Relationship');
   const targets = new Map(relations.map((tag) => [attributeOf(tag, 'Id'), attributeOf(tag, 'Target')]));
-  return tagsOf(parts.get(WORKBOOK) ?? '', 'sheet')
+  return openingTagsOf(parts.get(WORKBOOK) ?? '', 'sheet')
     .filter((tag) => attributeOf(tag, 'name'))
     .map((tag) => {
       const target = targets.get(attributeOf(tag, 'id')) ?? '';
@@ -67,7 +74,7 @@ function entriesOf(parts: Parts): { readonly xml: string | undefined; readonly i
  *
  * @param body the rows below the header
  */
-function withMerges(body: readonly Row[], merges: readonly Merge[], lines: number, file: string) {
+function withMerges(body: readonly InputRow[], merges: readonly Merge[], lines: number, file: string) {
   const byLine = new Map(merges.length === 0 ? [] : body.map((row) => [row.line, row]));
   const across: string[] = [];
   let steps = 0;

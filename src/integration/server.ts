@@ -7,7 +7,7 @@
 
 import type { Context } from 'koa';
 import type { OperationId } from '../api/endpoints.ts';
-import type { Checked } from '../api/validate.ts';
+import type { Validated } from '../api/validate.ts';
 import type { PoolError } from '../errors.ts';
 import type { Scope } from '../service/core/scope.ts';
 
@@ -16,7 +16,7 @@ export interface Server {
   readonly health: { readonly ready: boolean };
   /** Identifies the caller, and applies the access rule and the rate limit of one of our own operations. */
   admit(ctx: Context, operation: OperationId): Promise<Scope>;
-  readBody<T>(ctx: Context, check: (value: unknown) => Checked<T>): Promise<T>;
+  readBody<T>(ctx: Context, check: (value: unknown) => Validated<T>): Promise<T>;
   /** Returns the path below which a reverse proxy serves us, or an empty string without a proxy. */
   prefixOf(ctx: Context): string;
   /** Converts a thrown value to a PoolError and our HTTP status for it, and sets the response headers that belong to the error. */

@@ -1,5 +1,5 @@
 /** Tracks the pending calls of an embedded pool. */
-export class Calls {
+export class PendingCalls {
   /** The pending calls, each with the function that rejects it. */
   readonly #pending = new Map<Promise<unknown>, (reason: Error) => void>();
   #refusal: Error | undefined;

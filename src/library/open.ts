@@ -2,8 +2,8 @@ import { Client, type ClientOptions, type WatchOptions } from '../client/client.
 import { embed } from '../compose/compose.ts';
 import { fetchOf } from '../compose/in-process.ts';
 import { PoolError } from '../errors.ts';
-import { Calls } from './calls.ts';
-import { configOf } from './settings.ts';
+import { PendingCalls } from './calls.ts';
+import { libraryConfigOf } from './settings.ts';
 import type * as types from './types.ts';
 
 export * from '../client/client.ts';
@@ -15,8 +15,8 @@ type Service = Awaited<ReturnType<typeof embed>>;
 export const open: typeof types.open = async (options = {}) => {
   requireObject(options);
   const { actor, onWarning, ...settings } = options;
-  const calls = new Calls();
-  const service = await embed(configOf(settings), (error) => calls.fail(error));
+  const calls = new PendingCalls();
+  const service = await embed(libraryConfigOf(settings), (error) => calls.fail(error));
   return new EmbeddedPool(service, calls, { actor, onWarning });
 };
 
@@ -27,10 +27,10 @@ function requireObject(options: unknown): void {
 
 class EmbeddedPool extends Client implements types.Pool {
   readonly #service: Service;
-  readonly #calls: Calls;
+  readonly #calls: PendingCalls;
   #closed: Promise<void> | undefined;
 
-  constructor(service: Service, calls: Calls, options: Pick<ClientOptions, 'actor' | 'onWarning'>) {
+  constructor(service: Service, calls: PendingCalls, options: Pick<ClientOptions, 'actor' | 'onWarning'>) {
     const send = fetchOf((request, response) => void service.handle(request, response));
     super({ ...options, server: 'ippool://in-process', fetch: (url, init) => calls.run(() => send(url, init)) });
     this.#service = service;

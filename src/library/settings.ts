@@ -45,7 +45,7 @@ const FLAGS: Readonly<Record<keyof Settings, string>> = {
 };
 
 /** Checks the options as the server checks its flags. The environment belongs to the caller, and is not read. @throws PoolError `usage` */
-export function configOf(settings: Settings): Config {
+export function libraryConfigOf(settings: Settings): Config {
   const flags = Object.fromEntries(Object.entries(settings).map(([name, value]) => [flagOf(name), value])) as Raw;
   return { ...loadConfig(flags, undefined, {}, ''), hasConsole: false, metrics: 'off' };
 }

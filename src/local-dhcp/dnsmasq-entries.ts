@@ -1,8 +1,8 @@
 import { isTenantEvent, type TenantTable } from '../access/tenant-table.ts';
 import type { Dnsmasq } from '../dnsmasq/dnsmasq.ts';
-import type { Entry, Subnet } from '../dnsmasq/entry.ts';
+import type { DnsmasqEntry, DnsmasqSubnet } from '../dnsmasq/entry.ts';
 import { type DefaultRoute, defaultRouteOf } from '../guest/dhcp.ts';
-import type { Nic } from '../guest/settings.ts';
+import type { GuestNic } from '../guest/settings.ts';
 import type { RenumberingTable } from '../plan/renumbering/table.ts';
 import type { AddressSpace } from '../pool/address-space.ts';
 import { type Allocation, ownerOf } from '../pool/allocation/allocation.ts';
@@ -38,11 +38,11 @@ export class DnsmasqEntries {
   readonly #files: Dnsmasq['files'];
   readonly #finder: VmFinder;
   #served: ServedNetworks;
-  #subnets = new Map<Network, Subnet>();
+  #subnets = new Map<Network, DnsmasqSubnet>();
   /** The MACs that several VMs share, because they were allocated before their network enforced unique MACs. */
   readonly #sharedMacs = new Map<Network, Set<string>>();
   /** Caches the NICs of VMs during one update, by tenant and ID. The list is empty for a VM without a primary NIC. */
-  readonly #nics = new Map<string, readonly Nic[]>();
+  readonly #nics = new Map<string, readonly GuestNic[]>();
   #pending: AddressEvent[] = [];
   #needsRebuild = true;
 
@@ -147,7 +147,7 @@ export class DnsmasqEntries {
   }
 
   /** Returns a VM's NICs. The same ID counts as a different VM in another tenant, or in another VRF if a NIC name occurs in both. */
-  #nicsOf(vmId: string, tenant: string | undefined): Nic[] {
+  #nicsOf(vmId: string, tenant: string | undefined): GuestNic[] {
     const { pool, tenants, vrf } = this.#options;
     const all = pool.ofVm(vmId).filter(({ network }) => tenants.nameOf(network) === tenant);
     if (!all.some(({ allocation }) => allocation.attributes.meta?.primary)) return [];
@@ -166,7 +166,7 @@ export class DnsmasqEntries {
     }
   }
 
-  #entryOf(network: Network, allocation: Allocation): Entry | undefined {
+  #entryOf(network: Network, allocation: Allocation): DnsmasqEntry | undefined {
     const subnet = this.#subnets.get(network);
     const address = this.#served.addressOf(network, allocation);
     const { mac } = allocation.attributes;

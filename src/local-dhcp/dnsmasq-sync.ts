@@ -4,7 +4,7 @@ import type { DnsmasqSettings } from '../config/dnsmasq-settings.ts';
 import { Dnsmasq } from '../dnsmasq/dnsmasq.ts';
 import { type Fault, faultsOf } from '../dnsmasq/faults.ts';
 import { readOwnAddresses } from '../dnsmasq/interfaces.ts';
-import { Keeper, type Log } from '../dnsmasq/keeper.ts';
+import { type DnsmasqLog, Keeper } from '../dnsmasq/keeper.ts';
 import type { NameFault } from '../dnsmasq/name-claims.ts';
 import type { Network } from '../pool/network/network.ts';
 import { type DhcpServer, type LocalDhcp, SERVER } from '../service/holds/dhcp-servers.ts';
@@ -33,7 +33,7 @@ type Target = Pick<
 export async function openDnsmasqSync(
   { dir, vrf }: DnsmasqSettings,
   state: Omit<DnsmasqEntriesOptions, 'vrf'>,
-  log: Log,
+  log: DnsmasqLog,
 ): Promise<DnsmasqSync> {
   return new DnsmasqSync(await Dnsmasq.open(dir), { ...state, vrf }, log);
 }
@@ -44,7 +44,7 @@ export class DnsmasqSync implements LocalDhcp {
   readonly #keeper: Keeper;
   readonly #entries: DnsmasqEntries;
   readonly #options: DnsmasqEntriesOptions;
-  readonly #log: Log;
+  readonly #log: DnsmasqLog;
   /** The networks that each request has affected, keyed by the request's scope. */
   readonly #affected = new WeakMap<Scope, { readonly networks: Set<string>; isServed: boolean }>();
   #gaps: readonly Gap[] = [];
@@ -55,7 +55,7 @@ export class DnsmasqSync implements LocalDhcp {
   #reserving = Promise.resolve();
   #isReserveQueued = false;
 
-  constructor(dnsmasq: Target, options: DnsmasqEntriesOptions, log: Log) {
+  constructor(dnsmasq: Target, options: DnsmasqEntriesOptions, log: DnsmasqLog) {
     this.#dnsmasq = dnsmasq;
     this.#entries = new DnsmasqEntries(options, dnsmasq.files);
     this.#options = options;

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import type { DomainEvent, Reducers } from '../store/reducers.ts';
 
 /** Counts and checksums for comparing the states of two stores. Other families add counts of their own kinds. */
-export interface Summary {
+export interface StateSummary {
   readonly networks: number;
   readonly reservations: number;
   readonly allocations: number;
@@ -23,7 +23,7 @@ const ALLOCATIONS = 'allocations';
  * Counts and checksums of a state. A checksum is the sum of the SHA-256 of its parts, 32 bits at a time: it does not depend
  * on their order, in which two stores may differ.
  */
-export function summaryOf(reducers: Reducers): Summary {
+export function stateSummaryOf(reducers: Reducers): StateSummary {
   const allocations = new Sum();
   const others = new Sum();
   const counts: Record<string, number> = { networks: 0, reservations: 0, remembered: 0, [ALLOCATIONS]: 0 };

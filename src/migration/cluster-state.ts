@@ -5,10 +5,16 @@ import { ArchiveIndexer } from '../store/replicated/archive-indexer.ts';
 import type { History, Past } from '../store/history.ts';
 import { formatPosition } from '../store/position.ts';
 import { packed, unpackedEach } from '../store/replicated/chunks.ts';
-import { type Change, type Condition, type Engine, EngineError } from '../store/replicated/engine.ts';
+import { type Condition, type DocumentChange, type Engine, EngineError } from '../store/replicated/engine.ts';
 import { FORMAT, segmentText } from '../store/replicated/format.ts';
 import { LogHistory } from '../store/replicated/history.ts';
-import { applyAll, type ArchivedUnit, type ArchiveHead, readAll, type SnapshotHead } from '../store/replicated/load.ts';
+import {
+  applyAll,
+  type ArchivedUnit,
+  type ArchiveHead,
+  type LogSnapshotHead,
+  readAll,
+} from '../store/replicated/load.ts';
 import {
   ARCHIVE,
   FENCE,
@@ -148,7 +154,7 @@ export class ClusterState implements ClusterSource {
   async publish(): Promise<void> {
     const chunks = await (await this.#engine.view()).list(FIRST.state);
     const bytes = chunks.reduce((sum, { value }) => sum + value.length, 0);
-    const head: SnapshotHead = { position: 0, digest: '', chunks: chunks.length, bytes };
+    const head: LogSnapshotHead = { position: 0, digest: '', chunks: chunks.length, bytes };
     await this.#change({ when: [[FIRST.segment, this.#word]], put: [[FIRST.snapshot, JSON.stringify(head)]] });
   }
 
@@ -196,7 +202,7 @@ export class ClusterState implements ClusterSource {
    * Makes a change, and retries it if its outcome is unknown. The change's first condition must be on the first segment's document, so that
    * a retry can recognize this migration's word there.
    */
-  async #change(change: Change): Promise<void> {
+  async #change(change: DocumentChange): Promise<void> {
     const send = async (): Promise<void> => {
       const { isDone, found } = await this.#engine.change({
         ...change,

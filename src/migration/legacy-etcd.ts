@@ -6,7 +6,7 @@ import { type LegacyHistory, LegacyKeys } from '../store/etcd/legacy-keys.ts';
 import type { Past } from '../store/history.ts';
 import { formatPosition } from '../store/position.ts';
 import type { Reducers } from '../store/reducers.ts';
-import type { View } from '../store/replicated/engine.ts';
+import type { DocumentView } from '../store/replicated/engine.ts';
 import { NODE, textIn } from '../store/replicated/names.ts';
 import type { ClusterOrigin, ClusterSource } from './cluster-state.ts';
 
@@ -80,7 +80,7 @@ export class LegacyEtcd implements ClusterSource {
 }
 
 /** Returns the IDs of the nodes whose document under `prefix` was written after the position `since`. */
-async function namesIn(view: View, prefix: string, since: number): Promise<string[]> {
+async function namesIn(view: DocumentView, prefix: string, since: number): Promise<string[]> {
   return (await view.list(prefix)).filter(({ position }) => position > since).map(({ name }) => textIn(prefix, name));
 }
 

@@ -1,13 +1,13 @@
 import { PoolError } from '../errors.ts';
 import type { ClusterSource, ClusterState } from './cluster-state.ts';
 import type { DomainEvent, Reducers } from '../store/reducers.ts';
-import { createFolder } from '../store/journal/create.ts';
+import { createDataFolder } from '../store/journal/create.ts';
 import { inspect, load } from '../store/journal/offline.ts';
-import { type Summary, summaryOf } from './checksum.ts';
+import { type StateSummary, stateSummaryOf } from './checksum.ts';
 
 // This folder moves a whole state between data folders, clusters, and backup files. This file copies the state between data folders and the
 // databases of clusters; the history is copied only from the legacy layout of etcd. Each copy is read back and compared with the original
-// by its `Summary` (checksum.ts).
+// by its `StateSummary` (checksum.ts).
 //
 // A cluster is read through a `ClusterSource`, and written through `ClusterState` (cluster-state.ts). backup.ts and restore.ts write and
 // load backups, and convert-etcd.ts converts the legacy layout (legacy-etcd.ts) in place.
@@ -18,7 +18,7 @@ import { type Summary, summaryOf } from './checksum.ts';
  * @param registry the families that may be in the folder; their state is not used
  * @throws PoolError `data_mismatch` when the cluster has data already; `data_locked` when a server uses the folder
  */
-export function toCluster(dir: string, cluster: ClusterState, registry: Reducers): Promise<Summary> {
+export function toCluster(dir: string, cluster: ClusterState, registry: Reducers): Promise<StateSummary> {
   return inspect(dir, registry, (reducers) => copy(reducers, cluster, () => Promise.resolve()));
 }
 
@@ -34,17 +34,21 @@ export async function fromCluster(
   dir: string,
   registry: Reducers,
   created: number,
-): Promise<Summary> {
+): Promise<StateSummary> {
   const { reducers, past } = await stateOf(cluster, registry);
-  const summary = summaryOf(reducers);
+  const summary = stateSummaryOf(reducers);
   await cluster.refuseLive(); // a node may have started meanwhile
-  await createFolder(dir, reducers.snapshot(), new Date(created).toISOString(), past && { past });
-  verify(summary, await load(dir, registry));
+  await createDataFolder(dir, reducers.snapshot(), new Date(created).toISOString(), past && { past });
+  verifyMigration(summary, await load(dir, registry));
   return summary;
 }
 
 /** Copies the state of a cluster to another one, in another database. @throws PoolError as the functions above */
-export async function betweenClusters(from: ClusterSource, to: ClusterState, registry: Reducers): Promise<Summary> {
+export async function betweenClusters(
+  from: ClusterSource,
+  to: ClusterState,
+  registry: Reducers,
+): Promise<StateSummary> {
   const { reducers, past } = await stateOf(from, registry);
   return copy(reducers, to, async () => {
     if (past) await to.writeHistory(past);
@@ -61,12 +65,16 @@ async function stateOf(cluster: ClusterSource, registry: Reducers) {
 }
 
 /** @param confirm called before nodes may start on the copy; rejects when the original has changed */
-export async function copy(reducers: Reducers, cluster: ClusterState, confirm: () => Promise<void>): Promise<Summary> {
-  const summary = summaryOf(reducers);
+export async function copy(
+  reducers: Reducers,
+  cluster: ClusterState,
+  confirm: () => Promise<void>,
+): Promise<StateSummary> {
+  const summary = stateSummaryOf(reducers);
   await cluster.write(reducers.snapshot().events);
   const written = reducers.empty();
   for await (const event of cluster.written()) admit(written, event);
-  verify(summary, written);
+  verifyMigration(summary, written);
   await confirm();
   await cluster.publish();
   return summary;
@@ -77,9 +85,9 @@ function admit(reducers: Reducers, event: DomainEvent): void {
   if (violation !== undefined) throw new PoolError('data_corrupt', `The copy is inconsistent: ${violation}`);
 }
 
-export function verify(expected: Summary, reducers: Reducers): void {
-  const found = summaryOf(reducers);
-  const wrong = (Object.keys(expected) as (keyof Summary)[]).find((name) => expected[name] !== found[name]);
+export function verifyMigration(expected: StateSummary, reducers: Reducers): void {
+  const found = stateSummaryOf(reducers);
+  const wrong = (Object.keys(expected) as (keyof StateSummary)[]).find((name) => expected[name] !== found[name]);
   if (wrong === undefined) return;
   const what = `${wrong} is ${found[wrong]} instead of ${expected[wrong]}`;
   throw new PoolError('data_corrupt', `The copy differs from the original: ${what}. Do not start from the copy`, {

@@ -4,20 +4,20 @@ import { type BackupFacts, readBackup } from '../store/backup/read.ts';
 import type { DomainEvent, Reducers } from '../store/reducers.ts';
 import { Replay } from '../store/replay.ts';
 import type { Past } from '../store/history.ts';
-import { createFolder } from '../store/journal/create.ts';
+import { createDataFolder } from '../store/journal/create.ts';
 import { load } from '../store/journal/offline.ts';
 import { parsePosition, POSITION_GAP } from '../store/position.ts';
-import { type Summary, summaryOf } from './checksum.ts';
+import { type StateSummary, stateSummaryOf } from './checksum.ts';
 import type { ClusterState } from './cluster-state.ts';
-import { copy, verify } from './migrate.ts';
+import { copy, verifyMigration } from './migrate.ts';
 
-export { checked } from '../store/backup/read.ts';
+export { checkedBackup } from '../store/backup/read.ts';
 
 /** A backup whose lines have all been verified, and the state loaded from it. */
 export interface LoadedBackup extends BackupFacts {
   readonly file: string;
   readonly reducers: Reducers;
-  readonly summary: Summary;
+  readonly summary: StateSummary;
 }
 
 const REMEDY = 'Select a new folder, or use --replace, which moves the existing files to a subfolder';
@@ -42,7 +42,7 @@ export async function loadBackup(file: string, registry: Reducers, name = file):
   };
   const facts = await readBackup(file, { head: (head) => reducers.requireKnown(head.families), state }, name);
   replay.correct();
-  return { ...facts, file, reducers, summary: summaryOf(reducers) };
+  return { ...facts, file, reducers, summary: stateSummaryOf(reducers) };
 }
 
 /**
@@ -62,7 +62,7 @@ export function disarm({ reducers }: LoadedBackup, at: number): DomainEvent[] {
  * Restores a backup into a new data folder, with its history.
  *
  * @param created milliseconds since 1970
- * @param keepIn see {@link createFolder}
+ * @param keepIn see {@link createDataFolder}
  * @throws PoolError `data_mismatch` when the folder has data already; `data_locked` while a server uses it
  */
 export async function restoreFolder(
@@ -73,8 +73,8 @@ export async function restoreFolder(
 ): Promise<void> {
   const { reducers } = backup;
   const past = pastOf(backup);
-  await createFolder(dir, reducers.snapshot(), new Date(created).toISOString(), { past, keepIn, remedy: REMEDY });
-  verify(summaryOf(reducers), await load(dir, reducers));
+  await createDataFolder(dir, reducers.snapshot(), new Date(created).toISOString(), { past, keepIn, remedy: REMEDY });
+  verifyMigration(stateSummaryOf(reducers), await load(dir, reducers));
 }
 
 /** Restores a backup into a cluster without data, with its history. @throws PoolError `data_mismatch` when it has data */

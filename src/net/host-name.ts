@@ -33,7 +33,7 @@ export function dnsName(text = ''): string | undefined {
 }
 
 /** Whether two names differ at most in case, or in that one lacks the domain. Names in different domains are different hosts. */
-export function isSameHost(one: string, other: string): boolean {
+export function isSameHostOrShortName(one: string, other: string): boolean {
   const [a = '', b = ''] = [one, other].map((name) => name.toLowerCase().replace(/\.$/, ''));
   const labelOf = (name: string) => name.replace(/\..*/s, '');
   return a === b || labelOf(a) === b || a === labelOf(b);
@@ -43,7 +43,8 @@ export function isSameHost(one: string, other: string): boolean {
 export function hostMeantBy(name: string, known: readonly string[]): string | undefined {
   if (known.includes(name)) return name;
   const inOtherCase = known.filter((host) => host.toLowerCase() === name.toLowerCase());
-  const [only, another] = inOtherCase.length > 0 ? inOtherCase : known.filter((host) => isSameHost(host, name));
+  const [only, another] =
+    inOtherCase.length > 0 ? inOtherCase : known.filter((host) => isSameHostOrShortName(host, name));
   return another === undefined ? only : undefined;
 }
 
@@ -73,7 +74,7 @@ export interface QualifiedNames {
 }
 
 /** The domains of the networks that one DNS server serves. */
-export class Domains {
+export class DnsDomains {
   /** The realms that use each valid domain, in the form of {@link dnsName}. */
   readonly #realms = new Map<string, Set<string | undefined>>();
 

@@ -30,7 +30,7 @@ export function parseMac(text: string): string | undefined {
  * All begin with `x2`, the quadrant that IEEE 802c leaves to the administrator. They never collide with 02:42 (Docker), 52:54:00
  * (QEMU), or fe (the host's end of a tap of libvirt).
  */
-export function macOf(family: 4 | 6, address: bigint, attempt: number): string {
+export function deriveMac(family: 4 | 6, address: bigint, attempt: number): string {
   const parts = words(address);
   if (family === 4 && attempt === 0) return write(0x0269, parts[3]);
   const high = hash(parts, family);
@@ -39,13 +39,13 @@ export function macOf(family: 4 | 6, address: bigint, attempt: number): string {
   return write((high & 0x70ff) | 0x8200, (low + attempt) >>> 0);
 }
 
-/** Whether a MAC lies in one of the two ranges of {@link macOf}. */
+/** Whether a MAC lies in one of the two ranges of {@link deriveMac}. */
 export function mayBeDerived(mac: string): boolean {
   return /^(?:02:69|[89a-f]2):/.test(mac);
 }
 
 /**
- * Returns the first attempt number to pass to {@link macOf} in a VRF, from 0 to 2^31: 0 in the default VRF, and otherwise a hash of the
+ * Returns the first attempt number to pass to {@link deriveMac} in a VRF, from 0 to 2^31: 0 in the default VRF, and otherwise a hash of the
  * VRF's name (FNV-1a). So the same address in two VRFs usually gets different MACs, although MACs are not checked across VRFs.
  */
 export function firstAttemptIn(vrf: string): number {

@@ -2,7 +2,7 @@ import { lastAddress, type Cidr, sizeOf } from './cidr.ts';
 import { parseRange, type Range } from './range.ts';
 
 /** A filter that selects the entries of a list by their addresses. */
-export interface Placement {
+export interface AddressFilter {
   /** Selects only entries that lie entirely inside this range. */
   readonly within?: Range | undefined;
   /** Selects only entries that contain this whole range. */
@@ -10,12 +10,12 @@ export interface Placement {
 }
 
 /** Whether an entry that covers `range` passes the filter. */
-export function isPlaced(range: Range, { within, containing }: Placement): boolean {
+export function isPlaced(range: Range, { within, containing }: AddressFilter): boolean {
   return (!within || includes(within, range)) && (!containing || includes(range, containing));
 }
 
 /** Like {@link isPlaced}, for an entry with any number of addresses, ranges, or CIDRs as text. The entry passes if any of them does. */
-export function isAnyPlaced(texts: readonly string[], placement: Placement): boolean {
+export function isAnyPlaced(texts: readonly string[], placement: AddressFilter): boolean {
   if (!placement.within && !placement.containing) return true;
   return texts.map(parseRange).some((range) => range && isPlaced(range, placement));
 }
@@ -29,10 +29,10 @@ export function isAnyPlaced(texts: readonly string[], placement: Placement): boo
  */
 export function startsIn(
   whole: Cidr,
-  { within, containing }: Placement,
+  { within, containing }: AddressFilter,
   prefixLength = whole.prefixLength,
 ): Pick<Range, 'first' | 'last'> | undefined {
-  let { first, last } = rangeOf(whole);
+  let { first, last } = cidrRangeOf(whole);
   if ([within, containing].some((range) => range && range.family !== whole.family)) return undefined;
   if (within) [first, last] = [greater(first, within.first), less(last, within.last)];
   if (containing) {
@@ -43,7 +43,7 @@ export function startsIn(
 }
 
 /** Counts the blocks of `prefixLength` in `whole`, within the range of start addresses that {@link startsIn} gives for the filter. */
-export function countBlocks(whole: Cidr, prefixLength: number, placement: Placement = {}): bigint {
+export function countBlocks(whole: Cidr, prefixLength: number, placement: AddressFilter = {}): bigint {
   const starts = whole.prefixLength <= prefixLength ? startsIn(whole, placement, prefixLength) : undefined;
   return starts ? (starts.last - starts.first) / sizeOf({ ...whole, prefixLength }) + 1n : 0n;
 }
@@ -51,7 +51,7 @@ export function countBlocks(whole: Cidr, prefixLength: number, placement: Placem
 const greater = (a: bigint, b: bigint) => (a > b ? a : b);
 const less = (a: bigint, b: bigint) => (a < b ? a : b);
 
-export function rangeOf(cidr: Cidr): Range {
+export function cidrRangeOf(cidr: Cidr): Range {
   return { family: cidr.family, first: cidr.base, last: lastAddress(cidr) };
 }
 

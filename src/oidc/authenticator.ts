@@ -2,7 +2,7 @@ import { hash } from 'node:crypto';
 import type { SignOuts } from '../access/sign-outs.ts';
 import { PoolError } from '../errors.ts';
 import type { IdentityWatch } from './identity-watch.ts';
-import { type Provider, TOLERANCE_S } from './provider.ts';
+import { type OidcProvider, TOLERANCE_S } from './provider.ts';
 import { type ClaimNames, type Principal, principalOf } from './principal.ts';
 
 /** Maximum number of verified tokens in the cache. */
@@ -18,7 +18,7 @@ export interface Audiences {
 }
 
 /** The session of a person. */
-export interface Session {
+export interface OidcSession {
   readonly person: Principal;
   /** The SHA-256 of its token, in hexadecimal digits. */
   readonly digest: string;
@@ -26,13 +26,13 @@ export interface Session {
   readonly expires: number;
 }
 
-interface Known extends Session {
+interface Known extends OidcSession {
   readonly until: number;
 }
 
 /** Authenticates users by their tokens from the OIDC provider, and caches the results. */
 export class Authenticator {
-  readonly #provider: Pick<Provider, 'verify'>;
+  readonly #provider: Pick<OidcProvider, 'verify'>;
   readonly #audiences: Audiences;
   readonly #names: ClaimNames;
   readonly #now: () => number;
@@ -46,7 +46,7 @@ export class Authenticator {
    * @param signOuts the sessions that users have ended before they expired
    */
   constructor(
-    provider: Pick<Provider, 'verify'>,
+    provider: Pick<OidcProvider, 'verify'>,
     audiences: Audiences,
     names: ClaimNames,
     now: () => number,
@@ -72,7 +72,7 @@ export class Authenticator {
   }
 
   /** @throws PoolError as {@link byAccessToken} */
-  async session(idToken: string): Promise<Session> {
+  async session(idToken: string): Promise<OidcSession> {
     const { clientId } = this.#audiences;
     if (clientId === undefined) throw new PoolError('unauthorized', 'Browser sign-in is not configured on this server');
     return this.#find(idToken, clientId, clientId);

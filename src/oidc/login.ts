@@ -12,10 +12,10 @@ import {
 } from 'openid-client';
 import { PoolError } from '../errors.ts';
 import { CALLBACK } from './callback.ts';
-import type { Provider } from './provider.ts';
+import type { OidcProvider } from './provider.ts';
 
 /** The state of a sign-in, which the browser keeps in a cookie until the provider redirects back. */
-export interface Attempt {
+export interface SignInAttempt {
   readonly state: string;
   readonly nonce: string;
   readonly verifier: string;
@@ -27,19 +27,19 @@ export interface Attempt {
  * Signs people in with a browser: authorization code flow with PKCE (OpenID Connect Core 1.0, section 3.1; RFC 7636). The session
  * is the ID token itself: every node can check it, and none has to remember it.
  */
-export class Login {
-  readonly #provider: Pick<Provider, 'configuration' | 'unavailable'>;
+export class OidcLogin {
+  readonly #provider: Pick<OidcProvider, 'configuration' | 'unavailable'>;
   /** The URL has no trailing slash. */
   readonly #publicUrl: string;
 
   /** @param publicUrl where browsers find this service; it may have a path */
-  constructor(provider: Pick<Provider, 'configuration' | 'unavailable'>, publicUrl: string) {
+  constructor(provider: Pick<OidcProvider, 'configuration' | 'unavailable'>, publicUrl: string) {
     this.#provider = provider;
     this.#publicUrl = new URL(publicUrl).href.replace(/\/$/, '');
   }
 
   /** @returns where to send the browser. @throws PoolError `login_unavailable` */
-  async begin(next: string): Promise<{ readonly location: string; readonly attempt: Attempt }> {
+  async begin(next: string): Promise<{ readonly location: string; readonly attempt: SignInAttempt }> {
     const configuration = await this.#provider.configuration();
     const attempt = { state: randomState(), nonce: randomNonce(), verifier: randomPKCECodeVerifier(), next };
     const location = buildAuthorizationUrl(configuration, {
@@ -62,7 +62,7 @@ export class Login {
    */
   async finish(
     query: string,
-    { state, nonce, verifier }: Attempt,
+    { state, nonce, verifier }: SignInAttempt,
   ): Promise<{ readonly idToken: string; readonly seconds: number }> {
     const configuration = await this.#provider.configuration();
     const url = new URL(`${this.#publicUrl}${CALLBACK}?${query}`);

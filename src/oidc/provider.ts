@@ -38,7 +38,7 @@ const RETRY_MS = 10_000;
 /** The minimum time between look-ups that are caused by tokens with unknown keys, because anybody can make such tokens. */
 const PAUSE_MS = 30_000;
 
-export interface Client {
+export interface OidcClient {
   readonly issuer: string;
   readonly clientId: string;
   /** Undefined for a public client. */
@@ -63,8 +63,8 @@ interface Found {
  * The site's OpenID Connect provider. Its endpoints and keys are fetched in the background, and are kept while it is down. So verifying a
  * token causes no request to the provider, unless the token was signed with an unknown key.
  */
-export class Provider {
-  readonly #client: Client;
+export class OidcProvider {
+  readonly #client: OidcClient;
   readonly #options: ProviderOptions;
   #found: Found | undefined;
   #hasFailed = false;
@@ -73,7 +73,7 @@ export class Provider {
   #lookedUpAt = -Infinity;
   #next: NodeJS.Timeout | undefined;
 
-  constructor(client: Client, options: ProviderOptions) {
+  constructor(client: OidcClient, options: ProviderOptions) {
     this.#client = client;
     this.#options = options;
   }

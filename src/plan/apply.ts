@@ -7,10 +7,10 @@ import { refuseInactive } from '../pool/network/network-status.ts';
 import type { AddressSpace } from '../pool/address-space.ts';
 import type { Container } from '../pool/tree/container.ts';
 import { FreeBlocks } from '../pool/tree/free-blocks.ts';
-import type { PlannedBlock } from './draft.ts';
+import type { DraftBlock } from './draft.ts';
 import type { PlanSet } from './events.ts';
 import { DEFAULT_SPACE, vacantIn } from './layout.ts';
-import type { Surroundings } from './surroundings.ts';
+import type { PlanSurroundings } from './surroundings.ts';
 
 /** The cost of checking a block; see {@link Steps}. */
 const BLOCK = 30;
@@ -21,7 +21,7 @@ const BLOCK = 30;
  * @throws PoolError `plan_outdated` if a block is no longer free or its container is gone; `network_draining` if the container is not
  *   active; `network_exists` if a name has been taken in the meantime
  */
-export function* decideApply(around: Surroundings, plan: PlanSet, origin: Origin): Steps<PoolEvent[]> {
+export function* decideApply(around: PlanSurroundings, plan: PlanSet, origin: Origin): Steps<PoolEvent[]> {
   const { pool } = around;
   const { vrf, blocks, inside } = plan;
   const containerOf = (id: string | undefined) => {
@@ -38,7 +38,7 @@ export function* decideApply(around: Surroundings, plan: PlanSet, origin: Origin
         !pool.tree.parent({ kind: 'container', vrf, cidr })?.settings.drain;
   /** The plan's new outermost container and its free space, if that container encloses existing blocks. */
   let enclosing: { readonly ref: string; readonly free: FreeBlocks } | undefined;
-  const hasRoom = function* ({ ref, parent, within, added }: PlannedBlock, cidr: Cidr): Steps<boolean> {
+  const hasRoom = function* ({ ref, parent, within, added }: DraftBlock, cidr: Cidr): Steps<boolean> {
     // Any other new container is empty, so its children are free if the container itself is.
     if (parent !== undefined) return parent !== enclosing?.ref || enclosing.free.has(cidr);
     if (isFreeIn(within ? containerOf(within.id) : outer, cidr)) return true;
@@ -66,10 +66,10 @@ export function* decideApply(around: Surroundings, plan: PlanSet, origin: Origin
 }
 
 /** Returns a function that tests whether a block that the plan chose has since been observed in use, in whole or in part. */
-function occupancyTest({ pool, findOccupied }: Surroundings, { vrf, blocks, inside }: PlanSet) {
+function occupancyTest({ pool, findOccupied }: PlanSurroundings, { vrf, blocks, inside }: PlanSet) {
   const byRef = new Map(blocks.map((block) => [block.ref, block]));
   const inUse = new Map<string, FreeBlocks>();
-  return ({ chosen, parent, within }: PlannedBlock, cidr: Cidr): boolean => {
+  return ({ chosen, parent, within }: DraftBlock, cidr: Cidr): boolean => {
     const outer = parent === undefined ? undefined : byRef.get(parent);
     if (!chosen || outer?.chosen) return false; // a chosen container is tested as a whole
     const text = outer?.added.cidr ?? (within ? pool.tree.find(within.id)?.cidrText : inside) ?? '';

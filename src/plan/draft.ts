@@ -3,7 +3,7 @@
  * for 200 hosts", into a plan. In this folder, a block is a network or a container, and a ref is the key of a requirement.
  *
  * `draft` is the entry point. outline.ts arranges the requirements in a tree and computes their sizes, layout.ts matches them with existing
- * blocks, and place.ts finds a free CIDR for each of the others. The resulting `Draft` can be saved (events.ts, plan-table.ts), and
+ * blocks, and place.ts finds a free CIDR for each of the others. The resulting `PlanDraft` can be saved (events.ts, plan-table.ts), and
  * apply.ts later turns it into events of the pool.
  *
  * The other files serve reports: check/ has the health checks, recommend.ts and steps.ts turn their findings into recommendations, and
@@ -18,14 +18,14 @@ import { gatewayOrDefault } from '../pool/decide/default-gateway.ts';
 import { decideAddNetwork } from '../pool/decide/network.ts';
 import type { ContainerChanged, NetworkAdded, Origin } from '../pool/events/events.ts';
 import type { ExistingBlock } from './existing.ts';
-import { layOut, type LayoutOptions } from './layout.ts';
-import type { Shortage, Unplaced } from './place.ts';
+import { type LayoutOptions, layOutPlan } from './layout.ts';
+import type { BlockShortage, Unplaced } from './place.ts';
 import type { PlannedNetwork, PlannedSubnet } from './planned-network.ts';
 
 /** The event that adds a planned network or container, without its time, actor, and request ID. */
 export type Addition = Omit<NetworkAdded, keyof Origin> | Omit<ContainerChanged, keyof Origin>;
 
-export interface PlannedBlock {
+export interface DraftBlock {
   readonly ref: string;
   /** The ref of the block's parent container, if the plan adds that container too. */
   readonly parent?: string | undefined;
@@ -41,11 +41,11 @@ export interface PlannedBlock {
 }
 
 /** The result of planning: the blocks to add, and the requirements that did not fit. */
-export interface Draft {
+export interface PlanDraft {
   /** The blocks to add, sorted by address, with each container before its children. */
-  readonly blocks: readonly PlannedBlock[];
+  readonly blocks: readonly DraftBlock[];
   readonly unplaced: readonly (Omit<Unplaced<PlannedNetwork>, 'requirement'> & { readonly ref: string })[];
-  readonly shortages: readonly Shortage[];
+  readonly shortages: readonly BlockShortage[];
   /** The blocks that a declarative plan does not add because they already exist. */
   readonly existing?: readonly ExistingBlock[];
 }
@@ -64,12 +64,12 @@ export interface DraftOptions extends LayoutOptions {
  * @throws PoolError `network_draining` if the container is not active; `invalid_request` or `network_exists` for a requirement that
  *   would be invalid at any address
  */
-export function* draft(options: DraftOptions): Steps<Draft> {
+export function* draft(options: DraftOptions): Steps<PlanDraft> {
   const { pool, vrf, newId, defaultGateway } = options;
-  const { placed, unplaced, shortages, existing } = yield* layOut(options);
+  const { placed, unplaced, shortages, existing } = yield* layOutPlan(options);
   const names = new Set<string>();
   const sorted = placed.toSorted((a, b) => byAddress(a.cidr, b.cidr));
-  const blocks = yield* mapStepwise(sorted, BLOCK, ({ requirement, cidr, within }): PlannedBlock => {
+  const blocks = yield* mapStepwise(sorted, BLOCK, ({ requirement, cidr, within }): DraftBlock => {
     const { ref, parent, priority, kind, name, settings, subnet, minHosts } = requirement;
     const isSized = minHosts !== undefined && (requirement.cidr ?? requirement.prefixLength) === undefined;
     if (name !== undefined && names.has(name)) throw duplicateError(ref, name);

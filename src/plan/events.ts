@@ -1,10 +1,10 @@
 import type { Origin } from '../pool/events/events.ts';
-import type { Draft } from './draft.ts';
+import type { PlanDraft } from './draft.ts';
 import type { PlanStrategy } from './place.ts';
 import type { RenumberingEvent } from './renumbering/events.ts';
 
 /** A draft, together with the VRF and the address space that it was made for. */
-export interface Planned extends Draft {
+export interface Planned extends PlanDraft {
   readonly vrf: string;
   /** The ID of the existing container that provides the address space, if there is one. */
   readonly container?: string;

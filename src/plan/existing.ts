@@ -3,7 +3,7 @@ import type { AddressSpace } from '../pool/address-space.ts';
 import { changeMetadata, type Metadata } from '../pool/network/metadata.ts';
 import type { NetworkSettings } from '../pool/network/network-settings.ts';
 import type { Block } from '../pool/tree/tree.ts';
-import type { Part } from './outline.ts';
+import type { OutlineNode } from './outline.ts';
 import type { PlannedNetwork } from './planned-network.ts';
 
 /** An existing network or container that already meets a requirement of a declarative plan. The plan leaves it unchanged. */
@@ -23,13 +23,13 @@ export interface ExistingBlock {
 type Use = Pick<NetworkSettings, 'meta' | 'tags'>;
 
 /** The input that a declarative plan needs to find blocks that already meet its requirements. */
-export interface Declared {
+export interface DeclarativeInput {
   /** The blocks that earlier runs of the same plan added or found. */
   readonly earlier: readonly { readonly ref: string; readonly id: string; readonly added?: Use }[];
   readonly canSee: (block: Block) => boolean;
 }
 
-type Wanted = Part<PlannedNetwork>;
+type Wanted = OutlineNode<PlannedNetwork>;
 
 /**
  * Finds the blocks that already meet requirements. A requirement is identified by its name, otherwise by its CIDR. One with
@@ -38,14 +38,14 @@ type Wanted = Part<PlannedNetwork>;
 export class ExistingBlocks {
   readonly #pool: AddressSpace;
   readonly #vrf: string;
-  readonly #canSee: Declared['canSee'];
+  readonly #canSee: DeclarativeInput['canSee'];
   readonly #byRef = new Map<string, Set<Block>>();
   readonly #byStem = new Map<string, Set<Block>>();
   /** The metadata and tags of each block as originally planned, so that a block still matches its requirement after an edit. */
   readonly #uses = new Map<Block, Use>();
   readonly #taken = new Set<Block>();
 
-  constructor(pool: AddressSpace, vrf: string, { earlier, canSee }: Declared) {
+  constructor(pool: AddressSpace, vrf: string, { earlier, canSee }: DeclarativeInput) {
     this.#pool = pool;
     this.#vrf = vrf;
     this.#canSee = canSee;

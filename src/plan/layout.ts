@@ -5,12 +5,12 @@ import type { AddressSpace } from '../pool/address-space.ts';
 import { refuseInactive } from '../pool/network/network-status.ts';
 import type { Container } from '../pool/tree/container.ts';
 import { FreeBlocks } from '../pool/tree/free-blocks.ts';
-import { type Declared, type ExistingBlock, existingBlockOf, ExistingBlocks } from './existing.ts';
-import { outline, type Part } from './outline.ts';
-import { place, type Placed, type Placement, type PlanStrategy, type Space } from './place.ts';
+import { type DeclarativeInput, type ExistingBlock, existingBlockOf, ExistingBlocks } from './existing.ts';
+import { outline, type OutlineNode } from './outline.ts';
+import { place, type Placed, type PlanningSpace, type PlanPlacement, type PlanStrategy } from './place.ts';
 import type { PlannedNetwork } from './planned-network.ts';
 
-export interface LayoutOptions extends Pick<Space, 'findOccupied'> {
+export interface LayoutOptions extends Pick<PlanningSpace, 'findOccupied'> {
   readonly pool: AddressSpace;
   readonly vrf: string;
   /**
@@ -22,10 +22,10 @@ export interface LayoutOptions extends Pick<Space, 'findOccupied'> {
   /** The ref of a new container that is to enclose existing blocks. */
   readonly enclosing?: string | undefined;
   /** Set for a declarative plan, which reuses existing blocks. Otherwise, every requirement gets a new block. */
-  readonly declared?: Declared | undefined;
+  readonly declared?: DeclarativeInput | undefined;
 }
 
-export interface Layout extends Placement<PlannedNetwork> {
+export interface PlanLayout extends PlanPlacement<PlannedNetwork> {
   /** `within` is the id of the existing container that meets the parent requirement. */
   readonly placed: (Placed<PlannedNetwork> & { readonly within?: string | undefined })[];
   readonly existing: ExistingBlock[];
@@ -45,13 +45,13 @@ interface Site {
 }
 
 /** Finds an existing block or a free place for each requirement. @throws PoolError `network_draining`, `invalid_request` */
-export function* layOut(options: LayoutOptions): Steps<Layout> {
+export function* layOutPlan(options: LayoutOptions): Steps<PlanLayout> {
   const { pool, vrf, container, strategy, wanted, enclosing, declared, findOccupied } = options;
   const family = (container ?? wanted.find(({ cidr }) => cidr))?.cidr?.family ?? 4;
   const existing = declared && new ExistingBlocks(pool, vrf, declared);
-  const layout: Layout = { placed: [], unplaced: [], shortages: [], existing: [] };
+  const layout: PlanLayout = { placed: [], unplaced: [], shortages: [], existing: [] };
 
-  const fill = function* (site: Site, parts: readonly Part<PlannedNetwork>[]): Steps {
+  const fill = function* (site: Site, parts: readonly OutlineNode<PlannedNetwork>[]): Steps {
     const found = existing?.match(parts, site.cidr);
     const missing: PlannedNetwork[] = [];
     for (const part of parts) {
@@ -115,6 +115,6 @@ function everything(family: Family): Cidr {
   return { family, base: 0n, prefixLength: 0 };
 }
 
-function requirementsOf({ requirement, parts }: Part<PlannedNetwork>): PlannedNetwork[] {
+function requirementsOf({ requirement, parts }: OutlineNode<PlannedNetwork>): PlannedNetwork[] {
   return [requirement, ...parts.flatMap(requirementsOf)];
 }

@@ -2,8 +2,8 @@ import type { Steps } from '../collections/steps.ts';
 import type { Family } from '../net/address.ts';
 import type { Cidr } from '../net/cidr.ts';
 import { FreeBlocks } from '../pool/tree/free-blocks.ts';
-import { outline, type Part } from './outline.ts';
-import { invalid, type Requirement } from './requirement.ts';
+import { outline, type OutlineNode } from './outline.ts';
+import { type BlockRequirement, invalidRequirement } from './requirement.ts';
 
 /** The cost of placing a requirement; see {@link Steps}. */
 const PLACE = 20;
@@ -21,7 +21,7 @@ export const PLAN_STRATEGIES = ['priority', 'size', 'balanced'] as const;
 export type PlanStrategy = (typeof PLAN_STRATEGIES)[number];
 
 /** The free space that a plan begins with. */
-export interface Space {
+export interface PlanningSpace {
   /** The free blocks. Planning does not modify them, and they must not change while the generator is paused. */
   readonly free: FreeBlocks;
   /** The CIDR of the enclosing container. If it is undefined, every top-level requirement needs an explicit CIDR. */
@@ -31,12 +31,12 @@ export interface Space {
   readonly findOccupied?: ((container: Cidr) => readonly Cidr[]) | undefined;
 }
 
-export interface Placed<R extends Requirement> {
+export interface Placed<R extends BlockRequirement> {
   readonly requirement: R;
   readonly cidr: Cidr;
 }
 
-export interface Unplaced<R extends Requirement> {
+export interface Unplaced<R extends BlockRequirement> {
   readonly requirement: R;
   readonly prefixLength: number;
   /**
@@ -49,17 +49,17 @@ export interface Unplaced<R extends Requirement> {
 }
 
 /** The size of one additional free block with which all requirements of a container would fit. */
-export interface Shortage {
+export interface BlockShortage {
   /** The ref of the container, or undefined for the container around the whole plan. */
   readonly parent?: string | undefined;
   readonly prefixLength: number;
 }
 
-export interface Placement<R extends Requirement> {
+export interface PlanPlacement<R extends BlockRequirement> {
   /** The placed requirements, with each container before its children. */
   readonly placed: Placed<R>[];
   readonly unplaced: Unplaced<R>[];
-  readonly shortages: Shortage[];
+  readonly shortages: BlockShortage[];
 }
 
 /**
@@ -71,16 +71,16 @@ export interface Placement<R extends Requirement> {
  *
  * @throws PoolError `invalid_request`; see {@link outline}
  */
-export function* place<R extends Requirement>(
+export function* place<R extends BlockRequirement>(
   requirements: readonly R[],
-  { free, cidr, family, findOccupied }: Space,
+  { free, cidr, family, findOccupied }: PlanningSpace,
   strategy: PlanStrategy,
-): Steps<Placement<R>> {
-  const placement: Placement<R> = { placed: [], unplaced: [], shortages: [] };
+): Steps<PlanPlacement<R>> {
+  const placement: PlanPlacement<R> = { placed: [], unplaced: [], shortages: [] };
   const parts = yield* outline(requirements, family);
   const unplaceable = cidr ? undefined : parts.find(({ requirement }) => !requirement.cidr);
   if (unplaceable)
-    throw invalid(
+    throw invalidRequirement(
       unplaceable.requirement,
       'cidr',
       'it is required, because the plan has no container to allocate from',
@@ -89,17 +89,17 @@ export function* place<R extends Requirement>(
   return placement;
 }
 
-interface Step<R extends Requirement> extends Omit<Space, 'family'> {
-  readonly parts: readonly Part<R>[];
+interface Step<R extends BlockRequirement> extends Omit<PlanningSpace, 'family'> {
+  readonly parts: readonly OutlineNode<R>[];
   readonly parent: string | undefined;
   readonly strategy: PlanStrategy;
-  readonly placement: Placement<R>;
+  readonly placement: PlanPlacement<R>;
 }
 
 /** Places the children of one container, recursively, and removes their blocks from `step.free`. */
-function* placeIn<R extends Requirement>(step: Step<R>): Steps {
+function* placeIn<R extends BlockRequirement>(step: Step<R>): Steps {
   const { free, cidr, findOccupied, parts, parent, strategy, placement } = step;
-  const put = function* (part: Part<R>, block: Cidr): Steps {
+  const put = function* (part: OutlineNode<R>, block: Cidr): Steps {
     free.delete(block);
     yield PLACE;
     placement.placed.push({ requirement: part.requirement, cidr: block });
@@ -111,7 +111,7 @@ function* placeIn<R extends Requirement>(step: Step<R>): Steps {
     const space = { free: whole, cidr: block, findOccupied: requirement.cidr ? findOccupied : undefined };
     yield* placeIn({ ...space, parts: inner, parent: requirement.ref, strategy, placement });
   };
-  const isWhole = ({ requirement, prefixLength }: Part<R>) =>
+  const isWhole = ({ requirement, prefixLength }: OutlineNode<R>) =>
     requirement.kind === 'container' && prefixLength <= (cidr?.prefixLength ?? -1);
   for (const part of parts) {
     const { cidr: wanted } = part.requirement;
@@ -125,7 +125,7 @@ function* placeIn<R extends Requirement>(step: Step<R>): Steps {
     yield PLACE;
   }
   const sizes = free.counts();
-  const lost: Part<R>[] = [];
+  const lost: OutlineNode<R>[] = [];
   for (const part of flexible) {
     const block = isWhole(part) ? undefined : free.choose(part.prefixLength, 'best', none);
     if (block) yield* put(part, block);
@@ -135,7 +135,8 @@ function* placeIn<R extends Requirement>(step: Step<R>): Steps {
   const fits = free.largest(1)[0]?.prefixLength;
   for (const part of lost) refuse(placement, part, 'no_room', fits);
   const length = cidr?.prefixLength ?? 0;
-  const isTaken = ({ requirement, prefixLength }: Part<R>) => requirement.kind === 'network' && prefixLength === length;
+  const isTaken = ({ requirement, prefixLength }: OutlineNode<R>) =>
+    requirement.kind === 'network' && prefixLength === length;
   if (sizes[length] && lost.some(isWhole) && !flexible.some(isTaken)) {
     sizes[length] = 0; // a container cannot fill its parent, so count the space as two halves
     sizes[length + 1] = 2;
@@ -149,7 +150,7 @@ function* placeIn<R extends Requirement>(step: Step<R>): Steps {
  *
  * @param sizes the number of free blocks, indexed by prefix length
  */
-function shortageOf(parts: readonly Part[], sizes: readonly number[]): number {
+function shortageOf(parts: readonly OutlineNode[], sizes: readonly number[]): number {
   const needed: number[] = [];
   for (const { prefixLength } of parts) needed[prefixLength] = (needed[prefixLength] ?? 0) + 1;
   const longest = Math.max(needed.length, sizes.length) - 1;
@@ -166,20 +167,20 @@ function shortageOf(parts: readonly Part[], sizes: readonly number[]): number {
   return length;
 }
 
-function refuse<R extends Requirement>(
-  { unplaced }: Placement<R>,
-  { requirement, prefixLength, parts }: Part<R>,
+function refuse<R extends BlockRequirement>(
+  { unplaced }: PlanPlacement<R>,
+  { requirement, prefixLength, parts }: OutlineNode<R>,
   reason: Unplaced<R>['reason'],
   fits?: number,
 ): void {
   unplaced.push({ requirement, prefixLength, reason, ...(fits !== undefined && { fits }) });
-  for (const part of parts) refuse({ unplaced } as Placement<R>, part, 'no_parent');
+  for (const part of parts) refuse({ unplaced } as PlanPlacement<R>, part, 'no_parent');
 }
 
 const none = () => 0;
-const byPriority = (a: Part, b: Part) => b.priority - a.priority;
-const bySize = (a: Part, b: Part) => a.prefixLength - b.prefixLength;
-const ORDERS: Readonly<Record<PlanStrategy, (a: Part, b: Part) => number>> = {
+const byPriority = (a: OutlineNode, b: OutlineNode) => b.priority - a.priority;
+const bySize = (a: OutlineNode, b: OutlineNode) => a.prefixLength - b.prefixLength;
+const ORDERS: Readonly<Record<PlanStrategy, (a: OutlineNode, b: OutlineNode) => number>> = {
   priority: (a, b) => byPriority(a, b) || bySize(a, b),
   size: (a, b) => bySize(a, b) || byPriority(a, b),
   balanced: (a, b) => bySize(b, a) || byPriority(a, b),

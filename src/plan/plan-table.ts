@@ -2,7 +2,7 @@ import type { PlanApplied, PlanEvent, PlanSet } from './events.ts';
 import { RenumberingTable } from './renumbering/table.ts';
 
 /** A saved plan and its status. */
-export interface SavedPlan {
+export interface StoredPlan {
   readonly set: PlanSet;
   /** When the plan was first created, in milliseconds since 1970. */
   readonly created_at: number;
@@ -19,10 +19,10 @@ export const MAX_PLANS = 100;
 /** The saved plans and the renumberings. */
 export class PlanTable {
   readonly renumberings = new RenumberingTable();
-  readonly #plans = new Map<string, SavedPlan>();
+  readonly #plans = new Map<string, StoredPlan>();
 
   /** All plans by ID, oldest first. */
-  get all(): ReadonlyMap<string, SavedPlan> {
+  get all(): ReadonlyMap<string, StoredPlan> {
     return this.#plans;
   }
 
@@ -50,7 +50,7 @@ export class PlanTable {
   }
 
   /** The plans of a VRF, oldest first. */
-  ofVrf(vrf: string): SavedPlan[] {
+  ofVrf(vrf: string): StoredPlan[] {
     return [...this.#plans.values()].filter(({ set }) => set.vrf === vrf);
   }
 

@@ -1,5 +1,5 @@
 import type { NetworkSpec } from '../pool/decide/network.ts';
-import { invalid, type Requirement } from './requirement.ts';
+import { type BlockRequirement, invalidRequirement } from './requirement.ts';
 
 /**
  * Where to create the provider's subnet for a planned network. Plans store this object unchanged. A missing field gets its default when the
@@ -12,7 +12,7 @@ export interface PlannedSubnet {
 }
 
 /** A network or container that a plan adds. */
-export interface PlannedNetwork extends Requirement {
+export interface PlannedNetwork extends BlockRequirement {
   readonly name?: string | undefined;
   readonly settings: Omit<NetworkSpec, 'cidr' | 'name' | 'vrf'>;
   /** If undefined, the requirement does not ask for a subnet at a provider. */
@@ -24,7 +24,7 @@ export const DIMENSIONS = ['region', 'environment', 'account'] as const;
 export type Dimension = (typeof DIMENSIONS)[number];
 
 /** One level of a blueprint. It adds a container for each value, inside each container of the previous level. */
-export interface Level {
+export interface BlueprintLevel {
   readonly dimension: Dimension;
   readonly values: readonly string[];
 }
@@ -46,7 +46,7 @@ export function times(wanted: PlannedNetwork, count: number): PlannedNetwork[] {
  *
  * @throws PoolError `invalid_request` for a name that becomes too long
  */
-export function repeated(levels: readonly Level[], all: readonly PlannedNetwork[]): PlannedNetwork[] {
+export function repeated(levels: readonly BlueprintLevel[], all: readonly PlannedNetwork[]): PlannedNetwork[] {
   const [level, ...inner] = levels;
   if (!level) return [...all];
   return level.values.flatMap((value) => {
@@ -70,5 +70,5 @@ export function repeated(levels: readonly Level[], all: readonly PlannedNetwork[
 
 function named(wanted: PlannedNetwork, name: string | undefined): PlannedNetwork {
   if (name === undefined || name.length <= NAME_LENGTH) return { ...wanted, name };
-  throw invalid(wanted, 'name', `${name} is longer than ${NAME_LENGTH} characters`);
+  throw invalidRequirement(wanted, 'name', `${name} is longer than ${NAME_LENGTH} characters`);
 }

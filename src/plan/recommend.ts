@@ -4,7 +4,7 @@ import type { Network } from '../pool/network/network.ts';
 import { DAY_MS } from '../time-units.ts';
 import {
   capacityOf,
-  type Finding,
+  type CheckFinding,
   type RuleName,
   type FindingSubject,
   subjectOf,
@@ -12,13 +12,13 @@ import {
 } from './check/finding.ts';
 
 export const KINDS = ['resize', 'allocate', 'reclaim', 'consolidate', 'defragment'] as const;
-export type Kind = (typeof KINDS)[number];
+export type RecommendationKind = (typeof KINDS)[number];
 
 /** A suggested change that would make better use of the address space. */
-export interface Recommendation {
+export interface ScoredRecommendation {
   /** Stays the same for as long as the recommendation applies. */
   readonly id: string;
-  readonly kind: Kind;
+  readonly kind: RecommendationKind;
   /** 1 to 100: 100 is urgent. */
   readonly score: number;
   readonly reasons: readonly string[];
@@ -34,7 +34,7 @@ export interface Recommendation {
 }
 
 /** The kind and score of the recommendation for each health check rule. docs/reference/health-checks.md also lists the scores. */
-const OF_RULES: Readonly<Partial<Record<RuleName, readonly [Kind, number]>>> = {
+const OF_RULES: Readonly<Partial<Record<RuleName, readonly [RecommendationKind, number]>>> = {
   undersized: ['resize', 90],
   long_drain: ['reclaim', 60],
   fragmentation: ['defragment', 50],
@@ -60,7 +60,7 @@ export function recommendationOf({
   command,
   facts,
   block,
-}: Finding): Recommendation | undefined {
+}: CheckFinding): ScoredRecommendation | undefined {
   const [kind, score] = OF_RULES[rule] ?? [];
   const [first] = objects;
   if (!kind || score === undefined || !first) return undefined;
@@ -79,7 +79,7 @@ export function recommendationOf({
 }
 
 /** Recommends adding a network beside one that is nearly full. @param block a free CIDR in the container */
-export function furtherNetwork(network: Network, container: FindingSubject, block: string): Recommendation {
+export function furtherNetwork(network: Network, container: FindingSubject, block: string): ScoredRecommendation {
   const { id, cidr, cidrText } = network;
   return {
     id: `allocate:${id}`,
@@ -103,7 +103,7 @@ export function furtherNetwork(network: Network, container: FindingSubject, bloc
 export function* consolidations(
   networks: Iterable<Network>,
   now: number,
-): Generator<Recommendation | undefined, void, void> {
+): Generator<ScoredRecommendation | undefined, void, void> {
   let before: Network | undefined;
   for (const network of networks) {
     yield before && areHalves(before, network) && [before, network].every((each) => isNearlyEmpty(each, now))
@@ -127,7 +127,7 @@ function isNearlyEmpty(network: Network, now: number): boolean {
   return isLarge && !settings.drain && now - created_at >= GROWN_MS && allocated * USED <= capacityOf(network);
 }
 
-function merged(first: Network, second: Network): Recommendation {
+function merged(first: Network, second: Network): ScoredRecommendation {
   const length = first.cidr.prefixLength - 1;
   const together = formatCidr({ ...first.cidr, prefixLength: length });
   const [allocated, capacity] = [first.allocated + second.allocated, capacityOf(first) + capacityOf(second)];

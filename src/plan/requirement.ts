@@ -4,7 +4,7 @@ import type { Cidr } from '../net/cidr.ts';
 import { type Overhead, prefixLengthFor } from '../pool/decide/carve.ts';
 
 /** A network or container for which a plan must find a CIDR. */
-export interface Requirement {
+export interface BlockRequirement {
   /** Unique in the plan; `parent` refers to it. */
   readonly ref: string;
   /** The ref of the parent container in the plan, or undefined for a top-level requirement. */
@@ -50,13 +50,17 @@ const NIBBLE = 4;
 const MAX_HOSTS = 2 ** 31;
 
 /** Returns the prefix length for a planned network. @throws PoolError `invalid_request` if the requirement gives no size */
-export function lengthOfNetwork(requirement: Requirement, family: Family): number {
+export function lengthOfNetwork(requirement: BlockRequirement, family: Family): number {
   const { cidr, prefixLength, purpose = '', minHosts, maxHosts = Infinity, growth = 1 } = requirement;
   const known = cidr?.prefixLength ?? prefixLength;
   if (known !== undefined) return known;
   const usual = PURPOSES.get(purpose);
   if (minHosts === undefined && !usual)
-    throw invalid(requirement, 'min_hosts', 'the size of the network is missing; set min_hosts or prefix_length');
+    throw invalidRequirement(
+      requirement,
+      'min_hosts',
+      'the size of the network is missing; set min_hosts or prefix_length',
+    );
   const grown = (minHosts ?? 1) * Math.max(growth, usual?.growth ?? 1);
   const hosts = Math.min(Math.ceil(Number(grown.toFixed(6))), Math.max(maxHosts, minHosts ?? 1), MAX_HOSTS);
   const length = prefixLengthFor(
@@ -72,6 +76,6 @@ export function readable(prefixLength: number, family: Family): number {
   return family === 6 ? prefixLength - (prefixLength % NIBBLE) : prefixLength;
 }
 
-export function invalid({ ref }: Pick<Requirement, 'ref'>, field: string, rule: string): PoolError {
+export function invalidRequirement({ ref }: Pick<BlockRequirement, 'ref'>, field: string, rule: string): PoolError {
   return new PoolError('invalid_request', `${field} of the requirement ${ref} is invalid: ${rule}`, { field, ref });
 }

@@ -8,8 +8,8 @@ import { guestMetadataOf } from '../pool/network/metadata.ts';
 import { innerGateway } from '../pool/network/network-shape.ts';
 import type { Network } from '../pool/network/network.ts';
 import { findMoves } from './defragment.ts';
-import type { Recommendation } from './recommend.ts';
-import type { Surroundings } from './surroundings.ts';
+import type { ScoredRecommendation } from './recommend.ts';
+import type { PlanSurroundings } from './surroundings.ts';
 
 /** A step of a recommendation. It is an ordinary request, so the usual access rules, checks, and audit log apply to it. */
 export interface PlanStep {
@@ -26,8 +26,8 @@ export interface PlanStep {
  * @param pinned the IDs of networks that cannot be replaced, because a token, tenant, renumbering, or subnet refers to them
  */
 export function stepsOf(
-  around: Surroundings,
-  recommendation: Recommendation,
+  around: PlanSurroundings,
+  recommendation: ScoredRecommendation,
   pinned: ReadonlySet<string>,
   origin: Origin,
 ): PlanStep[] {
@@ -40,8 +40,8 @@ export function stepsOf(
 }
 
 function decideSteps(
-  { pool, findOccupied }: Surroundings,
-  { kind, objects, subject = '', block = '' }: Recommendation,
+  { pool, findOccupied }: PlanSurroundings,
+  { kind, objects, subject = '', block = '' }: ScoredRecommendation,
   pinned: ReadonlySet<string>,
   origin: Origin,
 ): PlanStep[] {

@@ -4,7 +4,7 @@ import type { Network } from '../pool/network/network.ts';
 import type { Container } from '../pool/tree/container.ts';
 
 /** The pool, together with the blocks that providers report in use. Plans and recommendations must respect both. */
-export interface Surroundings {
+export interface PlanSurroundings {
   readonly pool: AddressSpace;
   /** The blocks in a CIDR that are observed in use. */
   readonly findOccupied: (vrf: string, cidr: Cidr) => readonly Cidr[];
@@ -12,7 +12,7 @@ export interface Surroundings {
 
 /** Returns the block that carving would choose in a container, or undefined if there is no room. */
 export function findRoom(
-  { pool, findOccupied }: Surroundings,
+  { pool, findOccupied }: PlanSurroundings,
   container: Container,
   prefixLength: number,
 ): Cidr | undefined {
@@ -24,6 +24,6 @@ export function findRoom(
  * Whether growing a network to `larger` would add addresses that are in use. An observed subnet that contains the network is taken to be
  * the network's own subnet, and is ignored.
  */
-export function growsIntoOccupied({ findOccupied }: Surroundings, { vrf, cidr }: Network, larger: Cidr): boolean {
+export function growsIntoOccupied({ findOccupied }: PlanSurroundings, { vrf, cidr }: Network, larger: Cidr): boolean {
   return findOccupied(vrf, larger).some((block) => !contains(cidr, block) && !contains(block, cidr));
 }

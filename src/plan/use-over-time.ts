@@ -3,7 +3,7 @@ import { HOUR_MS } from '../time-units.ts';
 
 /** The length of each step size, in hours. Days begin at 00:00 UTC, and weeks on Monday. */
 export const STEPS = { hour: 1, day: 24, week: 168 } as const;
-export type Step = keyof typeof STEPS;
+export type TimeStep = keyof typeof STEPS;
 
 /** The address usage of one or more networks during one step: an hour, a day, or a week. */
 export interface UseOfStep {
@@ -24,7 +24,7 @@ export interface Present {
 }
 
 /** The period to report. All values are hours since 1970. */
-export interface Hours {
+export interface HourRange {
   readonly first: number;
   readonly last: number;
   /** The current hour. */
@@ -37,7 +37,7 @@ export interface Hours {
 const TO_MONDAY = { hour: 0, day: 0, week: 72 } as const;
 
 /** Returns the number of the step that contains an hour. */
-export function stepOf(step: Step, hour: number): number {
+export function stepOf(step: TimeStep, hour: number): number {
   return Math.floor((hour + TO_MONDAY[step]) / STEPS[step]);
 }
 
@@ -50,8 +50,8 @@ export function stepOf(step: Step, hour: number): number {
 export function useInSteps(
   { allocated, cooling }: Present,
   changes: Iterable<readonly [hour: number, HourOfUse]>,
-  step: Step,
-  { first, last, now, countedFrom = 0 }: Hours,
+  step: TimeStep,
+  { first, last, now, countedFrom = 0 }: HourRange,
 ): UseOfStep[] {
   const from = stepOf(step, first);
   const steps: UseOfStep[] = [];

@@ -18,16 +18,16 @@ import { DeletedBlocks } from './network/deleted.ts';
 import { DueNetworks, nextCoolingEnd, nextExpiry } from './network/due-networks.ts';
 import type { NetworkPart, NetworksReshaped, PoolEvent } from './events/events.ts';
 import type { LocatedAllocation } from './allocation/located-allocation.ts';
-import { allocationAt, allocationOf, coolingSpanOf, gatewayOf, reservationOf } from './events/event-records.ts';
+import { allocationAt, allocationOf, coolingSpanOf, reservationOf, storedGatewayOf } from './events/event-records.ts';
 import { isOfGuest } from './owner/link.ts';
-import { settingsOf } from './network/network-settings.ts';
-import type { MetadataFilter } from './tree/metadata-index.ts';
+import { networkSettingsOf } from './network/network-settings.ts';
+import type { MetadataMatch } from './tree/metadata-index.ts';
 import { Network } from './network/network.ts';
 import { NetworkViews } from './snapshot/network-views.ts';
 import { spellingsOf } from './owner/normalize.ts';
 import { cursorAt } from './space/network-pools.ts';
 import { NetworkIndex } from './tree/network-index.ts';
-import { Replacement } from './network/replacement.ts';
+import { NetworkReplacement } from './network/replacement.ts';
 import { copyCursors, findSharedOwner } from './network/reshape.ts';
 import { withoutMereCovers } from './network/scattered.ts';
 import { AllocationRecords } from './table/allocation-records.ts';
@@ -61,7 +61,7 @@ export class AddressSpace {
   #time = 0;
   #added = 0;
   /** The networks that {@link prepare} has built in advance for a split, merge, or move. */
-  #prepared: Replacement | undefined;
+  #prepared: NetworkReplacement | undefined;
   /** The networks that {@link prepareAdditions} has built in advance, by the event that will add each. */
   readonly #additions = new WeakMap<PoolEvent, Network | undefined>();
 
@@ -120,7 +120,7 @@ export class AddressSpace {
   }
 
   /** Returns the networks whose metadata matches the filter, in no particular order. An empty filter matches all networks. */
-  matching(filter: MetadataFilter): Iterable<Network> {
+  matching(filter: MetadataMatch): Iterable<Network> {
     return this.#networks.matching(filter) ?? this.#networks.all;
   }
 
@@ -252,7 +252,7 @@ export class AddressSpace {
     }
   }
 
-  *#discard(replacement: Replacement): Steps {
+  *#discard(replacement: NetworkReplacement): Steps {
     if (this.#prepared === replacement) this.#prepared = undefined;
     yield* replacement.discard();
   }
@@ -290,10 +290,10 @@ export class AddressSpace {
     switch (event.type) {
       case 'network_updated': {
         const cidr = (event.cidr === undefined ? undefined : parseCidr(event.cidr)) ?? network.cidr;
-        const gateway = event.gateway === undefined ? network.gateway : gatewayOf(event.gateway);
+        const gateway = event.gateway === undefined ? network.gateway : storedGatewayOf(event.gateway);
         this.#networks.unlabel(network);
         this.tree.removed(network);
-        network.reshape({ cidr, gateway, settings: settingsOf(event) }, event.at);
+        network.reshape({ cidr, gateway, settings: networkSettingsOf(event) }, event.at);
         this.#networks.label(network);
         this.tree.added(network);
         return;
@@ -358,7 +358,7 @@ export class AddressSpace {
     for (const [index, stated] of event.parts.entries()) {
       const part = parts[index];
       if (part && (stated.retired ?? part.settings.retired))
-        part.reshape({ cidr: part.cidr, gateway: part.gateway, settings: settingsOf(stated) }, event.at);
+        part.reshape({ cidr: part.cidr, gateway: part.gateway, settings: networkSettingsOf(stated) }, event.at);
     }
     for (const each of before) {
       copyCursors(each, parts);
@@ -379,9 +379,9 @@ export class AddressSpace {
     return [network, ...merged].flatMap((id) => this.#networks.get(id) ?? []);
   }
 
-  #replacementFor(event: NetworksReshaped): Replacement {
+  #replacementFor(event: NetworksReshaped): NetworkReplacement {
     const parts = event.parts.flatMap((part) => this.#make(part, event.to_vrf ?? event.vrf) ?? []);
-    return new Replacement(event, this.#replacedBy(event), parts);
+    return new NetworkReplacement(event, this.#replacedBy(event), parts);
   }
 
   #remove(network: Network): void {
@@ -397,7 +397,7 @@ export class AddressSpace {
   #make(part: NetworkPart, vrf: string | undefined): Network | undefined {
     const cidr = parseCidr(part.cidr);
     if (!cidr) return undefined;
-    const shape = { cidr, gateway: gatewayOf(part.gateway), settings: settingsOf(part) };
+    const shape = { cidr, gateway: storedGatewayOf(part.gateway), settings: networkSettingsOf(part) };
     return new Network(part.network, shape, this.#records, this.#seed, vrf);
   }
 

@@ -6,7 +6,7 @@ import { notAfter } from './repair/clock-set.ts';
 import { SNAPSHOT_ACTOR } from './network/creator.ts';
 import { isDeletion } from './network/deleted.ts';
 import type { PoolEvent } from './events/events.ts';
-import { type ExportFilter, exportOf } from './snapshot/export.ts';
+import { exportOf, type PoolExportFilter } from './snapshot/export.ts';
 import { violation } from './rules/invariants.ts';
 import { PoolOverlay } from './overlay/pool-overlay.ts';
 import { AddressSpace } from './address-space.ts';
@@ -75,7 +75,7 @@ export class PoolReducer {
     return snapshotOf(this.pool);
   }
 
-  export(filter: ExportFilter) {
+  export(filter: PoolExportFilter) {
     return exportOf(this.pool, filter);
   }
 

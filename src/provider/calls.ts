@@ -1,6 +1,6 @@
 import { Semaphore } from 'async-mutex';
 import { backoffMs, retry, type RetryPolicy } from '../retry.ts';
-import { type Failure, isTemporary, ProviderError } from './error.ts';
+import { isTemporary, ProviderError, type ProviderFailure } from './error.ts';
 
 export interface CallLimits {
   /** The maximum number of concurrent requests. A request that is waiting for a retry does not count. */
@@ -16,7 +16,7 @@ export interface CallLimits {
 }
 
 /** How an attempt has ended. */
-export type CallOutcome = 'ok' | 'aborted' | Failure;
+export type CallOutcome = 'ok' | 'aborted' | ProviderFailure;
 
 export interface CallOptions extends Partial<CallLimits> {
   /** Returns a random number that is at least 0 and less than 1. */
@@ -33,7 +33,7 @@ const LIMITS: CallLimits = { concurrency: 8, timeoutMs: 60_000, attempts: 8, bac
 const PATIENCE = 30;
 
 /** Limits the concurrency of one provider's requests, and retries the requests that fail temporarily. */
-export class Calls {
+export class CallLimiter {
   readonly #options: CallOptions & CallLimits;
   readonly #slots: Semaphore;
 

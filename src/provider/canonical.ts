@@ -29,7 +29,7 @@ export function canonicalCidrs(texts: readonly (string | undefined)[]): string[]
 }
 
 /** Builds the fields that every resource has. An empty name and empty tags are omitted. */
-export function named(
+export function resourceFields(
   id: string,
   name: string | undefined,
   tags: Readonly<Record<string, string>> = {},

@@ -12,14 +12,14 @@ export function requireThat(isValid: boolean, field: string, rule: string): asse
 }
 
 /** @throws PoolError `invalid_request` */
-export function prefixOf({ cidr }: ProviderAction): Cidr {
+export function actionCidrOf({ cidr }: ProviderAction): Cidr {
   const prefix = parseCidr(cidr);
   requireThat(prefix !== undefined, 'cidr', 'a prefix without host bits, such as 10.0.1.0/24');
   return prefix;
 }
 
 /** Returns the address of a cloud subnet's router, which is the first address after the network address. */
-export function routerOf({ family, base }: Cidr): string {
+export function cloudRouterOf({ family, base }: Cidr): string {
   return formatAddress(family, base + 1n);
 }
 
@@ -33,9 +33,9 @@ export function fiveReservedIn(prefix: Cidr): string[] {
   return [base, base + 1n, base + 2n, base + 3n, lastAddress(prefix)].map((value) => formatAddress(family, value));
 }
 
-/** @throws PoolError `invalid_request` if the action requests a gateway other than {@link routerOf} */
+/** @throws PoolError `invalid_request` if the action requests a gateway other than {@link cloudRouterOf} */
 export function requireRouter(action: CreateSubnet, cloud: string): void {
-  const router = routerOf(prefixOf(action));
+  const router = cloudRouterOf(actionCidrOf(action));
   requireThat(
     (action.gateway ?? router) === router,
     'gateway',

@@ -1,6 +1,6 @@
 import { type IncomingHttpHeaders, type IncomingMessage, request as sendHttp } from 'node:http';
 import { request as sendHttps } from 'node:https';
-import { type Failure, failureOfStatus, ProviderError } from './error.ts';
+import { failureOfStatus, ProviderError, type ProviderFailure } from './error.ts';
 import type { ProviderContext } from './provider.ts';
 import { proxyAgent } from './proxy.ts';
 
@@ -23,7 +23,7 @@ export interface JsonRequest {
 }
 
 export interface Explanation {
-  readonly failure?: Failure | undefined;
+  readonly failure?: ProviderFailure | undefined;
   readonly message?: string | undefined;
   readonly requestId?: string | undefined;
   /** How long to wait if the response has no `Retry-After`; milliseconds. */

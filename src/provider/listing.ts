@@ -1,5 +1,5 @@
 import type { ResourceKind } from '../drift/resource.ts';
-import type { Capability, Listing, Page, Provider } from './provider.ts';
+import type { Capability, ListingPage, ListingRequest, Provider } from './provider.ts';
 
 /** The capability that is needed to list each kind of resource. A kind comes before the kinds that refer to it. */
 export const CAPABILITY_OF = {
@@ -15,7 +15,11 @@ export function kindsOf({ capabilities }: Provider): ResourceKind[] {
 }
 
 /** The pages of the resources of one kind in one location. */
-export async function* listPages(provider: Provider, kind: ResourceKind, listing: Listing): AsyncIterable<Page> {
+export async function* listPages(
+  provider: Provider,
+  kind: ResourceKind,
+  listing: ListingRequest,
+): AsyncIterable<ListingPage> {
   if (kind === 'network') yield* provider.listNetworks(listing);
   else if (kind === 'subnet') yield* provider.listSubnets(listing);
   else if (kind === 'address') yield* provider.listAddresses(listing);

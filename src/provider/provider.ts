@@ -1,7 +1,8 @@
 /*
  * The adapters for clouds and hypervisors. Each subfolder exports a `ProviderType`, listed in types.ts, which turns settings into a
- * `Provider`. A `Provider` lists its accounts, and then the networks, subnets, addresses, and VMs of each account and region, in `Page`s of
- * provider-independent resources (drift/resource.ts). A provider that ippool can change also has a `Writer` (writer.ts).
+ * `Provider`. A `Provider` lists its accounts, and then the networks, subnets, addresses, and VMs of each account and region, in
+ * `ListingPage`s of provider-independent resources (drift/resource.ts). A provider that ippool can change also has a `ProviderWriter`
+ * (writer.ts).
  *
  * The other files here are shared helpers: calls.ts limits and retries requests, error.ts classifies failures, json-request.ts and
  * program.ts send HTTP requests and run programs, steps.ts pages through listings, and canonical.ts normalizes the results. "The mark" is
@@ -16,7 +17,7 @@ import type {
   ObservedVm,
   Resource,
 } from '../drift/resource.ts';
-import type { Writer } from './writer.ts';
+import type { ProviderWriter } from './writer.ts';
 
 /**
  * A cloud or a hypervisor. One conformance suite runs against every implementation.
@@ -33,18 +34,18 @@ export interface Provider {
    */
   validate(signal: AbortSignal): Promise<string>;
   accounts(signal: AbortSignal): AsyncIterable<ProviderAccount>;
-  listNetworks(listing: Listing): AsyncIterable<Page<ObservedNetwork>>;
-  listSubnets(listing: Listing): AsyncIterable<Page<ObservedSubnet>>;
-  listAddresses(listing: Listing): AsyncIterable<Page<ObservedAddress>>;
+  listNetworks(listing: ListingRequest): AsyncIterable<ListingPage<ObservedNetwork>>;
+  listSubnets(listing: ListingRequest): AsyncIterable<ListingPage<ObservedSubnet>>;
+  listAddresses(listing: ListingRequest): AsyncIterable<ListingPage<ObservedAddress>>;
   /** Present only if the provider has the capability `vms`. */
-  listVms?(listing: Listing): AsyncIterable<Page<ObservedVm>>;
+  listVms?(listing: ListingRequest): AsyncIterable<ListingPage<ObservedVm>>;
   /**
    * Waits up to 20 seconds for change notifications, and resolves with the affected accounts. Notifications are only hints that make the
    * next sync start sooner, so they may be lost or duplicated. Present only if the provider has the capability `events`.
    */
   waitForChanges?(signal: AbortSignal): Promise<readonly string[]>;
   /** Absent if the provider is read-only. */
-  readonly writer?: Writer;
+  readonly writer?: ProviderWriter;
 }
 
 /** What a provider can report. For a kind that it does not declare, its list is empty, which does not mean that no such resources exist. */
@@ -59,14 +60,14 @@ export interface ProviderAccount {
 }
 
 /** The request for all resources of one kind in one location. It does not depend on an earlier call of `accounts`. */
-export interface Listing extends Location {
+export interface ListingRequest extends Location {
   /** The checkpoint of a page after which to resume the listing, even in another process. An expired checkpoint fails with `gone`. */
   readonly checkpoint?: string | undefined;
   readonly signal: AbortSignal;
 }
 
 /** A part of a listing. It may be empty, and may repeat a resource of an earlier page. */
-export interface Page<R extends Resource = Resource> {
+export interface ListingPage<R extends Resource = Resource> {
   readonly resources: readonly R[];
   /** Absent on the last page. It is stored, so it contains no secret. */
   readonly checkpoint?: string | undefined;

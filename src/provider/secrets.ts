@@ -15,7 +15,7 @@ const MAX_BYTES = 1024 * 1024;
  * @param folder undefined if no secrets folder is configured
  * @throws ProviderError `denied`; the message does not quote an invalid name, which may be the secret itself
  */
-export async function readSecret(folder: string | undefined, name: string): Promise<string> {
+export async function readSecretFile(folder: string | undefined, name: string): Promise<string> {
   if (!NAME.test(name)) {
     throw new ProviderError('denied', 'A secret name must be a file name without a path: letters, digits, and . _ -');
   }

@@ -1,9 +1,9 @@
 import type { Resource } from '../drift/resource.ts';
 import { ProviderError } from './error.ts';
-import type { Page } from './provider.ts';
+import type { ListingPage } from './provider.ts';
 
 /** One paginated API call in a listing that needs several, such as interfaces followed by elastic IPs. */
-export interface Step<R extends Resource> {
+export interface ListingStep<R extends Resource> {
   /** Must be unique in the listing, and must not contain a colon. Checkpoints store it, so it must never change. */
   readonly name: string;
   /** Reads the page that the provider's token stands for, or the first one. `next` is absent or empty on the last page. */
@@ -16,9 +16,9 @@ export interface Step<R extends Resource> {
  * @throws ProviderError `gone` if the checkpoint names an unknown step
  */
 export async function* pagesOf<R extends Resource>(
-  steps: readonly Step<R>[],
+  steps: readonly ListingStep<R>[],
   checkpoint: string | undefined,
-): AsyncGenerator<Page<R>> {
+): AsyncGenerator<ListingPage<R>> {
   if (steps.length === 0) yield { resources: [] };
   const first = checkpoint === undefined ? 0 : steps.findIndex(({ name }) => checkpoint.startsWith(`${name}:`));
   if (first < 0) throw new ProviderError('gone', 'The checkpoint does not belong to this listing');

@@ -2,7 +2,7 @@
 import { type CreateSubnet, MARK_TAG, type TagSubnet } from '../drift/action.ts';
 import { requireThat } from './cloud-rules.ts';
 
-export type Tags = Readonly<Record<string, string>>;
+export type ProviderTags = Readonly<Record<string, string>>;
 export type Tagging = Pick<TagSubnet, 'tags' | 'untags'>;
 
 /**
@@ -21,7 +21,7 @@ export function requireTags(action: CreateSubnet | TagSubnet, form: RegExp, rule
 }
 
 /** Returns the tags after a change, or undefined if the change has no effect. */
-export function retagged(current: Tags, { tags = {}, untags = [] }: Tagging): Tags | undefined {
+export function retagged(current: ProviderTags, { tags = {}, untags = [] }: Tagging): ProviderTags | undefined {
   const entries = Object.entries({ ...current, ...tags }).filter(([key]) => !untags.includes(key));
   const isSame =
     entries.length === Object.keys(current).length && entries.every(([key, value]) => current[key] === value);

@@ -7,7 +7,7 @@ import type { ObservedSubnet } from '../drift/resource.ts';
  * A writer is stateless and only translates: it reads the current state, and returns the next call towards the goal of an action. The
  * service decides whether that call is safe, and whether it has already been sent.
  */
-export interface Writer {
+export interface ProviderWriter {
   /** The kinds of actions that it can carry out. */
   readonly actions: readonly ProviderAction['kind'][];
   /** Each subnet has a network of its own, as in libvirt, so that a creation names no parent. */
@@ -21,17 +21,17 @@ export interface Writer {
   /** Returns the addresses that the provider will reserve in a new subnet. Does no I/O. */
   reservedIn(action: CreateSubnet): Pick<ObservedSubnet, 'gateway' | 'reserved'>;
   /** Reads the progress of an action, without changing anything. @throws ProviderError */
-  inspect(action: ProviderAction, signal: AbortSignal): Promise<Inspection>;
+  inspect(action: ProviderAction, signal: AbortSignal): Promise<SubnetInspection>;
 }
 
 export interface PlannedCall {
-  /** As in {@link Call.operation}. */
+  /** As in {@link ProviderCall.operation}. */
   readonly operation: string;
   /** The arguments of the call, with the provider's names, such as `VpcId=vpc-1 CidrBlock=10.0.1.0/24`. */
   readonly detail: string;
 }
 
-export interface Inspection {
+export interface SubnetInspection {
   /**
    * The action's subnet, as a listing would report it. The mark appears among its tags, wherever the provider stores the mark. For a
    * creation, this is the subnet with the action's mark, even if half created, or else any subnet with the same CIDR in the parent.
@@ -44,11 +44,11 @@ export interface Inspection {
   /** With `isPending`: tells an operator what must finish first, such as `the task 42`. That may depend on somebody else. */
   readonly waitsFor?: string;
   /** The next call to send. If it is absent and `isPending` is not set, the goal is reached. */
-  readonly next?: Call | undefined;
+  readonly next?: ProviderCall | undefined;
 }
 
 /** One request that changes something. */
-export interface Call {
+export interface ProviderCall {
   /** One of a few fixed names, such as `CreateSubnet`; an action needs each at most once. */
   readonly operation: string;
   /**

@@ -31,21 +31,21 @@ import { Checks, type CheckSettings } from './reports/checks.ts';
 import { NetworkPicker } from './allocations/network-picker.ts';
 import { Containers } from './networks/containers.ts';
 import { DeletedNetworks } from './networks/deleted-networks.ts';
-import { Deletions } from './networks/deletions.ts';
-import { Destructions } from './access/destructions.ts';
+import { NetworkDeletions } from './networks/deletions.ts';
+import { DestructionApprovals } from './access/destructions.ts';
 import { type CloudTasks, type CloudUseCases, cloudUseCases } from './cloud/use-cases.ts';
 import type { ProviderAccess } from './cloud/discovery/connections.ts';
 import { endsKeptBy } from './cloud/realization/provider-ends.ts';
 import { type SightingUseCases, sightingUseCases } from './cloud/sightings/use-cases.ts';
 import { withoutCommit } from './core/dry-run.ts';
 import { Exports } from './transfer/exports.ts';
-import { AddressList } from './search/address-list.ts';
+import { AddressLister } from './search/address-list.ts';
 import { SearchService } from './search/search.ts';
 import type { Feed } from './core/feed.ts';
 import { Forwarding } from './allocations/forwarding.ts';
 import { Imports } from './transfer/imports.ts';
-import { Jobs, type Schedule } from './reports/jobs.ts';
-import { Listing } from './allocations/listing.ts';
+import { Jobs, type JobSchedule } from './reports/jobs.ts';
+import { AllocationListing } from './allocations/listing.ts';
 import { Networks } from './networks/networks.ts';
 import type { AllocationCounters } from './allocations/counters.ts';
 import { type OvnUseCases, ovnUseCases } from './ovn/use-cases.ts';
@@ -108,7 +108,7 @@ export interface UseCases extends CloudUseCases, SightingUseCases, VmUseCases, H
   readonly networks: Networks;
   readonly containers: Containers;
   readonly deleted: DeletedNetworks;
-  readonly deletions: Deletions;
+  readonly deletions: NetworkDeletions;
   readonly carving: Carving;
   readonly plans: Plans;
   readonly renumberings: Renumberings;
@@ -116,9 +116,9 @@ export interface UseCases extends CloudUseCases, SightingUseCases, VmUseCases, H
   readonly networkPicker: NetworkPicker;
   readonly waitQueue: AllocationWaitQueue;
   readonly reservations: Reservations;
-  readonly listing: Listing;
+  readonly listing: AllocationListing;
   readonly search: SearchService;
-  readonly addressList: AddressList;
+  readonly addressList: AddressLister;
   readonly history: HistoryService;
   readonly usage: Usage;
   readonly summaries: Summaries;
@@ -187,7 +187,7 @@ export interface UseCasesOptions {
   /** Reports how many other nodes have the same state. It is absent on a single server. */
   readonly replicas?: (() => Replicas) | undefined;
   /** The schedules of background jobs, by job name. If this is absent, no job runs automatically. */
-  readonly schedules?: ReadonlyMap<string, Schedule | undefined> | undefined;
+  readonly schedules?: ReadonlyMap<string, JobSchedule | undefined> | undefined;
   /** Whether users can sign in, which an approval requires. Defaults to true. */
   readonly hasSignIn?: boolean | undefined;
   /** The settings of the health checks. If they are absent, all rules are on. */
@@ -254,8 +254,8 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const forwarding = new Forwarding(renumberings, visibility);
   const allocations = new Allocations(core, forwarding);
   const { counters } = allocations;
-  const listing = new Listing(core, forwarding);
-  const destructions = new Destructions(core, table);
+  const listing = new AllocationListing(core, forwarding);
+  const destructions = new DestructionApprovals(core, table);
   const reclaim = new Reclaim(core, destructions);
   const networks = new Networks(core);
   const containers = new Containers(core);
@@ -326,14 +326,14 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     networks,
     containers,
     deleted,
-    deletions: new Deletions({ networks, containers, deleted, destructions }),
+    deletions: new NetworkDeletions({ networks, containers, deleted, destructions }),
     carving: new Carving(core, planning),
     plans: new Plans(planning),
     renumberings: new Renumberings(planning),
     renumberingJob: new RenumberingJob(planning),
     reshaping: new Reshaping(planning),
     search: new SearchService(core),
-    addressList: new AddressList(core, (network) => sightings.strangersIn(network)),
+    addressList: new AddressLister(core, (network) => sightings.strangersIn(network)),
     history: new HistoryService(core, listing),
     events,
     webhooks: new Webhooks(core, events),

@@ -57,10 +57,10 @@ export function updateMessage(zone: string, updates: readonly Update[]): Buffer 
   });
   head.writeUInt16BE(prerequisites.length, 6);
   head.writeUInt16BE(changes.length, 8);
-  return Buffer.concat([head, ...[...prerequisites, ...changes].map(encodeRecord)]);
+  return Buffer.concat([head, ...[...prerequisites, ...changes].map(encodeDnsRecord)]);
 }
 
-export function encodeRecord({ name, type, class: kind = 'IN', ttl, data }: DnsRecord): Buffer {
+export function encodeDnsRecord({ name, type, class: kind = 'IN', ttl, data }: DnsRecord): Buffer {
   const body = isText(type) && data !== '' ? packet.record(type).encode(data) : sized(Buffer.from(data, 'latin1'));
   const owner = packet.name.encode(name, Buffer.allocUnsafe(packet.name.encodingLength(name)));
   return Buffer.concat([owner, uint(TYPES[type], 2), uint(CLASSES[kind], 2), uint(ttl, 4), body]);

@@ -1,6 +1,6 @@
 import { isTenantEvent } from '../access/tenant-table.ts';
 import { type Address, parseAddress } from '../net/address.ts';
-import { dnsName, Domains, isInDomain, type NameSpace, type QualifiedNames } from '../net/host-name.ts';
+import { DnsDomains, dnsName, isInDomain, type NameSpace, type QualifiedNames } from '../net/host-name.ts';
 import { reverseName } from '../net/reverse-name.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
 import type { RenumberingTable } from '../plan/renumbering/table.ts';
@@ -13,7 +13,7 @@ import { networkIdsOf } from '../service/core/network-events.ts';
 import type { TimeSlicer } from '../time-slicer.ts';
 import { ServedNetworks } from '../service/hosts/served.ts';
 import type { DomainEvent } from '../store/reducers.ts';
-import type { Zone } from './zone.ts';
+import type { SyncedZone } from './zone.ts';
 
 type AddressEvent = IpAllocated | IpUpdated | IpAdopted | IpReleased;
 
@@ -31,17 +31,17 @@ export interface NamesOptions {
   readonly renumberings: RenumberingTable;
   readonly tenants: { nameOf(network: Network): string | undefined };
   readonly vrf: string;
-  readonly zones: readonly Pick<Zone, 'name' | 'claim' | 'add' | 'addAlias' | 'remove'>[];
+  readonly zones: readonly Pick<SyncedZone, 'name' | 'claim' | 'add' | 'addAlias' | 'remove'>[];
   readonly slicer: TimeSlicer;
 }
 
 /** Follows the names of the addresses in one VRF, and tells each zone which records it should have. */
-export class Names {
+export class ZoneNames {
   readonly #options: NamesOptions;
   /** The zones, longest name first, so that a subzone takes precedence. */
   readonly #zones: NamesOptions['zones'];
   readonly #byAddress = new Map<string, Published>();
-  #domains = new Domains();
+  #domains = new DnsDomains();
   #served: ServedNetworks;
   #events: AddressEvent[] = [];
   #needsScan = true;
@@ -90,7 +90,7 @@ export class Names {
     // eslint-disable-next-line ippool/no-unfiltered-vrf -- there is no caller: the operator has chosen this VRF
     const networks = pool.inVrf(vrf);
     const named = networks.filter((network) => domainOf(network) !== undefined);
-    this.#domains = new Domains(named.map((network) => this.#nameSpaceOf(network)));
+    this.#domains = new DnsDomains(named.map((network) => this.#nameSpaceOf(network)));
     for (const domain of this.#domains.all) this.#claim(domain);
     for (const { cidr } of named)
       this.#claim(reverseName({ family: cidr.family, value: cidr.base }, cidr.prefixLength));
@@ -148,7 +148,7 @@ export class Names {
     zone?.add(reverse, 'PTR', ptr);
   }
 
-  /** Claims the zones that can contain names of a domain; see `Zone.claim`. */
+  /** Claims the zones that can contain names of a domain; see `SyncedZone.claim`. */
   #claim(domain: string): void {
     for (const zone of this.#zones) if (isInDomain(domain, zone.name) || isInDomain(zone.name, domain)) zone.claim();
   }

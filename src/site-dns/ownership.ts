@@ -16,7 +16,7 @@ const DECISIVE: readonly RecordType[] = ['TXT', 'A', 'AAAA', 'PTR', 'CNAME', 'NS
 /** The records that a name should have, as a map from each record's data to its type. */
 export type Wanted = ReadonlyMap<string, 'A' | 'AAAA' | 'PTR'>;
 
-export interface Plan extends Update {
+export interface ZoneUpdatePlan extends Update {
   /** The records of the name after the update. */
   readonly result: readonly DnsRecord[];
   /** Why some wanted records are not added, and the remedy. */
@@ -33,7 +33,7 @@ export interface NameState {
   readonly hiddenBy: string | undefined;
 }
 
-export interface Site {
+export interface DnsSite {
   /** Marks the records of this installation. */
   readonly owner: string;
   /** Returns the tenant of an address, or undefined if it has none. */
@@ -45,7 +45,10 @@ export function isMarker({ type, data }: DnsRecord, owner: string): boolean {
 }
 
 /** Decides how to change one name. The prerequisites make the server refuse the update if `existing` is out of date. */
-export function planName({ name, wanted, existing, isApex, hiddenBy }: NameState, { owner, tenantAt }: Site): Plan {
+export function planName(
+  { name, wanted, existing, isApex, hiddenBy }: NameState,
+  { owner, tenantAt }: DnsSite,
+): ZoneUpdatePlan {
   const markerOf = ({ data }: DnsRecord) => txtData(MARK + owner, data);
   const texts = existing.filter(({ type }) => type === 'TXT');
   const markers = texts.filter((record) => isMarker(record, owner));
@@ -85,7 +88,7 @@ export function planName({ name, wanted, existing, isApex, hiddenBy }: NameState
  * Drops each alias whose tenant also uses the name as a host name. The remaining aliases come last, so that a host name wins a name
  * that no tenant holds yet.
  */
-export function withoutDisplaced(wanted: Wanted, aliases: ReadonlySet<string>, { tenantAt }: Site): Wanted {
+export function withoutDisplaced(wanted: Wanted, aliases: ReadonlySet<string>, { tenantAt }: DnsSite): Wanted {
   const hosts = [...wanted].filter(([ip]) => !aliases.has(ip));
   const tenants = new Set(hosts.map(([ip]) => tenantAt(ip)));
   return new Map([...hosts, ...[...wanted].filter(([ip]) => !tenants.has(tenantAt(ip)))]);
@@ -95,7 +98,7 @@ export function withoutDisplaced(wanted: Wanted, aliases: ReadonlySet<string>, {
  * Returns the tenants that may add addresses to a name. These are the tenants of its existing records, as long as one of them still
  * wants the name, and otherwise the first tenant that wants it.
  */
-function holdersOf(wanted: Wanted, own: readonly DnsRecord[], tenantAt: Site['tenantAt']): (string | undefined)[] {
+function holdersOf(wanted: Wanted, own: readonly DnsRecord[], tenantAt: DnsSite['tenantAt']): (string | undefined)[] {
   const present = own.map(({ data }) => tenantAt(data));
   if (present.length > 0) for (const ip of wanted.keys()) if (present.includes(tenantAt(ip))) return present;
   const [first = ''] = wanted.keys();

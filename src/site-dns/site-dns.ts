@@ -1,7 +1,7 @@
 /*
  * This folder publishes the names of VMs on the site's DNS server, by signed dynamic updates (RFC 2136). `SiteDns` does this only on
- * the leader. `Names` follows the pool's events and tells each `Zone` which records it should have. A `Zone` compares these with a copy
- * from a zone transfer, plans the update of each name that differs (ownership.ts), and sends the updates through `DnsServer`
+ * the leader. `ZoneNames` follows the pool's events and tells each `SyncedZone` which records it should have. A `SyncedZone` compares these
+ * with a copy from a zone transfer, plans the update of each name that differs (ownership.ts), and sends the updates through `DnsServer`
  * (server.ts). message.ts encodes the messages, and tsig.ts signs them.
  */
 
@@ -10,9 +10,9 @@ import type { DnsStatus } from '../api/schemas/dns.ts';
 import { sleep } from '../retry.ts';
 import { TimeSlicer } from '../time-slicer.ts';
 import type { Delivered } from '../store/delivered.ts';
-import { Names, type NamesOptions } from './names.ts';
+import { type NamesOptions, ZoneNames } from './names.ts';
 import type { DnsServer } from './server.ts';
-import { Zone, type ZoneOptions } from './zone.ts';
+import { SyncedZone, type ZoneOptions } from './zone.ts';
 
 /** How long changes are collected before they are sent; milliseconds. */
 const TICK_MS = 200;
@@ -31,8 +31,8 @@ export interface SiteDnsOptions
 
 /** The state that a node keeps while it is the leader. */
 interface Term {
-  readonly names: Names;
-  readonly zones: readonly Zone[];
+  readonly names: ZoneNames;
+  readonly zones: readonly SyncedZone[];
   readonly end: AbortController;
 }
 
@@ -100,8 +100,10 @@ export class SiteDns {
     const slicer = () => new TimeSlicer(() => signal.aborted);
     const settle = () => names.settle();
     const tenantAt = (ip: string) => names.tenantAt(ip);
-    const zones = list.map((name) => new Zone(name, { ...this.#options, settle, tenantAt, signal, slicer: slicer() }));
-    const names: Names = new Names({ ...this.#options, zones, slicer: slicer() });
+    const zones = list.map(
+      (name) => new SyncedZone(name, { ...this.#options, settle, tenantAt, signal, slicer: slicer() }),
+    );
+    const names: ZoneNames = new ZoneNames({ ...this.#options, zones, slicer: slicer() });
     log.info(`updating ${list.join(', ')} on the DNS server ${server.address} as the owner ${owner}`);
     return { names, zones, end };
   }

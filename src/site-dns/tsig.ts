@@ -1,7 +1,7 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import packet from 'dns-packet';
 import type { Key } from './key.ts';
-import { encodeRecord, type Response, sized, uint } from './message.ts';
+import { encodeDnsRecord, type Response, sized, uint } from './message.ts';
 
 /** How far the two clocks may differ; seconds. */
 const FUDGE = 300;
@@ -31,7 +31,7 @@ export class Signer {
     const mac = sized(this.#mac([message, ...this.#identity(), timers, noError]));
     this.#covered = [mac];
     const data = Buffer.concat([packet.name.encode(algorithm), timers, mac, message.subarray(0, 2), noError]);
-    const record = encodeRecord({ name, type: 'TSIG', class: 'ANY', ttl: 0, data: data.toString('latin1') });
+    const record = encodeDnsRecord({ name, type: 'TSIG', class: 'ANY', ttl: 0, data: data.toString('latin1') });
     return Buffer.concat([message.subarray(0, 10), uint(1, 2), message.subarray(12), record]);
   }
 

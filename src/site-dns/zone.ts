@@ -2,7 +2,7 @@ import type { DnsZone } from '../api/schemas/dns.ts';
 import { backoffMs } from '../retry.ts';
 import type { TimeSlicer } from '../time-slicer.ts';
 import type { DnsRecord } from './message.ts';
-import { isMarker, type Plan, planName, type Site, withoutDisplaced } from './ownership.ts';
+import { type DnsSite, isMarker, planName, withoutDisplaced, type ZoneUpdatePlan } from './ownership.ts';
 import type { DnsServer } from './server.ts';
 
 /** The longest time until the zone is compared again, in milliseconds: after an error, while a name has a problem, and normally. */
@@ -13,7 +13,7 @@ const MAX_LISTED = 20;
 /** For the time slicer: the cost of decoding a record or planning a name. */
 const STEPS = 50;
 
-export interface ZoneOptions extends Site {
+export interface ZoneOptions extends DnsSite {
   readonly server: Pick<DnsServer, 'transfer' | 'probe' | 'update'>;
   /** Resolves when the wanted records reflect this node's pool. */
   readonly settle: () => Promise<void>;
@@ -30,7 +30,7 @@ export interface ZoneOptions extends Site {
  * Keeps one zone in step with the wanted records. The zone itself is the only memory of what ippool has created: a comparison
  * transfers it, and later changes are planned against that copy.
  */
-export class Zone {
+export class SyncedZone {
   readonly name: string;
   readonly #options: ZoneOptions;
   readonly #wanted = new Map<string, Map<string, 'A' | 'AAAA' | 'PTR'>>();
@@ -192,7 +192,7 @@ export class Zone {
     // Later changes wait for the next run, so that a steady stream of them neither postpones a comparison nor is sent one by one.
     for (let left = this.#pending.size; left > 0; left -= NAMES_PER_UPDATE) {
       await settle();
-      const plans: [string, Plan][] = [];
+      const plans: [string, ZoneUpdatePlan][] = [];
       const [since] = this.#pending.values();
       this.#sendingSince = since;
       for (const name of this.#pending.keys()) {
@@ -209,8 +209,8 @@ export class Zone {
     return isCurrent;
   }
 
-  /** Sends updates. A refused batch is bisected to isolate the names that cause the refusal. @returns as {@link Zone.#flush} */
-  async #send(plans: readonly (readonly [string, Plan])[]): Promise<boolean> {
+  /** Sends updates. A refused batch is bisected to isolate the names that cause the refusal. @returns as {@link SyncedZone.#flush} */
+  async #send(plans: readonly (readonly [string, ZoneUpdatePlan])[]): Promise<boolean> {
     const { server, signal } = this.#options;
     const updates = plans.map(([, plan]) => plan).filter(({ changes }) => changes.length > 0);
     const code = updates.length > 0 ? await server.update(this.name, updates, signal) : 'NOERROR';
@@ -238,7 +238,7 @@ export class Zone {
     else if (this.#problems.set(name, problem).size <= MAX_LISTED) this.#options.log.warn(problem);
   }
 
-  #plan(name: string): Plan {
+  #plan(name: string): ZoneUpdatePlan {
     const [all, aliases] = [this.#wanted.get(name) ?? new Map<never, never>(), this.#aliases.get(name)];
     const wanted = aliases ? withoutDisplaced(all, aliases, this.#options) : all;
     const state = {

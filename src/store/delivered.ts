@@ -5,7 +5,7 @@ import { formatPosition } from './position.ts';
  * Where a delivery comes from: read back from storage, committed by this process, or committed by another node. A commit
  * of this process whose caller has already got an error counts as another node's.
  */
-export type Source = 'replay' | 'own' | 'other';
+export type DeliverySource = 'replay' | 'own' | 'other';
 
 /** Events that became durable together, in their order. */
 export interface Delivered {
@@ -14,7 +14,7 @@ export interface Delivered {
    * It never goes back, and live deliveries have strictly increasing positions. See {@link ./position.ts}.
    */
   readonly position: string;
-  readonly source: Source;
+  readonly source: DeliverySource;
   readonly events: readonly DomainEvent[];
 }
 
@@ -24,11 +24,11 @@ export type Deliver = (delivered: Delivered) => void;
 /** A `Delivered` that formats its position only on demand: startup may deliver a million of them, and never reads their positions. */
 export class Delivery implements Delivered {
   readonly #sequence: number;
-  readonly source: Source;
+  readonly source: DeliverySource;
   readonly events: readonly DomainEvent[];
   #position: string | undefined;
 
-  constructor(sequence: number, source: Source, events: readonly DomainEvent[]) {
+  constructor(sequence: number, source: DeliverySource, events: readonly DomainEvent[]) {
     this.#sequence = sequence;
     this.source = source;
     this.events = events;

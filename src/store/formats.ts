@@ -39,12 +39,12 @@ export const FORMATS = {
   subnets: { journal: 10, log: 11 },
 } as const;
 
-export type Format = keyof typeof FORMATS;
+export type StoredFormat = keyof typeof FORMATS;
 
 /** The format that this program writes. */
 export const NEWEST = FORMATS.subnets;
 
 /** Whether a store accepts the fields of a format. A cluster accepts them once all of its nodes know the format. */
-export function supports({ sharedFormat = NEWEST.log }: Pick<Store, 'sharedFormat'>, format: Format): boolean {
+export function supports({ sharedFormat = NEWEST.log }: Pick<Store, 'sharedFormat'>, format: StoredFormat): boolean {
   return sharedFormat >= FORMATS[format].log;
 }

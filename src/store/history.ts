@@ -15,7 +15,7 @@ export interface Recorded {
 }
 
 /** Selects events by their subject. An event matches if any one of these fields matches. */
-export interface About {
+export interface EventSubjectFilter {
   readonly ip?: string;
   /** The stored id of an allocation. */
   readonly id?: string;
@@ -39,7 +39,7 @@ export interface Where {
 }
 
 /** A search. An event must match all fields that are set. Addresses are canonical text. */
-export interface HistoryQuery extends Where {
+export interface HistorySearch extends Where {
   /** Matches events for this address, or for a range that contains it. */
   readonly ip?: string;
   /** The VM's ID. A UUID matches in any spelling. */
@@ -50,7 +50,7 @@ export interface HistoryQuery extends Where {
   readonly withMoves?: boolean;
   /** If undefined, the search covers every VRF. */
   readonly vrf?: string;
-  readonly about?: About;
+  readonly about?: EventSubjectFilter;
   /** Who made the change. An empty string selects events without an actor. */
   readonly actor?: string;
   readonly request_id?: string;
@@ -73,7 +73,7 @@ export interface PartOfUse {
 /** All committed events, newest first. An iteration that ends early closes its files. */
 export interface History {
   /** @param isAbandoned if it returns true, the search aborts before it reads the next file or archived chunk */
-  search(query: HistoryQuery, isAbandoned?: IsAbandoned): AsyncIterable<Recorded>;
+  search(query: HistorySearch, isAbandoned?: IsAbandoned): AsyncIterable<Recorded>;
   /**
    * Yields the commits after a position, oldest first and with source `replay`, up to the last commit delivered on this node.
    *
@@ -92,7 +92,7 @@ export interface History {
   idOf(delivered: Pick<Delivered, 'position' | 'events'>, place: number): string;
   /**
    * Returns a position from which {@link after} yields this record and all later ones. The first delivery may also contain older records,
-   * which the caller can skip with {@link isBehind}.
+   * which the caller can skip with {@link isNewerRecord}.
    */
   positionBefore(id: string): string;
   /** Whether a text has the format of a record id, even if the record no longer exists. */
@@ -121,7 +121,7 @@ export function isRecordNumber(text: string): boolean {
 }
 
 /** Whether the record `id` is newer than the record `other`. */
-export function isBehind(id: string, other: string): boolean {
+export function isNewerRecord(id: string, other: string): boolean {
   const [[record = 0, place = 0], [otherRecord = 0, otherPlace = 0]] = [
     id.split('-').map(Number),
     other.split('-').map(Number),
@@ -135,7 +135,7 @@ export function numberedId({ position, events }: Pick<Delivered, 'position' | 'e
 }
 
 /** Whether an event matches a query; ignores `after`. */
-export function matches(query: HistoryQuery, event: DomainEvent): boolean {
+export function matches(query: HistorySearch, event: DomainEvent): boolean {
   const { type, at = Number.NaN, vm_id, from } = event;
   if (query.types && !query.types.includes(type)) return false;
   if (query.since !== undefined && !(at >= query.since)) return false;
@@ -151,11 +151,11 @@ export function matches(query: HistoryQuery, event: DomainEvent): boolean {
 }
 
 /** Whether any of an event's networks matches the query's `network`, `vrf`, `within`, and `about` fields. */
-export function isLocated(query: HistoryQuery, event: DomainEvent): boolean {
+export function isLocated(query: HistorySearch, event: DomainEvent): boolean {
   return isIn(query, event) || otherNetworksOf(event).some((other) => isIn(query, { ...event, cidr: '', ...other }));
 }
 
-function isIn({ network, vrf, within, about }: HistoryQuery, event: DomainEvent): boolean {
+function isIn({ network, vrf, within, about }: HistorySearch, event: DomainEvent): boolean {
   if (network !== undefined && event.network !== network) return false;
   if (vrf !== undefined && (event.vrf ?? DEFAULT_VRF) !== vrf) return false;
   return (!within || isWithin(within, event)) && (!about || isAbout(about, event));
@@ -178,7 +178,7 @@ export function includesAddress({ ip = '', end_ip }: DomainEvent, address: strin
   return value.value >= first.value && value.value <= last.value;
 }
 
-function isAbout({ ip, id, network, texts }: About, event: DomainEvent): boolean {
+function isAbout({ ip, id, network, texts }: EventSubjectFilter, event: DomainEvent): boolean {
   if (id !== undefined && event.id === id) return true;
   if (network !== undefined && event.network === network) return true;
   if (texts.some((text) => event.range === text || event.cidr === text)) return true;

@@ -2,7 +2,7 @@ import { PoolError } from '../errors.ts';
 import { Backlog } from './backlog.ts';
 import {
   type History,
-  type HistoryQuery,
+  type HistorySearch,
   isRecordNumber,
   matches,
   numberedId,
@@ -82,7 +82,7 @@ class Ring implements History {
     for (const event of events) this.#slots[this.#seq++ % RING_SIZE] = { event, last };
   }
 
-  async *search(query: HistoryQuery): AsyncIterable<Recorded> {
+  async *search(query: HistorySearch): AsyncIterable<Recorded> {
     while (this.#backlog.pending) await this.#backlog.pending;
     const before = query.after === undefined ? Number.POSITIVE_INFINITY : Number(query.after);
     for (let seq = Math.min(this.#seq, before - 1); seq > Math.max(0, this.#seq - RING_SIZE); seq--) {

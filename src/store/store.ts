@@ -14,7 +14,7 @@ import type { History } from './history.ts';
  */
 
 /** How much of the stored data has been read while a store opens, in bytes. */
-export interface Progress {
+export interface ReadProgress {
   readonly done: number;
   readonly total: number;
 }
@@ -25,7 +25,7 @@ export interface StoreHealth {
   /** A message for people: "ok", or the reason why commits fail. */
   readonly reason: string;
   /** The loading progress while the store opens. Absent if the total is not known. */
-  readonly progress?: Progress;
+  readonly progress?: ReadProgress;
 }
 
 /** Where events become durable. One conformance suite runs against every implementation. */

@@ -1,11 +1,11 @@
 import { PoolError } from '../errors.ts';
 
 /** The error of a shared store that cannot be reached. */
-export function unavailable(reason: string, cause?: unknown): PoolError {
+export function storeUnavailable(reason: string, cause?: unknown): PoolError {
   return new PoolError('store_unavailable', `The cluster is not available now: ${reason}`, { retry_after: 1 }, cause);
 }
 
 /** The error for a shared store that has lost changes that it had already delivered, as after a restore from a backup. */
 export function restoredError(): PoolError {
-  return unavailable('the store reverted to an older copy of its data, as after a restore: restart this node');
+  return storeUnavailable('the store reverted to an older copy of its data, as after a restore: restart this node');
 }

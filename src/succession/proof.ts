@@ -21,7 +21,7 @@ const RETRY_MS = 250;
 const NO_ROUTE: ReadonlySet<string | undefined> = new Set(['ENETUNREACH', 'EHOSTUNREACH', 'ENETDOWN']);
 
 /** What a service says about itself. */
-export interface Statement extends Succession {
+export interface SuccessionStatement extends Succession {
   /** Its data is a plain restore of a successor's backup, so it replaces nobody. */
   readonly is_copy?: true | undefined;
   /** Present if it has stepped down. */
@@ -29,24 +29,24 @@ export interface Statement extends Succession {
 }
 
 /** The answer of a server with a certificate from the CA. */
-export interface Answer {
+export interface ProofAnswer {
   readonly url: string;
   /** Undefined unless the server has proved that it has the CA's key. Earlier releases send no proof. */
-  readonly statement: Statement | undefined;
+  readonly statement: SuccessionStatement | undefined;
 }
 
 /** Returns the value of {@link PROOF_HEADER}, or undefined if the challenge is malformed. */
-export function prove(statement: Statement, challenge: unknown, key: KeyObject): string | undefined {
+export function prove(statement: SuccessionStatement, challenge: unknown, key: KeyObject): string | undefined {
   if (typeof challenge !== 'string' || !CHALLENGE.test(challenge)) return undefined;
   const payload = Buffer.from(JSON.stringify(statement)).toString('base64url');
   return `${payload}.${sign('sha256', signedText(challenge, payload), key).toString('base64url')}`;
 }
 
 /** Asks all URLs at once, and returns the answers in their order. @param ca the CA's certificate, in PEM format */
-export async function askAll(urls: Iterable<string>, ca: string, signal?: AbortSignal): Promise<Answer[]> {
+export async function askAll(urls: Iterable<string>, ca: string, signal?: AbortSignal): Promise<ProofAnswer[]> {
   const { publicKey } = new X509Certificate(ca);
   if (signal) setMaxListeners(0, signal);
-  const ask = async (url: string): Promise<Answer[]> => {
+  const ask = async (url: string): Promise<ProofAnswer[]> => {
     const challenge = randomBytes(16).toString('hex');
     const late = AbortSignal.timeout(CONNECT_MS);
     while (!late.aborted && !signal?.aborted) {
@@ -95,10 +95,10 @@ function proofAt(url: string, { ca, challenge, late, signal }: Question): Promis
   });
 }
 
-function statementIn(proof: string, challenge: string, key: KeyObject): Statement | undefined {
+function statementIn(proof: string, challenge: string, key: KeyObject): SuccessionStatement | undefined {
   const [payload = '', signature = ''] = proof.split('.');
   if (!verify('sha256', signedText(challenge, payload), key, Buffer.from(signature, 'base64url'))) return undefined;
-  return JSON.parse(Buffer.from(payload, 'base64url').toString()) as Statement;
+  return JSON.parse(Buffer.from(payload, 'base64url').toString()) as SuccessionStatement;
 }
 
 function signedText(challenge: string, payload: string): Buffer {

@@ -3,7 +3,7 @@ import { RETIRE_COMMAND } from '../api/succession.ts';
 import { PoolError } from '../errors.ts';
 import { isReplacedBy, ORIGINAL } from '../system/succession.ts';
 import { readSuccession, type SuccessionFile, type Successor, writeSuccession } from './file.ts';
-import { type Answer, askAll } from './proof.ts';
+import { askAll, type ProofAnswer } from './proof.ts';
 import { servicesIn, successorsIn } from './watch.ts';
 
 /**
@@ -30,7 +30,7 @@ export async function followSuccessor(dir: string, signal?: AbortSignal): Promis
  * @returns the successor, or undefined if the service has not stepped down
  * @throws PoolError `service_replaced` while a successor answers, `data_io`, and as {@link readSuccession}
  */
-export async function reinstate(dir: string): Promise<Successor | undefined> {
+export async function reinstateService(dir: string): Promise<Successor | undefined> {
   const file = readSuccession(dir);
   const { own = { ...ORIGINAL, replaced: [] }, successor, candidates } = file;
   if (!successor) return undefined;
@@ -44,6 +44,6 @@ export async function reinstate(dir: string): Promise<Successor | undefined> {
   return successor;
 }
 
-async function askAround({ successor, ca, candidates }: SuccessionFile, signal?: AbortSignal): Promise<Answer[]> {
+async function askAround({ successor, ca, candidates }: SuccessionFile, signal?: AbortSignal): Promise<ProofAnswer[]> {
   return successor && ca !== undefined ? askAll([successor.url, ...candidates], ca, signal) : [];
 }

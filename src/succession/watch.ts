@@ -5,13 +5,13 @@ import { PoolError } from '../errors.ts';
 import type { Recovery, ServiceRecovered } from '../system/events.ts';
 import { isReplacedBy, ORIGINAL } from '../system/succession.ts';
 import { type SuccessionFile, type Successor, writeSuccession } from './file.ts';
-import { type Answer, askAll, type Statement } from './proof.ts';
+import { askAll, type ProofAnswer, type SuccessionStatement } from './proof.ts';
 
 /** A start asks again if loading the store took longer than this; milliseconds. */
 const FRESH_MS = 3000;
 
 /** What the open store knows. */
-export interface Site {
+export interface WatchedSite {
   readonly recovery: () => ServiceRecovered | undefined;
   /** See {@link SuccessionFile.candidates}. */
   readonly candidates: () => string[];
@@ -19,7 +19,7 @@ export interface Site {
   readonly isAnySilent: () => Promise<boolean>;
 }
 
-export interface WatchOptions {
+export interface SuccessionWatchOptions {
   readonly dir: string;
   readonly file: SuccessionFile;
   /** The CA's certificate, in PEM format. */
@@ -33,14 +33,14 @@ export interface WatchOptions {
 
 /** Looks for the successor of a service that has not stepped down, and for the services that it has replaced. */
 export class SuccessorWatch {
-  readonly #options: WatchOptions;
+  readonly #options: SuccessionWatchOptions;
   readonly #writing = new Mutex();
   #file: SuccessionFile;
-  #site: Site | undefined;
+  #site: WatchedSite | undefined;
   #asked: { readonly urls: ReadonlySet<string>; readonly at: number } = { urls: new Set(), at: 0 };
   #replaced: readonly ReplacedService[] = [];
 
-  constructor(options: WatchOptions) {
+  constructor(options: SuccessionWatchOptions) {
     this.#options = options;
     this.#file = options.file;
   }
@@ -50,7 +50,7 @@ export class SuccessorWatch {
     return this.#file.own;
   }
 
-  get statement(): Statement {
+  get statement(): SuccessionStatement {
     const [{ own }, stored] = [this.#file, this.#site?.recovery()];
     if (stored && stored.rank > (own?.rank ?? 0))
       return { recovered_at: stored.recovered_at, rank: stored.rank, is_copy: stored.is_copy };
@@ -58,7 +58,7 @@ export class SuccessorWatch {
   }
 
   /** Call it when the store is open. Until then, only the file is used. */
-  follow(site: Site): void {
+  follow(site: WatchedSite): void {
     this.#site = site;
   }
 
@@ -112,7 +112,7 @@ export class SuccessorWatch {
     };
   }
 
-  async #ask(urls: readonly string[]): Promise<Answer[]> {
+  async #ask(urls: readonly string[]): Promise<ProofAnswer[]> {
     const { ca, signal } = this.#options;
     const answers = await askAll(urls, ca, signal);
     const successor = successorsIn(answers).find((other) => isReplacedBy(this.statement, other));
@@ -121,7 +121,7 @@ export class SuccessorWatch {
     throw replacedError(successor);
   }
 
-  #report(answers: readonly Answer[]): void {
+  #report(answers: readonly ProofAnswer[]): void {
     const before = this.#replaced;
     // A former address may now belong to a node of this service.
     this.#replaced = answers
@@ -136,13 +136,13 @@ export class SuccessorWatch {
 }
 
 /** Returns the services that some answers prove or name, highest rank first. Within a rank, a service that has answered itself is first. */
-export function successorsIn(answers: readonly Answer[]): Successor[] {
+export function successorsIn(answers: readonly ProofAnswer[]): Successor[] {
   const named = answers.flatMap(({ statement }) => statement?.successor ?? []);
   return [...servicesIn(answers), ...named].sort((a, b) => b.rank - a.rank);
 }
 
 /** Returns the services that have answered, and that have neither stepped down nor are copies. */
-export function servicesIn(answers: readonly Answer[]): Successor[] {
+export function servicesIn(answers: readonly ProofAnswer[]): Successor[] {
   return answers.flatMap(({ url, statement }) =>
     !statement || statement.successor || statement.is_copy
       ? []

@@ -1,5 +1,5 @@
 import { PoolError } from '../errors.ts';
-import type { AccountFacts, AccountRemoved, AccountSet, Origin } from './events.ts';
+import type { AccountFacts, AccountRemoved, AccountSet, SystemOrigin } from './events.ts';
 import type { SystemState } from './state.ts';
 
 /** The complete new contents of an account. Fields that are absent here are removed. */
@@ -13,7 +13,7 @@ export interface AccountSpec extends AccountFacts {
 export function decideSetAccount(
   { accounts }: SystemState,
   { key, created_at: imported, ...facts }: AccountSpec,
-  origin: Origin,
+  origin: SystemOrigin,
 ): AccountSet[] {
   const known = accounts.get(key);
   const created_at = known ? (known.created_at ?? known.at) : imported;
@@ -28,7 +28,7 @@ export function decideSetAccount(
 }
 
 /** Removes an account. Networks that refer to its key keep that reference. @throws PoolError `account_not_found` */
-export function decideRemoveAccount({ accounts }: SystemState, key: string, origin: Origin): AccountRemoved[] {
+export function decideRemoveAccount({ accounts }: SystemState, key: string, origin: SystemOrigin): AccountRemoved[] {
   if (accounts.has(key)) return [{ type: 'account_removed', account: key, ...origin }];
   throw accountNotFound(key);
 }

@@ -1,5 +1,5 @@
 import { PoolError } from '../errors.ts';
-import type { ClusterEvent, Origin, WebhookAdded, WebhookRemoved } from './events.ts';
+import type { ClusterEvent, SystemOrigin, WebhookAdded, WebhookRemoved } from './events.ts';
 import type { SystemState } from './state.ts';
 
 export interface WebhookSpec {
@@ -23,7 +23,7 @@ export function decideAddWebhook(
   id: string,
   { url, secret, types }: WebhookSpec,
   after: string | undefined,
-  origin: Origin,
+  origin: SystemOrigin,
 ): WebhookAdded[] {
   const known = [...webhooks.values()].find(({ added }) => added.url === url)?.added;
   if (known && known.secret === secret && String(known.types) === String(types)) return [];
@@ -50,13 +50,13 @@ export function requireWebhook({ webhooks }: SystemState, text: string): Webhook
 }
 
 /** @throws PoolError `webhook_not_found` */
-export function decideRemoveWebhook(system: SystemState, text: string, origin: Origin): WebhookRemoved[] {
+export function decideRemoveWebhook(system: SystemState, text: string, origin: SystemOrigin): WebhookRemoved[] {
   const { webhook, url } = requireWebhook(system, text);
   return [{ type: 'webhook_removed', webhook, url, ...origin }];
 }
 
 /** The cluster as a node sees it. */
-export interface Seen {
+export interface SeenCluster {
   /** Names of the running nodes. */
   readonly nodes: readonly string[];
   readonly members: readonly { readonly id: string; readonly node: string; readonly address: string }[];
@@ -65,7 +65,11 @@ export interface Seen {
 }
 
 /** Returns the events for the differences between the cluster as this node sees it and as any node last recorded it. */
-export function decideSeen(system: SystemState, { nodes, members, leader }: Seen, origin: Origin): ClusterEvent[] {
+export function decideSeen(
+  system: SystemState,
+  { nodes, members, leader }: SeenCluster,
+  origin: SystemOrigin,
+): ClusterEvent[] {
   const ids = new Set(members.map(({ id }) => id));
   return [
     ...[...system.nodes.keys()]

@@ -1,5 +1,5 @@
 /** When a change was made, by whom, and by which request. */
-export interface Origin {
+export interface SystemOrigin {
   /** Milliseconds since 1970. */
   readonly at: number;
   readonly actor: string;
@@ -7,7 +7,7 @@ export interface Origin {
 }
 
 /** Adds a webhook: a URL to which events are delivered. */
-export interface WebhookAdded extends Origin {
+export interface WebhookAdded extends SystemOrigin {
   readonly type: 'webhook_added';
   /** The ID of the webhook. */
   readonly webhook: string;
@@ -20,7 +20,7 @@ export interface WebhookAdded extends Origin {
   readonly after?: string;
 }
 
-export interface WebhookRemoved extends Origin {
+export interface WebhookRemoved extends SystemOrigin {
   readonly type: 'webhook_removed';
   readonly webhook: string;
   readonly url: string;
@@ -66,7 +66,7 @@ export interface AccountFacts {
 }
 
 /** Creates an account, or replaces all of its fields. */
-export interface AccountSet extends Origin, AccountFacts {
+export interface AccountSet extends SystemOrigin, AccountFacts {
   readonly type: 'account_set';
   /** The account's key, such as `aws:123456789012`. Networks refer to it in their `account` field. */
   readonly account: string;
@@ -74,13 +74,13 @@ export interface AccountSet extends Origin, AccountFacts {
   readonly created_at?: number;
 }
 
-export interface AccountRemoved extends Origin {
+export interface AccountRemoved extends SystemOrigin {
   readonly type: 'account_removed';
   readonly account: string;
 }
 
 /** A running node of ippool, or a server of the database that the nodes share. */
-interface OfNode extends Origin {
+interface OfNode extends SystemOrigin {
   readonly name: string;
 }
 
@@ -110,7 +110,7 @@ export interface JobBegun {
 }
 
 /** Records the result of a background job. */
-export interface JobFinished extends Origin {
+export interface JobFinished extends SystemOrigin {
   readonly type: 'job_finished';
   readonly job: string;
   /** Set if the run was a dry run, which changed nothing. */
@@ -121,7 +121,7 @@ export interface JobFinished extends Origin {
 }
 
 /** Hides a recommendation until the facts on which it is based change. */
-export interface DismissedRecommendation extends Origin {
+export interface DismissedRecommendation extends SystemOrigin {
   readonly type: 'recommendation_dismissed';
   /** The ID of the recommendation. */
   readonly recommendation: string;
@@ -143,7 +143,7 @@ export interface Recovery extends Succession {
 }
 
 /** Records that this service has replaced another one, by a recovery or because it was reinstated. */
-export interface ServiceRecovered extends Origin, Recovery {
+export interface ServiceRecovered extends SystemOrigin, Recovery {
   readonly type: 'service_recovered';
   /** The data was restored from that service's backup. Such a service keeps the rank, but makes no other service step down. */
   readonly is_copy?: true;

@@ -31,7 +31,7 @@ export interface Webhook {
 }
 
 /** The last start and the last result of a background job. */
-export interface Job {
+export interface JobState {
   readonly begun?: JobBegun;
   readonly finished?: JobFinished;
 }
@@ -48,7 +48,7 @@ export class SystemState {
     { added: WebhookAdded; after: string | undefined; failed: Map<string, WebhookFailed> }
   >();
   readonly #accounts = new Map<string, AccountSet>();
-  readonly #jobs = new Map<string, Job>();
+  readonly #jobs = new Map<string, JobState>();
   readonly #dismissals = new Map<string, DismissedRecommendation>();
   readonly #nodes = new Map<string, NodeChanged>();
   readonly #members = new Map<string, MemberChanged>();
@@ -65,7 +65,7 @@ export class SystemState {
   }
 
   /** The background jobs that have run, by name. */
-  get jobs(): ReadonlyMap<string, Job> {
+  get jobs(): ReadonlyMap<string, JobState> {
     return this.#jobs;
   }
 

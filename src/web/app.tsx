@@ -1,30 +1,30 @@
 /*
- * The console is a single-page Preact application. `main.tsx` creates the `Store`, which loads the session, opens the stream of changes
- * (`connection.ts`), and renders `App` whenever its state changes. `App` shows the sidebar and the page that the URL's fragment selects
- * (`route.ts`, `shown-page.tsx`).
+ * The console is a single-page Preact application. `main.tsx` creates the `ConsoleStore`, which loads the session, opens the stream of
+ * changes (`connection.ts`), and renders `App` whenever its state changes. `App` shows the sidebar and the page that the URL's fragment
+ * selects (`route.ts`, `shown-page.tsx`).
  *
  * Every page receives `PageProps`, and loads its data with `useLoaded` (`live.ts`); `load.ts` decides when to reload it. Most pages are
  * built from `table/` and from the dialogs and fields in `parts.tsx`. A prop called `look` holds CSS classes.
  */
 
 import { useEffect, useState } from 'preact/hooks';
-import { Login } from './login.tsx';
-import { commandsFor, PAGES } from './navigation/pages.ts';
+import { LoginPage } from './login.tsx';
+import { PAGES, paletteEntriesFor } from './navigation/pages.ts';
 import { Sidebar } from './navigation/sidebar.tsx';
 import type { PageProps } from './page.ts';
 import { Palette } from './palette/palette.tsx';
-import { Problem } from './parts.tsx';
+import { ErrorMessage } from './parts.tsx';
 import { linkTo } from './route.ts';
-import type { Session } from './session.ts';
+import type { ConsoleSession } from './session.ts';
 import { ShownPage } from './shown-page.tsx';
-import { type Store, StoreContext } from './store.ts';
+import { type ConsoleStore, StoreContext } from './store.ts';
 
 /** The root component. Once the session has loaded, it shows the sign-in page or the page that the URL selects. */
-export function App({ store }: { readonly store: Store }) {
+export function App({ store }: { readonly store: ConsoleStore }) {
   const { error, session, live } = store;
-  if (error !== undefined) return <Problem error={error} />;
+  if (error !== undefined) return <ErrorMessage error={error} />;
   if (!session) return null;
-  if (!live) return <Login session={session} onDone={store.identify} />;
+  if (!live) return <LoginPage session={session} onDone={store.identify} />;
   return (
     <StoreContext.Provider value={store}>
       <Shell store={store} session={session} live={live} />
@@ -33,8 +33,8 @@ export function App({ store }: { readonly store: Store }) {
 }
 
 interface ShellProps extends Pick<PageProps, 'live'> {
-  readonly store: Store;
-  readonly session: Session;
+  readonly store: ConsoleStore;
+  readonly session: ConsoleSession;
 }
 
 function Shell({ store, session, live }: ShellProps) {
@@ -77,7 +77,7 @@ function Shell({ store, session, live }: ShellProps) {
           <ShownPage client={client} live={live} route={route} can={can} />
         )}
       </main>
-      {isSearching && <Palette client={client} commands={commandsFor(can)} onClose={() => setSearching(false)} />}
+      {isSearching && <Palette client={client} commands={paletteEntriesFor(can)} onClose={() => setSearching(false)} />}
     </>
   );
 }

@@ -1,5 +1,5 @@
 import type { Activity } from '../client/client.ts';
-import { urlOf } from './root.ts';
+import { consoleUrlOf } from './root.ts';
 
 /** How long pages wait for the stream to open, in milliseconds. Without a limit, a proxy that buffers it would keep them empty. */
 const CONNECT_MS = 2000;
@@ -10,7 +10,7 @@ const RETRY_MS = 2000;
 type Listener = (activity: Activity | undefined) => void;
 
 /** The stream of server-sent events in which the service summarizes changes. It reconnects until it is closed. */
-export class Connection {
+export class LiveConnection {
   /** Resolves when the first attempt to connect has succeeded, failed, or taken too long. */
   readonly started: Promise<unknown>;
   isLost = false;
@@ -46,7 +46,7 @@ export class Connection {
   }
 
   #connect(): EventSource {
-    const source = new EventSource(urlOf('/api/v1/activity'));
+    const source = new EventSource(consoleUrlOf('/api/v1/activity'));
     source.onmessage = ({ data }: MessageEvent<string>) => this.#publish(JSON.parse(data) as Activity);
     source.onopen = () => {
       this.#setLost(false);

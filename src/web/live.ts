@@ -1,9 +1,9 @@
 import { useContext, useLayoutEffect, useState } from 'preact/hooks';
-import type { Connection } from './connection.ts';
+import type { LiveConnection } from './connection.ts';
 import { Load, type Loaded } from './load.ts';
 import { type Concerns, StoreContext } from './store.ts';
 
-export type { Connection as Live, Loaded };
+export type { LiveConnection as Live, Loaded };
 
 /**
  * Loads data from the service, and reloads it whenever a key changes and soon after each relevant change on the server.
@@ -12,7 +12,7 @@ export type { Connection as Live, Loaded };
  * @param concerns selects the relevant changes; by default, all are relevant
  */
 export function useLoaded<T>(
-  live: Connection | undefined,
+  live: LiveConnection | undefined,
   read: () => Promise<T>,
   keys: readonly unknown[],
   concerns: Concerns = () => true,

@@ -1,10 +1,10 @@
 import { useState } from 'preact/hooks';
-import { Field, Problem } from './parts.tsx';
-import { urlOf } from './root.ts';
-import { type Session, signIn } from './session.ts';
+import { ErrorMessage, Field } from './parts.tsx';
+import { consoleUrlOf } from './root.ts';
+import { type ConsoleSession, signIn } from './session.ts';
 
 /** The sign-in page. */
-export function Login({ session, onDone }: { readonly session: Session; readonly onDone: () => void }) {
+export function LoginPage({ session, onDone }: { readonly session: ConsoleSession; readonly onDone: () => void }) {
   const [token, setToken] = useState('');
   const [error, setError] = useState<unknown>();
   const submit = (event: SubmitEvent) => {
@@ -37,7 +37,10 @@ export function Login({ session, onDone }: { readonly session: Session; readonly
     <main class="login">
       <h1>ippool</h1>
       {session.has_provider && (
-        <a class="button primary" href={urlOf(`/login?next=${encodeURIComponent(location.pathname + location.hash)}`)}>
+        <a
+          class="button primary"
+          href={consoleUrlOf(`/login?next=${encodeURIComponent(location.pathname + location.hash)}`)}
+        >
           Sign in
         </a>
       )}
@@ -47,7 +50,7 @@ export function Login({ session, onDone }: { readonly session: Session; readonly
           Sign in with the token
         </button>
       </form>
-      <Problem error={error} />
+      <ErrorMessage error={error} />
       <p class="hint">
         An admin creates a token with <code>ippool token create NAME --role operator</code>
       </p>

@@ -2,7 +2,7 @@ import { render } from 'preact';
 import { App } from './app.tsx';
 import { routeOf } from './route.ts';
 import { preloadPage } from './shown-page.tsx';
-import { Store } from './store.ts';
+import { ConsoleStore } from './store.ts';
 
-new Store((store) => render(<App store={store} />, document.body)).identify();
+new ConsoleStore((store) => render(<App store={store} />, document.body)).identify();
 preloadPage(routeOf(location.hash));

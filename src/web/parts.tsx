@@ -7,7 +7,7 @@ import { shellQuoted } from '../shell-quote.ts';
 import { amount, freeAmount, isPlenty } from './amount.ts';
 import { copyText } from './clipboard.ts';
 import { timeFormat } from './dates.ts';
-import { urlOf } from './root.ts';
+import { consoleUrlOf } from './root.ts';
 
 export { amount, freeAmount, isPlenty };
 
@@ -17,7 +17,7 @@ const ofThisYear = timeFormat(DAY_AND_TIME);
 const ofAnotherYear = timeFormat({ ...DAY_AND_TIME, year: 'numeric' });
 
 /** Shows an error's message, and its request ID if it came from the API. */
-export function Problem({ error }: { readonly error: unknown }) {
+export function ErrorMessage({ error }: { readonly error: unknown }) {
   if (error === undefined) return null;
   return (
     <p class="problem" role="alert">
@@ -36,11 +36,11 @@ interface Call {
 /** A call of the API as a curl command. */
 export function curlOf({ method = 'GET', path, body }: Call): string {
   const data = body ? ` -H 'Content-Type: application/json' -d ${shellQuoted(JSON.stringify(body))}` : '';
-  return `curl${method === 'GET' || (method === 'POST' && body) ? '' : ` -X ${method}`}${data} ${shellQuoted(urlOf(path))}`;
+  return `curl${method === 'GET' || (method === 'POST' && body) ? '' : ` -X ${method}`}${data} ${shellQuoted(consoleUrlOf(path))}`;
 }
 
 /** Shows an API call as a curl command that the user can copy. A page or a dialog has at most one. */
-export function Command(call: Call) {
+export function CurlCommand(call: Call) {
   return <CommandLine text={curlOf(call)} />;
 }
 
@@ -85,7 +85,7 @@ export function CopyButton({ text }: { readonly text: string }) {
  *
  * @param props.hasDay includes the date even if it is today, which the end of a period needs
  */
-export function Time({ at, hasDay = false }: { readonly at: string; readonly hasDay?: boolean }) {
+export function LocalTime({ at, hasDay = false }: { readonly at: string; readonly hasDay?: boolean }) {
   const [date, now] = [new Date(at), new Date()];
   const isToday = date.toDateString() === now.toDateString();
   const withDay = date.getFullYear() === now.getFullYear() ? ofThisYear : ofAnotherYear;
@@ -185,7 +185,7 @@ export function Dialog(props: {
         {children}
         <footer>
           {props.note}
-          <Problem error={error} />
+          <ErrorMessage error={error} />
           <button type="button" onClick={onClose}>
             Cancel
           </button>
@@ -288,7 +288,7 @@ export function Pending({ error }: { readonly error: unknown }) {
       Loading …
     </p>
   ) : (
-    <Problem error={error} />
+    <ErrorMessage error={error} />
   );
 }
 
@@ -297,7 +297,7 @@ export function Pending({ error }: { readonly error: unknown }) {
  *
  * @param props.options the title of each option, keyed by its value
  */
-export function Select<Value extends string>(props: {
+export function Dropdown<Value extends string>(props: {
   readonly name?: string;
   readonly label: string;
   readonly value: Value;

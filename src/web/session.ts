@@ -1,7 +1,7 @@
-import { urlOf } from './root.ts';
+import { consoleUrlOf } from './root.ts';
 
 /** The response to GET /login/session. */
-export interface Session {
+export interface ConsoleSession {
   /** The user's name. It is null if the service requires a sign-in and nobody is signed in. */
   readonly actor: string | null;
   readonly role: string | null;
@@ -19,7 +19,7 @@ export interface Session {
 }
 
 /** Whether two responses are about the same session, whatever has changed in the site between them. */
-export function isSameSession(a: Session, b: Session): boolean {
+export function isSameSession(a: ConsoleSession, b: ConsoleSession): boolean {
   return (['actor', 'role', 'is_approver', 'csrf_token'] as const).every((name) => a[name] === b[name]);
 }
 
@@ -30,21 +30,23 @@ async function checked(response: Response): Promise<Response> {
   throw new Error(error);
 }
 
-export async function loadSession(): Promise<Session> {
-  const response = await checked(await fetch(urlOf('/login/session')));
-  return (await response.json()) as Session;
+export async function loadSession(): Promise<ConsoleSession> {
+  const response = await checked(await fetch(consoleUrlOf('/login/session')));
+  return (await response.json()) as ConsoleSession;
 }
 
 /** Exchanges a token for a cookie that no script can read. */
 export async function signIn(token: string): Promise<void> {
-  await checked(await fetch(urlOf('/login/token'), { method: 'POST', headers: { Authorization: `Bearer ${token}` } }));
+  await checked(
+    await fetch(consoleUrlOf('/login/token'), { method: 'POST', headers: { Authorization: `Bearer ${token}` } }),
+  );
 }
 
 /** Ends the session in ippool, and at the OpenID Connect provider if there is one. */
-export async function signOut({ csrf_token }: Session): Promise<void> {
+export async function signOut({ csrf_token }: ConsoleSession): Promise<void> {
   const headers = { 'X-CSRF-Token': csrf_token ?? '' };
-  const response = await checked(await fetch(urlOf('/logout'), { method: 'POST', headers }));
+  const response = await checked(await fetch(consoleUrlOf('/logout'), { method: 'POST', headers }));
   const { location: next } = (await response.json()) as { readonly location: string };
   // Behind a proxy that does not pass on its path prefix, the service does not know that prefix, so the URL is built here.
-  location.assign(next.startsWith('/') ? urlOf('/') : next);
+  location.assign(next.startsWith('/') ? consoleUrlOf('/') : next);
 }

@@ -3,11 +3,11 @@ import { ALL_ROLES } from '../access/roles.ts';
 import { isPermitted, type Permission } from '../access/permissions.ts';
 import { type Activity, type Change, Client, type Fetch } from '../client/client.ts';
 import { warningsOf } from '../client/response.ts';
-import { Connection } from './connection.ts';
+import { LiveConnection } from './connection.ts';
 import type { Load } from './load.ts';
-import { urlOf } from './root.ts';
+import { consoleUrlOf } from './root.ts';
 import { routeOf } from './route.ts';
-import { isSameSession, loadSession, type Session } from './session.ts';
+import { type ConsoleSession, isSameSession, loadSession } from './session.ts';
 
 /** The delay before a retry when the session could not be loaded, in milliseconds. */
 const RETRY_MS = 2000;
@@ -20,23 +20,23 @@ export type Concerns = (change: Change, activity: Activity) => boolean;
 type Follower = Pick<Load<unknown>, 'run' | 'changed' | 'hurry'>;
 
 /** The state of the console: who is signed in, which page is shown, the connection, and what is loaded. */
-export class Store {
+export class ConsoleStore {
   /** Undefined until the service has said who is signed in. */
-  session: Session | undefined;
+  session: ConsoleSession | undefined;
   /** The error from the last attempt to load the session, if it failed. */
   error: unknown;
   route = routeOf(location.hash);
   /** The stream of changes, or undefined if nobody is signed in. */
-  live: Connection | undefined;
+  live: LiveConnection | undefined;
   /** The warnings from the service's responses to changes. Each stays until the user dismisses it. */
   warnings: readonly string[] = [];
   readonly client = this.createClient();
-  readonly #onChange: (store: Store) => void;
+  readonly #onChange: (store: ConsoleStore) => void;
   /** The loads that are rerun after changes, each with its test for relevant changes. */
   readonly #loads = new Map<Follower, Concerns>();
 
   /** @param onChange called when one of the public members has changed */
-  constructor(onChange: (store: Store) => void) {
+  constructor(onChange: (store: ConsoleStore) => void) {
     this.#onChange = onChange;
     addEventListener('hashchange', () => {
       this.route = routeOf(location.hash);
@@ -94,7 +94,12 @@ export class Store {
 
   /** @param onWarning also receives the warnings of dry runs, which {@link warnings} leaves out */
   createClient(onWarning?: (text: string) => void): Client {
-    return new Client({ server: urlOf(''), fetch: (url, init) => this.#fetch(url, init), strict: true, onWarning });
+    return new Client({
+      server: consoleUrlOf(''),
+      fetch: (url, init) => this.#fetch(url, init),
+      strict: true,
+      onWarning,
+    });
   }
 
   dismiss(warning: string): void {
@@ -108,11 +113,11 @@ export class Store {
     this.#onChange(this);
   }
 
-  #begin(session: Session): void {
+  #begin(session: ConsoleSession): void {
     this.session = session;
     this.warnings = [];
     this.live?.close();
-    this.live = session.actor === null ? undefined : new Connection(() => this.#onChange(this), this.identify);
+    this.live = session.actor === null ? undefined : new LiveConnection(() => this.#onChange(this), this.identify);
     this.live?.listen((activity) => this.#receive(activity));
   }
 
@@ -150,4 +155,4 @@ function isDryRun(url: string, body: unknown): boolean {
   return url.includes('dry_run=true') || (typeof body === 'string' && body.includes('"dry_run":true'));
 }
 
-export const StoreContext = createContext<Store | undefined>(undefined);
+export const StoreContext = createContext<ConsoleStore | undefined>(undefined);

@@ -1,19 +1,19 @@
 import { hash } from 'node:crypto';
 import type { EventPosition, Events } from '../service/history/events.ts';
-import type { Subscription } from '../service/core/feed.ts';
+import type { FeedSubscription } from '../service/core/feed.ts';
 import { type Recorded, resourceOf } from '../service/history/history.ts';
 import { goneOf, type Webhook, type Webhooks } from '../service/history/webhooks.ts';
 import type { Event } from '../api/schemas/events.ts';
 import { PoolError } from '../errors.ts';
 import { published } from '../http/streams/event-streams.ts';
 import { EventViews } from '../http/views/event-view.ts';
-import { Delivery } from './delivery.ts';
-import type { Sender } from './sender.ts';
+import { WebhookDelivery } from './delivery.ts';
+import type { WebhookSender } from './sender.ts';
 
 export interface DeliveriesOptions {
   readonly webhooks: Webhooks;
   readonly events: Events;
-  readonly sender: Sender;
+  readonly sender: WebhookSender;
   /** Whether this node is the one in its cluster that delivers webhooks. */
   readonly isLeader: () => boolean;
   readonly log: { warn(facts: object, message: string): void; info(facts: object, message: string): void };
@@ -25,8 +25,8 @@ export interface DeliveriesOptions {
 
 /** One webhook that this node delivers to. */
 interface Running {
-  readonly delivery: Delivery;
-  readonly subscription: Subscription;
+  readonly delivery: WebhookDelivery;
+  readonly subscription: FeedSubscription;
   /** The ID of the last event that was saved as the webhook's progress. */
   saved: string | undefined;
 }
@@ -144,7 +144,7 @@ export class Deliveries {
     const receiver = resourceOf(webhook.added);
     const wanted = types && new Set(types);
     const from = await this.#positionOf(webhook);
-    const delivery = new Delivery({
+    const delivery = new WebhookDelivery({
       wants: ({ event }) => wanted?.has(event.type) ?? true,
       send: async (event) => {
         await this.#pace();

@@ -3,7 +3,7 @@ import { Semaphore } from 'async-mutex';
 import type { Recorded } from '../service/history/history.ts';
 import { backoffMs, sleep } from '../retry.ts';
 import { DAY_MS, MINUTE_MS } from '../time-units.ts';
-import { Refusal } from './sender.ts';
+import { WebhookRefusal } from './sender.ts';
 
 /** A message that is being sent, or that waits for earlier messages of its network. */
 interface Waiting {
@@ -13,7 +13,7 @@ interface Waiting {
   isDone: boolean;
 }
 
-export interface Failure {
+export interface DeliveryFailure {
   readonly reason: string;
   /** The receiver responded with 410 Gone, so the delivery closes. */
   readonly gone?: true;
@@ -25,7 +25,7 @@ export interface DeliveryOptions {
   /** Whether the webhook wants an event. Unwanted events only advance the progress. If absent, the webhook wants all events. */
   readonly wants?: (event: Recorded) => boolean;
   /** Called when an event could not be delivered for a day, or the receiver is gone. Repeated until it succeeds. */
-  readonly giveUp: (event: Recorded, failure: Failure) => Promise<void>;
+  readonly giveUp: (event: Recorded, failure: DeliveryFailure) => Promise<void>;
   /** Milliseconds since 1970. */
   readonly now: () => number;
   /** Returns a uniformly random number in [0, 1). */
@@ -47,7 +47,7 @@ const MIN_ATTEMPTS = 3;
  * Delivers events to one webhook. The events of each network are sent in order, each after the previous one is confirmed. A network whose
  * messages are refused blocks the other networks only once {@link MAX_WAITING} events are queued.
  */
-export class Delivery {
+export class WebhookDelivery {
   readonly #options: DeliveryOptions;
   /** The queued messages, in the order of the log. */
   #waiting: Waiting[] = [];
@@ -139,7 +139,7 @@ export class Delivery {
   }
 
   /** @returns the failure, or undefined on success */
-  async #attempt(event: Recorded): Promise<Failure | undefined> {
+  async #attempt(event: Recorded): Promise<DeliveryFailure | undefined> {
     const [, release] = await this.#slots.acquire();
     try {
       while (this.#pause) await this.#pause;
@@ -148,7 +148,7 @@ export class Delivery {
       return undefined;
     } catch (error) {
       this.problem = error instanceof Error ? error.message : String(error);
-      const refusal = error instanceof Refusal ? error : undefined;
+      const refusal = error instanceof WebhookRefusal ? error : undefined;
       if (refusal?.retryAfterMs !== undefined) this.#pauseFor(Math.min(refusal.retryAfterMs, DAY_MS));
       return { reason: this.problem, ...(refusal?.status === 410 && { gone: true }) };
     } finally {

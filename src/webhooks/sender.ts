@@ -12,7 +12,7 @@ export interface Message {
 }
 
 /** A response other than 2xx. */
-export class Refusal extends Error {
+export class WebhookRefusal extends Error {
   readonly status: number;
   /** The delay from the Retry-After header, or undefined if the response has none. */
   readonly retryAfterMs: number | undefined;
@@ -39,7 +39,7 @@ const MAX_RESPONSE = 64 * 1024;
 const PREFIX = 'whsec_';
 
 /** Sends signed messages (https://github.com/standard-webhooks/standard-webhooks/blob/main/spec/standard-webhooks.md). */
-export class Sender {
+export class WebhookSender {
   readonly #options: SenderOptions;
   readonly #agents: Record<string, Agent> = {};
 
@@ -87,7 +87,7 @@ export class Sender {
       });
     const { statusCode = 0 } = response;
     if (statusCode >= 200 && statusCode < 300) return;
-    throw new Refusal(statusCode, delayOf(response.headers['retry-after'], now()));
+    throw new WebhookRefusal(statusCode, delayOf(response.headers['retry-after'], now()));
   }
 
   close(): void {

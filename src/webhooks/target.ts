@@ -34,7 +34,7 @@ function contains(network: Cidr, text: string): boolean {
 }
 
 /** Validates and normalizes the URL of a webhook. @throws PoolError `invalid_request` */
-export function urlOf(text: string): string {
+export function parseWebhookUrl(text: string): string {
   const url = URL.parse(text);
   if (!url) throw invalid('url', 'it is not a valid URL');
   if (url.username === '' && url.password === '' && url.hash === '') return url.href;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { type DhcpServer, Segment } from '../../src/agent/segment.ts';
+import { Segment, type SegmentDnsmasq } from '../../src/agent/segment.ts';
 import type { DhcpEntry } from '../../src/api/schemas/hosts.ts';
 
 const ENTRY = { ip: '10.1.0.2', network: '10.1.0.0/24' } as DhcpEntry;
@@ -12,7 +12,7 @@ function booting(t: TestContext, problem?: string) {
   const dnsmasq = { conflicts: [], unwritten: [], unreached: [ENTRY.network], isServing: true, sync, close: sync };
   const warnings: string[] = [];
   const log = { info: () => undefined, warn: (text: string) => warnings.push(text) };
-  const segment = new Segment({ dnsmasq: '/dnsmasq' }, dnsmasq as unknown as DhcpServer, log);
+  const segment = new Segment({ dnsmasq: '/dnsmasq' }, dnsmasq as unknown as SegmentDnsmasq, log);
   t.after(() => segment.keeper.close());
   const pass = async (seconds: number) => {
     for (let ms = 0; ms < seconds * 1000; ms += 250) t.mock.timers.tick(await nextTurn(250));

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { withEntries } from '../../src/agent/entries.ts';
 import { newRecord, type VmRecord } from '../../src/agent/record.ts';
-import { type DhcpServer, Segment } from '../../src/agent/segment.ts';
+import { Segment, type SegmentDnsmasq } from '../../src/agent/segment.ts';
 import type { DhcpEntry } from '../../src/api/schemas/hosts.ts';
 
 const entryIn = (prefix: string) =>
@@ -27,7 +27,7 @@ describe('a MAC in two networks', () => {
       isServing: true,
       sync: done,
       close: done,
-    } as unknown as DhcpServer;
+    } as unknown as SegmentDnsmasq;
     const segment = new Segment({ dnsmasq: '/dnsmasq' }, dnsmasq, { info: () => undefined, warn: () => undefined });
     t.after(() => segment.keeper.close());
     assert.deepEqual([await segment.confirm([A]), await segment.confirm([B])], [undefined, 'shared']);

@@ -4,9 +4,9 @@ import type { TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Agent, type LocalVm } from '../../src/agent/agent.ts';
 import { clientOf } from '../../src/agent/connect.ts';
-import type { Table } from '../../src/agent/filter/nftables.ts';
+import type { FilterTable } from '../../src/agent/filter/nftables.ts';
 import type { ImageName } from '../../src/agent/record.ts';
-import type { DhcpServer } from '../../src/agent/segment.ts';
+import type { SegmentDnsmasq } from '../../src/agent/segment.ts';
 import { type AgentSettings, type Binding, withDefaults } from '../../src/agent/settings.ts';
 import { Dnsmasq } from '../../src/dnsmasq/dnsmasq.ts';
 import { discard, evidenceFolder } from '../support/evidence.ts';
@@ -39,7 +39,7 @@ export class Hypervisor {
   /** The clock by which the agent returns to a former node. */
   elapsedMs = 0;
   /** Gives each run of the agent the table of its port filter. */
-  openTable: (() => Promise<Table | undefined>) | undefined;
+  openTable: (() => Promise<FilterTable | undefined>) | undefined;
   readonly #token: string | undefined;
   readonly #options: Omit<Access, 'token' | 'networks'>;
   #agent: Agent | undefined;
@@ -147,5 +147,5 @@ interface Access {
   /** Whether the agent waits for {@link Hypervisor.inspect}. */
   readonly hasHypervisor?: boolean;
   readonly ownAddresses?: () => string[];
-  readonly dnsmasqOf?: (binding: Binding) => Promise<DhcpServer>;
+  readonly dnsmasqOf?: (binding: Binding) => Promise<SegmentDnsmasq>;
 }

@@ -1,4 +1,4 @@
-import { digestOf } from '../../src/drift/digest.ts';
+import { shortDigestOf } from '../../src/drift/digest.ts';
 import type { ProviderEvent } from '../../src/drift/observed/events.ts';
 import { observationKey } from '../../src/drift/observed/key.ts';
 import type { DriftEvent } from '../../src/drift/records/events.ts';
@@ -12,7 +12,7 @@ const origin = { at: NOW, actor: 'test', request_id: 'start' };
 const place = { provider: 'cloud', account: 'aws:2', region: 'north' };
 const [vpc, subnet] = [observationKey('cloud', place, 'network', 'vpc'), observationKey('cloud', place, 'subnet', 's')];
 const other = observationKey('cloud', place, 'network', 'other');
-const drift = `drift-${digestOf(`unmanaged ${other} 10.201.0.0/16`)}`;
+const drift = `drift-${shortDigestOf(`unmanaged ${other} 10.201.0.0/16`)}`;
 
 export const DRIFT_NAMES = { drift, rule: 'labs' };
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { labelOf } from '../../src/api/field-labels.ts';
+import { fieldLabelOf } from '../../src/api/field-labels.ts';
 
 describe('labelOf', () => {
   it('turns a key into words', () => {
-    assert.deepEqual(['dns_servers', 'cooldown_seconds', 'vm_id', 'other macs', 'constructor'].map(labelOf), [
+    assert.deepEqual(['dns_servers', 'cooldown_seconds', 'vm_id', 'other macs', 'constructor'].map(fieldLabelOf), [
       'DNS servers',
       'Cool-down seconds',
       'VM ID',

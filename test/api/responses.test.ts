@@ -6,7 +6,7 @@ import { type ErrorCode, PoolError } from '../../src/errors.ts';
 import { anonymous } from '../../src/http/access.ts';
 import { Cluster } from '../../src/service/cluster/cluster.ts';
 import { MemoryStore } from '../../src/store/memory.ts';
-import { Sender } from '../../src/webhooks/sender.ts';
+import { WebhookSender } from '../../src/webhooks/sender.ts';
 import { assertError } from '../support/error-response.ts';
 import { createTestApp } from '../support/app.ts';
 import { FakeMembership, member, UNPROBED } from '../support/fake-membership.ts';
@@ -156,7 +156,7 @@ const LARGE = new Set([
 
 describe('every response', () => {
   it('is completely described by the document, and every described response occurs', async (t) => {
-    t.mock.method(Sender.prototype, 'send', () => Promise.reject(new Error('it responded with 500')));
+    t.mock.method(WebhookSender.prototype, 'send', () => Promise.reject(new Error('it responded with 500')));
     const running = await start();
     const document = await documentOf(running.handler);
     const given = new Set(await made(document, running.api, RUNNING));

@@ -2,15 +2,15 @@ import assert from 'node:assert/strict';
 import { PassThrough } from 'node:stream';
 import { describe, it } from 'node:test';
 import { Output } from '../../src/cli/output/output.ts';
-import type { Listed } from '../../src/cli/output/table.ts';
-import type { View } from '../../src/cli/output/view.ts';
+import type { ListLayout } from '../../src/cli/output/table.ts';
+import type { ListView } from '../../src/cli/output/view.ts';
 
 interface Thing {
   readonly name: string;
   readonly size: number;
 }
 
-const LISTED: Listed<Thing> = {
+const LISTED: ListLayout<Thing> = {
   none: 'No things.',
   nameOf: ({ name }) => name,
   columns: [
@@ -33,7 +33,7 @@ const THINGS = [
 /** The text that an output writes, into a pipe or a terminal of a width. */
 async function written(
   use: (out: Output) => Promise<void>,
-  { columns, ...view }: Partial<View> & { readonly columns?: number } = {},
+  { columns, ...view }: Partial<ListView> & { readonly columns?: number } = {},
 ): Promise<string> {
   const terminal = columns === undefined ? {} : { isTTY: true, columns };
   const sink = Object.assign(new PassThrough({ highWaterMark: 16 }), terminal);
@@ -86,7 +86,7 @@ describe('output.list', () => {
       name,
       size,
     }));
-    const names = (view: Partial<View>, some = things) => listed({ format: 'name', ...view }, some);
+    const names = (view: Partial<ListView>, some = things) => listed({ format: 'name', ...view }, some);
     assert.equal(await names({ sort: 'name' }, things.slice(0, 2)), 'vm-9\nvm-10\n');
     assert.equal(await names({ sort: 'name' }, things.slice(2)), '10.0.0.9\n10.0.0.10\nfd00::a\nfd00::10\n');
     assert.equal(await names({ sort: 'size', isReverse: true, limit: 1 }), 'fd00::a\n');

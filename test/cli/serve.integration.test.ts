@@ -5,7 +5,7 @@ import { type AddressInfo, connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
-import { SETTINGS } from '../../src/config/load.ts';
+import { SERVE_SETTINGS } from '../../src/config/load.ts';
 import { runCli } from '../support/cli.ts';
 import { post } from '../support/requests.ts';
 import { MAIN, startServer } from '../support/server.ts';
@@ -47,7 +47,7 @@ describe('ippool', () => {
       assert.equal(code, 0);
       assert.equal(stderr, '');
       const unwrapped = stdout.replaceAll(/\n {8,}/g, ' ').split('\n');
-      for (const { name, short, help, fallback } of SETTINGS) {
+      for (const { name, short, help, fallback } of SERVE_SETTINGS) {
         const line = unwrapped.find((text) => new RegExp(`^ {4}(?:-\\w, )?--${name} `).test(text)) ?? '';
         assert.ok(line.includes(help), `--${name}: ${line}`);
         if (short !== undefined) assert.ok(line.includes(`-${short}, `), `-${short}: ${line}`);

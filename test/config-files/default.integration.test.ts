@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { loadConfig, SETTINGS } from '../../src/config/load.ts';
+import { loadConfig, SERVE_SETTINGS } from '../../src/config/load.ts';
 import { STRATEGY_NAMES } from '../../src/pool/space/strategy.ts';
 import { startServer } from '../support/server.ts';
 
@@ -15,19 +15,19 @@ describe('config/default.json', () => {
     const keys = Object.keys(await settings()).filter((key) => !key.startsWith('//'));
     assert.deepEqual(
       keys,
-      SETTINGS.map(({ name }) => name),
+      SERVE_SETTINGS.map(({ name }) => name),
     );
   });
 
   it('describes every setting in the comment above it', async () => {
     const keys = Object.keys(await settings());
-    for (const { name } of SETTINGS) assert.equal(keys[keys.indexOf(name) - 1], `// ${name}`);
-    assert.equal(keys.length, 1 + 2 * SETTINGS.length);
+    for (const { name } of SERVE_SETTINGS) assert.equal(keys[keys.indexOf(name) - 1], `// ${name}`);
+    assert.equal(keys.length, 1 + 2 * SERVE_SETTINGS.length);
   });
 
   it('shows the default of every setting, in its value or, where the data folder comes first, in the comment', async () => {
     const file = await settings();
-    for (const { name, kind, fallback } of SETTINGS) {
+    for (const { name, kind, fallback } of SERVE_SETTINGS) {
       const value = file[name];
       if (kind === 'switch') assert.equal(value, fallback === 'on', name);
       else if (value !== null) assert.equal(String(value), fallback, name);

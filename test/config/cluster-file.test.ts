@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { argumentsOf } from '../../src/etcd-member/arguments.ts';
-import { checked, clientAddress, parseHostPort, parseMembers } from '../../src/config/cluster-file.ts';
+import { checkClusterFile, memberClientAddress, parseHostPort, parseMembers } from '../../src/config/cluster-file.ts';
 
 const THREE = { '1': 'a:5001', '2': 'b:5002', '3': 'c:5003' };
 const FILE = { node_id: 1, cluster_id: 100, raft_addr: 'a:5001', data_dir: 'd', initial_members: THREE };
-const read = (more: object) => checked({ ...FILE, ...more }, (field) => `"${field}" in cluster.json`);
+const read = (more: object) => checkClusterFile({ ...FILE, ...more }, (field) => `"${field}" in cluster.json`);
 
 describe('cluster.json', () => {
   it('is what go-ipam writes, which may omit fields', () => {
@@ -83,10 +83,13 @@ describe('the etcd of a node', () => {
   const flags = (more: object = {}) => argumentsOf({ ...settings, ...more }, beginning);
 
   it('accepts clients from this machine only, unless client_addr is set', () => {
-    assert.equal(clientAddress(settings.file), '127.0.0.1:6001');
+    assert.equal(memberClientAddress(settings.file), '127.0.0.1:6001');
     assert.ok(flags().includes('--listen-client-urls=http://127.0.0.1:6001'));
-    assert.equal(clientAddress(read({ raft_addr: 'a:65000', initial_members: { '1': 'a:65000' } })), '127.0.0.1:64000');
-    assert.equal(clientAddress(read({ client_addr: '10.0.0.1:2379' })), '10.0.0.1:2379');
+    assert.equal(
+      memberClientAddress(read({ raft_addr: 'a:65000', initial_members: { '1': 'a:65000' } })),
+      '127.0.0.1:64000',
+    );
+    assert.equal(memberClientAddress(read({ client_addr: '10.0.0.1:2379' })), '10.0.0.1:2379');
   });
 
   it('listens on the peer address, or on all addresses if that is a host name', () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { withoutEffect } from '../../src/config/environment.ts';
-import { loadConfig, SETTINGS } from '../../src/config/load.ts';
+import { loadConfig, SERVE_SETTINGS } from '../../src/config/load.ts';
 import { tableRows } from '../support/page.ts';
 
 const read = (env: Record<string, string>, flags = {}) => loadConfig(flags, undefined, env, 'ippool');
@@ -37,7 +37,7 @@ describe('the environment of the service', () => {
     );
     assert.notEqual(documented.length, 0);
     const env = Object.fromEntries(documented.map((name) => [name, '1']));
-    const sentences = withoutEffect(env, SETTINGS);
+    const sentences = withoutEffect(env, SERVE_SETTINGS);
     assert.equal(sentences.length, documented.length);
     for (const [at, name] of documented.entries())
       assert.match(sentences[at] ?? '', new RegExp(`^${name} has no effect: .`));

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { hostname } from 'node:os';
 import { describe, it } from 'node:test';
 import type { Config } from '../../src/config/config.ts';
-import { loadConfig, type Raw, SETTINGS } from '../../src/config/load.ts';
+import { loadConfig, type Raw, SERVE_SETTINGS } from '../../src/config/load.ts';
 import { formatAddress } from '../../src/net/address.ts';
 import { formatCidr } from '../../src/net/cidr.ts';
 import { formatRange } from '../../src/net/range.ts';
@@ -361,7 +361,7 @@ describe('setting sources', () => {
     // server's certificate are read together: see server-tls.test.ts; those of a provider: oidc-settings.test.ts.
     // Redis depends on the limits: limit-settings.test.ts. The VRF of dnsmasq depends on its folder: dnsmasq-settings.test.ts.
     // The settings of a DNS server need each other: site-dns-settings.test.ts.
-    const others = SETTINGS.filter(
+    const others = SERVE_SETTINGS.filter(
       ({ name }) => !/^(?:dnsmasq|dns-|etcd-binary$|redis$|tls-|oidc-|public-url$)/.test(name),
     );
     assert.deepEqual(ROWS.map(({ name }) => name).sort(), others.map(({ name }) => name).sort());

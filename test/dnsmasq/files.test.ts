@@ -3,20 +3,23 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import type { Entry, Subnet } from '../../src/dnsmasq/entry.ts';
+import type { DnsmasqEntry, DnsmasqSubnet } from '../../src/dnsmasq/entry.ts';
 import { Files } from '../../src/dnsmasq/files.ts';
 import { configText } from '../../src/dnsmasq/format.ts';
 import { parseCidr } from '../../src/net/cidr.ts';
 
-const subnetOf = (cidr: string, realm: string): Subnet => ({ cidr: parseCidr(cidr) ?? assert.fail(cidr), realm });
+const subnetOf = (cidr: string, realm: string): DnsmasqSubnet => ({
+  cidr: parseCidr(cidr) ?? assert.fail(cidr),
+  realm,
+});
 const [A, B] = [subnetOf('10.1.0.0/24', 'a'), subnetOf('10.2.0.0/24', 'b')];
-const WEB_OF_A: Entry = { ip: '10.1.0.2', subnet: A, name: 'web' };
-const WEB_OF_B: Entry = { ip: '10.2.0.2', subnet: B, name: 'web' };
+const WEB_OF_A: DnsmasqEntry = { ip: '10.1.0.2', subnet: A, name: 'web' };
+const WEB_OF_B: DnsmasqEntry = { ip: '10.2.0.2', subnet: B, name: 'web' };
 
 function setUp(t: TestContext) {
   const dir = mkdtempSync(join(tmpdir(), 'ippool-files-'));
   t.after(() => rmSync(dir, { recursive: true }));
-  const open = (entries: readonly Entry[]) => {
+  const open = (entries: readonly DnsmasqEntry[]) => {
     const files = new Files(
       dir,
       {},
@@ -35,7 +38,7 @@ function setUp(t: TestContext) {
 }
 
 describe('the options of a NIC', () => {
-  const entry: Entry = { ip: '10.1.0.2', subnet: { ...A, gateway: '10.1.0.1' }, mac: '52:54:00:00:00:01' };
+  const entry: DnsmasqEntry = { ip: '10.1.0.2', subnet: { ...A, gateway: '10.1.0.1' }, mac: '52:54:00:00:00:01' };
 
   it("change an earlier release's configuration only when they are first needed", async (t) => {
     const { dir, open, write } = setUp(t);
@@ -96,7 +99,7 @@ describe('a name that two tenants ask for', () => {
 });
 
 describe('an alias', () => {
-  const ALIAS_OF_A: Entry = { ip: '10.1.0.99', subnet: A, name: 'db', aliases: ['web'] };
+  const ALIAS_OF_A: DnsmasqEntry = { ip: '10.1.0.99', subnet: A, name: 'db', aliases: ['web'] };
 
   it('follows the host name once, and only if it is valid', async (t) => {
     const { open, write } = setUp(t);
@@ -123,7 +126,7 @@ describe('an alias', () => {
 });
 
 describe('a repair', () => {
-  const entry: Entry = { ...WEB_OF_A, mac: '52:54:00:00:00:01' };
+  const entry: DnsmasqEntry = { ...WEB_OF_A, mac: '52:54:00:00:00:01' };
 
   for (const name of ['ippool.conf', 'dhcp/ippool-10.1.0.2', 'hosts/ippool-10.1.0.0_28', 'options/ippool-10.1.0.0_24'])
     it(`restores ${name} if only that file was changed or removed`, async (t) => {

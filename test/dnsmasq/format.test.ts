@@ -4,7 +4,7 @@ import { configText, dhcpLine } from '../../src/dnsmasq/format.ts';
 import { parseLeases } from '../../src/dnsmasq/leases.ts';
 import { optionLines } from '../../src/dnsmasq/options.ts';
 import { parseCidr } from '../../src/net/cidr.ts';
-import { Domains } from '../../src/net/host-name.ts';
+import { DnsDomains } from '../../src/net/host-name.ts';
 
 const subnetOf = (cidr: string) => ({ cidr: parseCidr(cidr) ?? assert.fail(cidr) });
 const SUBNET = subnetOf('10.0.0.0/24');
@@ -33,7 +33,7 @@ describe('the files of dnsmasq', () => {
     it(`serve the address of ${JSON.stringify(name)}, with the name ${written ?? 'left out'}`, () => {
       const entry = { ip: '10.0.0.2', subnet: { ...SUBNET, domain }, mac: MAC, name };
       assert.equal(dhcpLine(entry), `${MAC},id:*,10.0.0.2\n`);
-      assert.equal(new Domains([entry.subnet]).qualify(name, entry.subnet), written);
+      assert.equal(new DnsDomains([entry.subnet]).qualify(name, entry.subnet), written);
     });
   }
 

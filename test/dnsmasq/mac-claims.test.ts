@@ -3,12 +3,12 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import type { Entry } from '../../src/dnsmasq/entry.ts';
+import type { DnsmasqEntry } from '../../src/dnsmasq/entry.ts';
 import { Files } from '../../src/dnsmasq/files.ts';
 import { dhcpLine } from '../../src/dnsmasq/format.ts';
 import { parseCidr } from '../../src/net/cidr.ts';
 
-const entryOf = (ip: string, cidr: string, rank: number): Entry => ({
+const entryOf = (ip: string, cidr: string, rank: number): DnsmasqEntry => ({
   ip,
   subnet: { cidr: parseCidr(cidr) ?? assert.fail(cidr) },
   mac: '52:54:00:00:00:01',
@@ -20,7 +20,7 @@ const PAIRS = {
   IPv6: [entryOf('fd02::2', 'fd02::/64', 1), entryOf('fd01::2', 'fd01::/64', 2)],
 } as const;
 
-function setUp(t: TestContext, pair: readonly Entry[]) {
+function setUp(t: TestContext, pair: readonly DnsmasqEntry[]) {
   const dir = mkdtempSync(join(tmpdir(), 'ippool-macs-'));
   t.after(() => rmSync(dir, { recursive: true }));
   /** The bridge of each subnet, and the end of the lease of each address. */
@@ -30,8 +30,8 @@ function setUp(t: TestContext, pair: readonly Entry[]) {
       const device = host.bridges[index];
       return device === undefined ? [] : [{ family: cidr.family, value: cidr.base + 1n, ip: '', devices: [device] }];
     });
-  const leaseEnds = () => Promise.resolve(({ ip }: Entry) => host.leases[ip] ?? 0);
-  const open = (...entries: Entry[]) => {
+  const leaseEnds = () => Promise.resolve(({ ip }: DnsmasqEntry) => host.leases[ip] ?? 0);
+  const open = (...entries: DnsmasqEntry[]) => {
     const files = new Files(dir, {}, { ownAddresses, leaseEnds, hasOtherServersFile: () => false });
     files.replace([], entries);
     return files;
@@ -44,7 +44,8 @@ function setUp(t: TestContext, pair: readonly Entry[]) {
     );
     return readdirSync(join(dir, 'dhcp')).map((name) => name.replace('ippool-', ''));
   };
-  const addLine = (entry: Entry) => writeFileSync(join(dir, 'dhcp', `ippool-${entry.ip}`), dhcpLine(entry) ?? '');
+  const addLine = (entry: DnsmasqEntry) =>
+    writeFileSync(join(dir, 'dhcp', `ippool-${entry.ip}`), dhcpLine(entry) ?? '');
   return { host, open, write, addLine };
 }
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { NameClaims } from '../../src/dnsmasq/name-claims.ts';
-import { Domains } from '../../src/net/host-name.ts';
+import { DnsDomains } from '../../src/net/host-name.ts';
 
 const RED = { domain: 'vm.test', realm: 'red' };
 const BLUE = { domain: 'vm.test', realm: 'blue' };
@@ -11,7 +11,7 @@ const LAB = { domain: 'lab.vm.test', realm: 'blue' };
 function faultsOf(...given: object[]) {
   const claims = new NameClaims();
   const entries = given.map((each, index) => ({ ip: `10.9.0.${index}`, subnet: RED, ...each }));
-  for (const entry of entries) claims.set(entry.ip, entry, new Domains([RED, BLUE, LAB]));
+  for (const entry of entries) claims.set(entry.ip, entry, new DnsDomains([RED, BLUE, LAB]));
   claims.settle(() => false);
   return entries.map((entry) => claims.faultOf(entry, [entry.ip])?.kind);
 }

@@ -11,7 +11,7 @@ import { clientTlsFrom, keepMemberCertificate } from '../../src/compose/member-t
 import { loadConfig } from '../../src/config/load.ts';
 import type { Tls } from '../../src/config/tls.ts';
 import { memberResponds } from '../../src/etcd-member/bootstrap.ts';
-import { Member } from '../../src/etcd-member/process.ts';
+import { MemberProcess } from '../../src/etcd-member/process.ts';
 import { EtcdClient } from '../../src/store/etcd/client.ts';
 import { LIMIT_MS } from '../support/limit.ts';
 import { etcdBinary, missingEtcd } from '../support/programs/etcd-binary.ts';
@@ -29,7 +29,7 @@ async function startMember(t: TestContext, now: () => number) {
   writeFileSync(cluster, JSON.stringify({ ...file, enable_single_node: true, tls_auto: true }));
   const settings = loadConfig({ cluster, 'etcd-binary': etcdBinary() }, undefined, {}).member!;
   const stopRenewals = await keepMemberCertificate(settings, assert.ifError, now);
-  const member = new Member({ ...settings, fatal: assert.ifError, log: () => undefined, clock: Date.now });
+  const member = new MemberProcess({ ...settings, fatal: assert.ifError, log: () => undefined, clock: Date.now });
   t.after(async () => {
     stopRenewals();
     await member.stop();

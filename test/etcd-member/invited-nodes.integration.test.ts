@@ -4,7 +4,7 @@ import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { parseNodeSecret } from '../../src/api/join-secret.ts';
-import { textOf } from '../../src/cli/setup/files.ts';
+import { readTextIfExists } from '../../src/cli/setup/files.ts';
 import { Admission } from '../../src/cli/setup/server/join/admission.ts';
 import { membersToJoin, reachMembers } from '../../src/cli/setup/server/join/checks.ts';
 import { deleteJoinedData } from '../../src/cli/setup/server/join/former-service.ts';
@@ -33,7 +33,7 @@ describe('an invited node', { skip: missingEtcd() }, () => {
 
   const pathOf = (machine: string, ...parts: string[]) => join(folder, machine, ...parts);
   const clientOf = (machine: string, secret = token) => {
-    const fetch = nodeFetch(undefined, { ca: textOf(pathOf('hv1', 'tls/ca.pem')) });
+    const fetch = nodeFetch(undefined, { ca: readTextIfExists(pathOf('hv1', 'tls/ca.pem')) });
     return new Client({ server: running.get(machine)!.url, token: secret, fetch });
   };
   const roles = async () =>

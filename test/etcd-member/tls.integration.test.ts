@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { clientAddress, readClusterFile } from '../../src/config/cluster-file.ts';
+import { memberClientAddress, readClusterFile } from '../../src/config/cluster-file.ts';
 import { EtcdClient } from '../../src/store/etcd/client.ts';
 import { makeCertificates } from '../support/programs/certificates.ts';
 import { runCli } from '../support/cli.ts';
@@ -38,7 +38,7 @@ describe('nodes with certificates', { skip: missingEtcd() || missingTools({ open
   });
 
   it('refuse clients without a certificate', async () => {
-    const address = clientAddress(readClusterFile(join(nodes.dataDir(1), 'cluster.json')));
+    const address = memberClientAddress(readClusterFile(join(nodes.dataDir(1), 'cluster.json')));
     const now = () => Date.now();
     const ask = async (url: string, more: object) => {
       const client = new EtcdClient({ endpoints: [url], now, ...more });
@@ -94,7 +94,7 @@ describe('nodes with certificates', { skip: missingEtcd() || missingTools({ open
   it('soon report whose certificate is not accepted, and the setting', async () => {
     const { ca, cert, key } = files;
     const other = makeCertificates(join(folder, 'stranger'));
-    const to = ['--etcd', `https://${clientAddress(readClusterFile(join(nodes.dataDir(1), 'cluster.json')))}`];
+    const to = ['--etcd', `https://${memberClientAddress(readClusterFile(join(nodes.dataDir(1), 'cluster.json')))}`];
     await Promise.all([
       refuses([...to, '--etcd-cert', cert, '--etcd-key', key], 75, /--etcd-ca/),
       refuses([...to, '--etcd-ca', other.ca, '--etcd-cert', cert, '--etcd-key', key], 75, /--etcd-ca/),

@@ -1,6 +1,10 @@
-import type { GuestAddress, GuestVm } from '../../src/guest/guest.ts';
+import type { ConfiguredAddress, GuestVm } from '../../src/guest/guest.ts';
 
-export const address = (ip: string, prefix_length: number, more: Partial<GuestAddress> = {}): GuestAddress => ({
+export const address = (
+  ip: string,
+  prefix_length: number,
+  more: Partial<ConfiguredAddress> = {},
+): ConfiguredAddress => ({
   ip,
   prefix_length,
   gateway: null,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Domains } from '../../src/net/host-name.ts';
+import { DnsDomains } from '../../src/net/host-name.ts';
 import { nic, startVmSite } from './vms/site.ts';
 
 const warningIn = (response) => {
@@ -125,7 +125,7 @@ describe('warnings about names', () => {
     const requests = Array.from({ length: 100 }, (_, index) => ({ network: 'lan', hostname: `vm${index}` }));
     await post('/allocations/bulk', { requests });
     await give({ network: 'lan', vm_id: 'a', hostname: 'Shop.vm.test', description: '店' });
-    const { mock } = t.mock.method(Domains.prototype, 'qualify');
+    const { mock } = t.mock.method(DnsDomains.prototype, 'qualify');
     assert.match(await warningFor({ vm_id: 'b', aliases: ['shop'] }), /host name of a"/);
     assert.ok(mock.callCount() < 10, String(mock.callCount()));
   });

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { formatOf } from '../../src/input/format.ts';
+import { textFormatOf } from '../../src/input/format.ts';
 import { readStaticHosts } from '../../src/input/hosts/read.ts';
 
 const MAC = '52:54:00:00:07:0a';
-const read = (text: string) => readStaticHosts(formatOf(text), text, 'f');
+const read = (text: string) => readStaticHosts(textFormatOf(text), text, 'f');
 const hostsOf = (text: string) =>
   read(text)?.hosts.map(({ ip, name, mac }) => [ip, name, mac].filter(Boolean).join(' '));
 const gatewaysOf = (text: string) => read(text)?.networks.map(({ gateway }) => gateway);
@@ -79,6 +79,6 @@ describe('a list of hosts', () => {
       'lab,10.7.0.0,255.255.255.0',
       '[Lab]\nIPv4\n10.7.0.10',
     ])
-      assert.equal(formatOf(text), 'table', text);
+      assert.equal(textFormatOf(text), 'table', text);
   });
 });

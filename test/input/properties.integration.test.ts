@@ -14,7 +14,7 @@ import { PoolError } from '../../src/errors.ts';
 import { headingCounter } from '../../src/input/columns.ts';
 import { readCsv } from '../../src/input/csv.ts';
 import { decode } from '../../src/input/decode.ts';
-import { formatOf } from '../../src/input/format.ts';
+import { textFormatOf } from '../../src/input/format.ts';
 import { readStaticHosts } from '../../src/input/hosts/read.ts';
 import { CONFIGURATIONS, SAVED } from './samples.ts';
 import { workbookOf } from './workbook.ts';
@@ -74,7 +74,7 @@ describe('what is written reads back equal', () => {
       fc.assert(
         fc.property(hosts, saved, (all, save) => {
           const { text } = decode(save(write(all)), 'f');
-          const found = readStaticHosts(formatOf(text), text, 'f')?.hosts;
+          const found = readStaticHosts(textFormatOf(text), text, 'f')?.hosts;
           assert.deepEqual(
             found?.map(({ line, ip, mac, name }) => [line, ip, mac, name]),
             all.map(({ ip, mac, name }, index) => [index + 1, ip, format === 'hosts' ? undefined : mac, name]),

@@ -4,10 +4,10 @@ import { headingCounter } from '../../src/input/columns.ts';
 import { readCsv } from '../../src/input/csv.ts';
 import { dateIn } from '../../src/input/date.ts';
 import { decode } from '../../src/input/decode.ts';
-import { formatOf } from '../../src/input/format.ts';
+import { textFormatOf } from '../../src/input/format.ts';
 import { readJson } from '../../src/input/json.ts';
 import { ROW_LIMIT } from '../../src/input/limits.ts';
-import { macIn, prefixLengthIn } from '../../src/input/spelling.ts';
+import { parseLooseMac, prefixLengthIn } from '../../src/input/spelling.ts';
 import { CONFIGURATIONS, SAVED } from './samples.ts';
 
 describe('decode', () => {
@@ -81,7 +81,7 @@ describe('formatOf', () => {
     ['table', 'host name;ip\nfir;10.7.0.10\n'],
     ['table', '2031 addresses\nip\n10.7.0.10\n'],
   ] as const)
-    it(`recognizes ${format} in ${JSON.stringify(text.slice(0, 20))}`, () => assert.equal(formatOf(text), format));
+    it(`recognizes ${format} in ${JSON.stringify(text.slice(0, 20))}`, () => assert.equal(textFormatOf(text), format));
 });
 
 describe('dateIn', () => {
@@ -106,8 +106,9 @@ describe('dateIn', () => {
 
 it('macIn reads the usual spellings, and no others', () => {
   for (const text of ['52-54-00-AB-0D-01', '5254.00ab.0d01', '525400-ab0d01', '52 54 00 ab 0d 01', '52:54:0:ab:d:1'])
-    assert.equal(macIn(text), '52:54:00:ab:0d:01', text);
-  for (const text of ['52:54:00:ab:0d', '5254:0:ab0d01', '5.25E+11', '']) assert.equal(macIn(text), undefined, text);
+    assert.equal(parseLooseMac(text), '52:54:00:ab:0d:01', text);
+  for (const text of ['52:54:00:ab:0d', '5254:0:ab0d01', '5.25E+11', ''])
+    assert.equal(parseLooseMac(text), undefined, text);
 });
 
 it('prefixLengthIn reads lengths and netmasks', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { changeOf } from '../../src/web/settings/setting.ts';
+import { updateBodyOf } from '../../src/web/settings/setting.ts';
 import { LAB, startLab } from '../service/cloud/realization/site.ts';
 import { assertError } from '../support/error-response.ts';
 import { FULL, startMarkSite, TEAM } from './site.ts';
@@ -86,7 +86,7 @@ describe("the console's form", () => {
     const site = await startMarkSite();
     const settings = [{ name: 'labels', label: 'Labels', kind: 'labels' }] as const;
     const save = async (labels: string) =>
-      (await site.patch('/networks/wan', changeOf(settings, { labels }))).body.labels;
+      (await site.patch('/networks/wan', updateBodyOf(settings, { labels }))).body.labels;
     await save('local-to=hv1\nteam=web');
     assert.deepEqual(await save(''), { 'local-to': 'hv1' });
     assert.deepEqual(await save('local-to=\nteam=web'), TEAM);

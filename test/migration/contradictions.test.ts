@@ -5,12 +5,12 @@ import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { allReducers } from '../../src/compose/reducers.ts';
 import { backupCluster } from '../../src/migration/backup.ts';
-import { summaryOf } from '../../src/migration/checksum.ts';
+import { stateSummaryOf } from '../../src/migration/checksum.ts';
 import { ClusterState } from '../../src/migration/cluster-state.ts';
 import { betweenClusters, fromCluster } from '../../src/migration/migrate.ts';
 import { loadBackup, restoreCluster, restoreFolder } from '../../src/migration/restore.ts';
 import type { History } from '../../src/store/history.ts';
-import { inspect, load, verify } from '../../src/store/journal/offline.ts';
+import { inspect, load, verifyDataFolder } from '../../src/store/journal/offline.ts';
 import type { DomainEvent, Reducers } from '../../src/store/reducers.ts';
 import { fixtures } from '../compatibility/contradictions/fixtures.ts';
 import { Place } from '../store/journal/place.ts';
@@ -33,7 +33,7 @@ async function folderOf(t: TestContext, name: string) {
   }
   return inspect(dir, allReducers(), async (reducers, { corrections }) => ({
     commits: commits.slice(0, -1),
-    expected: summaryOf(reducers),
+    expected: stateSummaryOf(reducers),
     corrections,
   }));
 }
@@ -89,9 +89,9 @@ for (const name of ['two-takeovers', 'import-of-one-uuid', 'takeover-beside-dele
       const cluster = await logOf(t, commits);
       const [{ dir }, engine] = [await Place.make(t), new MemoryEngine()];
       await fromCluster(cluster, dir, allReducers(), 0);
-      assert.deepEqual(summaryOf(await load(dir, allReducers())), expected);
+      assert.deepEqual(stateSummaryOf(await load(dir, allReducers())), expected);
       await betweenClusters(cluster, clusterOn(engine), allReducers());
-      assert.deepEqual(summaryOf(await startOn(t, engine)), expected);
+      assert.deepEqual(stateSummaryOf(await startOn(t, engine)), expected);
     });
 
     it('is backed up and restored with that state, and with the corrections in its history', async (t) => {
@@ -101,14 +101,14 @@ for (const name of ['two-takeovers', 'import-of-one-uuid', 'takeover-beside-dele
       const history = [...commits.flat(), ...corrections];
 
       await restoreFolder(backup, dir, 0, undefined);
-      assert.deepEqual((await verify(dir, allReducers())).findings, []);
+      assert.deepEqual((await verifyDataFolder(dir, allReducers())).findings, []);
       await inspect(dir, allReducers(), async (reducers, origin) => {
-        assert.deepEqual(summaryOf(reducers), expected);
+        assert.deepEqual(stateSummaryOf(reducers), expected);
         assert.deepEqual(await eventsIn(origin.history), history);
       });
 
       await restoreCluster(backup, clusterOn(engine));
-      assert.deepEqual(summaryOf(await startOn(t, engine)), expected);
+      assert.deepEqual(stateSummaryOf(await startOn(t, engine)), expected);
       assert.deepEqual(await eventsIn((await clusterOn(engine).read(allReducers())).history), history);
     });
   });

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { allReducers } from '../../src/compose/reducers.ts';
-import { summaryOf } from '../../src/migration/checksum.ts';
+import { stateSummaryOf } from '../../src/migration/checksum.ts';
 import { ClusterState } from '../../src/migration/cluster-state.ts';
 import { EtcdConversion } from '../../src/migration/convert-etcd.ts';
 import { LegacyEtcd } from '../../src/migration/legacy-etcd.ts';
@@ -60,7 +60,7 @@ describe('converting the legacy layout of etcd', { skip: missingEtcd() }, () => 
       const { history } = await new ClusterState(engine, prefix, 'reader').read(reducers);
       const events: DomainEvent[] = [];
       for await (const delivered of history.after()) events.push(...delivered.events);
-      return { allocations: summaryOf(reducers).allocations, events };
+      return { allocations: stateSummaryOf(reducers).allocations, events };
     } finally {
       await engine.close();
     }

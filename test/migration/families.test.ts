@@ -7,7 +7,7 @@ import { ProposalTable } from '../../src/drift/proposals/table.ts';
 import { fromCluster, toCluster } from '../../src/migration/migrate.ts';
 import { PoolReducer } from '../../src/pool/reducer.ts';
 import { Reducers } from '../../src/store/reducers.ts';
-import { createFolder } from '../../src/store/journal/create.ts';
+import { createDataFolder } from '../../src/store/journal/create.ts';
 import { load } from '../../src/store/journal/offline.ts';
 import { ClusterState } from '../../src/migration/cluster-state.ts';
 import { commit, originAt, propose } from '../drift/proposals/drafts.ts';
@@ -21,7 +21,7 @@ describe('a migration of several event families', () => {
     const [from, to] = [await Place.make(t), await Place.make(t)];
     const registry = new Reducers([new PoolReducer(), new NoteReducer()]);
     const events = [added, allocated(2), noted('a', 'first')];
-    await createFolder(from.dir, { families: ['pool', 'notes'], events }, '2026-01-01T00:00:00.000Z');
+    await createDataFolder(from.dir, { families: ['pool', 'notes'], events }, '2026-01-01T00:00:00.000Z');
     const engine = new MemoryEngine();
     const summary = await toCluster(from.dir, new ClusterState(engine, 'here', 'word'), registry);
     assert.deepEqual(await fromCluster(new ClusterState(engine, 'here', 'word'), to.dir, registry, 0), summary);
@@ -35,7 +35,7 @@ describe('a migration of several event families', () => {
     propose(table, ['p']);
     table.apply({ type: 'proposal_approved', proposal: 'p', person: 'bea', ...originAt(1) });
     commit(table, decideSetPolicy(table, { name: 'careful', approvals: 'two' }, originAt(2)));
-    await createFolder(from.dir, { families: ['proposal'], events: table.snapshot() }, '2026-01-01T00:00:00.000Z');
+    await createDataFolder(from.dir, { families: ['proposal'], events: table.snapshot() }, '2026-01-01T00:00:00.000Z');
     const engine = new MemoryEngine();
     await toCluster(from.dir, new ClusterState(engine, 'here', 'word'), allReducers());
     await fromCluster(new ClusterState(engine, 'here', 'word'), to.dir, allReducers(), 0);
@@ -45,7 +45,11 @@ describe('a migration of several event families', () => {
   it('is refused by a build that does not know one of them, which changes nothing', async (t) => {
     const [from, to] = [await Place.make(t), await Place.make(t)];
     const registry = new Reducers([new PoolReducer(), new NoteReducer()]);
-    await createFolder(from.dir, { families: ['notes'], events: [noted('a', 'first')] }, '2026-01-01T00:00:00.000Z');
+    await createDataFolder(
+      from.dir,
+      { families: ['notes'], events: [noted('a', 'first')] },
+      '2026-01-01T00:00:00.000Z',
+    );
     const engine = new MemoryEngine();
     await toCluster(from.dir, new ClusterState(engine, 'here', 'word'), registry);
     const older = new Reducers([new PoolReducer()]);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { fromCluster, toCluster } from '../../src/migration/migrate.ts';
 import type { PoolEvent } from '../../src/pool/events/events.ts';
-import { createFolder } from '../../src/store/journal/create.ts';
+import { createDataFolder } from '../../src/store/journal/create.ts';
 import { ClusterState } from '../../src/migration/cluster-state.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
 import { reducersOf } from '../support/reducers.ts';
@@ -25,7 +25,7 @@ describe('a migration of 10,000 allocations in two VRFs', { skip: missingEtcd() 
     const [from, to] = [await Place.make(t), await Place.make(t)];
     const reducers = reducersOf();
     for (const event of events()) assert.equal(reducers.admit(event), undefined);
-    await createFolder(from.dir, reducers.snapshot(), new Date(CREATED).toISOString());
+    await createDataFolder(from.dir, reducers.snapshot(), new Date(CREATED).toISOString());
     const prefix = site.prefix();
     const engine = site.engine(prefix);
     t.after(() => engine.close());

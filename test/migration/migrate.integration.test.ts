@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { Client } from '../../src/client/client.ts';
-import type { Summary } from '../../src/migration/checksum.ts';
+import type { StateSummary } from '../../src/migration/checksum.ts';
 import { EtcdClient } from '../../src/store/etcd/client.ts';
 import { runCli } from '../support/cli.ts';
 import { type Etcd, startEtcd } from '../support/programs/etcd.ts';
@@ -17,7 +17,7 @@ describe('ippool migrate', { skip: missingEtcd() }, () => {
   const folder = mkdtempSync(join(tmpdir(), 'ippool-migrate-'));
   const source = join(folder, 'source');
   let etcd: Etcd;
-  let moved: Summary;
+  let moved: StateSummary;
   before(async () => {
     etcd = await startEtcd();
     await fill(source);
@@ -42,7 +42,7 @@ describe('ippool migrate', { skip: missingEtcd() }, () => {
   it('moves every kind of state to etcd', async () => {
     const { code, stdout, stderr } = await there(source, '--json');
     assert.equal(code, 0, stderr);
-    moved = JSON.parse(stdout) as Summary;
+    moved = JSON.parse(stdout) as StateSummary;
     const { networks, reservations, allocations, remembered } = moved;
     assert.deepEqual({ networks, reservations, allocations, remembered }, COUNTS);
   });
@@ -86,7 +86,7 @@ describe('ippool migrate', { skip: missingEtcd() }, () => {
     await server.stop();
     const { code, stdout } = await back(join(folder, 'late'), '--json');
     assert.equal(code, 0);
-    assert.equal((JSON.parse(stdout) as Summary).allocations, COUNTS.allocations + 1);
+    assert.equal((JSON.parse(stdout) as StateSummary).allocations, COUNTS.allocations + 1);
     const alone = await startServer({ args: ['--data', join(folder, 'late')] });
     assert.ok((await new Client({ server: alone.url }).ip.get('vm-late')).ip);
     await alone.stop();
@@ -112,7 +112,7 @@ describe('ippool migrate', { skip: missingEtcd() }, () => {
     await server.stop();
     const { code, stdout, stderr } = await back(join(folder, 'shrunk'), ...prefix, '--json');
     assert.equal(code, 0, stderr);
-    assert.equal((JSON.parse(stdout) as Summary).remembered, COUNTS.remembered + 1);
+    assert.equal((JSON.parse(stdout) as StateSummary).remembered, COUNTS.remembered + 1);
     const again = await there(join(folder, 'shrunk'), '--etcd-prefix', '/again/', '--json');
     assert.equal(again.code, 0, again.stderr);
     assert.deepEqual(JSON.parse(again.stdout), JSON.parse(stdout));
@@ -161,7 +161,7 @@ describe('ippool migrate', { skip: missingEtcd() }, () => {
     assert.equal(code, 0, stderr);
     await server.stop();
     const { stdout } = await back(join(folder, 'inner'), '--etcd-prefix', '/outer/inner', '--json');
-    assert.equal((JSON.parse(stdout) as Summary).allocations, 1);
+    assert.equal((JSON.parse(stdout) as StateSummary).allocations, 1);
     assert.equal((await there(source, '--etcd-prefix', '/outer')).code, 78);
     assert.equal((await there(join(folder, 'inner'), '--etcd-prefix', '/')).code, 0, 'the root is empty');
   });

@@ -6,9 +6,9 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Client } from '../../src/client/client.ts';
-import type { Summary } from '../../src/migration/checksum.ts';
+import type { StateSummary } from '../../src/migration/checksum.ts';
 import type { PoolEvent } from '../../src/pool/events/events.ts';
-import { createFolder } from '../../src/store/journal/create.ts';
+import { createDataFolder } from '../../src/store/journal/create.ts';
 import { runCli } from '../support/cli.ts';
 import { type Etcd, startEtcd } from '../support/programs/etcd.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
@@ -24,7 +24,7 @@ describe('ippool migrate with PostgreSQL', { skip: missingPostgres() || missingE
   const source = join(folder, 'source');
   let site: Site;
   let etcd: Etcd;
-  let moved: Summary;
+  let moved: StateSummary;
   before(async () => {
     [site, etcd] = await Promise.all([Site.start(), startEtcd(), fill(source)]);
   });
@@ -35,7 +35,7 @@ describe('ippool migrate with PostgreSQL', { skip: missingPostgres() || missingE
 
   const migrate = async (schema: string, ...words: string[]) => {
     const finished = await runCli(['migrate', ...words, '--postgres-schema', schema, '--json']);
-    return { ...finished, summary: JSON.parse(finished.stdout || '{}') as Summary };
+    return { ...finished, summary: JSON.parse(finished.stdout || '{}') as StateSummary };
   };
   const there = (schema: string, from = source) => migrate(schema, '--from', from, '--to-postgres', site.postgres.url);
   const back = (schema: string, to: string) =>
@@ -94,7 +94,7 @@ describe('ippool migrate with PostgreSQL', { skip: missingPostgres() || missingE
 
   it('prevents a start from a partial copy, and starts over after an interruption', async () => {
     const large = join(folder, 'large');
-    await createFolder(large, { families: ['pool'], events: many() }, '2026-01-01T00:00:00.000Z');
+    await createDataFolder(large, { families: ['pool'], events: many() }, '2026-01-01T00:00:00.000Z');
     const words = ['migrate', '--from', large, '--to-postgres', site.postgres.url, '--postgres-schema', 'half'];
     const child = spawn(process.execPath, [MAIN, ...words], { stdio: 'ignore' });
     const ended = new Promise((resolve) => child.on('close', (_, signal) => resolve(signal)));

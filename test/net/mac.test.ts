@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { parseIPv4 } from '../../src/net/ipv4.ts';
 import { parseIPv6 } from '../../src/net/ipv6.ts';
-import { firstAttemptIn, macOf, parseMac } from '../../src/net/mac.ts';
+import { deriveMac, firstAttemptIn, parseMac } from '../../src/net/mac.ts';
 import { sized } from '../support/size.ts';
 
 describe('net.parseMac', () => {
@@ -93,7 +93,7 @@ describe('net.firstAttemptIn', () => {
   it('gives equal addresses of 5,000 VRFs different MACs', () => {
     const macs = new Set(
       ['default', ...Array.from({ length: 5000 }, (_, i) => `tenant-${i}`)].map((vrf) =>
-        macOf(4, 1n, firstAttemptIn(vrf)),
+        deriveMac(4, 1n, firstAttemptIn(vrf)),
       ),
     );
     assert.equal(macs.size, 5001);
@@ -125,14 +125,17 @@ describe('net.macOf', () => {
   for (const [text, attempt, mac] of table) {
     it(`gives ${mac} to ${text}, attempt ${attempt}`, () => {
       const quad = parseIPv4(text);
-      assert.equal(quad === undefined ? macOf(6, parseIPv6(text)!, attempt) : macOf(4, BigInt(quad), attempt), mac);
+      assert.equal(
+        quad === undefined ? deriveMac(6, parseIPv6(text)!, attempt) : deriveMac(4, BigInt(quad), attempt),
+        mac,
+      );
     });
   }
 
   it('is a locally administered unicast address of the quadrant x2, as parseMac writes it', () => {
     fc.assert(
       fc.property(asked, ([family, address, attempt]) => {
-        const mac = macOf(family, address, attempt);
+        const mac = deriveMac(family, address, attempt);
         assert.match(mac, /^[0-9a-f]2:/);
         assert.equal(parseMac(mac), mac);
       }),
@@ -143,7 +146,7 @@ describe('net.macOf', () => {
   it('keeps the plain range to IPv4 at its first attempt', () => {
     fc.assert(
       fc.property(asked, ([family, address, attempt]) => {
-        const mac = macOf(family, address, attempt);
+        const mac = deriveMac(family, address, attempt);
         if (family === 4 && attempt === 0) assert.ok(mac.startsWith('02:69:'), mac);
         else assert.match(mac, /^[89a-f]2:/);
       }),
@@ -155,7 +158,7 @@ describe('net.macOf', () => {
     fc.assert(
       fc.property(asked, attempt, ([family, address, first], second) => {
         if (first === second) return;
-        assert.notEqual(macOf(family, address, first), macOf(family, address, second));
+        assert.notEqual(deriveMac(family, address, first), deriveMac(family, address, second));
       }),
       { numRuns: sized(500, 5000) },
     );
@@ -164,21 +167,21 @@ describe('net.macOf', () => {
   it('gives different ones to the addresses of an IPv6 network', () => {
     const network = 0x20010db8_00010002_00030004_00000000n;
     const given = new Set<string>();
-    for (let host = 0n; host < 50_000n; host++) given.add(macOf(6, network + host, 0));
+    for (let host = 0n; host < 50_000n; host++) given.add(deriveMac(6, network + host, 0));
     assert.equal(given.size, 50_000);
   });
 
   it('gives different ones to the first addresses of many IPv6 networks', () => {
     const given = new Set<string>();
     for (let network = 0n; network < 50_000n; network++)
-      given.add(macOf(6, (0xfd00n << 112n) | (network << 64n) | 1n, 0));
+      given.add(deriveMac(6, (0xfd00n << 112n) | (network << 64n) | 1n, 0));
     assert.equal(given.size, 50_000);
   });
 
   it('spreads over all first octets of its range', () => {
     const seen = new Map<string, number>();
     for (let host = 0n; host < 8000n; host++) {
-      const first = macOf(6, (0x20010db8n << 96n) | host, 0).slice(0, 2);
+      const first = deriveMac(6, (0x20010db8n << 96n) | host, 0).slice(0, 2);
       seen.set(first, (seen.get(first) ?? 0) + 1);
     }
     assert.deepEqual([...seen.keys()].sort(), ['82', '92', 'a2', 'b2', 'c2', 'd2', 'e2', 'f2']);

@@ -5,7 +5,7 @@ import { errors, SignJWT } from 'jose';
 import { SignOuts } from '../../src/access/sign-outs.ts';
 import { type Audiences, Authenticator } from '../../src/oidc/authenticator.ts';
 import { IdentityWatch } from '../../src/oidc/identity-watch.ts';
-import { Provider } from '../../src/oidc/provider.ts';
+import { OidcProvider } from '../../src/oidc/provider.ts';
 import { type OidcSite, startProvider } from '../support/oidc.ts';
 
 const names = { role: 'roles', roles: undefined };
@@ -20,7 +20,7 @@ describe('people who sign in with OpenID Connect', () => {
   const peopleOf = async (issuer = site.issuer, audiences: Audiences = site, signOuts = new SignOuts()) => {
     const warnings: string[] = [];
     const log = { info: () => undefined, warn: (_: object, text: string) => warnings.push(text) };
-    const provider = new Provider({ issuer, clientId: site.clientId }, { log, elapsed: () => 0 });
+    const provider = new OidcProvider({ issuer, clientId: site.clientId }, { log, elapsed: () => 0 });
     const isFound = () =>
       provider.configuration().then(
         () => true,

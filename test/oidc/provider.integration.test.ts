@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { RequestListener } from 'node:http';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { exportJWK, generateKeyPair, SignJWT } from 'jose';
-import { Provider } from '../../src/oidc/provider.ts';
+import { OidcProvider } from '../../src/oidc/provider.ts';
 import { settled } from '../support/manual-store.ts';
 import { type OidcSite, startProvider } from '../support/oidc.ts';
 
@@ -22,9 +22,9 @@ describe('the OpenID Connect provider', () => {
 
   const providerOf = (issuer = site.issuer) => {
     const log = { info: () => undefined, warn: (_: object, text: string) => warnings.push(text) };
-    return new Provider({ issuer, clientId: site.clientId }, { log, elapsed: () => elapsed });
+    return new OidcProvider({ issuer, clientId: site.clientId }, { log, elapsed: () => elapsed });
   };
-  const verify = (provider: Provider, token: string) => provider.verify(token, site.audience, Date.now());
+  const verify = (provider: OidcProvider, token: string) => provider.verify(token, site.audience, Date.now());
   const keyRequests = () => site.requests.filter((path) => path === '/jwks').length;
   const signed = async (kid: string) => {
     const { privateKey, publicKey } = await generateKeyPair('ES256');

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { finish } from '../../src/collections/steps.ts';
 import { type Cidr, formatCidr, overlaps } from '../../src/net/cidr.ts';
 import { PLAN_STRATEGIES, place, type PlanStrategy } from '../../src/plan/place.ts';
-import type { Requirement } from '../../src/plan/requirement.ts';
+import type { BlockRequirement } from '../../src/plan/requirement.ts';
 import { FreeBlocks } from '../../src/pool/tree/free-blocks.ts';
 
 // All requirements of up to four networks in 16 addresses of which some are in use, compared with a search that tries every place.
@@ -53,7 +53,7 @@ function firstFitting(used: bigint, lengths: readonly number[], order: readonly 
 }
 
 function planned(used: number, lengths: readonly number[], strategy: PlanStrategy) {
-  const wanted = lengths.map((prefixLength, index): Requirement => {
+  const wanted = lengths.map((prefixLength, index): BlockRequirement => {
     return { ref: String(index), kind: 'network', prefixLength, priority: (index * 7) % 3 };
   });
   const free = freeOf(used);

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import { Calls } from '../../src/provider/calls.ts';
-import { type Failure, ProviderError } from '../../src/provider/error.ts';
+import { CallLimiter } from '../../src/provider/calls.ts';
+import { ProviderError, type ProviderFailure } from '../../src/provider/error.ts';
 import { testContext } from './context.ts';
 import { never } from './reading.ts';
 
 const hang = () => new Promise<never>(() => undefined);
 
 describe('calls of a provider', () => {
-  const attempts: Record<Failure, number> = { throttled: 4, transient: 4, denied: 1, gone: 1 };
-  for (const [failure, count] of Object.entries(attempts) as [Failure, number][]) {
+  const attempts: Record<ProviderFailure, number> = { throttled: 4, transient: 4, denied: 1, gone: 1 };
+  for (const [failure, count] of Object.entries(attempts) as [ProviderFailure, number][]) {
     it(`attempts a ${failure} call ${count} times`, async () => {
       const context = testContext();
       const call = context.call('List', never(), () => Promise.reject(new ProviderError(failure, 'no')));
@@ -21,7 +21,7 @@ describe('calls of a provider', () => {
 
   it('waits longer each time, within its bounds, and for as long as the provider asks', async (t) => {
     t.mock.timers.enable({ apis: ['setTimeout'] });
-    const calls = new Calls({ random: () => 0.5, backOffMs: 100, maxBackOffMs: 300, attempts: 6 });
+    const calls = new CallLimiter({ random: () => 0.5, backOffMs: 100, maxBackOffMs: 300, attempts: 6 });
     const retryAfter = [undefined, undefined, undefined, 100, 600];
     const times: number[] = [];
     let now = 0;
@@ -43,7 +43,7 @@ describe('calls of a provider', () => {
     const retryAfterMinutes = [5, 1440, 0];
     const minutes: number[] = [];
     let now = 0;
-    const call = new Calls({ random: () => 0, attempts: 3 }).call('List', never(), () =>
+    const call = new CallLimiter({ random: () => 0, attempts: 3 }).call('List', never(), () =>
       Promise.reject(new ProviderError('throttled', 'no', retryAfterMinutes[minutes.push(now) - 1]! * 60_000)),
     );
     const refused = assert.rejects(call, { failure: 'throttled' });

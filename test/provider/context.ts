@@ -1,4 +1,4 @@
-import { type CallLimits, type CallOutcome, Calls } from '../../src/provider/calls.ts';
+import { CallLimiter, type CallLimits, type CallOutcome } from '../../src/provider/calls.ts';
 import { ProviderError } from '../../src/provider/error.ts';
 import type { ProviderContext } from '../../src/provider/provider.ts';
 
@@ -20,7 +20,7 @@ export interface TestContext extends ProviderContext {
 export function testContext(options: TestContextOptions = {}): TestContext {
   const { name = 'test', secrets = {}, environment = {}, now = Date.now, limits } = options;
   const attempts: TestContext['attempts'] = [];
-  const calls = new Calls({
+  const calls = new CallLimiter({
     ...{ attempts: 4, backOffMs: 1, maxBackOffMs: 5, ...limits },
     random: Math.random,
     observe: (operation) => (outcome) => attempts.push({ operation, outcome }),

@@ -4,7 +4,7 @@ import { formatAddress, parseAddress } from '../../src/net/address.ts';
 import { formatCidr, parseCidr } from '../../src/net/cidr.ts';
 import { parseMac } from '../../src/net/mac.ts';
 import { kindsOf, listPages } from '../../src/provider/listing.ts';
-import type { Page, Provider } from '../../src/provider/provider.ts';
+import type { ListingPage, Provider } from '../../src/provider/provider.ts';
 
 /** The resources of a location. */
 export interface Located extends Location {
@@ -20,12 +20,17 @@ export async function collect<T>(items: AsyncIterable<T>): Promise<T[]> {
   return all;
 }
 
-export function pagesOf(provider: Provider, kind: ResourceKind, at: Location, checkpoint?: string): Promise<Page[]> {
+export function pagesOf(
+  provider: Provider,
+  kind: ResourceKind,
+  at: Location,
+  checkpoint?: string,
+): Promise<ListingPage[]> {
   return collect(listPages(provider, kind, { account: at.account, region: at.region, checkpoint, signal: never() }));
 }
 
 /** The resources of pages, each once, sorted by kind and id. */
-export function resourcesOf(pages: readonly Page[]): Resource[] {
+export function resourcesOf(pages: readonly ListingPage[]): Resource[] {
   const byId = new Map(pages.flatMap(({ resources }) => resources).map((each) => [`${each.kind} ${each.id}`, each]));
   return [...byId].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, resource]) => resource);
 }
@@ -35,7 +40,7 @@ export async function readSite(provider: Provider): Promise<Located[]> {
   const site: Located[] = [];
   for (const { key: account, regions } of await collect(provider.accounts(never()))) {
     for (const region of regions) {
-      const pages: Page[] = [];
+      const pages: ListingPage[] = [];
       for (const kind of kindsOf(provider)) pages.push(...(await pagesOf(provider, kind, { account, region })));
       site.push({ account, region, resources: resourcesOf(pages) });
     }

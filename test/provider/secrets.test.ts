@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it } from 'node:test';
-import { readSecret } from '../../src/provider/secrets.ts';
+import { readSecretFile } from '../../src/provider/secrets.ts';
 
 it('readSecret: reads the files of its folder, and nothing else', async (t) => {
   const parent = mkdtempSync(join(tmpdir(), 'ippool-secrets-'));
@@ -13,9 +13,9 @@ it('readSecret: reads the files of its folder, and nothing else', async (t) => {
   for (const file of ['outside', 'secrets/token', 'secrets/.hidden', 'secrets/inner/token']) {
     writeFileSync(join(parent, file), file);
   }
-  assert.equal(await readSecret(folder, 'token'), 'secrets/token');
+  assert.equal(await readSecretFile(folder, 'token'), 'secrets/token');
   for (const name of ['../outside', join(parent, 'outside'), '.hidden', 'inner/token', 'inner', 'none', '']) {
-    await assert.rejects(readSecret(folder, name), { failure: 'denied' }, name);
+    await assert.rejects(readSecretFile(folder, name), { failure: 'denied' }, name);
   }
-  await assert.rejects(readSecret(undefined, 'token'), { failure: 'denied', message: /--secrets/ });
+  await assert.rejects(readSecretFile(undefined, 'token'), { failure: 'denied', message: /--secrets/ });
 });

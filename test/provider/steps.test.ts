@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { ObservedVm } from '../../src/drift/resource.ts';
-import { pagesOf, type Step } from '../../src/provider/steps.ts';
+import { type ListingStep, pagesOf } from '../../src/provider/steps.ts';
 import { collect } from './reading.ts';
 
 /** Has a page for each token and one before them. Its last token is empty, as some APIs send it. */
-const step = (name: string, tokens: readonly string[]): Step<ObservedVm> => ({
+const step = (name: string, tokens: readonly string[]): ListingStep<ObservedVm> => ({
   name,
   read(token) {
     const page = token === undefined ? 0 : tokens.indexOf(token) + 1;

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { CreateSubnet, ProviderAction } from '../../src/drift/action.ts';
 import type { ObservedSubnet } from '../../src/drift/resource.ts';
 import type { ProviderSettings, ProviderType } from '../../src/provider/provider.ts';
-import type { Writer } from '../../src/provider/writer.ts';
+import type { ProviderWriter } from '../../src/provider/writer.ts';
 import { testContext, type TestContextOptions } from './context.ts';
 import { never, pagesOf, resourcesOf } from './reading.ts';
 
@@ -48,7 +48,7 @@ export function targetOf({ provider, account, region, cidr, mark }: CreateSubnet
 }
 
 /** Sends what a writer names until the goal is reached, without any check of safety. */
-export async function carryOut(writer: Writer, action: ProviderAction) {
+export async function carryOut(writer: ProviderWriter, action: ProviderAction) {
   const sent: { readonly operation: string; readonly requestId: string | undefined }[] = [];
   for (;;) {
     const { subnet, isPending, next } = await writer.inspect(action, never());
@@ -66,7 +66,7 @@ export async function carryOut(writer: Writer, action: ProviderAction) {
 }
 
 /** A new writer for a site, as after a restart. */
-export function writerOf(site: WritableSite, context = testContext(site)): Writer {
+export function writerOf(site: WritableSite, context = testContext(site)): ProviderWriter {
   return site.type.create(site.settings, context).writer ?? assert.fail('it has no writer');
 }
 

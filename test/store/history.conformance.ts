@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import type { PoolEvent } from '../../src/pool/events/events.ts';
 import type { Delivered } from '../../src/store/delivered.ts';
-import { type History, type HistoryQuery, isBehind } from '../../src/store/history.ts';
+import { type History, type HistorySearch, isNewerRecord } from '../../src/store/history.ts';
 import type { Store } from '../../src/store/store.ts';
 
 /** An implementation of the History port, for this suite. */
@@ -41,7 +41,7 @@ const released = (n: number, at: number) => event({ type: 'ip_released', at, vm_
 /** The ids of the matching records. */
 export async function found(
   history: History,
-  query: HistoryQuery,
+  query: HistorySearch,
   limit = Number.POSITIVE_INFINITY,
 ): Promise<number[]> {
   const ids: number[] = [];
@@ -66,7 +66,7 @@ export function conformance({ name, place }: Subject): void {
     return store;
   }
 
-  const searches: readonly [string, HistoryQuery, number[]][] = [
+  const searches: readonly [string, HistorySearch, number[]][] = [
     ['everything, newest first', {}, [9, 8, 7, 6, 5, 4, 3, 2, 1]],
     ['who had an address', { ip: '10.0.0.2' }, [6, 5, 2]],
     ['an address that is a part of another as text', { ip: '10.0.0' }, []],
@@ -151,7 +151,7 @@ export function conformance({ name, place }: Subject): void {
       const store = await written(t);
       await store.commit([event({ type: 'reservation_added', network: 'net-c', range: '10.0.0.2-10.0.0.5' })]);
       await store.commit([event({ type: 'network_removed', network: 'net-d', cidr: '10.8.0.0/16' })]);
-      const about = (query: HistoryQuery['about']) => found(store.history, { about: query! });
+      const about = (query: HistorySearch['about']) => found(store.history, { about: query! });
       assert.deepEqual(await about({ texts: ['10.0.0.2-10.0.0.5'] }), [10]);
       assert.deepEqual(await about({ ip: '10.0.0.2', texts: ['10.0.0.2-10.0.0.5'] }), [10, 6, 5, 2]);
       assert.deepEqual(await about({ ip: '10.0.0.20', texts: [] }), [7]);
@@ -229,11 +229,11 @@ export function conformance({ name, place }: Subject): void {
       };
       assert.deepEqual(await read(), ids, 'all');
       for (const [index, id] of ids.entries()) {
-        const behind = (await read(history.positionBefore(id))).filter((each) => isBehind(each, id));
+        const behind = (await read(history.positionBefore(id))).filter((each) => isNewerRecord(each, id));
         assert.deepEqual(behind, ids.slice(index + 1), `behind ${id}`);
         const live = delivered.filter((each) => each.position > history.positionBefore(id)).flatMap(idsIn);
         assert.deepEqual(
-          live.filter((each) => isBehind(each, id)),
+          live.filter((each) => isNewerRecord(each, id)),
           ids.slice(index + 1),
           `live, behind ${id}`,
         );

@@ -4,7 +4,7 @@ import { writeFile } from 'node:fs/promises';
 import { describe, it } from 'node:test';
 import { readBackup } from '../../src/store/backup/read.ts';
 import { backupLines } from '../../src/store/backup/write.ts';
-import { createFolder } from '../../src/store/journal/create.ts';
+import { createDataFolder } from '../../src/store/journal/create.ts';
 import type { DomainEvent, Reducers } from '../../src/store/reducers.ts';
 import type { Store } from '../../src/store/store.ts';
 import { reducersOf } from '../support/reducers.ts';
@@ -41,7 +41,7 @@ describe('the end of a network, the owner of a reservation, and the labels of an
 
   it('survive a snapshot', async (t) => {
     const place = await Place.make(t);
-    await createFolder(place.dir, stateOf(OPTIONAL_FIELDS).snapshot(), CREATED);
+    await createDataFolder(place.dir, stateOf(OPTIONAL_FIELDS).snapshot(), CREATED);
     assertOptionalFields(await run((reducers) => place.journal({ reducers })));
   });
 

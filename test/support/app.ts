@@ -7,13 +7,13 @@ import { Metrics } from '../../src/http/metrics/metrics.ts';
 import { Requests } from '../../src/http/metrics/requests.ts';
 import { IgnoredNames } from '../../src/http/ignored-names.ts';
 import { hotPath } from '../../src/http/sidecar/hot-path.ts';
-import { serverOf } from '../../src/http/mount.ts';
+import { sharedServicesOf } from '../../src/http/mount.ts';
 import { cniApi } from '../../src/integration/cni/api.ts';
 import { ovnApi } from '../../src/integration/ovn/api.ts';
 import { firstHost, parseCidr } from '../../src/net/cidr.ts';
 import { decideAddNetwork, type NetworkSpec } from '../../src/pool/decide/network.ts';
 import { Deliveries } from '../../src/webhooks/deliveries.ts';
-import { Sender } from '../../src/webhooks/sender.ts';
+import { WebhookSender } from '../../src/webhooks/sender.ts';
 import { Targets } from '../../src/webhooks/target.ts';
 import { Observed } from '../../src/drift/observed/observed.ts';
 import { ProposalTable } from '../../src/drift/proposals/table.ts';
@@ -204,7 +204,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
   const deliveries = new Deliveries({
     webhooks: cases.webhooks,
     events: cases.events,
-    sender: new Sender({ targets: new Targets(webhookAllow), now: () => Date.now(), userAgent: 'ippool/1.2.3' }),
+    sender: new WebhookSender({ targets: new Targets(webhookAllow), now: () => Date.now(), userAgent: 'ippool/1.2.3' }),
     isLeader: () => true,
     log: logger,
     now,
@@ -246,9 +246,9 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
       ...http,
       apis: [
         ...apis,
-        cniApi(cases.attachments, serverOf(http)),
-        ovnApi(cases.ovn, serverOf(http)),
-        ...(netbox ? [netbox.netboxApi({ cases, tenants: tokens.tenants, store }, serverOf(http))] : []),
+        cniApi(cases.attachments, sharedServicesOf(http)),
+        ovnApi(cases.ovn, sharedServicesOf(http)),
+        ...(netbox ? [netbox.netboxApi({ cases, tenants: tokens.tenants, store }, sharedServicesOf(http))] : []),
       ],
     }));
   const regular: TestApp['handler'] = (request, response) => (routes ??= koa().callback())(request, response);

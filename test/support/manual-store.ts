@@ -2,7 +2,7 @@ import { PoolError } from '../../src/errors.ts';
 import type { PoolEvent } from '../../src/pool/events/events.ts';
 import { Backlog } from '../../src/store/backlog.ts';
 import { MemoryStore } from '../../src/store/memory.ts';
-import { Delivery, type Deliver, type Source } from '../../src/store/delivered.ts';
+import { Delivery, type Deliver, type DeliverySource } from '../../src/store/delivered.ts';
 import type { Store, StoreHealth } from '../../src/store/store.ts';
 
 /** A commit whose outcome the test decides. */
@@ -57,7 +57,7 @@ export class ManualStore implements Store {
     this.#deliverNext('other', events);
   }
 
-  #deliverNext(source: Source, events: readonly PoolEvent[]): void {
+  #deliverNext(source: DeliverySource, events: readonly PoolEvent[]): void {
     this.#deliver(new Delivery(++this.#count, source, events));
   }
 

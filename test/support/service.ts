@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { parseCidr } from '../../src/net/cidr.ts';
 import { type ErrorCode, PoolError } from '../../src/errors.ts';
 import type { PoolEvent } from '../../src/pool/events/events.ts';
-import type { AllocationRequest } from '../../src/service/allocations/allocations.ts';
+import type { RequestedAllocation } from '../../src/service/allocations/allocations.ts';
 import type { LocatedAllocation } from '../../src/pool/allocation/located-allocation.ts';
 import { type AppOptions, createTestApp, NOW } from './app.ts';
 import { ManualStore, settled } from './manual-store.ts';
@@ -12,7 +12,7 @@ export const SCOPE = { actor: 'anna', requestId: 'r-1' };
 export const ELSEWHERE = { network: 'default', nic: '', at: NOW, actor: 'elsewhere', request_id: 'r-2' } as const;
 
 /** A request of a VM in `default`, with overrides. */
-export function requestOf(vm_id: string, more: Partial<AllocationRequest> = {}): AllocationRequest {
+export function requestOf(vm_id: string, more: Partial<RequestedAllocation> = {}): RequestedAllocation {
   return { network: 'default', owner: { vm_id, nic: '' }, attributes: {}, ...more };
 }
 
@@ -45,8 +45,8 @@ export async function startService(cidr = '10.0.0.0/29', options: Omit<AppOption
     commit,
     durable,
     allocate,
-    ask: (vm_id: string, more?: Partial<AllocationRequest>) => allocations.allocate(SCOPE, requestOf(vm_id, more)),
-    askAll: (...requests: AllocationRequest[]) => allocations.allocateAll(SCOPE, requests),
+    ask: (vm_id: string, more?: Partial<RequestedAllocation>) => allocations.allocate(SCOPE, requestOf(vm_id, more)),
+    askAll: (...requests: RequestedAllocation[]) => allocations.allocateAll(SCOPE, requests),
     /** Adds a network and makes it durable. */
     add: (text: string, id: string, more = {}) => {
       const other = parseCidr(text) ?? assert.fail(text);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { changesOf } from '../../src/web/overview/changes.ts';
+import { summarizeChanges } from '../../src/web/overview/changes.ts';
 import { macOf, startSite } from '../service/hosts/site.ts';
 
 describe('the latest changes', () => {
@@ -18,7 +18,7 @@ describe('the latest changes', () => {
     for await (const entry of admin.audit({})) entries.push(entry);
     assert.equal(entries.filter(({ action }) => action.startsWith('reservation_')).length, 6);
     assert.deepEqual(
-      changesOf(entries)
+      summarizeChanges(entries)
         .slice(0, 4)
         .map(({ text }) => text),
       [

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { differencesOf } from '../../src/web/network/differences.ts';
+import { settingDifferencesOf } from '../../src/web/network/differences.ts';
 
 describe('the differences of two settings', () => {
   it('has what an update has changed, removed, or added, and not what it leaves out because it stays', () => {
@@ -14,9 +14,9 @@ describe('the differences of two settings', () => {
     };
     const after = { network: 'n', name: 'new', tags: ['a', 'b'], strategy: 'lowest', meta: { vlan: 7 } };
     assert.deepEqual(
-      differencesOf(before, after).map(({ name, before: old, after: next }) => `${name}: ${old} → ${next}`),
+      settingDifferencesOf(before, after).map(({ name, before: old, after: next }) => `${name}: ${old} → ${next}`),
       ['name: old → new', 'tags: a → a, b', 'role: web → none', 'vlan: none → 7'],
     );
-    assert.deepEqual(differencesOf(before, before), []);
+    assert.deepEqual(settingDifferencesOf(before, before), []);
   });
 });

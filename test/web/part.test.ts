@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Part } from '../../src/web/map/part.ts';
+import { MapPart } from '../../src/web/map/part.ts';
 
 /** The labels of the second row, and of the first and the eleventh column. */
 function labelsOf(cidr: string, cell_prefix_length: number): string[] {
   const marks = '.'.repeat(2 ** (cell_prefix_length - Number(cidr.split('/')[1])));
-  const part = new Part({ network_id: 'a', cidr, prefix: cidr, cell_prefix_length, marks, values: [] });
+  const part = new MapPart({ network_id: 'a', cidr, prefix: cidr, cell_prefix_length, marks, values: [] });
   return [part.rowLabel(1), part.columnLabel(0), part.columnLabel(10)];
 }
 

@@ -3,7 +3,7 @@ import { formatAddress } from '../../src/net/address.ts';
 import { parseCidr } from '../../src/net/cidr.ts';
 import type { IpAllocated, IpReleased, PoolEvent } from '../../src/pool/events/events.ts';
 import type { Metadata } from '../../src/pool/network/metadata.ts';
-import { createFolder } from '../../src/store/journal/create.ts';
+import { createDataFolder } from '../../src/store/journal/create.ts';
 
 const HOUR_MS = 60 * 60 * 1000;
 const DAY_MS = 24 * HOUR_MS;
@@ -117,7 +117,7 @@ export async function writeSample(folder: string, now: number): Promise<void> {
     reused('search-db-4', handedOver),
   ] satisfies PoolEvent[];
   const commits = [...ended, ...state].sort((a, b) => a.at - b.at).map((event) => ({ events: [event] }));
-  await createFolder(folder, { families: ['pool'], events: state }, new Date(now).toISOString(), {
+  await createDataFolder(folder, { families: ['pool'], events: state }, new Date(now).toISOString(), {
     past: { last: commits.length, count: commits.length, read: (receive) => receive(commits) },
   });
 }

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { sentenceOf } from '../../src/web/audit/sentence.ts';
+import { auditSentenceOf } from '../../src/web/audit/sentence.ts';
 
-const sentence = (action: string, details = {}) => sentenceOf({ action, resource: '10.0.0.2', details });
+const sentence = (action: string, details = {}) => auditSentenceOf({ action, resource: '10.0.0.2', details });
 
 describe("the console's sentence for a change", () => {
   it('says what an update has changed', () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { ListedVm } from '../../src/api/schemas/vms.ts';
 import type { Host } from '../../src/client/client.ts';
-import { stateOf } from '../../src/web/vms/state.ts';
+import { vmStateOf } from '../../src/web/vms/state.ts';
 
 describe('the state of a VM in the list', () => {
   it('is its worst problem, or else whether it was seen', () => {
@@ -21,6 +21,6 @@ describe('the state of a VM in the list', () => {
       [{ host: 'hook-only', nics: [{ ...nic, addresses: [{ network_id: 'unserved' }] }] }, 'Seen'],
       [{ nics: [{ ...nic, mac: null }] }, 'No MAC'],
     ] as const)
-      assert.equal(stateOf({ ...vm, ...change } as ListedVm, hosts as Host[])[0], expected);
+      assert.equal(vmStateOf({ ...vm, ...change } as ListedVm, hosts as Host[])[0], expected);
   });
 });

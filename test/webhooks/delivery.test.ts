@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Delivery } from '../../src/webhooks/delivery.ts';
-import { Refusal, Sender } from '../../src/webhooks/sender.ts';
+import { WebhookDelivery } from '../../src/webhooks/delivery.ts';
+import { WebhookRefusal, WebhookSender } from '../../src/webhooks/sender.ts';
 import { Targets } from '../../src/webhooks/target.ts';
 import { SECRET, startReceiver } from './receiver.ts';
 
@@ -21,7 +21,7 @@ describe('a message that a webhook keeps refusing', () => {
       wake = done;
       return timer;
     });
-    const delivery = new Delivery({
+    const delivery = new WebhookDelivery({
       send: () => Promise.reject(new Error('refused')),
       giveUp: () => {
         givenUpAt = now / 1000;
@@ -46,7 +46,7 @@ describe('a webhook that is down', () => {
   it('causes no warning of Node.js, however many networks have messages for it', async (t) => {
     const warn = t.mock.method(process, 'emitWarning', () => undefined);
     const send = t.mock.fn(() => Promise.reject(new Error('refused')));
-    const delivery = new Delivery({ send, giveUp: () => Promise.resolve(), now: () => 0, random: () => 0.5 });
+    const delivery = new WebhookDelivery({ send, giveUp: () => Promise.resolve(), now: () => 0, random: () => 0.5 });
     for (let n = 0; n < 20; n++)
       void delivery.add([{ id: String(n), event: { type: 'ip_allocated', network: `net-${n}`, at: 0 } }]);
     for (let step = 0; step < 500; step++) await Promise.resolve();
@@ -62,7 +62,7 @@ describe('Retry-After', () => {
     const { url } = await startReceiver(t, ({ type }, response) =>
       response.writeHead(429, { 'Retry-After': type }).end(),
     );
-    const sender = new Sender({ targets: new Targets(['127.0.0.1']), now: () => now, userAgent: 'test' });
+    const sender = new WebhookSender({ targets: new Targets(['127.0.0.1']), now: () => now, userAgent: 'test' });
     t.after(() => sender.close());
     const cases = [
       ['120', 120_000],
@@ -84,8 +84,8 @@ describe('Retry-After', () => {
       return timer;
     });
     const sent: string[] = [];
-    const delivery = new Delivery({
-      send: ({ id }) => (sent.push(id) === 1 ? Promise.reject(new Refusal(429, 120_000)) : Promise.resolve()),
+    const delivery = new WebhookDelivery({
+      send: ({ id }) => (sent.push(id) === 1 ? Promise.reject(new WebhookRefusal(429, 120_000)) : Promise.resolve()),
       giveUp: () => Promise.resolve(),
       now: () => 0,
       random: () => 0.5,
@@ -110,7 +110,7 @@ describe('Retry-After', () => {
 
 describe('the position of a webhook', () => {
   it('passes the events that it does not want, but none that is still on its way', async () => {
-    const delivery = new Delivery({
+    const delivery = new WebhookDelivery({
       wants: ({ id }) => id === '2',
       send: () => Promise.resolve(),
       giveUp: () => Promise.resolve(),

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { Worker } from 'node:worker_threads';
-import { Sender } from '../../src/webhooks/sender.ts';
+import { WebhookSender } from '../../src/webhooks/sender.ts';
 import { Targets } from '../../src/webhooks/target.ts';
 
 const [hosts = ''] = process.argv.slice(2);
@@ -21,7 +21,12 @@ const changing = new Worker(
    for (let n = 0; ; n++) writeFileSync(${JSON.stringify(hosts)}, (n % 2 ? '127.0.0.1' : '11.0.0.1') + ' rebound.example\\n');`,
   { eval: true },
 );
-const sender = new Sender({ targets: new Targets([]), now: () => Date.now(), userAgent: 'test', timeoutMs: 1000 });
+const sender = new WebhookSender({
+  targets: new Targets([]),
+  now: () => Date.now(),
+  userAgent: 'test',
+  timeoutMs: 1000,
+});
 const own = await sender
   .send(`http://11.0.0.2:${port}/`, 'whsec_AAAA', { id: 'm', body: '{}' })
   .then(() => 'sent', String);

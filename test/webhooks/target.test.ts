@@ -3,16 +3,21 @@ import type { lookup } from 'node:dns';
 import { EventEmitter, once } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import { describe, it } from 'node:test';
-import { Sender } from '../../src/webhooks/sender.ts';
-import { Targets, urlOf } from '../../src/webhooks/target.ts';
+import { WebhookSender } from '../../src/webhooks/sender.ts';
+import { parseWebhookUrl, Targets } from '../../src/webhooks/target.ts';
 import { LIMIT_MS } from '../support/limit.ts';
 import { SECRET, startReceiver } from './receiver.ts';
 
 const MESSAGE = { id: 'm-1', body: '{"id":"m-1","type":"ping"}' };
 
 function senderTo(allowed: string, timeoutMs = LIMIT_MS) {
-  const sender = new Sender({ targets: new Targets([allowed]), now: () => Date.now(), userAgent: 'test', timeoutMs });
-  return (url: string) => sender.send(urlOf(url), SECRET, MESSAGE);
+  const sender = new WebhookSender({
+    targets: new Targets([allowed]),
+    now: () => Date.now(),
+    userAgent: 'test',
+    timeoutMs,
+  });
+  return (url: string) => sender.send(parseWebhookUrl(url), SECRET, MESSAGE);
 }
 
 describe('a webhook', () => {

@@ -1,28 +1,36 @@
 /*
  * The port filter reports or blocks guests that use addresses or MACs which are not theirs, or that act as a DHCP server or router.
  *
- * `PortFilter` collects the VMs' records and the hypervisor's ports. `rules.ts` computes a `Zone` for each filtered binding and `PortRules`
- * for each port, `ruleset.ts` translates them to nft scripts, and `nftables.ts` runs those. The kernel records each violation as a `Use`;
- * `monitor.ts` polls them, and keeps the recent ones as findings (`findings.ts`).
+ * `PortFilter` collects the VMs' records and the hypervisor's ports. `rules.ts` computes a `FilterZone` for each filtered binding and
+ * `PortRules` for each port, `ruleset.ts` translates them to nft scripts, and `nftables.ts` runs those. The kernel records each violation
+ * as a `PortUse`; `monitor.ts` polls them, and keeps the recent ones as findings (`findings.ts`).
  */
 
 import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { Mutex } from 'async-mutex';
-import type { Log } from '../../dnsmasq/keeper.ts';
+import type { DnsmasqLog } from '../../dnsmasq/keeper.ts';
 import { within } from '../../retry.ts';
-import { isEmpty, newRecord, type VmRecord } from '../record.ts';
+import { isEmptyRecord, newRecord, type VmRecord } from '../record.ts';
 import type { Segment } from '../segment.ts';
 import { type Binding, isFiltered } from '../settings.ts';
-import type { Table } from './nftables.ts';
-import { type Port, type PortRules, type Rules, rulesOf, type Use, type Zone, zoneOf } from './rules.ts';
+import type { FilterTable } from './nftables.ts';
+import {
+  type FilteredPort,
+  type FilterZone,
+  type PortRules,
+  type PortUse,
+  type Rules,
+  rulesOf,
+  zoneOf,
+} from './rules.ts';
 import { isExpressible } from './ruleset.ts';
 
 /** How long a start waits for nft; milliseconds. */
 const PATIENCE_MS = 3000;
 
 /** A port as the hypervisor reports it. */
-export interface GuestPort extends Pick<Port, 'name' | 'vmid' | 'mac' | 'staticIps' | 'undecidedIps'> {
+export interface GuestPort extends Pick<FilteredPort, 'name' | 'vmid' | 'mac' | 'staticIps' | 'undecidedIps'> {
   /** The NIC's binding, or undefined if it has none. An unbound port only clears the rules of an earlier port with the same name. */
   readonly binding: Binding | undefined;
 }
@@ -39,22 +47,22 @@ export function zoneIdOf({ dnsmasq }: Binding): string {
 export class PortFilter {
   /** Asks the hypervisor for its ports again, if they can change without an event. */
   recheckPorts: (() => void) | undefined;
-  readonly #table: Table;
-  readonly #log: Log;
+  readonly #table: FilterTable;
+  readonly #log: DnsmasqLog;
   /** The filtered segments, by zone ID. */
   readonly #segments: ReadonlyMap<string, Segment>;
   readonly #mutex = new Mutex();
   /** The VMs' records. They are updated before those in ../records.ts, so that an address passes the filter before dnsmasq offers it. */
   readonly #records = new Map<string, VmRecord>();
   /** The ports, by name. `#rules` has the same keys. */
-  readonly #ports = new Map<string, Port>();
+  readonly #ports = new Map<string, FilteredPort>();
   readonly #rules = new Map<string, PortRules>();
-  #zones: ReadonlyMap<string, Zone> = new Map();
+  #zones: ReadonlyMap<string, FilterZone> = new Map();
   #areZonesOutdated = false;
   #nextWrite: Promise<void> | undefined;
   #problem: string | undefined;
 
-  constructor(table: Table, segments: readonly Segment[], log: Log) {
+  constructor(table: FilterTable, segments: readonly Segment[], log: DnsmasqLog) {
     this.#table = table;
     this.#log = log;
     const filtered = segments.filter(({ binding }) => isFiltered(binding));
@@ -71,7 +79,7 @@ export class PortFilter {
   }
 
   /** All ports on filtered bindings, including ports that currently have no rules. */
-  get ports(): Port[] {
+  get ports(): FilteredPort[] {
     return [...this.#ports.values()];
   }
 
@@ -94,7 +102,7 @@ export class PortFilter {
 
   /** Resolves when the rules of the VM's ports match its new record. The rules of other ports get its MACs in the next {@link takeUses}. */
   async setRecord(record: VmRecord): Promise<void> {
-    if (isEmpty(record)) this.#records.delete(record.id);
+    if (isEmptyRecord(record)) this.#records.delete(record.id);
     else this.#records.set(record.id, record);
     this.#areZonesOutdated = true;
     if (this.#decide(this.ports.flatMap(({ name, vmId }) => (vmId === record.id ? name : [])))) await this.#write();
@@ -125,7 +133,7 @@ export class PortFilter {
   }
 
   /** Returns the violations that the kernel has recorded since the last call, and repairs the table. Call it every few seconds. */
-  async takeUses(): Promise<Use[]> {
+  async takeUses(): Promise<PortUse[]> {
     const uses = await this.#mutex.runExclusive(() => this.#table.takeUses()).catch(() => []);
     await (this.#areZonesOutdated ? this.refresh() : this.#write());
     return uses;

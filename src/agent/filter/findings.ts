@@ -1,5 +1,5 @@
 import { type FilterFinding, MAX_FINDINGS } from '../../api/schemas/filter.ts';
-import { isWrong, type Rules, type Use } from './rules.ts';
+import { isWrong, type PortUse, type Rules } from './rules.ts';
 
 /** How long a finding is kept after its last packet, in milliseconds. */
 const LIFETIME_MS = 600_000;
@@ -9,14 +9,14 @@ const CURRENT_MS = 90_000;
 const MAX_PER_PORT = 8;
 
 interface Entry {
-  readonly use: Use;
+  readonly use: PortUse;
   readonly zone: string;
   readonly finding: FilterFinding;
   readonly at: number;
 }
 
 /** The recent violations of the port filter's rules. Times are in milliseconds. */
-export class Findings {
+export class FilterFindings {
   readonly #entries = new Map<string, Entry>();
 
   /** Returns the findings of a zone, or of all zones if none is given. */
@@ -25,13 +25,13 @@ export class Findings {
   }
 
   /** Whether a use would become a new finding. */
-  isNew(use: Use): boolean {
+  isNew(use: PortUse): boolean {
     if (this.#entries.has(keyOf(use)) || this.#entries.size >= MAX_FINDINGS) return false;
     return [...this.#entries.values()].filter((entry) => entry.use.port === use.port).length < MAX_PER_PORT;
   }
 
   /** Adds violations, and forgets findings that are old or that the rules now allow. @returns the new findings */
-  update(rules: Rules, uses: readonly Use[], now: number): FilterFinding[] {
+  update(rules: Rules, uses: readonly PortUse[], now: number): FilterFinding[] {
     for (const [key, entry] of this.#entries) {
       const { use, finding, at } = entry;
       const isCurrent = Math.abs(now - at) < LIFETIME_MS && rules.ports.get(use.port)?.vmId === finding.vm_id;
@@ -51,6 +51,6 @@ export class Findings {
   }
 }
 
-function keyOf({ port, kind, mac, ip }: Use): string {
+function keyOf({ port, kind, mac, ip }: PortUse): string {
   return [port, kind, mac, ip].join();
 }

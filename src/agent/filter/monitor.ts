@@ -1,17 +1,17 @@
 import type { FilterFinding } from '../../api/schemas/filter.ts';
 import type { HostsClient } from '../../client/hosts.ts';
-import type { Log } from '../../dnsmasq/keeper.ts';
+import type { DnsmasqLog } from '../../dnsmasq/keeper.ts';
 import { parseAddress } from '../../net/address.ts';
 import { parseCidr } from '../../net/cidr.ts';
 import { sleep, within } from '../../retry.ts';
 import type { AddressBook } from '../address-book.ts';
-import type { Follower } from '../follower.ts';
-import type { Reconciler } from '../reconciler.ts';
+import type { FeedFollower } from '../follower.ts';
+import type { ServiceReconciler } from '../reconciler.ts';
 import { newRecord } from '../record.ts';
 import type { Records } from '../records.ts';
 import type { Segment } from '../segment.ts';
 import { type PortFilter, zoneIdOf } from './filter.ts';
-import { Findings } from './findings.ts';
+import { FilterFindings } from './findings.ts';
 import { doubtOf } from './rules.ts';
 
 const ROUND_MS = 2000;
@@ -33,16 +33,16 @@ interface MonitorOptions {
   readonly host: string;
   readonly book: AddressBook;
   readonly records: Records;
-  readonly reconciler: Reconciler;
-  readonly follower: Follower;
-  readonly log: Log;
+  readonly reconciler: ServiceReconciler;
+  readonly follower: FeedFollower;
+  readonly log: DnsmasqLog;
   /** Milliseconds since 1970. */
   readonly now: () => number;
 }
 
 /** Collects what the port filter finds, for the host's reports and for the agent's status. */
 export class FilterMonitor {
-  readonly findings = new Findings();
+  readonly findings = new FilterFindings();
   readonly #filter: PortFilter;
   readonly #options: MonitorOptions;
 

@@ -1,13 +1,13 @@
 import { randomUUID } from 'node:crypto';
 import { type Nft, nftIn, removalOf } from './nft.ts';
-import type { Port, Rules, Use } from './rules.ts';
-import { changeOf, parsePorts, parseUses, replacementOf, SEEN, TABLE } from './ruleset.ts';
+import type { FilteredPort, PortUse, Rules } from './rules.ts';
+import { parsePorts, parseUses, replacementOf, rulesetChangeOf, SEEN, TABLE } from './ruleset.ts';
 
 /** The rules are checked once in this many polls. Checking the sets is not enough, because `nft flush table` removes only the rules. */
 const POLLS_PER_CHECK = 5;
 
 /** The operations on the kernel's table that the filter needs. */
-export type Table = Pick<Nftables, 'readPorts' | 'write' | 'takeUses' | 'remove'>;
+export type FilterTable = Pick<Nftables, 'readPorts' | 'write' | 'takeUses' | 'remove'>;
 
 /** The agent's own table in nftables. Calls must not overlap. They throw an Error with the message of nft. */
 export class Nftables {
@@ -27,7 +27,7 @@ export class Nftables {
   }
 
   /** The ports that an earlier agent has left. It fails if there is no table. */
-  async readPorts(): Promise<Port[]> {
+  async readPorts(): Promise<FilteredPort[]> {
     return parsePorts(await this.#run(`list map ${TABLE} ports`));
   }
 
@@ -49,7 +49,7 @@ export class Nftables {
 
   /** Writes the rules atomically. It runs nft only if something has changed. */
   async write(rules: Rules): Promise<void> {
-    const change = this.#written && changeOf(this.#written, rules);
+    const change = this.#written && rulesetChangeOf(this.#written, rules);
     this.#written = undefined;
     const replace = () => this.#change(replacementOf(rules));
     if (change === undefined) await replace();
@@ -58,7 +58,7 @@ export class Nftables {
   }
 
   /** Returns the violations since the last call. If the table was flushed or replaced, the next {@link write} repairs it. */
-  async takeUses(): Promise<Use[]> {
+  async takeUses(): Promise<PortUse[]> {
     const list = (what: string) => this.#run(`list ${what}`).catch(() => '');
     const news: string[] = (await list(`set ${TABLE} news`)).match(/"\S+"/g) ?? [];
     const hasRules = ++this.#polls % POLLS_PER_CHECK !== 0 || (await list(`chain ${TABLE} guests`)).includes('@ports');
@@ -66,7 +66,7 @@ export class Nftables {
     if (!this.#written || news.length === 1) return [];
     await this.#change(`delete element ${TABLE} news { ${news.join(', ')} }\n`);
     if (news.every((each) => each.startsWith('"/'))) return [];
-    const uses: Use[] = [];
+    const uses: PortUse[] = [];
     // One run of nft lists only one set correctly.
     for (const [name, { kind }] of Object.entries(SEEN)) {
       const found = parseUses(await list(`set ${TABLE} ${name}`), kind);

@@ -1,21 +1,22 @@
 import { existsSync } from 'node:fs';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Log } from '../../dnsmasq/keeper.ts';
+import type { DnsmasqLog } from '../../dnsmasq/keeper.ts';
 import { ACK_TABLE } from '../guests/dhcp-acks.ts';
 import { type AgentSettings, type Binding, isFiltered, usesNftables } from '../settings.ts';
 import { DHCP_TABLE } from '../shared-dhcp/ruleset.ts';
 import { STATE_FILES } from '../state-folder.ts';
 import { nftIn, removalOf } from './nft.ts';
-import { Nftables, type Table } from './nftables.ts';
+import { type FilterTable, Nftables } from './nftables.ts';
 import { TABLE } from './ruleset.ts';
 
 /** The agent's tables in nftables. scripts/package/debian/postrm.sh lists them too. */
-export const TABLES: readonly { readonly name: string; readonly isNeededBy: (binding: Binding) => boolean }[] = [
-  { name: TABLE, isNeededBy: isFiltered },
-  { name: DHCP_TABLE, isNeededBy: ({ keep_dhcp }) => keep_dhcp === true },
-  { name: ACK_TABLE, isNeededBy: usesNftables },
-];
+export const NFTABLES_TABLES: readonly { readonly name: string; readonly isNeededBy: (binding: Binding) => boolean }[] =
+  [
+    { name: TABLE, isNeededBy: isFiltered },
+    { name: DHCP_TABLE, isNeededBy: ({ keep_dhcp }) => keep_dhcp === true },
+    { name: ACK_TABLE, isNeededBy: usesNftables },
+  ];
 
 /**
  * Removes the tables of an earlier run that no binding needs any more, and returns the port filter's table if any binding is filtered. An
@@ -24,10 +25,10 @@ export const TABLES: readonly { readonly name: string; readonly isNeededBy: (bin
 export async function openTable(
   { bindings, state_dir }: AgentSettings,
   PATH: string | undefined,
-  log: Log,
-): Promise<Table | undefined> {
+  log: DnsmasqLog,
+): Promise<FilterTable | undefined> {
   const marker = join(state_dir, STATE_FILES.filter);
-  const needless = TABLES.flatMap(({ name, isNeededBy }) => (bindings.some(isNeededBy) ? [] : name));
+  const needless = NFTABLES_TABLES.flatMap(({ name, isNeededBy }) => (bindings.some(isNeededBy) ? [] : name));
   const removeNeedless = () => nftIn(PATH)(needless.map(removalOf).join(''));
   if (bindings.some(usesNftables)) {
     // A failure is ignored here, because the parts that need nft will report it.

@@ -6,14 +6,14 @@ import { includes, isLive, type ServedEntry, type VmRecord } from '../record.ts'
 import type { Segment } from '../segment.ts';
 
 /** The host's end of a guest's NIC. */
-export interface Port {
+export interface FilteredPort {
   /** The name of the interface, such as `vnet2`. */
   readonly name: string;
   readonly vmId: string;
   /** The number by which users know a Proxmox guest. */
   readonly vmid?: string;
   readonly mac: string;
-  /** The {@link Zone.id} of its binding. */
+  /** The {@link FilterZone.id} of its binding. */
   readonly zone: string;
   /** The addresses that the hypervisor configures on the NIC. */
   readonly staticIps?: readonly string[];
@@ -22,7 +22,7 @@ export interface Port {
 }
 
 /** What the filter guards on the segment of one binding. */
-export interface Zone {
+export interface FilterZone {
   readonly id: string;
   readonly vrf: string;
   readonly isEnforced: boolean;
@@ -39,26 +39,26 @@ export interface Zone {
 }
 
 /** A filtered port, with those guarded addresses and MACs that it may use. */
-export interface PortRules extends Port {
+export interface PortRules extends FilteredPort {
   readonly ips: readonly string[];
   readonly macs: readonly string[];
-  /** Whether it may use any of {@link Zone.routerIps}, because the other DHCP server may have leased it any of them. */
+  /** Whether it may use any of {@link FilterZone.routerIps}, because the other DHCP server may have leased it any of them. */
   readonly isLeftToRouter?: true;
 }
 
 export interface Rules {
   /** The zones, by ID. */
-  readonly zones: ReadonlyMap<string, Zone>;
+  readonly zones: ReadonlyMap<string, FilterZone>;
   /** The filtered ports, by name. Any other port may send anything. */
   readonly ports: ReadonlyMap<string, PortRules>;
 }
 
 /** A port's use of an address or a MAC, or its sending of a packet that only a server or router should send. */
-export interface Use extends Pick<FilterFinding, 'kind' | 'mac' | 'ip'> {
+export interface PortUse extends Pick<FilterFinding, 'kind' | 'mac' | 'ip'> {
   readonly port: string;
 }
 
-export function zoneOf(id: string, segment: Segment, records: readonly VmRecord[]): Zone {
+export function zoneOf(id: string, segment: Segment, records: readonly VmRecord[]): FilterZone {
   const { vrf, binding } = segment;
   // Leave out VMs that the hypervisor has never reported, because such a VM may be about to be linked to the domain that has its MAC.
   const owners = records.filter(({ state, view }) => state !== 'unknown' && view.filter && !view.awaited);
@@ -85,7 +85,10 @@ export function zoneOf(id: string, segment: Segment, records: readonly VmRecord[
  * address is guarded only while the guest runs. The service says which guests run, but this host knows about its own guests sooner, and
  * also while the service is unreachable.
  */
-function guardedIn(segment: Segment, owners: readonly VmRecord[]): Pick<Zone, 'ranges' | 'routerIps' | 'routerMacs'> {
+function guardedIn(
+  segment: Segment,
+  owners: readonly VmRecord[],
+): Pick<FilterZone, 'ranges' | 'routerIps' | 'routerMacs'> {
   const { vrf, binding, networks } = segment;
   const all = networks.flatMap(({ guarded = [] }) => guarded);
   if (!binding.keep_dhcp) return { ranges: all, routerIps: new Set(), routerMacs: new Set() };
@@ -118,7 +121,7 @@ export function doubtOf(record: VmRecord): string | undefined {
 }
 
 /** @returns undefined if the port is not filtered */
-export function rulesOf(port: Port, zone: Zone, record: VmRecord): PortRules | undefined {
+export function rulesOf(port: FilteredPort, zone: FilterZone, record: VmRecord): PortRules | undefined {
   const { view, dhcp, retired } = record;
   if (view.filter?.exempt === true || record.forcedStarts || view.awaited) return undefined;
   // The agent is about to confirm the holds that it no longer needs, so the port must stop using their addresses now.
@@ -145,7 +148,7 @@ export function rulesOf(port: Port, zone: Zone, record: VmRecord): PortRules | u
 }
 
 /** Whether a use violates the rules. The nft rules in ruleset.ts make the same decision for each packet. */
-export function isWrong({ zones, ports }: Rules, { port: name, kind, mac, ip = '' }: Use): boolean {
+export function isWrong({ zones, ports }: Rules, { port: name, kind, mac, ip = '' }: PortUse): boolean {
   const port = ports.get(name);
   const zone = port && zones.get(port.zone);
   if (!zone) return false;

@@ -2,7 +2,7 @@
 import { formatAddress, parseAddress } from '../../net/address.ts';
 import { normalizeRanges, parseRange } from '../../net/range.ts';
 import { removalOf } from './nft.ts';
-import type { Port, PortRules, Rules, Use, Zone } from './rules.ts';
+import type { FilteredPort, FilterZone, PortRules, PortUse, Rules } from './rules.ts';
 
 export const TABLE = 'bridge ippool';
 
@@ -12,7 +12,7 @@ const SENDER = 'iifname . ether saddr';
 const MAC = /^[\da-f:]{17}$/;
 
 /** The sets in which the kernel records violations. */
-export const SEEN: Readonly<Record<string, { readonly kind: Use['kind']; readonly type: string }>> = {
+export const SEEN: Readonly<Record<string, { readonly kind: PortUse['kind']; readonly type: string }>> = {
   seen4: { kind: 'address', type: 'type ifname . ether_addr . ipv4_addr' },
   seen6: { kind: 'address', type: 'type ifname . ether_addr . ipv6_addr' },
   seen_targets: { kind: 'address', type: `typeof ${SENDER} . ${TARGET}` },
@@ -38,7 +38,7 @@ interface Element {
 }
 
 /** nft cannot escape characters, so a port with an unusual name is not filtered. */
-export function isExpressible({ name, vmId, mac }: Port): boolean {
+export function isExpressible({ name, vmId, mac }: FilteredPort): boolean {
   return /^[\w-]{1,36}$/.test(vmId) && /^[\w.+@=-]{1,15}$/.test(name) && MAC.test(mac);
 }
 
@@ -68,14 +68,14 @@ export function replacementOf(rules: Rules): string {
 }
 
 /** Returns the commands that turn one state into another (empty if there is no change), or undefined if the table must be replaced. */
-export function changeOf(before: Rules, after: Rules): string | undefined {
+export function rulesetChangeOf(before: Rules, after: Rules): string | undefined {
   const shapeOf = ({ zones }: Rules) => JSON.stringify(Array.from(zones.values(), ({ id, ranges }) => [id, ranges]));
   const isSameShape = before.zones === after.zones || shapeOf(before) === shapeOf(after);
   return isSameShape ? differenceOf(before, after) : undefined;
 }
 
 /** Parses the output of `nft list map`. The elements' comments tell a restarted agent, and the hook, which VM each port belongs to. */
-export function parsePorts(listing: string): Port[] {
+export function parsePorts(listing: string): FilteredPort[] {
   return Array.from(
     listing.matchAll(/"(\S+)" comment "([^"]+)" : goto (\w+)/g),
     ([, name = '', comment = '', zone = '']) => {
@@ -86,7 +86,7 @@ export function parsePorts(listing: string): Port[] {
 }
 
 /** Reads the output of `nft list set` for one of {@link SEEN}. */
-export function parseUses(listing: string, kind: Use['kind']): Use[] {
+export function parseUses(listing: string, kind: PortUse['kind']): PortUse[] {
   const elements = listing.matchAll(/"(\S+)" \. ([\da-f:]{17})(?: \. ([\da-fx.:]+))?/g);
   return Array.from(elements, ([, port = '', mac = '', text = '']) => {
     const address = text.startsWith('0x') ? ({ family: 6, value: BigInt(text) } as const) : parseAddress(text);
@@ -101,7 +101,7 @@ export function parseUses(listing: string, kind: Use['kind']): Use[] {
  * otherwise compare the Ethernet type, which differs in VLAN 0. DHCP requests are accepted from any address, because a client may try to
  * renew an address that it has lost.
  */
-function zoneText({ id }: Zone): string {
+function zoneText({ id }: FilterZone): string {
   return `set ${id}_macs { type ether_addr; }
     set ${id}_4 { type ipv4_addr; flags interval; }
     set ${id}_router { type ipv4_addr; }
@@ -144,14 +144,17 @@ function elementsNotIn({ zones, ports }: Rules, other: Rules): Map<string, Eleme
   return new Map(elements.map((each) => [[each.set, each.key, each.rest].join(), each]));
 }
 
-function zoneElementsOf({ id, macs, routerIps }: Zone): Element[] {
+function zoneElementsOf({ id, macs, routerIps }: FilterZone): Element[] {
   return [
     ...[...macs].filter((key) => MAC.test(key)).map((key) => ({ set: `${id}_macs`, key })),
     ...[...routerIps].filter((key) => parseAddress(key)).map((key) => ({ set: `${id}_router`, key })),
   ];
 }
 
-function portElementsOf({ name, vmId, mac, zone: id, macs, ips, isLeftToRouter }: PortRules, zone?: Zone): Element[] {
+function portElementsOf(
+  { name, vmId, mac, zone: id, macs, ips, isLeftToRouter }: PortRules,
+  zone?: FilterZone,
+): Element[] {
   const key = `"${name}"`;
   const pair = (set: string, value: string) => ({ set, key: `${key} . ${value}` });
   const addresses = ips.flatMap((ip) => parseAddress(ip) ?? []);
@@ -165,7 +168,7 @@ function portElementsOf({ name, vmId, mac, zone: id, macs, ips, isLeftToRouter }
   ];
 }
 
-function rangeElementsOf({ id, ranges }: Zone): Element[] {
+function rangeElementsOf({ id, ranges }: FilterZone): Element[] {
   return normalizeRanges(ranges.flatMap((text) => parseRange(text) ?? [])).flatMap(({ family, first, last }) => {
     const ends = first === last ? [first] : [first, last];
     const addresses = { set: `${id}_${family}`, key: ends.map((end) => formatAddress(family, end)).join('-') };

@@ -1,15 +1,15 @@
-import type { Log } from '../../dnsmasq/keeper.ts';
+import type { DnsmasqLog } from '../../dnsmasq/keeper.ts';
 import type { AddressBook } from '../address-book.ts';
 import type { Records } from '../records.ts';
-import type { Folder } from '../state-folder.ts';
+import type { AgentFolder } from '../state-folder.ts';
 import { withForcedStart } from '../transitions.ts';
 import { runningOnRecord } from './records.ts';
 
 interface NotesOptions {
-  readonly folder: Folder;
+  readonly folder: AgentFolder;
   readonly book: AddressBook;
   readonly records: Records;
-  readonly log: Log;
+  readonly log: DnsmasqLog;
   /** Milliseconds since 1970. */
   readonly now: () => number;
 }

@@ -4,7 +4,7 @@ import type { HostsClient } from '../../client/hosts.ts';
 import { shellWord } from '../../shell-quote.ts';
 import type { Claims } from '../claims.ts';
 import { addressesInUse, isProtected } from '../memory.ts';
-import type { Reconciler } from '../reconciler.ts';
+import type { ServiceReconciler } from '../reconciler.ts';
 import { type ForcedStart, isHome, type VmRecord } from '../record.ts';
 import type { Records } from '../records.ts';
 import { withForcedStartReported } from '../transitions.ts';
@@ -14,7 +14,7 @@ interface ForcedReporterOptions {
   readonly hosts: HostsClient;
   readonly host: string;
   readonly records: Records;
-  readonly reconciler: Reconciler;
+  readonly reconciler: ServiceReconciler;
   readonly unservedNics: UnservedNics;
   readonly claims: Claims;
   /** Milliseconds since 1970. */

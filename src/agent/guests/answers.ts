@@ -2,7 +2,7 @@ import type { GuestAddress } from '../../api/schemas/guests.ts';
 import { isIn } from '../../dnsmasq/datagrams.ts';
 import { readOwnAddresses } from '../../dnsmasq/interfaces.ts';
 import { parseCidr } from '../../net/cidr.ts';
-import { keyOf } from '../record.ts';
+import { addressKeyOf } from '../record.ts';
 import type { Segment } from '../segment.ts';
 import { type Neighbor, readNeighbors } from '../wire/kernel.ts';
 import { attachmentTo, probe } from '../wire/probe.ts';
@@ -30,7 +30,7 @@ interface Question {
  * Probes the addresses whose leases are inconclusive, to find out which MAC answers there. dnsmasq deletes a declined lease, and leaves an
  * IPv6 lease untouched when the guest asks with another DUID, so only a probe can tell these cases from a static configuration.
  */
-export class Answers {
+export class AddressProbes {
   readonly #segments: readonly Segment[];
   #questions = new Map<string, Question>();
 
@@ -46,7 +46,7 @@ export class Answers {
    */
   async complete(addresses: readonly GuestAddress[], now: number): Promise<GuestAddress[]> {
     const questions = addresses.filter(isInDoubt).flatMap((address) => this.#questionOf(address) ?? []);
-    this.#questions = new Map(questions.map((question) => [keyOf(question.address), question]));
+    this.#questions = new Map(questions.map((question) => [addressKeyOf(question.address), question]));
     const open = questions.filter(({ devices }) => devices);
     const due = questions.filter((each) => isDue(each, now)).sort((a, b) => a.askedAt - b.askedAt);
     if (open.length + due.length > 0) {
@@ -60,7 +60,7 @@ export class Answers {
       }
     }
     return addresses.flatMap((address) => {
-      const question = this.#questions.get(keyOf(address));
+      const question = this.#questions.get(addressKeyOf(address));
       if (!question) return address;
       const { result } = question;
       if (address.lease === 'current' && (!result || result.answer === address.mac)) return address;
@@ -69,7 +69,7 @@ export class Answers {
   }
 
   #questionOf(address: GuestAddress): Question | undefined {
-    const known = this.#questions.get(keyOf(address));
+    const known = this.#questions.get(addressKeyOf(address));
     const isSame = known?.address.mac === address.mac && known.address.lease === address.lease;
     if (isSame && known.address.other_lease?.ip === address.other_lease?.ip) return known;
     const segment = this.#segments.find((each) => each.includes(address));

@@ -9,19 +9,19 @@ import {
 import { ApiError } from '../../client/client.ts';
 import type { HostsClient } from '../../client/hosts.ts';
 import { readOwnAddresses } from '../../dnsmasq/interfaces.ts';
-import type { Log } from '../../dnsmasq/keeper.ts';
+import type { DnsmasqLog } from '../../dnsmasq/keeper.ts';
 import { nearestHostName } from '../../net/host-name.ts';
 import { backoffMs, sleep } from '../../retry.ts';
 import type { AddressBook } from '../address-book.ts';
 import type { Nft } from '../filter/nft.ts';
 import { IdleRounds } from '../idle-rounds.ts';
-import { keyOf } from '../record.ts';
+import { addressKeyOf } from '../record.ts';
 import type { Records } from '../records.ts';
 import { usesNftables } from '../settings.ts';
 import type { LocalVm } from '../local-vm.ts';
-import { Answers } from './answers.ts';
+import { AddressProbes } from './answers.ts';
 import { DhcpAcks } from './dhcp-acks.ts';
-import { checkPorts, type Port, type PortReport, readPorts } from './ports.ts';
+import { type AttachedPort, checkPorts, type PortReport, readPorts } from './ports.ts';
 import { GuestStates } from './states.ts';
 
 /** The pause between rounds, which is longer on a host with more than 1,000 VMs; milliseconds. */
@@ -38,9 +38,9 @@ interface GuestReporterOptions {
   readonly host: string;
   readonly book: AddressBook;
   readonly records: Records;
-  readonly log: Log;
+  readonly log: DnsmasqLog;
   readonly nft?: Nft | undefined;
-  readonly ports?: () => readonly Port[];
+  readonly ports?: () => readonly AttachedPort[];
   /** Milliseconds since 1970. */
   readonly now: () => number;
 }
@@ -50,7 +50,7 @@ export class GuestReporter {
   readonly #options: GuestReporterOptions;
   readonly #states = new GuestStates();
   readonly #rounds = new Mutex();
-  readonly #answers: Answers;
+  readonly #answers: AddressProbes;
   /** Undefined if the agent has no right to use nftables. */
   readonly #acks: DhcpAcks | undefined;
   #refusals: readonly (Omit<RefusedStart, 'age'> & { readonly at: number })[] = [];
@@ -64,7 +64,7 @@ export class GuestReporter {
   constructor(options: GuestReporterOptions) {
     this.#options = options;
     const { nft, book } = options;
-    this.#answers = new Answers(book.segments.filter(({ binding }) => binding.observe));
+    this.#answers = new AddressProbes(book.segments.filter(({ binding }) => binding.observe));
     const mayUseNft = nft && book.segments.some(({ binding }) => usesNftables(binding));
     this.#acks = mayUseNft ? new DhcpAcks(nft, () => readOwnAddresses().map(({ ip }) => ip)) : undefined;
   }
@@ -159,11 +159,13 @@ export class GuestReporter {
     const ofDnsmasq = book.segments.flatMap(({ vrf, faults }) => faults.map((fault) => ({ vrf, ...fault })));
     const faults = reportedFaultsOf([...ofDnsmasq, ...this.#portFaults.lasting]).slice(0, GUEST_LIMITS.faults);
     const current = {
-      addresses: new Map(all.map((address) => [keyOf(address), JSON.stringify(address)])),
+      addresses: new Map(all.map((address) => [addressKeyOf(address), JSON.stringify(address)])),
       faults: JSON.stringify(faults),
       at: sent?.at ?? now(),
     };
-    const news = all.filter((each) => sent?.addresses.get(keyOf(each)) !== current.addresses.get(keyOf(each)));
+    const news = all.filter(
+      (each) => sent?.addresses.get(addressKeyOf(each)) !== current.addresses.get(addressKeyOf(each)),
+    );
     for (let isDue = current.faults !== sent?.faults; isDue || news.length + this.#refusals.length > 0; isDue = false) {
       const refusals = this.#refusals.slice(0, GUEST_LIMITS.refusals);
       await this.#send({
@@ -197,7 +199,7 @@ function withServedFacts(book: AddressBook, address: GuestAddress): GuestAddress
   if (!record) return address;
   const own = [...record.dhcp, ...record.view.vm.nics.flatMap(({ addresses }) => addresses)].map(({ ip }) => ip);
   const [name_fault] = book.segments.flatMap((segment) => segment.nameFaultAt(address, own) ?? []);
-  const entry = record.dhcp.find((each) => keyOf(each) === keyOf(address));
+  const entry = record.dhcp.find((each) => addressKeyOf(each) === addressKeyOf(address));
   const external = entry && book.segments.some((segment) => segment.isLeftToRouter(record.dhcp, entry));
   return { ...address, ...(external && { external }), ...(name_fault && { name_fault }) };
 }

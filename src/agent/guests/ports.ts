@@ -19,7 +19,7 @@ const OPEN_VSWITCH = 'ovs-system';
 const MAX_NAMED = 10;
 
 /** The host's end of a guest's NIC. */
-export interface Port {
+export interface AttachedPort {
   readonly name: string;
   readonly mac: string;
   readonly bridge: string | undefined;
@@ -32,7 +32,7 @@ export interface PortReport {
   readonly faults: readonly (Fault & { readonly vrf: string })[];
 }
 
-export function readPorts(): Port[] {
+export function readPorts(): AttachedPort[] {
   return (existsSync(FOLDER) ? readdirSync(FOLDER) : []).flatMap((name) => {
     const pathOf = (file: string) => `${FOLDER}/${name}/${file}`;
     if (!PROXMOX_PORT.test(name) && !existsSync(pathOf('tun_flags'))) return [];
@@ -48,14 +48,14 @@ export function readPorts(): Port[] {
 
 /** Guests with the same fault share one message, because the restart of a network cuts off all of them. */
 export function checkPorts(
-  ports: readonly Port[],
+  ports: readonly AttachedPort[],
   running: readonly VmRecord[],
   segments: readonly Segment[],
 ): PortReport {
   // libvirt gives a tap the MAC of its guest, except for the first byte.
-  const byGuest = new SetMap<string, Port>();
+  const byGuest = new SetMap<string, AttachedPort>();
   for (const port of ports) byGuest.add(PROXMOX_PORT.exec(port.name)?.[1] ?? port.mac.slice(2), port);
-  const checked = new Set<Port>();
+  const checked = new Set<AttachedPort>();
   const faults = segments.flatMap((segment) => {
     const byState = new Map<string, { names: Set<string>; ips: Set<string> }>();
     for (const { dhcp, definition } of running) {
@@ -81,7 +81,7 @@ export function checkPorts(
 type PortFault = readonly [name: string, state: string];
 
 /** Guests on other bridges may have the same MAC, so one working port is enough. */
-function libvirtFaultOf(ports: readonly Port[], { bridge }: Binding): PortFault | undefined {
+function libvirtFaultOf(ports: readonly AttachedPort[], { bridge }: Binding): PortFault | undefined {
   const faults = ports.map((port) => faultOf(port, bridge));
   return faults.includes(undefined) ? undefined : faults[0];
 }
@@ -90,8 +90,8 @@ function libvirtFaultOf(ports: readonly Port[], { bridge }: Binding): PortFault 
  * Reports a fault only if all NICs are cut off, because an operator may disconnect one on purpose, and the record does not say which port
  * belongs to which NIC.
  */
-function proxmoxFaultOf(ports: readonly Port[]): PortFault | undefined {
-  const nicOf = ({ name }: Port) => /\d+$/.exec(name)?.[0];
+function proxmoxFaultOf(ports: readonly AttachedPort[]): PortFault | undefined {
+  const nicOf = ({ name }: AttachedPort) => /\d+$/.exec(name)?.[0];
   const faulty = ports.filter((port) => faultOf(port, undefined));
   const [first] = faulty;
   return first && ports.every((port) => faulty.map(nicOf).includes(nicOf(port)))
@@ -99,7 +99,7 @@ function proxmoxFaultOf(ports: readonly Port[]): PortFault | undefined {
     : undefined;
 }
 
-function faultOf({ name, bridge, isUp }: Port, expected: string | undefined): PortFault | undefined {
+function faultOf({ name, bridge, isUp }: AttachedPort, expected: string | undefined): PortFault | undefined {
   if (bridge === undefined) return [name, 'on no bridge'];
   if (expected !== undefined && bridge !== expected && bridge !== OPEN_VSWITCH)
     return [name, `on ${bridge} instead of ${expected}`];

@@ -1,5 +1,5 @@
 import type { GuestAddress } from '../../api/schemas/guests.ts';
-import { keyOf, type Place, type VmRecord } from '../record.ts';
+import { addressKeyOf, type VmRecord, type VrfAddress } from '../record.ts';
 import { type Ack, otherLeaseOf } from './dhcp-acks.ts';
 
 /** How long a guest may take to ask for its lease; milliseconds. */
@@ -35,14 +35,14 @@ export class GuestStates {
     const last = this.#boots.get(id);
     // libvirt reports a resume twice: as a restore, and then as an ordinary start. Ignore the second report.
     if (last?.resumes && at - last.at < BOOT_MS) return;
-    const keys = resumes ? [] : dhcp.map(keyOf);
+    const keys = resumes ? [] : dhcp.map(addressKeyOf);
     this.#boots.set(id, { at, resumes, waiting: new Map(keys.map((key) => [key, this.#expiryOf(key)])) });
   }
 
   /**
    * Returns the state of each served address.
    *
-   * @param expiries the expiries of the current leases, by {@link keyOf}
+   * @param expiries the expiries of the current leases, by {@link addressKeyOf}
    * @param acksOf returns the DHCP acknowledgements that a MAC has received, the latest first
    */
   read(
@@ -62,17 +62,17 @@ export class GuestStates {
         ...this.#stateOf(record, { vrf, ip }, ip.includes(':') ? [] : acksOf(mac), now),
       })),
     );
-    const keys = all.filter(({ guest, lease }) => guest !== 'stopped' && lease !== 'current').map(keyOf);
+    const keys = all.filter(({ guest, lease }) => guest !== 'stopped' && lease !== 'current').map(addressKeyOf);
     this.#unleased = new Map(keys.map((key) => [key, this.#unleased.get(key) ?? now]));
     this.#expectsLease = [...this.#unleased.values()].some((since) => now - since < BOOT_MS);
     return all;
   }
 
-  #stateOf({ id, state, dhcp }: VmRecord, place: Place, acks: readonly Ack[], now: number): State {
+  #stateOf({ id, state, dhcp }: VmRecord, place: VrfAddress, acks: readonly Ack[], now: number): State {
     if (state === 'stopped' || state === 'deleted') return { guest: 'stopped' };
     if (state === 'incoming') return { guest: 'booting' };
     const boot = this.#boots.get(id);
-    const lease = this.#leaseOf(keyOf(place), boot);
+    const lease = this.#leaseOf(addressKeyOf(place), boot);
     const other_lease = state === 'running' ? otherLeaseOf(acks, place.ip, boot?.at ?? 0) : undefined;
     if (other_lease?.ip === place.ip) return { guest: state, lease, other_lease };
     // dnsmasq keeps the lease of a guest that has turned to another server. A NIC with several addresses leases only one.

@@ -1,5 +1,5 @@
 /** Tracks the VMs whose hooks are running, so that reconciliation does not act on information that a hook has made outdated. */
-export class Activity {
+export class HookActivity {
   readonly #running = new Set<{ readonly uuid: string }>();
   readonly #watches = new Set<Set<string>>();
 

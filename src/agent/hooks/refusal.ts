@@ -19,7 +19,7 @@ const RISKS: Readonly<Record<string, string>> = {
 const GENERAL_RISK = 'it may get no address, or use one that another guest has';
 
 /** The hypervisor's terms for the commands that a refusal recommends. */
-export interface Terms {
+export interface HypervisorTerms {
   /** The VM's argument for `ippool force`. It is undefined for an incoming migration, whose guest keeps running on its source. */
   readonly vm: string | undefined;
   /** The verb that deletes a VM. */
@@ -31,7 +31,7 @@ export interface Terms {
  *
  * @param hint a sentence that follows the cause
  */
-export function refusalOf(error: unknown, { vm, remove }: Terms, hint?: string): Error {
+export function refusalOf(error: unknown, { vm, remove }: HypervisorTerms, hint?: string): Error {
   const code = error instanceof ApiError || error instanceof PoolError ? error.code : '';
   const sentences = [causeOf(error, remove)].concat(hint ?? []);
   if (isOutage(error)) sentences.push(RECOVERY_ADVICE);

@@ -5,7 +5,7 @@
  * scripts read.
  */
 
-import type { Log } from '../../dnsmasq/keeper.ts';
+import type { DnsmasqLog } from '../../dnsmasq/keeper.ts';
 import { shellWord } from '../../shell-quote.ts';
 import { MINUTE_MS } from '../../time-units.ts';
 import type { AddressBook } from '../address-book.ts';
@@ -16,7 +16,7 @@ import type { Records } from '../records.ts';
 import type { LocalVm } from '../local-vm.ts';
 import type { Served } from '../starts.ts';
 import { Expiring } from './expiring.ts';
-import { refusalOf, type Terms } from './refusal.ts';
+import { type HypervisorTerms, refusalOf } from './refusal.ts';
 
 /** How long `force` waits for the start that it allows. The hooks in config/ have the same limit. */
 const FORCE_MINUTES = 5;
@@ -30,7 +30,7 @@ interface StartGateOptions {
   readonly book: AddressBook;
   readonly ownership: Ownership;
   readonly guests: GuestReporter;
-  readonly log: Log;
+  readonly log: DnsmasqLog;
   /** Milliseconds since 1970. */
   readonly now: () => number;
 }
@@ -38,7 +38,9 @@ interface StartGateOptions {
 /** Handles every start that a hook requests. A forced start always succeeds, and a refusal tells the user how to force the start. */
 export class StartGate {
   readonly #options: StartGateOptions;
-  /** The VMs whose next start is forced, keyed by {@link Terms.vm}. On Proxmox that is the VMID, because copies can share a UUID. */
+  /**
+   * The VMs whose next start is forced, keyed by {@link HypervisorTerms.vm}. On Proxmox that is the VMID, because copies can share a UUID.
+   */
   readonly #forced = new Expiring<true>(FORCE_MINUTES * MINUTE_MS);
   /** The time at which a hook began to wait for an unforced start, by VM ID. */
   readonly #waitingSince = new Map<string, number>();
@@ -69,7 +71,7 @@ export class StartGate {
   /** @returns undefined if there was nothing to serve, or if a forced VM starts unserved @throws Error with the refusal */
   async pass(
     vm: LocalVm,
-    terms: Terms,
+    terms: HypervisorTerms,
     serve: (force: boolean) => Promise<Served | undefined>,
   ): Promise<Served | undefined> {
     const force = terms.vm !== undefined && this.isForced(terms.vm);
@@ -119,7 +121,7 @@ export class StartGate {
     this.#options.log.warn(`VM ${vm.id} starts by force, despite this problem: ${(error as Error).message}`);
   }
 
-  #refuse(vm: LocalVm, terms: Terms, error: unknown): Error {
+  #refuse(vm: LocalVm, terms: HypervisorTerms, error: unknown): Error {
     const refusal = refusalOf(error, terms, this.#options.ownership.isForeign ? NEW_HARDWARE : undefined);
     this.#options.guests.refused(vm, refusal.message);
     return refusal;

@@ -1,7 +1,7 @@
 import { sleep } from '../../retry.ts';
 import type { Agent, KnownVm } from '../agent.ts';
-import type { Domains } from './domains.ts';
-import type { HookCalls } from './hook-calls.ts';
+import type { LibvirtDomains } from './domains.ts';
+import type { LibvirtHookCalls } from './hook-calls.ts';
 
 /** How long a hook waits for pending checks. The limit prevents a deadlock if the query to libvirt is itself waiting for that hook. */
 const MAX_WAIT_MS = 2000;
@@ -12,15 +12,15 @@ interface Evidence {
 }
 
 /** Tells a deleted domain from one that is merely missing. */
-export class Deletions {
+export class DomainDeletions {
   readonly #agent: Agent;
-  readonly #hooks: HookCalls;
-  readonly #domains: Domains;
+  readonly #hooks: LibvirtHookCalls;
+  readonly #domains: LibvirtDomains;
   readonly #evidence = new Map<string, Evidence>();
   readonly #urgent = new Set<string>();
   #last: Promise<void> = Promise.resolve();
 
-  constructor(agent: Agent, hooks: HookCalls, domains: Domains) {
+  constructor(agent: Agent, hooks: LibvirtHookCalls, domains: LibvirtDomains) {
     this.#agent = agent;
     this.#hooks = hooks;
     this.#domains = domains;

@@ -18,7 +18,7 @@ export interface Definitions {
  * What has become of the guest of an inactive domain. `managed`: it is in a file that libvirt manages. `saved`: it was saved to a file,
  * which may have been deleted. `unknown`: a restart of libvirtd, or a failed start, has erased the reason.
  */
-export type Ending = 'managed' | 'saved' | 'migrated' | 'ended' | 'unknown';
+export type DomainEnding = 'managed' | 'saved' | 'migrated' | 'ended' | 'unknown';
 
 /** A snapshot with the memory of its guest. */
 export interface Snapshot {
@@ -29,7 +29,7 @@ export interface Snapshot {
 /**
  * Queries libvirt about the domains on this host, by UUID. A query may block until a hook has returned, so a hook must never depend on one.
  */
-export interface Domains {
+export interface LibvirtDomains {
   /** @throws Error unless the list is complete */
   list(): Promise<ReadonlyMap<string, ListedDomain>>;
   /** Returns the definitions of these domains, except any that cannot be read. */
@@ -38,7 +38,7 @@ export interface Domains {
    * Returns how the guest of each domain has ended. It omits unreadable domains, and active domains unless they have a managed save, which
    * outlives a revert.
    */
-  endings(uuids: readonly string[]): Promise<ReadonlyMap<string, Ending>>;
+  endings(uuids: readonly string[]): Promise<ReadonlyMap<string, DomainEnding>>;
   /** Returns the snapshots with memory of these domains, except any that cannot be read. */
   snapshots(uuids: readonly string[]): Promise<ReadonlyMap<string, readonly Snapshot[]>>;
   /** Of these domains, those that certainly do not exist. Unlike `list`, it does not wait for the hooks of other domains. */
@@ -54,7 +54,7 @@ const TIMEOUT_MS = 120_000;
 const ROW = /^([0-9a-f-]{36}) (-|-?\d+) (.+)$/s;
 /** An incoming domain is paused with the reason `migrating` or `starting up`. It stays paused if it was paused on the source. */
 const ARRIVED = /^(?:running \(|paused \((?!migrating|starting up|unknown))/;
-const ENDINGS: Readonly<Record<string, Ending>> = {
+const ENDINGS: Readonly<Record<string, DomainEnding>> = {
   'shut off (saved)': 'saved',
   'shut off (migrated)': 'migrated',
   'shut off (shutdown)': 'ended',
@@ -64,7 +64,7 @@ const ENDINGS: Readonly<Record<string, Ending>> = {
 /** Matches a row of `virsh snapshot-list`, which has the name, the time, and the state. */
 const SNAPSHOT_ROW = /^ *(.*?) +(\d{4}-\d\d-\d\d \d\d:\d\d:\d\d [+-]\d{4}) +\S+ *$/;
 
-export function virshDomains(uri: string, PATH: string | undefined, signal: AbortSignal): Domains {
+export function virshDomains(uri: string, PATH: string | undefined, signal: AbortSignal): LibvirtDomains {
   const virsh = new Virsh(uri, {
     environment: { PATH },
     call: async (operation, outer, send) => {
@@ -91,7 +91,7 @@ export function virshDomains(uri: string, PATH: string | undefined, signal: Abor
     return new Map([...(await snapshots(uuids.slice(0, half))), ...(await snapshots(uuids.slice(half)))]);
   };
   return {
-    list: async () => parseList((await virsh.run('list', 'list --all --uuid --id --name', signal)).stdout),
+    list: async () => parseDomainList((await virsh.run('list', 'list --all --uuid --id --name', signal)).stdout),
 
     async definitions(uuids) {
       const live = await each('dumpxml', uuids);
@@ -105,7 +105,7 @@ export function virshDomains(uri: string, PATH: string | undefined, signal: Abor
     },
 
     async endings(uuids) {
-      const endings = new Map<string, Ending>();
+      const endings = new Map<string, DomainEnding>();
       if (uuids.length === 0) return endings;
       const states = await each('domstate --reason', uuids);
       const managed = await virsh.uuids('list', signal, '--all --with-managed-save');
@@ -147,7 +147,7 @@ export function parseSnapshots(output: string): Snapshot[] {
 }
 
 /** @throws Error for a line that is not understood: skipping it would make a domain look deleted */
-export function parseList(output: string): Map<string, ListedDomain> {
+export function parseDomainList(output: string): Map<string, ListedDomain> {
   return new Map(
     linesOf(output).map((line) => {
       const [, uuid, id = '', name = ''] = ROW.exec(line) ?? [];

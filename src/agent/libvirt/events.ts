@@ -4,7 +4,7 @@ import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 
 /** A line of `virsh event`. It has the name of the domain, but not its UUID. */
-export interface DomainEvent {
+export interface LibvirtEvent {
   readonly name: string;
   /** Such as `Defined`, `Undefined`, `Stopped`, `device-added`, and `device-removed`. */
   readonly kind: string;
@@ -12,16 +12,16 @@ export interface DomainEvent {
   readonly detail: string;
 }
 
-export interface EventListener {
+export interface LibvirtEventListener {
   /** Called when the connection is established. Any earlier events are lost. */
   connected(): void;
-  event(event: DomainEvent): void;
+  event(event: LibvirtEvent): void;
 }
 
 /** Matches an event. Older versions of virsh do not quote the name, which may contain anything but a line break; the rest has no colon. */
 const LINE = /^event '(lifecycle|device-added|device-removed)' for domain (?:'(.*)'|(.*)): (\S+) ?([^:]*)$/s;
 
-export function parseEvent(line: string): DomainEvent | undefined {
+export function parseEvent(line: string): LibvirtEvent | undefined {
   const [, type, quoted, plain = '', word = '', rest = ''] = LINE.exec(line) ?? [];
   if (type === undefined) return undefined;
   const name = quoted ?? plain;
@@ -32,7 +32,7 @@ export function parseEvent(line: string): DomainEvent | undefined {
 export async function followEvents(
   uri: string,
   PATH: string | undefined,
-  listener: EventListener,
+  listener: LibvirtEventListener,
   signal: AbortSignal,
 ): Promise<string> {
   // `event` prints nothing until something happens, so the output of `uri` signals that the connection is up.

@@ -3,11 +3,11 @@ import { ApiError } from '../../client/client.ts';
 import type { DomainDefinition } from '../../provider/libvirt/definition.ts';
 import { waitWhile } from '../../retry.ts';
 import type { Agent, LocalVm, Served } from '../agent.ts';
-import { Activity } from '../hooks/activity.ts';
+import { HookActivity } from '../hooks/activity.ts';
 import { Expiring } from '../hooks/expiring.ts';
 import { hasNic } from '../hooks/nics.ts';
 import { refusesStart } from '../refusals.ts';
-import { localVmOf, portsOf } from './nics.ts';
+import { domainPortsOf, localVmOf } from './nics.ts';
 
 /*
  * The order in which libvirt calls its hooks (qemu_process.c and qemu_migration.c). Only the capitalized ones reach the agent.
@@ -54,8 +54,8 @@ interface Start {
  * Answers libvirt's hooks, and tracks the starts and migrations in progress, which reconciliation must not disturb. It never calls libvirt,
  * which would deadlock.
  */
-export class HookCalls {
-  readonly activity = new Activity();
+export class LibvirtHookCalls {
+  readonly activity = new HookActivity();
   readonly #agent: Agent;
   /** The announced incoming migrations, by UUID. */
   readonly #migrations = new Expiring<Migration>(ANNOUNCEMENT_MS);
@@ -134,7 +134,7 @@ export class HookCalls {
   start(domain: DomainDefinition): Promise<void> {
     const { filter, settings } = this.#agent;
     return this.activity.track(domain.uuid, () =>
-      filter?.setPorts(new Map([[domain.uuid, portsOf(domain, settings.bindings)]])),
+      filter?.setPorts(new Map([[domain.uuid, domainPortsOf(domain, settings.bindings)]])),
     );
   }
 

@@ -15,13 +15,13 @@ import type { Agent, Served } from '../agent.ts';
 import { type Handler, type Routes, serveSocket } from '../hooks/socket.ts';
 import { findLocalVms } from '../vm-facts.ts';
 import { wouldStartLibvirt } from './activation.ts';
-import { Deletions } from './deletions.ts';
-import { type Domains, virshDomains } from './domains.ts';
-import { type EventListener, followEvents } from './events.ts';
-import { HookCalls } from './hook-calls.ts';
+import { DomainDeletions } from './deletions.ts';
+import { type LibvirtDomains, virshDomains } from './domains.ts';
+import { followEvents, type LibvirtEventListener } from './events.ts';
+import { LibvirtHookCalls } from './hook-calls.ts';
 import { type LastBoot, lastBootIn } from './last-boot.ts';
 import { type MissedStops, missedStopsIn } from './missed-stops.ts';
-import { Reconciler } from './reconciler.ts';
+import { LibvirtReconciler } from './reconciler.ts';
 import { Stops } from './stops.ts';
 import { Watcher } from './watcher.ts';
 
@@ -36,12 +36,12 @@ interface LibvirtOptions {
 
 /** The agent's interface to libvirt. Tests replace it with a model. */
 export interface Libvirt {
-  readonly domains: Domains;
+  readonly domains: LibvirtDomains;
   /** The host's boot ID, which changes at each boot. */
   readonly bootId: string;
   readonly lastBoot: LastBoot;
   /** Follows libvirt's events. When the connection ends, it resolves with the reason. */
-  readonly follow: (listener: EventListener) => Promise<string>;
+  readonly follow: (listener: LibvirtEventListener) => Promise<string>;
   readonly missedStops: MissedStops;
   /** The ticket in the persistent definition of a domain, by its name. */
   readonly storedTicket?: (name: string) => string | undefined;
@@ -54,7 +54,7 @@ export async function startLibvirt({ agent, log, PATH }: LibvirtOptions): Promis
   let isFirst = true;
   // The first connection may start a libvirt that has only exited for being idle. If libvirt is down later, an operator has stopped it, so
   // it must not be started again.
-  const follow = async (listener: EventListener) => {
+  const follow = async (listener: LibvirtEventListener) => {
     if (!isFirst && ((await wouldStartLibvirt(PATH)) || stop.signal.aborted)) return 'libvirt has been stopped';
     isFirst = false;
     return followEvents(URI, PATH, listener, stop.signal);
@@ -85,11 +85,11 @@ export function connectLibvirt(
   libvirt: Libvirt,
 ): { readonly routes: Routes; readonly watch: (signal: AbortSignal) => Promise<void> } {
   const { domains, follow, missedStops } = libvirt;
-  const hooks = new HookCalls(agent);
-  const deletions = new Deletions(agent, hooks, domains);
+  const hooks = new LibvirtHookCalls(agent);
+  const deletions = new DomainDeletions(agent, hooks, domains);
   const stops = new Stops(agent, deletions, missedStops);
   stops.noteBoot(libvirt.bootId, libvirt.lastBoot);
-  const reconciler = new Reconciler(agent, hooks, domains, deletions, libvirt.bootId);
+  const reconciler = new LibvirtReconciler(agent, hooks, domains, deletions, libvirt.bootId);
   const watcher = new Watcher({
     reconciler,
     stops,
@@ -204,7 +204,7 @@ function domainIn(xml: string, parse: (xml: string) => DomainDefinition): Domain
 }
 
 /** Resolves a domain's name or UUID to its UUID. No hook is waiting, so this may query libvirt. */
-async function uuidOf(line: string, domains: Domains): Promise<string> {
+async function uuidOf(line: string, domains: LibvirtDomains): Promise<string> {
   const wanted = line.replace(/\n$/, '');
   if (UUID.test(wanted.toLowerCase())) return wanted.toLowerCase();
   for (const [uuid, { name }] of await domains.list()) if (name === wanted) return uuid;

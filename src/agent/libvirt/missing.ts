@@ -8,7 +8,7 @@ import { HOOK } from './hook-calls.ts';
 const GRACE_MINUTES = 10;
 
 /** Decides when to release domains that are missing from libvirt without an observed deletion, as when a volume is not mounted. */
-export class Missing {
+export class MissingDomains {
   readonly #inGrace = new Expiring<true>(GRACE_MINUTES * MINUTE_MS);
   #seen: ReadonlySet<string> = new Set();
   readonly #bootId: string;

@@ -6,7 +6,7 @@ const LATE_EVENT_MS = 30_000;
 /**
  * Maps the domain name in an event to UUIDs. An event may arrive after its domain has gone, so a name is kept for at least one more list.
  */
-export class Names {
+export class DomainNames {
   #current = new Map<string, string>();
   #previous = new Map<string, string>();
   /** The UUIDs of the domains that have just gone, by name, unless another domain has taken the name. */

@@ -22,7 +22,7 @@ export function localVmOf({ uuid, name, interfaces }: DomainDefinition, agent: A
 }
 
 /** The ports of a running domain, including those that are not bound. */
-export function portsOf({ interfaces }: DomainDefinition, bindings: readonly Binding[]): GuestPort[] {
+export function domainPortsOf({ interfaces }: DomainDefinition, bindings: readonly Binding[]): GuestPort[] {
   return interfaces.flatMap(({ mac, tap: name, ...source }) => {
     if (mac === undefined || name === undefined) return [];
     return { name, mac, binding: source.isTagged ? undefined : bindingOf(source, bindings) };

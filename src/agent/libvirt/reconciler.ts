@@ -1,20 +1,20 @@
 import { isUuid } from '../../pool/owner/uuid.ts';
-import type { Agent, Inspection, KnownVm, LocalNic } from '../agent.ts';
+import type { Agent, KnownVm, LocalNic, VmInspection } from '../agent.ts';
 import { linkable, unlinkedMacs } from '../hooks/links.ts';
 import { hasNic } from '../hooks/nics.ts';
 import type { ImageName } from '../record.ts';
-import type { Deletions } from './deletions.ts';
-import type { Definitions, Domains, Ending, ListedDomain, Snapshot } from './domains.ts';
-import type { HookCalls } from './hook-calls.ts';
-import { Missing } from './missing.ts';
-import { Names } from './names.ts';
-import { isStillDefined, localVmOf, portsOf } from './nics.ts';
+import type { DomainDeletions } from './deletions.ts';
+import type { Definitions, DomainEnding, LibvirtDomains, ListedDomain, Snapshot } from './domains.ts';
+import type { LibvirtHookCalls } from './hook-calls.ts';
+import { MissingDomains } from './missing.ts';
+import { DomainNames } from './names.ts';
+import { domainPortsOf, isStillDefined, localVmOf } from './nics.ts';
 
 /** What libvirt has reported about a domain that is defined or running. A field is undefined if it was not read in this pass. */
 interface Observed {
   readonly listed: ListedDomain;
   readonly definitions: Definitions | undefined;
-  readonly ending: Ending | undefined;
+  readonly ending: DomainEnding | undefined;
   readonly snapshots: readonly Snapshot[] | undefined;
   /** Whether its guest has started or arrived. */
   readonly isUp: boolean;
@@ -36,24 +36,30 @@ type Steps = Generator<() => Promise<unknown>>;
  * or plugged into a plain bridge, and whatever happened while the agent was down. It compares states, because `Undefined` also announces
  * a rename, a migration, and a domain that keeps running.
  */
-export class Reconciler {
-  readonly names = new Names();
+export class LibvirtReconciler {
+  readonly names = new DomainNames();
   readonly #agent: Agent;
-  readonly #hooks: HookCalls;
-  readonly #domains: Domains;
-  readonly #deletions: Deletions;
+  readonly #hooks: LibvirtHookCalls;
+  readonly #domains: LibvirtDomains;
+  readonly #deletions: DomainDeletions;
   readonly #bootId: string;
-  readonly #missing: Missing;
+  readonly #missing: MissingDomains;
   /** The UUIDs of the domains that were active in the last pass. */
   #active: ReadonlySet<string> = new Set();
 
-  constructor(agent: Agent, hooks: HookCalls, domains: Domains, deletions: Deletions, bootId: string) {
+  constructor(
+    agent: Agent,
+    hooks: LibvirtHookCalls,
+    domains: LibvirtDomains,
+    deletions: DomainDeletions,
+    bootId: string,
+  ) {
     this.#agent = agent;
     this.#hooks = hooks;
     this.#domains = domains;
     this.#deletions = deletions;
     this.#bootId = bootId;
-    this.#missing = new Missing(bootId);
+    this.#missing = new MissingDomains(bootId);
   }
 
   /** Whether the agent needs a pass, to confirm a hold or to end a migration for which libvirt sends no event. */
@@ -122,7 +128,7 @@ export class Reconciler {
     const { filter, settings } = this.#agent;
     const ports = [...observed].flatMap(([uuid, { listed, definitions }]) =>
       listed.isActive && definitions && !touched.has(uuid)
-        ? [[uuid, portsOf(definitions.live, settings.bindings)] as const]
+        ? [[uuid, domainPortsOf(definitions.live, settings.bindings)] as const]
         : [],
     );
     await filter?.setPorts(new Map(ports), (uuid) => !this.#active.has(uuid) && !touched.has(uuid));
@@ -166,7 +172,7 @@ export class Reconciler {
   }
 
   /** The steps for a VM that is neither defined nor running. Unless its deletion was seen, it keeps its addresses and its images. */
-  *#absenceSteps(id: string, inspection: Inspection): Steps {
+  *#absenceSteps(id: string, inspection: VmInspection): Steps {
     const agent = this.#agent;
     const known = agent.vms.get(id);
     if (!known || known.state === 'deleted' || this.#hooks.isExpected(id)) return;
@@ -182,7 +188,7 @@ export class Reconciler {
     else if (isStranger) yield () => inspection.images(id, []);
   }
 
-  *#steps(id: string, observed: Observed, inspection: Inspection): Steps {
+  *#steps(id: string, observed: Observed, inspection: VmInspection): Steps {
     const agent = this.#agent;
     const { listed, definitions, ending, snapshots } = observed;
     const state = agent.vms.get(id)?.state;
@@ -234,7 +240,7 @@ export class Reconciler {
 /** @param ending undefined for a running domain without a managed save */
 function imagesOf(
   known: KnownVm,
-  ending: Ending | undefined,
+  ending: DomainEnding | undefined,
   snapshots: readonly Snapshot[],
   isStarting: boolean,
 ): ImageName[] {

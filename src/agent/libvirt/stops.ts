@@ -1,8 +1,8 @@
 import { waitWhile } from '../../retry.ts';
 import type { Agent } from '../agent.ts';
 import { isLive } from '../record.ts';
-import type { Deletions } from './deletions.ts';
-import type { DomainEvent } from './events.ts';
+import type { DomainDeletions } from './deletions.ts';
+import type { LibvirtEvent } from './events.ts';
 import type { LastBoot } from './last-boot.ts';
 import type { MissedStops } from './missed-stops.ts';
 
@@ -15,14 +15,14 @@ const [MAX_WAIT_MS, POLL_MS] = [1000, 20] as const;
  */
 export class Stops {
   readonly #agent: Agent;
-  readonly #deletions: Deletions;
+  readonly #deletions: DomainDeletions;
   readonly #missed: MissedStops;
   /** The domains that have passed `prepare` and have had no event since. If one of them stops, its guest has never run. */
   readonly #starting = new Set<string>();
   #isWatching = false;
   #booted: Promise<void> | undefined;
 
-  constructor(agent: Agent, deletions: Deletions, missed: MissedStops) {
+  constructor(agent: Agent, deletions: DomainDeletions, missed: MissedStops) {
     this.#agent = agent;
     this.#deletions = deletions;
     this.#missed = missed;
@@ -75,7 +75,7 @@ export class Stops {
   }
 
   /** Handles an event of a domain. Errors are ignored, because the same event also triggers a pass of the reconciler. */
-  follow(uuid: string, { kind, detail }: DomainEvent): void {
+  follow(uuid: string, { kind, detail }: LibvirtEvent): void {
     if (kind === 'Undefined') this.#deletions.undefined(uuid);
     if (kind === 'Started' || kind === 'Resumed' || kind === 'Suspended') this.#starting.delete(uuid);
     if (kind !== 'Stopped') return;

@@ -1,6 +1,6 @@
 import { backoffMs, sleep } from '../../retry.ts';
-import type { DomainEvent, EventListener } from './events.ts';
-import type { Reconciler } from './reconciler.ts';
+import type { LibvirtEvent, LibvirtEventListener } from './events.ts';
+import type { LibvirtReconciler } from './reconciler.ts';
 import type { Stops } from './stops.ts';
 
 /** Events can be lost, so all domains are compared at this interval. */
@@ -12,11 +12,11 @@ const PAUSE_MS = 250;
 const MAX_RETRY_MS = 5000;
 
 interface WatcherOptions {
-  readonly reconciler: Reconciler;
+  readonly reconciler: LibvirtReconciler;
   readonly stops: Stops;
   /** Follows libvirt's events. When the connection ends, it resolves with the reason. */
-  readonly follow: (listener: EventListener) => Promise<string>;
-  readonly onEvent: (event: DomainEvent) => void;
+  readonly follow: (listener: LibvirtEventListener) => Promise<string>;
+  readonly onEvent: (event: LibvirtEvent) => void;
   readonly warn: (text: string) => void;
 }
 
@@ -58,7 +58,7 @@ export class Watcher {
   async #follow(signal: AbortSignal): Promise<void> {
     const { follow, stops, onEvent, warn } = this.#options;
     let attempt = 0;
-    const listener: EventListener = {
+    const listener: LibvirtEventListener = {
       connected: () => {
         [attempt, this.#isWatching, this.#connectionError] = [0, true, undefined];
         stops.setWatching(true);

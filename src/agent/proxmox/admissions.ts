@@ -3,11 +3,11 @@ import { familyOf } from '../../guest/settings.ts';
 import type { Agent } from '../agent.ts';
 import { hasNic } from '../hooks/nics.ts';
 import { refusalOf } from '../hooks/refusal.ts';
-import { hasStarted } from '../record.ts';
-import type { Cluster } from './cluster.ts';
+import { hasStartedBefore } from '../record.ts';
+import type { ProxmoxCluster } from './cluster.ts';
 import { type BoundNic, callsHook } from './config.ts';
-import type { Guest } from './guests.ts';
-import type { HookCalls } from './hook-calls.ts';
+import type { ProxmoxGuest } from './guests.ts';
+import type { ProxmoxHookCalls } from './hook-calls.ts';
 import { leavesWantedAddress, unallocatedIps, withStaticAddresses } from './static-addresses.ts';
 
 /** What a guest needs. `start`: all its addresses, on this node. `attach`: addresses for new NICs. `force`: a start by `ippool force`. */
@@ -16,20 +16,20 @@ type Need = 'start' | 'attach' | 'force';
 /** Serves the guests of this node for which no hook has requested addresses, such as guests without the hookscript. */
 export class Admissions {
   readonly #agent: Agent;
-  readonly #hooks: HookCalls;
+  readonly #hooks: ProxmoxHookCalls;
 
-  constructor(agent: Agent, hooks: HookCalls) {
+  constructor(agent: Agent, hooks: ProxmoxHookCalls) {
     this.#agent = agent;
     this.#hooks = hooks;
   }
 
-  needOf(guest: Guest, isRunning: boolean): Need | undefined {
+  needOf(guest: ProxmoxGuest, isRunning: boolean): Need | undefined {
     if (isRunning) return this.#needOfRunning(guest);
     return this.#needsPreparation(guest) ? 'start' : undefined;
   }
 
   /** Serves a guest, and leaves it recorded as running. @throws Error with the reason why the guest is not served */
-  async admit(guest: Guest, cluster: Cluster, need: Need): Promise<void> {
+  async admit(guest: ProxmoxGuest, cluster: ProxmoxCluster, need: Need): Promise<void> {
     try {
       await this.#serve(guest, cluster, need);
     } catch (error) {
@@ -39,7 +39,7 @@ export class Admissions {
     }
   }
 
-  async #serve(guest: Guest, cluster: Cluster, need: Need): Promise<void> {
+  async #serve(guest: ProxmoxGuest, cluster: ProxmoxCluster, need: Need): Promise<void> {
     const hooks = this.#hooks;
     if (need === 'force') {
       await hooks.preStart(guest, cluster);
@@ -65,7 +65,7 @@ export class Admissions {
       );
   }
 
-  #needOfRunning(guest: Guest): Need | undefined {
+  #needOfRunning(guest: ProxmoxGuest): Need | undefined {
     const { records, gate, settings } = this.#agent;
     const { config } = guest;
     const record = records.find(guest.id);
@@ -76,7 +76,7 @@ export class Admissions {
     const { view, dhcp, hasDeparted, isBorrowed } = record;
     const isSettled = !isBorrowed && view.awaited === undefined && view.vm.migrating_to === null;
     // A guest that a user has deleted in the pool has no epoch, and keeps its held addresses until it stops.
-    const isElsewhere = view.vm.host !== settings.host && (hasStarted(view) || dhcp.length === 0);
+    const isElsewhere = view.vm.host !== settings.host && (hasStartedBefore(view) || dhcp.length === 0);
     if (isSettled && (settings.all_guests || !callsHook(config)) && (hasDeparted || isElsewhere)) return 'start';
     if (this.#newNicsOf(guest).length > 0) return 'attach';
     return isSettled && !callsHook(config) && view.vm.nics.length > 0 && this.#lacksAddress(guest)
@@ -85,7 +85,7 @@ export class Admissions {
   }
 
   /** Whether a stopped guest should get its addresses in advance, because no hook will make its start wait for them. */
-  #needsPreparation(guest: Guest): boolean {
+  #needsPreparation(guest: ProxmoxGuest): boolean {
     const { records, settings, isConnected } = this.#agent;
     const { id, config, twins } = guest;
     const record = records.find(id);
@@ -96,13 +96,13 @@ export class Admissions {
     return !isHere && !callsHook(config) && this.#hooks.guests.isOffered(id);
   }
 
-  #newNicsOf({ id, nics }: Guest): BoundNic[] {
+  #newNicsOf({ id, nics }: ProxmoxGuest): BoundNic[] {
     const served = this.#agent.vms.get(id)?.nics ?? [];
     return nics.filter((nic) => !hasNic(served, nic));
   }
 
   /** Whether a guest's configuration asks for a static address that it does not have, or for DHCP in a family in which it has none. */
-  #lacksAddress(guest: Guest): boolean {
+  #lacksAddress(guest: ProxmoxGuest): boolean {
     const { guests } = this.#hooks;
     return guest.nics.some((nic) => {
       const offered = (nic.networks ?? guests.networksOf(nic.binding)).map(familyOf);

@@ -3,13 +3,13 @@ import type { Vm } from '../../client/client.ts';
 import { readOwnAddresses } from '../../dnsmasq/interfaces.ts';
 import { renderConfig } from '../../guest/render.ts';
 import { withDefaultResolvers } from '../../guest/resolvers.ts';
-import type { Warn } from '../../guest/settings.ts';
+import type { WarnAboutGuest } from '../../guest/settings.ts';
 import type { AddressBook } from '../address-book.ts';
-import type { Place } from '../record.ts';
-import { type Guest, isInNetwork } from './guests.ts';
+import type { VrfAddress } from '../record.ts';
+import { isInNetwork, type ProxmoxGuest } from './guests.ts';
 
 /** The arguments of `qm set` that give a guest its addresses, one on each line. */
-export function ipconfigArguments(vm: Vm, guest: Guest, book: AddressBook, warn: Warn): string {
+export function ipconfigArguments(vm: Vm, guest: ProxmoxGuest, book: AddressBook, warn: WarnAboutGuest): string {
   const { name = null, nameserver } = guest.config.options;
   // A NIC that has changed its bridge or VLAN may still have addresses in the former network, which are left out.
   const bound = guest.nics.flatMap(({ device, mac, binding }) =>
@@ -27,7 +27,7 @@ export function ipconfigArguments(vm: Vm, guest: Guest, book: AddressBook, warn:
 }
 
 /** Returns the resolvers that DHCP announces in a network without DNS servers: this node, and then other hosts of the network. */
-function defaultResolvers({ segments }: AddressBook, place: Place): string[] {
+function defaultResolvers({ segments }: AddressBook, place: VrfAddress): string[] {
   const network = segments
     .find((each) => each.includes(place))
     ?.networks.find(({ cidr }) => isInNetwork(cidr, place.ip));

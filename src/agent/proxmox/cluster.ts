@@ -9,7 +9,7 @@ import { Vlans } from './vlans.ts';
 export const NO_QUORUM = 'This node has no quorum. See: pvecm status';
 
 /** A cluster as one node sees it. A single node counts as a cluster. */
-export interface Membership {
+export interface ProxmoxMembership {
   /** The name of this node. */
   readonly node: string;
   /** Its members. A node that has been removed is not one, although its folder stays in /etc/pve/nodes. */
@@ -19,7 +19,7 @@ export interface Membership {
 }
 
 /** The VMs and containers of a cluster at one moment. */
-export interface Cluster extends Membership {
+export interface ProxmoxCluster extends ProxmoxMembership {
   readonly vms: readonly VmConfig[];
   /** When pmxcfs started on this node, and how often the files of guests have changed since. */
   readonly revision?: { readonly starttime: number; readonly changes: number };
@@ -71,7 +71,7 @@ export class ProxmoxFiles {
   }
 
   /** @throws Error unless every VM has been read: a missing one would look deleted */
-  async cluster(): Promise<Cluster> {
+  async cluster(): Promise<ProxmoxCluster> {
     for (let attempt = 1; ; attempt++) {
       try {
         return await this.#readCluster();
@@ -83,7 +83,7 @@ export class ProxmoxFiles {
     }
   }
 
-  async membership(): Promise<Membership> {
+  async membership(): Promise<ProxmoxMembership> {
     const isQuorate = await this.#isQuorate();
     const { nodename: node, nodelist } = await this.#members();
     return { node, nodes: nodelist ? Object.keys(nodelist) : [node], isQuorate };
@@ -112,7 +112,7 @@ export class ProxmoxFiles {
   }
 
   /** The VMIDs that run in the cluster. For other nodes, this is what their pvestatd has announced, which it does every ten seconds. */
-  async runningIn({ node, vms }: Cluster): Promise<Set<string>> {
+  async runningIn({ node, vms }: ProxmoxCluster): Promise<Set<string>> {
     const { nodelist = {} } = await this.#members();
     // A guest's line begins with its VMID and its uptime, which is 0 unless it runs. It outlives a failure of its node by five minutes.
     const lines = ((await ifPresent(readToEnd(join(this.#root, 'etc/pve/.rrd')))) ?? '').split('\n');
@@ -182,7 +182,7 @@ export class ProxmoxFiles {
     return { vmid: basename(name, '.pid'), uuid: /,uuid=([\da-f-]{36})/i.exec(fields)?.[1]?.toLowerCase() };
   }
 
-  async #readCluster(): Promise<Cluster> {
+  async #readCluster(): Promise<ProxmoxCluster> {
     const read = (name: string) => readFile(join(this.#root, 'etc/pve', name), 'utf8');
     const { starttime } = JSON.parse(await read('.version')) as { starttime: number };
     const list = await read('.vmlist');
@@ -210,6 +210,6 @@ export class ProxmoxFiles {
 }
 
 /** The name under which the agent of a node registers. All nodes add the same domain, if any, to their names. */
-export function hostOf(node: string, own: Membership, { host }: { readonly host: string }): string {
+export function nodeHostName(node: string, own: ProxmoxMembership, { host }: { readonly host: string }): string {
   return node + host.slice(own.node.length);
 }

@@ -1,6 +1,6 @@
 // The configuration file of a VM or a container; see qm.conf(5) and pct.conf(5).
 import { canonicalAddress } from '../../provider/canonical.ts';
-import { macIn, parseProperties } from '../../provider/proxmox/properties.ts';
+import { macInDevice, parseProperties } from '../../provider/proxmox/properties.ts';
 import type { LocalNic } from '../agent.ts';
 import type { ImageName } from '../record.ts';
 import type { Binding } from '../settings.ts';
@@ -11,7 +11,7 @@ import { isNamedBy, type Vlans } from './vlans.ts';
 export const HOOKSCRIPT = 'local:snippets/ippool';
 export const IGNORE_TAG = 'ippool-ignore';
 
-export type Options = Partial<Record<string, string>>;
+export type VmConfigOptions = Partial<Record<string, string>>;
 
 export interface VmConfig {
   readonly vmid: string;
@@ -22,11 +22,11 @@ export interface VmConfig {
   /** The MACs in all sections of the file, on any bridge. */
   readonly macs: readonly string[];
   /** The options that the VM runs with. Proxmox applies pending changes before it calls `pre-start`. */
-  readonly options: Options;
+  readonly options: VmConfigOptions;
   /** Its pending changes and its snapshots. */
-  readonly otherSections: readonly Options[];
+  readonly otherSections: readonly VmConfigOptions[];
   /** The former values of the options that have changed since its cloud-init drive was made. A running guest still has them. */
-  readonly cloudInitDrive: Options | undefined;
+  readonly cloudInitDrive: VmConfigOptions | undefined;
   /** The state of a hibernated guest, and the snapshots with memory. */
   readonly images: readonly ImageName[];
 }
@@ -50,24 +50,24 @@ export function parseConfig(text: string, kind: VmConfig['kind'] = 'VM'): Omit<V
   });
   const [options = {}, ...otherSections] = all;
   const macs = [
-    ...new Set(all.flatMap((each) => devicesOf(each).flatMap((device) => macIn(each[device] ?? '') ?? []))),
+    ...new Set(all.flatMap((each) => devicesOf(each).flatMap((device) => macInDevice(each[device] ?? '') ?? []))),
   ];
   const [cloudInitDrive] = parts.filter((section) => section.startsWith('[special:cloudinit]')).map(parseSection);
   const id = uuidOf(options) ?? (macs[0] === undefined ? undefined : idFromMac(macs[0]));
   return { kind, id, macs, options, otherSections, cloudInitDrive, images };
 }
 
-function parseSection(section: string): Options {
+function parseSection(section: string): VmConfigOptions {
   const lines = [...section.matchAll(/\n([a-z][\w-]*):[ \t]*(.*\S)/g)];
   return Object.fromEntries(lines.map(([, key = '', value]) => [key, value]));
 }
 
-export function nameOf({ kind, vmid, options }: VmConfig): string {
+export function guestNameOf({ kind, vmid, options }: VmConfig): string {
   return kind === 'VM' ? (options.name ?? `vm${vmid}`) : (options.hostname ?? `ct${vmid}`);
 }
 
 /** Returns a label such as `VM 100` or `Container 101`, capitalized for the beginning of a sentence. */
-export function labelOf({ kind, vmid }: VmConfig): string {
+export function guestLabelOf({ kind, vmid }: VmConfig): string {
   return `${kind === 'VM' ? 'VM' : 'Container'} ${vmid}`;
 }
 
@@ -93,7 +93,7 @@ export function usesHookscript(config: VmConfig): boolean {
   return config.options.hookscript === HOOKSCRIPT && !isIgnored(config);
 }
 
-export function uuidOf({ smbios1 = '' }: Options): string | undefined {
+export function uuidOf({ smbios1 = '' }: VmConfigOptions): string | undefined {
   return parseProperties(smbios1).uuid?.toLowerCase();
 }
 
@@ -109,13 +109,13 @@ export function isBlank({ id, options }: VmConfig): boolean {
 }
 
 /** The NICs that get addresses from ippool. */
-export function boundNics(options: Options, bindings: readonly Binding[], vlans: Vlans): BoundNic[] {
+export function boundNics(options: VmConfigOptions, bindings: readonly Binding[], vlans: Vlans): BoundNic[] {
   return devicesOf(options).flatMap((device) => {
     const value = options[device] ?? '';
     const { bridge = '', tag: tagText } = parseProperties(value);
     const tag = tagText === undefined ? undefined : Number(tagText);
     const binding = vlans.bindingOf(bindings, bridge, tag);
-    const mac = macIn(value);
+    const mac = macInDevice(value);
     if (!binding || mac === undefined) return [];
     const { ip = '', ip6 = '' } = parseProperties(options[device.replace('net', 'ipconfig')] ?? value);
     const staticIps = [ip, ip6].flatMap((text) => canonicalAddress(text.split('/')[0]) ?? []);
@@ -126,7 +126,7 @@ export function boundNics(options: Options, bindings: readonly Binding[], vlans:
   });
 }
 
-function devicesOf(options: Options): string[] {
+function devicesOf(options: VmConfigOptions): string[] {
   const numberOf = (device: string) => Number(device.slice('net'.length));
   return Object.keys(options)
     .filter((key) => /^net\d+$/.test(key))

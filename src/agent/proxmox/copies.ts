@@ -1,11 +1,11 @@
 // Finds configuration files that share a UUID or a MAC, as when a backup is restored alongside the original guest.
 import { SetMap } from '../../collections/set-map.ts';
-import type { Cluster } from './cluster.ts';
-import { isTemplate, labelOf, uuidOf, type VmConfig } from './config.ts';
-import type { Guests } from './guests.ts';
+import type { ProxmoxCluster } from './cluster.ts';
+import { guestLabelOf, isTemplate, uuidOf, type VmConfig } from './config.ts';
+import type { ProxmoxGuests } from './guests.ts';
 
 /** Maps each VMID to the other files with the same ID, or with the same MAC on the same bridge. Guests without a copy are left out. */
-export function findCopies({ vms }: Cluster, guests: Guests): Map<string, VmConfig[]> {
+export function findCopies({ vms }: ProxmoxCluster, guests: ProxmoxGuests): Map<string, VmConfig[]> {
   const users = new SetMap<string, VmConfig>();
   const marked = vms.map((config) => {
     const macs = isTemplate(config)
@@ -29,7 +29,7 @@ export function copyError(config: VmConfig, other: VmConfig): Error {
     ? ['UUID', ' and a new UUID with: qm set VMID --smbios1 uuid=$(cat /proc/sys/kernel/random/uuid)']
     : ['MAC', ''];
   const text =
-    `${labelOf(other)} on ${other.node} has the same ${mark} as ${config.kind} ${config.vmid}, and may be using its addresses. ` +
+    `${guestLabelOf(other)} on ${other.node} has the same ${mark} as ${config.kind} ${config.vmid}, and may be using its addresses. ` +
     `Destroy one of the two, or give the copy new MACs${more}`;
   return new Error(text);
 }

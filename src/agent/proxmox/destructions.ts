@@ -1,16 +1,16 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Records } from '../records.ts';
-import type { Cluster } from './cluster.ts';
+import type { ProxmoxCluster } from './cluster.ts';
 
 /**
  * Tells guests that Proxmox has destroyed from guests whose files were lost, by the change counter of pmxcfs. Proxmox replaces a file with
  * `lock: destroyed` before it removes it (destroy_vm in API2/Qemu.pm and API2/LXC.pm), which counts as two changes. Removing a file by hand
  * counts as only one, and so does copying a whole database from another node.
  */
-export class Destructions {
+export class DestroyedGuests {
   readonly #records: Pick<Records, 'find'>;
   readonly #ids = new Set<string>();
-  #last: Cluster | undefined;
+  #last: ProxmoxCluster | undefined;
 
   constructor(records: Pick<Records, 'find'>) {
     this.#records = records;
@@ -21,7 +21,7 @@ export class Destructions {
   }
 
   /** Call it in each pass. */
-  update(cluster: Cluster): void {
+  update(cluster: ProxmoxCluster): void {
     const before = this.#last;
     this.#last = cluster;
     const present = new Set(cluster.vms.map(({ id }) => id));
@@ -32,12 +32,12 @@ export class Destructions {
   }
 }
 
-function countedChanges({ revision: before }: Cluster, { revision: after }: Cluster): number {
+function countedChanges({ revision: before }: ProxmoxCluster, { revision: after }: ProxmoxCluster): number {
   return before && before.starttime === after?.starttime ? after.changes - before.changes : 0;
 }
 
 /** Returns the minimum number of file changes that Proxmox needs to get from `before` to `after`. */
-function expectedChanges(before: Cluster, after: Cluster): number {
+function expectedChanges(before: ProxmoxCluster, after: ProxmoxCluster): number {
   const former = new Map(before.vms.map(({ vmid, options }) => [vmid, options]));
   let changes = 0;
   for (const { vmid, options } of after.vms) {

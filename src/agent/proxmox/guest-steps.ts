@@ -1,38 +1,38 @@
 import { ApiError } from '../../client/client.ts';
-import type { Agent, Inspection } from '../agent.ts';
+import type { Agent, VmInspection } from '../agent.ts';
 import { hasNic } from '../hooks/nics.ts';
 import { hasNeverStarted } from '../record.ts';
-import type { Cluster, Process } from './cluster.ts';
+import type { Process, ProxmoxCluster } from './cluster.ts';
 import { isBlank, usesHookscript, type VmConfig } from './config.ts';
 import { copyError } from './copies.ts';
-import type { Guest } from './guests.ts';
-import type { HookCalls } from './hook-calls.ts';
+import type { ProxmoxGuest } from './guests.ts';
+import type { ProxmoxHookCalls } from './hook-calls.ts';
 import { refuseForeignAddress } from './static-addresses.ts';
 
 /** The configuration files and processes that Proxmox has for one UUID. */
-export interface Observed {
-  readonly cluster: Cluster;
+export interface GuestObservation {
+  readonly cluster: ProxmoxCluster;
   /** The files with this UUID, including those that have it only in a snapshot or a pending change. */
   readonly configs: readonly VmConfig[];
   readonly processes: readonly Process[];
-  readonly inspection: Inspection;
+  readonly inspection: VmInspection;
 }
 
 /** A lazy sequence of steps: each is chosen only after the previous step has finished. */
-export type Steps = Generator<() => Promise<unknown>>;
+export type LazySteps = Generator<() => Promise<unknown>>;
 
 /** The steps that bring the record of one guest in line with what a pass of the reconciler has observed. */
 export class GuestSteps {
   readonly #agent: Agent;
-  readonly #hooks: HookCalls;
+  readonly #hooks: ProxmoxHookCalls;
 
-  constructor(agent: Agent, hooks: HookCalls) {
+  constructor(agent: Agent, hooks: ProxmoxHookCalls) {
     this.#agent = agent;
     this.#hooks = hooks;
   }
 
   /** The steps for a VM that has started from a peer's offer: register it while it runs, and return the addresses after it stops. */
-  *forLoan(id: string, { cluster, configs, processes }: Observed): Steps {
+  *forLoan(id: string, { cluster, configs, processes }: GuestObservation): LazySteps {
     const agent = this.#agent;
     const isBorrowed = () => agent.vms.get(id)?.isBorrowed === true;
     if (!isBorrowed() || this.#hooks.isStarting(id)) return;
@@ -50,7 +50,7 @@ export class GuestSteps {
     if (isBorrowed()) yield () => this.#hooks.register(guest, cluster);
   }
 
-  *final(id: string, { cluster, configs, processes }: Observed): Steps {
+  *final(id: string, { cluster, configs, processes }: GuestObservation): LazySteps {
     const { guests, takeovers } = this.#hooks;
     const record = this.#agent.records.find(id);
     yield () => takeovers.update(id, record?.definition?.vmid, cluster, processes.length > 0);
@@ -59,7 +59,7 @@ export class GuestSteps {
     if (guest?.id === id && !this.#hooks.isStarting(id)) this.#checkRunning(guest, processes);
   }
 
-  *forDeleted(id: string, { cluster, processes, inspection }: Observed): Steps {
+  *forDeleted(id: string, { cluster, processes, inspection }: GuestObservation): LazySteps {
     const state = this.#agent.vms.get(id)?.state;
     if (processes.length === 0 && state === 'unknown') yield () => inspection.images(id, []);
     // A VM that Proxmox has never had may be waiting for its file.
@@ -74,7 +74,7 @@ export class GuestSteps {
     yield () => this.#agent.vms.release(id);
   }
 
-  *forExisting(id: string, { cluster, configs, processes, inspection }: Observed): Steps {
+  *forExisting(id: string, { cluster, configs, processes, inspection }: GuestObservation): LazySteps {
     const agent = this.#agent;
     const known = agent.vms.get(id);
     if (!known || this.#hooks.isStarting(id)) return;
@@ -118,7 +118,7 @@ export class GuestSteps {
   }
 
   /** Passes the addresses of a stopped VM to the MACs that have replaced its former ones, as its next start would. */
-  *#newMacSteps(id: string, config: VmConfig, cluster: Cluster): Steps {
+  *#newMacSteps(id: string, config: VmConfig, cluster: ProxmoxCluster): LazySteps {
     const agent = this.#agent;
     const served = agent.vms.get(id)?.nics ?? [];
     const lostMacs = this.#lostMacs(id, config);
@@ -146,7 +146,7 @@ export class GuestSteps {
   }
 
   /** A guest can run although `pre-start` has refused it, if it was resumed during a backup. @throws Error if it may share an address */
-  #checkRunning(guest: Guest, processes: readonly Process[]): void {
+  #checkRunning(guest: ProxmoxGuest, processes: readonly Process[]): void {
     const isRunning = ({ vmid, options }: VmConfig) =>
       options.lock !== 'backup' && processes.some((each) => each.vmid === vmid);
     if (!isRunning(guest.config)) return;

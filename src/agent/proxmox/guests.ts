@@ -7,26 +7,26 @@ import type { Agent, LocalVm } from '../agent.ts';
 import type { GuestPort } from '../filter/filter.ts';
 import type { Binding } from '../settings.ts';
 import { withDefinition } from '../transitions.ts';
-import type { Cluster, Process, ProxmoxFiles } from './cluster.ts';
+import type { Process, ProxmoxCluster, ProxmoxFiles } from './cluster.ts';
 import {
   type BoundNic,
   boundNics,
   callsHook,
+  guestNameOf,
   isBlank,
   isIgnored,
   isTemplate,
-  nameOf,
-  type Options,
   uuidOf,
   type VmConfig,
+  type VmConfigOptions,
 } from './config.ts';
-import { type Identity, idOnRecord } from './identity.ts';
-import { Inventory } from './inventory.ts';
-import type { Offer } from './offer.ts';
-import type { Takeovers } from './takeovers.ts';
+import { type GuestIdentity, idOnRecord } from './identity.ts';
+import { InventoryReporter } from './inventory.ts';
+import type { GuestOffer } from './offer.ts';
+import type { ProxmoxTakeovers } from './takeovers.ts';
 
 /** A VM or container that gets addresses from ippool. */
-export interface Guest extends LocalVm {
+export interface ProxmoxGuest extends LocalVm {
   readonly nics: readonly BoundNic[];
   readonly config: VmConfig;
   /** The other files with the same ID and a bound NIC, as after a restore without `--unique`. They share this guest's addresses. */
@@ -34,25 +34,25 @@ export interface Guest extends LocalVm {
 }
 
 /** Decides which guest a configuration file describes, and which addresses that guest needs. */
-export class Guests {
-  readonly inventory: Inventory;
+export class ProxmoxGuests {
+  readonly inventory: InventoryReporter;
   /** The static address that the service has last refused to each guest, by ID. */
   readonly refusedIps = new Map<string, string>();
   readonly #agent: Agent;
   readonly #files: ProxmoxFiles;
-  readonly #takeovers: Takeovers;
+  readonly #takeovers: ProxmoxTakeovers;
   /** The offers of other nodes, by guest ID. The value is undefined if the offer's content was not needed. */
-  #offers: ReadonlyMap<string, Offer | undefined> = new Map();
+  #offers: ReadonlyMap<string, GuestOffer | undefined> = new Map();
 
-  constructor(agent: Agent, files: ProxmoxFiles, takeovers: Takeovers) {
+  constructor(agent: Agent, files: ProxmoxFiles, takeovers: ProxmoxTakeovers) {
     this.#agent = agent;
     this.#files = files;
     this.#takeovers = takeovers;
-    this.inventory = new Inventory(agent, this);
+    this.inventory = new InventoryReporter(agent, this);
   }
 
   /** The cluster, with the ID on record for each guest. It also updates the inventory. @throws as {@link ProxmoxFiles.cluster} */
-  async read(): Promise<Cluster> {
+  async read(): Promise<ProxmoxCluster> {
     const listed = await this.#files.cluster();
     const byId = new SetMap<string, VmConfig>();
     for (const config of listed.vms) if (config.id !== undefined) byId.add(config.id, config);
@@ -74,7 +74,7 @@ export class Guests {
   }
 
   /** Fills in the IDs of processes without a UUID. A guest keeps running if its file is emptied or lost, so its record is used then. */
-  identify(processes: readonly Process[], { vms }: Cluster): Process[] {
+  identify(processes: readonly Process[], { vms }: ProxmoxCluster): Process[] {
     const ids = new Map<string, string | undefined>();
     for (const { id, state, definition } of this.#agent.records.all)
       if (definition && state === 'running') ids.set(definition.vmid, id);
@@ -83,19 +83,19 @@ export class Guests {
   }
 
   /** The NICs on the bridges and VLANs that this node serves. */
-  nicsOf(options: Options): BoundNic[] {
+  nicsOf(options: VmConfigOptions): BoundNic[] {
     return boundNics(options, this.#agent.settings.bindings, this.#files.vlans);
   }
 
   /** @returns undefined for a template, and for a guest without a NIC to serve */
-  of(config: VmConfig, { vms }: Pick<Cluster, 'vms'>): Guest | undefined {
+  of(config: VmConfig, { vms }: Pick<ProxmoxCluster, 'vms'>): ProxmoxGuest | undefined {
     const { id } = config;
     if (id === undefined) return undefined;
     const nicsOf = (each: VmConfig) => (isTemplate(each) ? [] : this.nicsOf(each.options));
     const nics = nicsOf(config).flatMap((nic) => this.#withNetworks(id, config, nic) ?? []);
     if (nics.length === 0) return undefined;
     const twins = vms.filter((other) => other.id === id && other.vmid !== config.vmid && nicsOf(other).length > 0);
-    return { id, hostname: nameOf(config), nics, config, twins };
+    return { id, hostname: guestNameOf(config), nics, config, twins };
   }
 
   /** Whether another node has the addresses of a guest. */
@@ -132,7 +132,7 @@ export class Guests {
   }
 
   /** Returns the file whose VMID is on record for an ID. The file may be blank if that guest is being restored. */
-  ownerOf(id: string, { vms }: Pick<Cluster, 'vms'>): VmConfig | undefined {
+  ownerOf(id: string, { vms }: Pick<ProxmoxCluster, 'vms'>): VmConfig | undefined {
     const own = this.#agent.records.find(id)?.definition?.vmid;
     const offered = this.#offers.get(id)?.vmid;
     const vmid = this.#isHere(id) ? (own ?? offered) : (offered ?? own);
@@ -160,8 +160,8 @@ export class Guests {
     return (this.#agent.records.find(id)?.view.vm.nics.length ?? 0) > 0;
   }
 
-  #identitiesByVmid(): SetMap<string, Identity> {
-    const known = new SetMap<string, Identity>();
+  #identitiesByVmid(): SetMap<string, GuestIdentity> {
+    const known = new SetMap<string, GuestIdentity>();
     for (const { id, definition } of this.#agent.records.all)
       if (definition) known.add(definition.vmid, { id, ...definition });
     for (const [id, offer] of this.#offers)

@@ -1,17 +1,17 @@
 import { ApiError } from '../../client/client.ts';
-import type { Warn } from '../../guest/settings.ts';
+import type { WarnAboutGuest } from '../../guest/settings.ts';
 import type { Agent, Served } from '../agent.ts';
-import { Activity } from '../hooks/activity.ts';
+import { HookActivity } from '../hooks/activity.ts';
 import { Expiring } from '../hooks/expiring.ts';
 import { refusalOf } from '../hooks/refusal.ts';
 import { ipconfigArguments } from './cloud-init.ts';
-import { type Cluster, hostOf, type ProxmoxFiles } from './cluster.ts';
-import { labelOf } from './config.ts';
+import { nodeHostName, type ProxmoxCluster, type ProxmoxFiles } from './cluster.ts';
+import { guestLabelOf } from './config.ts';
 import { copyError } from './copies.ts';
-import { type Guest, Guests } from './guests.ts';
-import { portsOf } from './ports.ts';
+import { type ProxmoxGuest, ProxmoxGuests } from './guests.ts';
+import { proxmoxPortsOf } from './ports.ts';
 import { refuseForeignAddress, refuseRunningRival, withStaticAddresses } from './static-addresses.ts';
-import { type OfferedLoan, Takeovers } from './takeovers.ts';
+import { type OfferedLoan, ProxmoxTakeovers } from './takeovers.ts';
 
 /*
  * When Proxmox calls a hookscript (QemuServer.pm and QemuMigrate.pm):
@@ -41,10 +41,10 @@ interface StartOptions {
 }
 
 /** Answers the hookscript, and tracks the starts in progress, which reconciliation must not disturb. */
-export class HookCalls {
-  readonly activity = new Activity();
-  readonly takeovers: Takeovers;
-  readonly guests: Guests;
+export class ProxmoxHookCalls {
+  readonly activity = new HookActivity();
+  readonly takeovers: ProxmoxTakeovers;
+  readonly guests: ProxmoxGuests;
   readonly #agent: Agent;
   readonly #files: ProxmoxFiles;
   /** The VMID that is between `pre-start` and `post-start`, by UUID. */
@@ -53,24 +53,24 @@ export class HookCalls {
   constructor(agent: Agent, files: ProxmoxFiles) {
     this.#agent = agent;
     this.#files = files;
-    this.takeovers = new Takeovers(agent, files);
-    this.guests = new Guests(agent, files, this.takeovers);
+    this.takeovers = new ProxmoxTakeovers(agent, files);
+    this.guests = new ProxmoxGuests(agent, files, this.takeovers);
     agent.shareWith(this.takeovers);
   }
 
   /** Resolves when dnsmasq serves the guest. @throws Error if it must not start */
-  preStart(guest: Guest, cluster: Cluster): Promise<Served | undefined> {
+  preStart(guest: ProxmoxGuest, cluster: ProxmoxCluster): Promise<Served | undefined> {
     const { filter } = this.#agent;
     const admission = this.#admit(guest, cluster);
     if (!filter) return admission;
     return this.activity.track(guest.id, async () => {
       const served = await admission;
-      await filter.setPorts(new Map([[guest.id, served ? portsOf(guest.config, this.guests) : []]]));
+      await filter.setPorts(new Map([[guest.id, served ? proxmoxPortsOf(guest.config, this.guests) : []]]));
       return served;
     });
   }
 
-  #admit(guest: Guest, cluster: Cluster): Promise<Served | undefined> {
+  #admit(guest: ProxmoxGuest, cluster: ProxmoxCluster): Promise<Served | undefined> {
     const { vmid, node, options } = guest.config;
     const isIncoming = node !== cluster.node;
     const resumes = options.vmstate !== undefined;
@@ -91,15 +91,17 @@ export class HookCalls {
   }
 
   /** @throws Error if the addresses of a guest are on record for another VMID */
-  refuseCopy({ id, config }: Guest, cluster: Cluster): void {
+  refuseCopy({ id, config }: ProxmoxGuest, cluster: ProxmoxCluster): void {
     const owner = this.guests.ownerOf(id, cluster);
     if (owner && owner.vmid !== config.vmid && !this.#agent.gate.isForced(config.vmid)) throw copyError(config, owner);
   }
 
   /** Allocates without a start. @returns the arguments of `qm set` */
-  async ipconfig(guest: Guest, cluster: Cluster, warn: Warn): Promise<string> {
+  async ipconfig(guest: ProxmoxGuest, cluster: ProxmoxCluster, warn: WarnAboutGuest): Promise<string> {
     if (guest.config.kind !== 'VM')
-      throw new Error(`${labelOf(guest.config)} has no cloud-init options. Give its NIC ip=dhcp, or a free address`);
+      throw new Error(
+        `${guestLabelOf(guest.config)} has no cloud-init options. Give its NIC ip=dhcp, or a free address`,
+      );
     if (this.#agent.settings.all_guests) this.refuseCopy(guest, cluster);
     // A running guest must not be served as a new start, which would give up the addresses that are held for it.
     const isRunning = this.#agent.vms.get(guest.id)?.state === 'running';
@@ -113,7 +115,7 @@ export class HookCalls {
   }
 
   /** Ends the start of a VM. From now on, its process shows whether it runs. */
-  settle({ id, config }: Guest): Promise<void> {
+  settle({ id, config }: ProxmoxGuest): Promise<void> {
     return this.activity.track(id, () => {
       if (this.#starting.get(id) === config.vmid) this.#starting.delete(id);
     });
@@ -123,12 +125,12 @@ export class HookCalls {
     return this.#starting.get(uuid) !== undefined;
   }
 
-  force({ config }: Guest): void {
+  force({ config }: ProxmoxGuest): void {
     this.#agent.gate.force(config.vmid);
   }
 
   /** Serves a VM of this node. Only the node that has a VM's file can run it, so it takes the VM from any other node of its cluster. */
-  async start(guest: Guest, cluster: Cluster, options: StartOptions = {}): Promise<Served> {
+  async start(guest: ProxmoxGuest, cluster: ProxmoxCluster, options: StartOptions = {}): Promise<Served> {
     const { takeovers } = this;
     const { id, config, twins } = guest;
     if (twins.length > 0) refuseTwinAmong(guest, await takeovers.claimants(id, cluster));
@@ -145,13 +147,13 @@ export class HookCalls {
   }
 
   /** Repeats the request for a start that the service has missed. */
-  async register(guest: Guest, cluster: Cluster): Promise<void> {
+  async register(guest: ProxmoxGuest, cluster: ProxmoxCluster): Promise<void> {
     await this.#take(guest, cluster, { resumes: false });
   }
 
   async #take(
-    guest: Guest,
-    cluster: Cluster,
+    guest: ProxmoxGuest,
+    cluster: ProxmoxCluster,
     options: StartOptions & { loan?: OfferedLoan | undefined },
   ): Promise<Served> {
     const { node, nodes, isQuorate } = cluster;
@@ -161,7 +163,7 @@ export class HookCalls {
       return await agent.starts.start(guest, { takesOver: this.#agent.gate.isForced(guest.config.vmid), ...options });
     } catch (error) {
       if (!(error instanceof ApiError) || error.code !== 'host_mismatch') throw error;
-      if (!isQuorate || !nodes.some((each) => hostOf(each, cluster, agent.settings) === error.details.host))
+      if (!isQuorate || !nodes.some((each) => nodeHostName(each, cluster, agent.settings) === error.details.host))
         throw error;
       // Only twins on other nodes matter here, because `#asStart` has already checked that no twin runs on this node.
       const twin = guest.twins.find((each) => each.node !== node);
@@ -175,12 +177,12 @@ export class HookCalls {
     }
   }
 
-  #forceStart(guest: Guest, cluster: Cluster, resumes: boolean): Promise<Served> {
+  #forceStart(guest: ProxmoxGuest, cluster: ProxmoxCluster, resumes: boolean): Promise<Served> {
     return this.activity.track(guest.id, async () => {
       this.#starting.set(guest.id, guest.config.vmid);
       if (this.#agent.vms.get(guest.id)?.state === 'incoming') await this.#agent.vms.stopped(guest.id);
       const loan = await this.takeovers.loanFor(guest.id, guest.config, cluster);
-      const start = (wanted: Guest) => this.#agent.starts.start(wanted, { force: true, resumes, loan });
+      const start = (wanted: ProxmoxGuest) => this.#agent.starts.start(wanted, { force: true, resumes, loan });
       // Request static addresses only for a new guest. If the service refused one, a guest with other addresses would stay on its old host.
       const isNew = !loan && !this.#agent.vms.get(guest.id);
       const served = await (isNew
@@ -194,7 +196,7 @@ export class HookCalls {
   }
 
   /** Runs `serve` as a start, unless a twin is starting or running on this node. The service prevents that for twins on different nodes. */
-  #asStart(guest: Guest, serve: () => Promise<Served>): Promise<Served> {
+  #asStart(guest: ProxmoxGuest, serve: () => Promise<Served>): Promise<Served> {
     const { id, config, twins } = guest;
     return this.activity.track(id, async () => {
       const starting = twins.find(({ vmid }) => vmid === this.#starting.get(id));
@@ -213,7 +215,7 @@ export class HookCalls {
   }
 }
 
-function refuseTwinAmong(guest: Guest, vmids: readonly string[]): void {
+function refuseTwinAmong(guest: ProxmoxGuest, vmids: readonly string[]): void {
   const twin = guest.twins.find(({ vmid }) => vmids.includes(vmid));
   if (twin) throw copyError(guest.config, twin);
 }

@@ -6,7 +6,7 @@
 import { createHash } from 'node:crypto';
 
 /** A guest as a record or an offer remembers it. */
-export interface Identity {
+export interface GuestIdentity {
   readonly id: string;
   readonly vmid: string;
   readonly macs: readonly string[];
@@ -19,7 +19,7 @@ export function idFromMac(mac: string): string {
 }
 
 /** The ID of a guest without a UUID. @param known the identities with its VMID */
-export function idOnRecord(guest: Omit<Identity, 'vmid'>, known: readonly Identity[]): string {
+export function idOnRecord(guest: Omit<GuestIdentity, 'vmid'>, known: readonly GuestIdentity[]): string {
   const ids = known.filter(({ macs }) => macs.some((mac) => guest.macs.includes(mac))).map(({ id }) => id);
   return ids.includes(guest.id) ? guest.id : (ids[0] ?? guest.id);
 }

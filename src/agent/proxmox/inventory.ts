@@ -2,17 +2,25 @@ import { type ConfiguredGuest, INVENTORY_LIMITS } from '../../api/schemas/invent
 import { SetMap } from '../../collections/set-map.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { Agent } from '../agent.ts';
-import { type Cluster, hostOf } from './cluster.ts';
-import { type BoundNic, isBlank, isIgnored, isTemplate, nameOf, type Options, type VmConfig } from './config.ts';
+import { nodeHostName, type ProxmoxCluster } from './cluster.ts';
+import {
+  type BoundNic,
+  guestNameOf,
+  isBlank,
+  isIgnored,
+  isTemplate,
+  type VmConfig,
+  type VmConfigOptions,
+} from './config.ts';
 
-/** The methods of `Guests` (guests.ts) that decide which guests and NICs are served. */
+/** The methods of `ProxmoxGuests` (guests.ts) that decide which guests and NICs are served. */
 interface Served {
-  nicsOf(options: Options): BoundNic[];
-  of(config: VmConfig, cluster: Pick<Cluster, 'vms'>): object | undefined;
+  nicsOf(options: VmConfigOptions): BoundNic[];
+  of(config: VmConfig, cluster: Pick<ProxmoxCluster, 'vms'>): object | undefined;
 }
 
 /** Lists for the service the guests of this node, and every guest of the cluster that has a static address on a bound bridge. */
-export class Inventory {
+export class InventoryReporter {
   readonly #agent: Agent;
   readonly #served: Served;
   /** The guests, by VMID. `#problems` has the same keys. */
@@ -33,7 +41,7 @@ export class Inventory {
     ];
   }
 
-  update(cluster: Cluster): void {
+  update(cluster: ProxmoxCluster): void {
     // A guest that is being restored keeps its previous entry, because it will probably have the same static addresses again.
     const described = cluster.vms.flatMap(
       (config) => (isBlank(config) ? this.#guests.get(config.vmid) : this.#describe(config, cluster)) ?? [],
@@ -85,7 +93,7 @@ export class Inventory {
     this.#agent.reporter.setInventory(guests);
   }
 
-  #describe(config: VmConfig, cluster: Cluster): ConfiguredGuest | undefined {
+  #describe(config: VmConfig, cluster: ProxmoxCluster): ConfiguredGuest | undefined {
     const { settings } = this.#agent;
     const { id, vmid, kind, node, options } = config;
     if (id === undefined) return undefined;
@@ -96,8 +104,8 @@ export class Inventory {
       vm_id: id.slice(0, INVENTORY_LIMITS.name),
       vmid,
       kind,
-      name: nameOf(config).slice(0, INVENTORY_LIMITS.name),
-      host: hostOf(node, cluster, settings),
+      name: guestNameOf(config).slice(0, INVENTORY_LIMITS.name),
+      host: nodeHostName(node, cluster, settings),
       ...(addresses.length > 0 && { addresses }),
       ...(!settings.all_guests && options.hookscript === undefined && { left_out: 'no_hookscript' }),
       ...(isIgnored(config) && { left_out: 'ignored' }),

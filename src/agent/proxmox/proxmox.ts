@@ -1,8 +1,8 @@
 /*
  * This folder connects the agent to Proxmox VE. `cluster.ts` reads each guest's file in /etc/pve as a `VmConfig`, and `guests.ts` turns
- * those that need addresses into a `Guest`. The hookscript calls the routes in this file, and `hook-calls.ts` serves the guest. Proxmox has
- * no events, so `reconciler.ts` polls for all other changes, applies them with `guest-steps.ts`, and serves guests that have no hookscript
- * with `admissions.ts`.
+ * those that need addresses into a `ProxmoxGuest`. The hookscript calls the routes in this file, and `hook-calls.ts` serves the guest.
+ * Proxmox has no events, so `reconciler.ts` polls for all other changes, applies them with `guest-steps.ts`, and serves guests that have no
+ * hookscript with `admissions.ts`.
  *
  * `takeovers.ts` lets a node start another node's guest while the service is unreachable.
  */
@@ -12,11 +12,11 @@ import { sleep } from '../../retry.ts';
 import type { Agent } from '../agent.ts';
 import { type Handler, serveSocket } from '../hooks/socket.ts';
 import { findLocalVms } from '../vm-facts.ts';
-import { type Cluster, ProxmoxFiles } from './cluster.ts';
-import { IGNORE_TAG, isIgnored, labelOf } from './config.ts';
-import type { Guest } from './guests.ts';
-import { HookCalls } from './hook-calls.ts';
-import { Reconciler } from './reconciler.ts';
+import { type ProxmoxCluster, ProxmoxFiles } from './cluster.ts';
+import { guestLabelOf, IGNORE_TAG, isIgnored } from './config.ts';
+import type { ProxmoxGuest } from './guests.ts';
+import { ProxmoxHookCalls } from './hook-calls.ts';
+import { ProxmoxReconciler } from './reconciler.ts';
 
 /** The agent polls, because Proxmox has no events, and inotify does not see what other nodes write. */
 const POLL_MS = 1000;
@@ -29,8 +29,8 @@ interface ProxmoxOptions {
 /** Answers config/proxmox/hookscript.sh on the agent's socket, and follows the cluster. /etc/pve need not be mounted yet. */
 export async function startProxmox({ agent, log }: ProxmoxOptions): Promise<{ close(): Promise<void> }> {
   const files = new ProxmoxFiles();
-  const hooks = new HookCalls(agent, files);
-  const reconciler = new Reconciler(agent, hooks, files);
+  const hooks = new ProxmoxHookCalls(agent, files);
+  const reconciler = new ProxmoxReconciler(agent, hooks, files);
   let status = { watching: false, passes: 0, error: null as string | null };
 
   const reconcile = async (pass: Promise<string[]>) => {
@@ -53,14 +53,16 @@ export async function startProxmox({ agent, log }: ProxmoxOptions): Promise<{ cl
     return '';
   };
   /** Wraps the handler of a command that a user runs, and refuses guests that are not served or not on this node. */
-  const command = (run: (guest: Guest, cluster: Cluster, hookVersion: number) => ReturnType<Handler>): Handler => {
+  const command = (
+    run: (guest: ProxmoxGuest, cluster: ProxmoxCluster, hookVersion: number) => ReturnType<Handler>,
+  ): Handler => {
     return async (vmid, hookVersion) => {
       const { cluster, config, guest } = await find(vmid);
       if (!guest && isIgnored(config))
-        throw new Error(`${labelOf(config)} gets no address. Remove its tag ${IGNORE_TAG}`);
+        throw new Error(`${guestLabelOf(config)} gets no address. Remove its tag ${IGNORE_TAG}`);
       if (!guest)
-        throw new Error(`${labelOf(config)} is a template, or has no NIC on a bridge or VLAN that ippool serves`);
-      if (config.node !== cluster.node) throw new Error(`${labelOf(config)} is on ${config.node}. Run this there`);
+        throw new Error(`${guestLabelOf(config)} is a template, or has no NIC on a bridge or VLAN that ippool serves`);
+      if (config.node !== cluster.node) throw new Error(`${guestLabelOf(config)} is on ${config.node}. Run this there`);
       return run(guest, cluster, hookVersion);
     };
   };
@@ -74,7 +76,7 @@ export async function startProxmox({ agent, log }: ProxmoxOptions): Promise<{ cl
       if (isForced) hooks.force(guest);
       const nics = (await hooks.preStart(guest, cluster))?.vm.nics ?? [];
       const ips = nics.flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
-      return `ippool: ${labelOf(guest.config)} has ${ips.join(', ') || 'no address'}\n`;
+      return `ippool: ${guestLabelOf(guest.config)} has ${ips.join(', ') || 'no address'}\n`;
     },
     'POST /proxmox/post-start': settle,
     'POST /proxmox/post-stop': settle,
@@ -91,7 +93,7 @@ export async function startProxmox({ agent, log }: ProxmoxOptions): Promise<{ cl
       if (!agent.vms.get(id)) await reconcile(reconciler.pass());
       const known = agent.vms.get(id);
       if (known?.vm.nics.length) return renderConfig(known.vm, 'env').text;
-      throw new Error(`${labelOf(config)} has no address on this node. See: ippool why ${config.vmid}`);
+      throw new Error(`${guestLabelOf(config)} has no address on this node. See: ippool why ${config.vmid}`);
     }),
     'POST /proxmox/force': command((guest) => {
       hooks.force(guest);

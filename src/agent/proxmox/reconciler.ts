@@ -2,20 +2,20 @@ import { isDeepStrictEqual } from 'node:util';
 import { Mutex } from 'async-mutex';
 import type { MissingVm } from '../../api/schemas/hosts.ts';
 import { SetMap } from '../../collections/set-map.ts';
-import type { Agent, Inspection, KnownVm, LocalVm } from '../agent.ts';
+import type { Agent, KnownVm, LocalVm, VmInspection } from '../agent.ts';
 import type { GuestPort } from '../filter/filter.ts';
 import { linkable, unlinkedMacs } from '../hooks/links.ts';
 import { isHome, type VmRecord } from '../record.ts';
 import { Admissions } from './admissions.ts';
-import { type Cluster, NO_QUORUM, type Process, type ProxmoxFiles } from './cluster.ts';
-import { HOOKSCRIPT, isIgnored, isTemplate, labelOf, uuidOf, type VmConfig } from './config.ts';
+import { NO_QUORUM, type Process, type ProxmoxCluster, type ProxmoxFiles } from './cluster.ts';
+import { guestLabelOf, HOOKSCRIPT, isIgnored, isTemplate, uuidOf, type VmConfig } from './config.ts';
 import { copyError, findCopies } from './copies.ts';
-import { Destructions } from './destructions.ts';
-import { activeOf, GuestSteps, type Observed, type Steps } from './guest-steps.ts';
-import type { Guest } from './guests.ts';
-import type { HookCalls } from './hook-calls.ts';
-import { portsOf } from './ports.ts';
-import { Schedule } from './schedule.ts';
+import { DestroyedGuests } from './destructions.ts';
+import { activeOf, type GuestObservation, GuestSteps, type LazySteps } from './guest-steps.ts';
+import type { ProxmoxGuest } from './guests.ts';
+import type { ProxmoxHookCalls } from './hook-calls.ts';
+import { proxmoxPortsOf } from './ports.ts';
+import { PollSchedule } from './schedule.ts';
 
 /** Up to this many VMs may vanish at once without suggesting a lost database, even if they are most of a small node's VMs. */
 const MAX_DESTROYED_TOGETHER = 2;
@@ -26,34 +26,34 @@ const RETRY_POLLS = 30;
 
 /** A guest of this node that lacks addresses. */
 interface Candidate {
-  readonly guest: Guest;
+  readonly guest: ProxmoxGuest;
   readonly isRunning: boolean;
 }
 
 /** Runs the steps for an ID, and records any error as a problem of that guest. */
-type Run = (id: string, config: VmConfig | undefined, steps: Steps) => Promise<void>;
+type Run = (id: string, config: VmConfig | undefined, steps: LazySteps) => Promise<void>;
 
 /** Tells the agent what no hook reports: new guests, deletions, renames, moves to other nodes, the end of a migration, and changed NICs. */
-export class Reconciler {
+export class ProxmoxReconciler {
   readonly #agent: Agent;
-  readonly #hooks: HookCalls;
+  readonly #hooks: ProxmoxHookCalls;
   readonly #files: ProxmoxFiles;
   readonly #mutex = new Mutex();
   readonly #admissions: Admissions;
-  readonly #destructions: Destructions;
+  readonly #destructions: DestroyedGuests;
   readonly #steps: GuestSteps;
-  readonly #schedule = new Schedule();
+  readonly #schedule = new PollSchedule();
   #problems: string[] = [];
   /** The records that a pass has left unchanged, each with the options and number of processes that it saw. Later passes skip them. */
   readonly #settled = new WeakMap<VmRecord, { readonly options: object; readonly processes: number }>();
 
-  constructor(agent: Agent, hooks: HookCalls, files: ProxmoxFiles) {
+  constructor(agent: Agent, hooks: ProxmoxHookCalls, files: ProxmoxFiles) {
     this.#agent = agent;
     this.#hooks = hooks;
     this.#files = files;
     this.#admissions = new Admissions(agent, hooks);
     this.#steps = new GuestSteps(agent, hooks);
-    this.#destructions = new Destructions(agent.records);
+    this.#destructions = new DestroyedGuests(agent.records);
   }
 
   /**
@@ -121,7 +121,7 @@ export class Reconciler {
         const { message } = error as Error;
         unsettled.add(id);
         if (config && byVmid.has(config.vmid)) return;
-        problems.push(`${config ? labelOf(config) : `VM ${id}`}: ${message}`);
+        problems.push(`${config ? guestLabelOf(config) : `VM ${id}`}: ${message}`);
         if (config?.node === cluster.node) byVmid.set(config.vmid, message);
       }
     };
@@ -150,7 +150,7 @@ export class Reconciler {
   }
 
   /** Lets later passes skip a guest. This applies only in the usual case, where its steps depend only on its file, process, and record. */
-  #noteSettled(before: VmRecord | undefined, { cluster, configs: [config, twin], processes }: Observed): void {
+  #noteSettled(before: VmRecord | undefined, { cluster, configs: [config, twin], processes }: GuestObservation): void {
     const { records, settings, isConnected } = this.#agent;
     const record = before && records.find(before.id);
     if (!record || config?.node !== cluster.node || twin || !isConnected || this.#hooks.isStarting(record.id)) return;
@@ -165,7 +165,7 @@ export class Reconciler {
   }
 
   /** Whether a guest is unchanged since `#noteSettled`. A changed or moved file is parsed again, so its options are a new object. */
-  #isSettled(id: string, { configs: [config, twin], processes }: Observed): boolean {
+  #isSettled(id: string, { configs: [config, twin], processes }: GuestObservation): boolean {
     const record = this.#agent.records.find(id);
     const seen = record && this.#settled.get(record);
     if (!seen || !config || twin || this.#agent.gate.isForced(config.vmid)) return false;
@@ -176,7 +176,7 @@ export class Reconciler {
    * Begins an inspection. A guest that calls no hook can lease an address until dnsmasq has forgotten it, so this waits for dnsmasq first;
    * only a later look at the processes shows that the guest has not started in time to lease it.
    */
-  async #inspect(): Promise<Inspection> {
+  async #inspect(): Promise<VmInspection> {
     const { vms, records, reconciler } = this.#agent;
     const inspection = vms.inspect();
     if (!records.all.some(({ definition, unchecked }) => definition?.startsUnseen && unchecked.length > 0))
@@ -191,7 +191,7 @@ export class Reconciler {
   }
 
   /** A guest that is starting has no process yet, and keeps the ports that its hook has reported. */
-  async #reportPorts(all: ReadonlyMap<string, Observed>, touched: ReadonlySet<string>): Promise<void> {
+  async #reportPorts(all: ReadonlyMap<string, GuestObservation>, touched: ReadonlySet<string>): Promise<void> {
     const { filter } = this.#agent;
     const { guests } = this.#hooks;
     const isSettled = (id: string) => !touched.has(id) && !this.#hooks.isStarting(id);
@@ -199,9 +199,9 @@ export class Reconciler {
     for (const [id, { cluster, configs, processes }] of all) {
       const running = configs.filter((config) => activeOf([config], processes) && this.#isOurs(id, config));
       // A copy's ports are registered under its VMID, which has no addresses, so the filter blocks the original's MACs on them.
-      for (const copy of this.#copiesAmong(running, id, cluster)) ports.set(copy.vmid, portsOf(copy, guests));
+      for (const copy of this.#copiesAmong(running, id, cluster)) ports.set(copy.vmid, proxmoxPortsOf(copy, guests));
       if (!isSettled(id)) continue;
-      const own = running.flatMap((config) => (ports.has(config.vmid) ? [] : portsOf(config, guests)));
+      const own = running.flatMap((config) => (ports.has(config.vmid) ? [] : proxmoxPortsOf(config, guests)));
       ports.set(
         id,
         own.map((port) => ({ ...port, undecidedIps: guests.undecidedIps(id, port) })),
@@ -211,7 +211,7 @@ export class Reconciler {
   }
 
   /** Returns the running guests that share their ID with the running guest that is on record for it. */
-  #copiesAmong(running: readonly VmConfig[], id: string, cluster: Cluster): VmConfig[] {
+  #copiesAmong(running: readonly VmConfig[], id: string, cluster: ProxmoxCluster): VmConfig[] {
     const owner = running.length > 1 ? this.#hooks.guests.ownerOf(id, cluster) : undefined;
     if (!owner || !running.includes(owner)) return [];
     // The backup of a stopped VM also starts a process, so while the owner is being backed up, no further guest counts as a copy.
@@ -221,9 +221,9 @@ export class Reconciler {
 
   /** Collects the files and processes of each ID that concerns this node. */
   async #observe(
-    inspection: Inspection,
+    inspection: VmInspection,
     problems: string[],
-  ): Promise<{ cluster: Cluster; all: Map<string, Observed> }> {
+  ): Promise<{ cluster: ProxmoxCluster; all: Map<string, GuestObservation> }> {
     // Read the processes first, so that the files show every image of a guest whose process has ended.
     const processes = await this.#files.processes();
     const cluster = await this.#hooks.guests.read();
@@ -260,7 +260,7 @@ export class Reconciler {
     return { cluster, all: new Map([...new Set(ids)].map((id) => [id, observedOf(id)])) };
   }
 
-  #candidateOf(id: string, { cluster, configs, processes }: Observed): Candidate | undefined {
+  #candidateOf(id: string, { cluster, configs, processes }: GuestObservation): Candidate | undefined {
     const { guests } = this.#hooks;
     const own = configs.filter((each) => each.id === id && guests.of(each, { vms: [] }));
     const active = activeOf(own, processes);
@@ -293,7 +293,7 @@ export class Reconciler {
     }
   }
 
-  *#admissionSteps({ guest, isRunning }: Candidate, cluster: Cluster): Steps {
+  *#admissionSteps({ guest, isRunning }: Candidate, cluster: ProxmoxCluster): LazySteps {
     const { vms, gate, isConnected } = this.#agent;
     const { vmid, options } = guest.config;
     const need = this.#admissions.needOf(guest, isRunning);
@@ -309,7 +309,7 @@ export class Reconciler {
   }
 
   /** Lists the problems of copies, but only with `all_guests`. Otherwise a copy is harmless until it starts, and the hook checks that. */
-  #copyProblems(cluster: Cluster): [vmid: string, problem: string][] {
+  #copyProblems(cluster: ProxmoxCluster): [vmid: string, problem: string][] {
     if (!this.#agent.settings.all_guests) return [];
     const copies = findCopies(cluster, this.#hooks.guests);
     const isOnRecord = (config: VmConfig) =>
@@ -337,7 +337,7 @@ export class Reconciler {
     return !isIgnored(config) && (settings.all_guests === true || config.options.hookscript === HOOKSCRIPT);
   }
 
-  async #linkStopped({ vms, node }: Cluster, running: readonly Process[]): Promise<void> {
+  async #linkStopped({ vms, node }: ProxmoxCluster, running: readonly Process[]): Promise<void> {
     const agent = this.#agent;
     if (unlinkedMacs(agent).size === 0) return;
     const domains = vms.flatMap((config) => {

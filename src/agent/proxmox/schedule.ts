@@ -4,7 +4,7 @@ const GUESTS_PER_POLL = 2;
 const MAX_PAUSE = 32;
 
 /** Decides which polls need a pass, and when a guest that was refused is tried again. */
-export class Schedule {
+export class PollSchedule {
   #polls = 0;
   #due = 0;
   #state: string | undefined;

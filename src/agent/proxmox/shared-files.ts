@@ -2,7 +2,7 @@ import { mkdir, readdir, rename, unlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { ifPresent, readToEnd } from './reads.ts';
 
-export type Kind = 'offer' | 'claim';
+export type SharedFileKind = 'offer' | 'claim';
 
 /** The folder in which the agent of a node keeps its files. */
 export function sharedFolderOf(node: string): string {
@@ -23,17 +23,17 @@ export class SharedFiles {
   }
 
   /** @returns the UUIDs for which a node has a file */
-  async list(node: string, kind: Kind): Promise<string[]> {
+  async list(node: string, kind: SharedFileKind): Promise<string[]> {
     const names = (await ifPresent(readdir(join(this.#root, sharedFolderOf(node))))) ?? [];
     return names.filter((name) => name.endsWith(`.${kind}`)).map((name) => name.slice(0, -kind.length - 1));
   }
 
-  read(node: string, kind: Kind, uuid: string): Promise<string | undefined> {
+  read(node: string, kind: SharedFileKind, uuid: string): Promise<string | undefined> {
     return ifPresent(readToEnd(this.#pathOf(node, kind, uuid)));
   }
 
   /** Only one call for a file may run at a time. @throws Error with the remedy */
-  async write(node: string, kind: Kind, uuid: string, text: string): Promise<void> {
+  async write(node: string, kind: SharedFileKind, uuid: string, text: string): Promise<void> {
     const path = this.#pathOf(node, kind, uuid);
     try {
       await mkdir(dirname(path), { recursive: true });
@@ -48,11 +48,11 @@ export class SharedFiles {
     }
   }
 
-  async remove(node: string, kind: Kind, uuid: string): Promise<void> {
+  async remove(node: string, kind: SharedFileKind, uuid: string): Promise<void> {
     await ifPresent(unlink(this.#pathOf(node, kind, uuid)));
   }
 
-  #pathOf(node: string, kind: Kind, uuid: string): string {
+  #pathOf(node: string, kind: SharedFileKind, uuid: string): string {
     return join(this.#root, sharedFolderOf(node), `${uuid}.${kind}`);
   }
 }

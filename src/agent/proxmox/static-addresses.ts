@@ -2,12 +2,12 @@
 import { ApiError } from '../../client/client.ts';
 import { familyOf } from '../../guest/settings.ts';
 import { type BoundNic, HOOKSCRIPT, IGNORE_TAG, isIgnored } from './config.ts';
-import { type Guest, type Guests, isInNetwork } from './guests.ts';
+import { isInNetwork, type ProxmoxGuest, type ProxmoxGuests } from './guests.ts';
 
 const UNAVAILABLE: ReadonlySet<string> = new Set(['address_taken', 'address_reserved', 'address_mismatch']);
 
 /** Returns the static addresses of a NIC that are not allocated to it. It skips address families in which ippool does not serve the NIC. */
-export function unallocatedIps(guests: Guests, { id, config }: Guest, nic: BoundNic): string[] {
+export function unallocatedIps(guests: ProxmoxGuests, { id, config }: ProxmoxGuest, nic: BoundNic): string[] {
   if (nic.staticIps.length === 0 || isIgnored(config)) return [];
   const families = (nic.networks ?? guests.networksOf(nic.binding)).map(familyOf);
   const own = guests.addressesOf(id, nic.mac);
@@ -17,7 +17,7 @@ export function unallocatedIps(guests: Guests, { id, config }: Guest, nic: Bound
 }
 
 /** Whether a NIC is about to switch to another static address, and give up one that another guest is configured with. */
-export function leavesWantedAddress(guests: Guests, guest: Guest, nic: BoundNic): boolean {
+export function leavesWantedAddress(guests: ProxmoxGuests, guest: ProxmoxGuest, nic: BoundNic): boolean {
   const families = unallocatedIps(guests, guest, nic).map(familyOf);
   return guests
     .addressesOf(guest.id, nic.mac)
@@ -26,9 +26,9 @@ export function leavesWantedAddress(guests: Guests, guest: Guest, nic: BoundNic)
 
 /** Serves a guest with its static addresses. @throws Error if it cannot have one; nothing has been allocated then */
 export async function withStaticAddresses<T>(
-  guests: Guests,
-  guest: Guest,
-  serve: (guest: Guest) => Promise<T>,
+  guests: ProxmoxGuests,
+  guest: ProxmoxGuest,
+  serve: (guest: ProxmoxGuest) => Promise<T>,
   { isForced = false } = {},
 ): Promise<T> {
   const nics = guest.nics.map((nic) => ({ ...nic, ips: unallocatedIps(guests, guest, nic) }));
@@ -71,8 +71,8 @@ export async function withStaticAddresses<T>(
  * @throws Error if this node has no record that the address is the guest's, and such a guest runs
  */
 export async function refuseRunningRival(
-  guests: Guests,
-  guest: Guest,
+  guests: ProxmoxGuests,
+  guest: ProxmoxGuest,
   running: () => Promise<ReadonlySet<string>>,
 ): Promise<void> {
   for (const nic of guest.nics) {
@@ -88,18 +88,18 @@ export async function refuseRunningRival(
 }
 
 /** @throws Error if a guest is configured with an address other than its own */
-export function refuseForeignAddress(guests: Guests, guest: Guest): void {
+export function refuseForeignAddress(guests: ProxmoxGuests, guest: ProxmoxGuest): void {
   for (const nic of guest.nics) {
     const [ip] = guests.addressesOf(guest.id, nic.mac).length > 0 ? unallocatedIps(guests, guest, nic) : [];
     if (ip !== undefined) throw staticError(guest, nic, ip, 'ippool has not allocated to this NIC');
   }
 }
 
-function isOnBridge(guests: Guests, { binding }: BoundNic, ip: string): boolean {
+function isOnBridge(guests: ProxmoxGuests, { binding }: BoundNic, ip: string): boolean {
   return guests.networksOf(binding).some((cidr) => isInNetwork(cidr, ip));
 }
 
-function staticError({ config: { kind, vmid } }: Guest, { device }: BoundNic, ip: string, cause: string): Error {
+function staticError({ config: { kind, vmid } }: ProxmoxGuest, { device }: BoundNic, ip: string, cause: string): Error {
   const [option, remedy] =
     kind === 'VM'
       ? [device.replace('net', 'ipconfig'), `correct it with: $(pvesm path ${HOOKSCRIPT}) ${vmid} ipconfig`]

@@ -12,16 +12,16 @@ import { isUuid } from '../../pool/owner/uuid.ts';
 import { shellWord } from '../../shell-quote.ts';
 import type { Agent } from '../agent.ts';
 import type { Loan, Peers } from '../peers.ts';
-import { includes, type Place, type VmRecord } from '../record.ts';
-import { type Cluster, hostOf, type Membership, NO_QUORUM, type ProxmoxFiles } from './cluster.ts';
+import { includes, type VmRecord, type VrfAddress } from '../record.ts';
+import { NO_QUORUM, nodeHostName, type ProxmoxCluster, type ProxmoxFiles, type ProxmoxMembership } from './cluster.ts';
 import { boundNics, type VmConfig } from './config.ts';
-import { formatOffer, isSameOffer, type Offer, offerOf, parseOffer } from './offer.ts';
-import type { Kind } from './shared-files.ts';
+import { formatOffer, type GuestOffer, isSameOffer, offerOf, parseOffer } from './offer.ts';
+import type { SharedFileKind } from './shared-files.ts';
 
 /** A shared file. Its content is undefined if this agent cannot understand it. */
 interface Found {
   readonly node: string;
-  readonly content: Offer | undefined;
+  readonly content: GuestOffer | undefined;
 }
 
 export interface OfferedLoan extends Loan {
@@ -29,7 +29,7 @@ export interface OfferedLoan extends Loan {
   readonly lender: string;
 }
 
-export class Takeovers implements Peers {
+export class ProxmoxTakeovers implements Peers {
   names: readonly string[] = [];
   cleanedAfter: string | undefined;
   readonly #agent: Agent;
@@ -42,7 +42,7 @@ export class Takeovers implements Peers {
   #isCleanupDue = false;
   #restoredAt: string | undefined;
   /** A cache of this node's offers by UUID, with undefined for an offer that has not been read yet. No safety check relies on it. */
-  #offers = new Map<string, Offer | undefined>();
+  #offers = new Map<string, GuestOffer | undefined>();
   #claims = new Set<string>();
 
   constructor(agent: Agent, files: ProxmoxFiles) {
@@ -67,8 +67,11 @@ export class Takeovers implements Peers {
   }
 
   /** The newest offer of another node for each VM. @param isNeeded whether to read the offers of a VM, instead of only listing them */
-  async foreignOffers(cluster: Membership, isNeeded: (id: string) => boolean): Promise<Map<string, Offer | undefined>> {
-    const offers = new Map<string, Offer | undefined>();
+  async foreignOffers(
+    cluster: ProxmoxMembership,
+    isNeeded: (id: string) => boolean,
+  ): Promise<Map<string, GuestOffer | undefined>> {
+    const offers = new Map<string, GuestOffer | undefined>();
     const others = othersOf(cluster);
     const lists = await Promise.all(others.map((node) => this.#files.shared.list(node, 'offer')));
     for (const id of new Set(lists.flat())) {
@@ -79,7 +82,7 @@ export class Takeovers implements Peers {
   }
 
   /** Call it in each pass. @returns the UUIDs for which this node has files */
-  async refresh(cluster: Membership): Promise<string[]> {
+  async refresh(cluster: ProxmoxMembership): Promise<string[]> {
     const { shared } = this.#files;
     const before = String(this.names);
     this.names = cluster.nodes.map((node) => this.#hostOf(node, cluster)).sort();
@@ -96,7 +99,7 @@ export class Takeovers implements Peers {
   }
 
   /** Makes this node's shared files for a VM match its record. @param vmid if undefined, the VMID of the existing offer is kept */
-  async update(id: string, vmid: string | undefined, cluster: Membership, isRunning: boolean): Promise<void> {
+  async update(id: string, vmid: string | undefined, cluster: ProxmoxMembership, isRunning: boolean): Promise<void> {
     if (!isUuid(id)) return;
     await this.#agent.records.lock(id, async (record) => {
       // Leave the shared files unchanged if the cache was lost, because they are then the only record of a running guest's addresses.
@@ -110,7 +113,7 @@ export class Takeovers implements Peers {
   }
 
   /** The newest offer from which a VM of this node may start. */
-  async loanFor(id: string, config: VmConfig, cluster: Cluster): Promise<OfferedLoan | undefined> {
+  async loanFor(id: string, config: VmConfig, cluster: ProxmoxCluster): Promise<OfferedLoan | undefined> {
     const { shared } = this.#files;
     // An unreadable offer must not stop a start that the service or the cache allows.
     const offers = cluster.isQuorate ? await this.#find(cluster.nodes, 'offer', id).catch(() => []) : [];
@@ -126,12 +129,12 @@ export class Takeovers implements Peers {
   }
 
   /** The VMIDs with this UUID that have started from an offer on other nodes. The service may not know of those starts. */
-  async claimants(id: string, cluster: Membership): Promise<string[]> {
+  async claimants(id: string, cluster: ProxmoxMembership): Promise<string[]> {
     return vmidsOf(await this.#find(othersOf(cluster), 'claim', id));
   }
 
   /** Whether a VM has started from an offer on this node. */
-  async hasClaimed(id: string, vmid: string, { node }: Membership): Promise<boolean> {
+  async hasClaimed(id: string, vmid: string, { node }: ProxmoxMembership): Promise<boolean> {
     const [claim] = await this.#find([node], 'claim', id);
     return claim?.content?.vmid === vmid && this.#agent.vms.get(id)?.isBorrowed === true;
   }
@@ -141,7 +144,7 @@ export class Takeovers implements Peers {
    *
    * @returns the VMIDs that may have started on other nodes already
    */
-  async withdrawFromTwins(id: string, vmid: string, cluster: Membership): Promise<string[]> {
+  async withdrawFromTwins(id: string, vmid: string, cluster: ProxmoxMembership): Promise<string[]> {
     return this.#agent.records.lock(id, async ({ epoch }) => {
       const isNewer = (offer: Found) => offer.node !== cluster.node && epochOf(offer) > epoch;
       for (const offer of await this.#find(cluster.nodes, 'offer', id))
@@ -152,7 +155,7 @@ export class Takeovers implements Peers {
     });
   }
 
-  async withdraw(id: string, lost: readonly Place[]): Promise<void> {
+  async withdraw(id: string, lost: readonly VrfAddress[]): Promise<void> {
     const { shared } = this.#files;
     const cluster = await this.#files.membership();
     if (!cluster.isQuorate) throw new Error(NO_QUORUM);
@@ -176,7 +179,7 @@ export class Takeovers implements Peers {
     );
   }
 
-  async #publish(record: VmRecord, current: string | undefined, { node, nodes }: Membership): Promise<void> {
+  async #publish(record: VmRecord, current: string | undefined, { node, nodes }: ProxmoxMembership): Promise<void> {
     const { shared } = this.#files;
     const { id } = record;
     const { host } = this.#agent.settings;
@@ -192,7 +195,7 @@ export class Takeovers implements Peers {
     } else if (this.#offers.delete(id)) await shared.remove(node, 'offer', id);
   }
 
-  async #cleanUp(cluster: Membership): Promise<void> {
+  async #cleanUp(cluster: ProxmoxMembership): Promise<void> {
     const { shared } = this.#files;
     const restoredAt = this.#restoredAt;
     this.#isCleanupDue = false;
@@ -204,7 +207,7 @@ export class Takeovers implements Peers {
   }
 
   /** Lists the kinds of files that no agent maintains, by node. A claim stays until its node is declared dead, since the guest may run. */
-  #abandoned(cluster: Membership): { node: string; kind: Kind }[] {
+  #abandoned(cluster: ProxmoxMembership): { node: string; kind: SharedFileKind }[] {
     const kinds = { active: [], inactive: ['offer'], dead: ['offer', 'claim'] } as const;
     // A service that does not keep track of peers protects no offer.
     const stateOf = (node: string) =>
@@ -212,7 +215,7 @@ export class Takeovers implements Peers {
     return othersOf(cluster).flatMap((node) => kinds[stateOf(node)].map((kind) => ({ node, kind })));
   }
 
-  async #find(nodes: readonly string[], kind: Kind, id: string): Promise<Found[]> {
+  async #find(nodes: readonly string[], kind: SharedFileKind, id: string): Promise<Found[]> {
     const found: Found[] = [];
     // An edited configuration can have any text as its UUID, which must not become a path.
     for (const node of isUuid(id) ? nodes : []) {
@@ -223,7 +226,7 @@ export class Takeovers implements Peers {
   }
 
   /** Whether another VM has the UUID or a MAC of this one. */
-  #hasCopy(config: VmConfig, { vms }: Cluster): boolean {
+  #hasCopy(config: VmConfig, { vms }: ProxmoxCluster): boolean {
     const marksOf = ({ id, options }: VmConfig) => [
       id,
       ...boundNics(options, this.#agent.settings.bindings, this.#files.vlans).map(({ mac }) => mac),
@@ -232,8 +235,8 @@ export class Takeovers implements Peers {
     return vms.some((other) => other.vmid !== config.vmid && marksOf(other).some((mark) => marks.includes(mark)));
   }
 
-  #hostOf(node: string, cluster: Membership): string {
-    return hostOf(node, cluster, this.#agent.settings);
+  #hostOf(node: string, cluster: ProxmoxMembership): string {
+    return nodeHostName(node, cluster, this.#agent.settings);
   }
 }
 
@@ -245,6 +248,6 @@ function vmidsOf(files: readonly Found[]): string[] {
   return files.flatMap(({ content }) => content?.vmid ?? []);
 }
 
-function othersOf({ node, nodes }: Membership): string[] {
+function othersOf({ node, nodes }: ProxmoxMembership): string[] {
   return nodes.filter((each) => each !== node);
 }

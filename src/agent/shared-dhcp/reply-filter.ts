@@ -1,12 +1,12 @@
 import { Mutex } from 'async-mutex';
 import { readOwnAddresses } from '../../dnsmasq/interfaces.ts';
-import type { Log } from '../../dnsmasq/keeper.ts';
+import type { DnsmasqLog } from '../../dnsmasq/keeper.ts';
 import { sleep, within } from '../../retry.ts';
 import type { AddressBook } from '../address-book.ts';
 import { type Nft, removalOf } from '../filter/nft.ts';
 import { mayBeLive, type ServedEntry, type VmRecord } from '../record.ts';
 import type { Segment } from '../segment.ts';
-import { DHCP_TABLE, renewalOf } from './ruleset.ts';
+import { DHCP_TABLE, renewalScriptOf } from './ruleset.ts';
 
 /** How often the rules are compared with the guests and with dnsmasq; milliseconds. */
 const ROUND_MS = 2000;
@@ -28,7 +28,7 @@ interface ReplyFilterOptions {
   readonly book: AddressBook;
   /** `changes` rises whenever a record changes. */
   readonly records: () => { readonly all: readonly VmRecord[]; readonly changes: number };
-  readonly log: Log;
+  readonly log: DnsmasqLog;
   readonly ownAddresses?: () => readonly string[];
 }
 
@@ -123,7 +123,7 @@ export class ReplyFilter {
   async #renew(): Promise<void> {
     const { nft, records, ownAddresses } = this.#options;
     const nics = this.#segments.flatMap((segment) => this.#entriesOf(records().all, segment));
-    const script = renewalOf(nics, ownAddresses?.() ?? readOwnAddresses().map(({ ip }) => ip));
+    const script = renewalScriptOf(nics, ownAddresses?.() ?? readOwnAddresses().map(({ ip }) => ip));
     // On failure, recreate the table: one from another release, or one that somebody has edited, may have sets of other types.
     await nft(script).catch(() => nft(removalOf(DHCP_TABLE) + script));
     this.#written = new Set(nics.map(({ mac }) => mac));

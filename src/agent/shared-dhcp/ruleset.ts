@@ -49,7 +49,7 @@ const DECLARATIONS = `table ${DHCP_TABLE} {
  *
  * @param ownAddresses the addresses of this host
  */
-export function renewalOf(nics: readonly ServedNic[], ownAddresses: readonly string[]): string {
+export function renewalScriptOf(nics: readonly ServedNic[], ownAddresses: readonly string[]): string {
   const pairs = nics.flatMap(({ mac, ip }) => {
     const [checked, address] = [parseMac(mac), parseAddress(ip)];
     return checked && address ? { mac: `0x${checked.replaceAll(':', '')}`, ip: `0x${address.value.toString(16)}` } : [];

@@ -7,13 +7,13 @@ import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { AgentSettings } from '../settings.ts';
 import { isUnsupported, UNSUPPORTED } from './observer.ts';
 import { attachmentTo } from './probe.ts';
-import { type Answer, requireSweepable, sweep } from './sweep.ts';
+import { requireSweepable, type SweepAnswer, sweepSubnet } from './sweep.ts';
 
 /**
  * Sweeps networks that this host serves, and reports the devices that answer. Its agent must have registered.
  *
  * @param cidrs empty: all IPv4 networks
- * @throws PoolError `usage`, and as {@link sweep}; ApiError, Unreachable
+ * @throws PoolError `usage`, and as {@link sweepSubnet}; ApiError, Unreachable
  */
 export async function sweepServed(
   { hosts }: Client,
@@ -42,7 +42,7 @@ export async function sweepServed(
   });
   const found: Device[] = [];
   for (const { vrf, cidr, device } of targets) {
-    const onAnswers = async (answers: readonly Answer[]) => {
+    const onAnswers = async (answers: readonly SweepAnswer[]) => {
       const seen = answers.map(({ ip, mac, age }) => ({
         vrf,
         ip,
@@ -52,7 +52,7 @@ export async function sweepServed(
       }));
       await hosts.reportSightings(host, { seen });
     };
-    for (const { ip, mac } of await sweep(cidr, { device, onAnswers })) found.push({ vrf, ip, mac });
+    for (const { ip, mac } of await sweepSubnet(cidr, { device, onAnswers })) found.push({ vrf, ip, mac });
   }
   return found;
 }

@@ -8,7 +8,7 @@ import { type Device, MAX_SIGHTINGS } from '../../api/schemas/sightings.ts';
 import { ApiError } from '../../client/client.ts';
 import type { HostsClient } from '../../client/hosts.ts';
 import { isIn } from '../../dnsmasq/datagrams.ts';
-import type { Log } from '../../dnsmasq/keeper.ts';
+import type { DnsmasqLog } from '../../dnsmasq/keeper.ts';
 import { sleep } from '../../retry.ts';
 import { readNeighbors } from './kernel.ts';
 import { Ledger, REPEAT_MS } from './ledger.ts';
@@ -23,7 +23,7 @@ interface ObserverOptions {
   readonly hosts: HostsClient;
   readonly host: string;
   readonly segments: readonly ObservedSegment[];
-  readonly log: Log;
+  readonly log: DnsmasqLog;
   /** Milliseconds since 1970. */
   readonly now: () => number;
 }

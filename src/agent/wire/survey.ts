@@ -9,7 +9,7 @@ import { attachmentTo } from './probe.ts';
 export type ObservedSegment = Pick<Segment, 'binding' | 'vrf' | 'networks' | 'leases'>;
 
 /** A sighting of any age. The age of a lease is infinite until the lease is seen being renewed. */
-export interface Evidence extends Seen {
+export interface WireEvidence extends Seen {
   /** Whether the kernel considers the entry reachable, in which case a probe would not make it send a request. */
   readonly isTrusted?: boolean;
 }
@@ -23,7 +23,7 @@ interface Attachment {
 
 /** What this host knows about its segments at one moment. */
 export interface Survey {
-  readonly evidence: readonly Evidence[];
+  readonly evidence: readonly WireEvidence[];
   readonly guests: readonly Guest[];
   readonly attachments: readonly Attachment[];
 }
@@ -43,7 +43,7 @@ export class Surveyor {
   async take(now: number): Promise<Survey> {
     const links = await readLinks();
     const [ports, neighbors, own] = [await readGuestPorts(links), await readNeighbors(), readOwnAddresses()];
-    const [evidence, guests, attachments]: [Evidence[], Guest[], Attachment[]] = [[], [], []];
+    const [evidence, guests, attachments]: [WireEvidence[], Guest[], Attachment[]] = [[], [], []];
     for (const segment of this.#segments) {
       const { vrf, binding, networks } = segment;
       const bridges = new Set([binding.bridge]);

@@ -17,13 +17,13 @@ const ROOM_POLLS = 120;
 const UNDECIDED: ReadonlySet<string> = new Set(['INCOMPLETE', 'DELAY', 'PROBE']);
 
 /** A device that has answered. */
-export type Answer = Neighbor & { readonly mac: string };
+export type SweepAnswer = Neighbor & { readonly mac: string };
 
 interface SweepOptions {
   /** The interface to sweep. By default, it is any interface on which this host has an address in the subnet. */
   readonly device?: string | undefined;
   /** Receives the answers of each batch, because a large subnet takes minutes. */
-  readonly onAnswers?: (answers: readonly Answer[]) => Promise<void>;
+  readonly onAnswers?: (answers: readonly SweepAnswer[]) => Promise<void>;
 }
 
 /**
@@ -32,11 +32,11 @@ interface SweepOptions {
  *
  * @throws PoolError `usage` if the subnet cannot be swept; Error if `ip` fails, or a firewall drops the probes
  */
-export async function sweep(cidr: Cidr, { device, onAnswers }: SweepOptions = {}): Promise<Answer[]> {
+export async function sweepSubnet(cidr: Cidr, { device, onAnswers }: SweepOptions = {}): Promise<SweepAnswer[]> {
   const from = requireSweepable(cidr, device);
   const waiting = new Set<string>();
   for (let value = firstHost(cidr); value <= lastHost(cidr); value++) waiting.add(formatAddress(4, value));
-  const found: Answer[] = [];
+  const found: SweepAnswer[] = [];
   for (let polls = 0; waiting.size > 0;) {
     const before = await readNeighbors();
     const probed = new Set(await probe(from, [...waiting].slice(0, BATCH), before));
@@ -49,7 +49,7 @@ export async function sweep(cidr: Cidr, { device, onAnswers }: SweepOptions = {}
     const remembered = new Set(
       before.filter((each) => each.mac && from.devices.includes(each.device)).map(({ ip }) => ip),
     );
-    const answers = entries.filter((each): each is Answer => each.mac !== undefined);
+    const answers = entries.filter((each): each is SweepAnswer => each.mac !== undefined);
     for (const { ip } of answers) remembered.delete(ip);
     for (const ip of remembered) if (probed.has(ip)) waiting.add(ip);
     found.push(...answers);

@@ -19,7 +19,7 @@ import {
   NETWORK_METADATA_QUERY,
   type Operations,
   PAGE,
-  PLACEMENT,
+  PLACEMENT_PARAMETERS,
 } from './operation.ts';
 import {
   CIDR,
@@ -56,7 +56,7 @@ export const ALLOCATION_OPERATIONS = {
       rateClass: 'read',
       parameters: [
         ...PAGE,
-        ...PLACEMENT,
+        ...PLACEMENT_PARAMETERS,
         query('network_id', 'the id, name, or CIDR of a network', NAME),
         query('network', 'an alias of network_id', NAME),
         query('vrf', 'only allocations in this VRF', VRF),

@@ -1,7 +1,7 @@
 import { CarvedList, CarveRequest, ContainerBlock, ContainerBlockList } from '../schemas/carving.ts';
 import { ListedNetwork, NetworkList } from '../schemas/networks.ts';
 import { NETWORK_PATH } from './networks.ts';
-import { ACTOR, CHANGE, type Operations, PAGE, PLACEMENT, VRF_QUERY } from './operation.ts';
+import { ACTOR, CHANGE, type Operations, PAGE, PLACEMENT_PARAMETERS, VRF_QUERY } from './operation.ts';
 import { header, integer, oneOf, query } from './parameter.ts';
 
 const KEY = header(
@@ -16,7 +16,7 @@ export const CONTAINER_OPERATIONS = {
       summary: 'List the direct children of a container',
       permission: 'read',
       rateClass: 'read',
-      parameters: [NETWORK_PATH, VRF_QUERY, ...PLACEMENT],
+      parameters: [NETWORK_PATH, VRF_QUERY, ...PLACEMENT_PARAMETERS],
       responses: { 200: NetworkList },
       lines: ListedNetwork,
       errors: [400, 404, 409, 503],
@@ -45,7 +45,7 @@ export const CONTAINER_OPERATIONS = {
         ),
         query('status', 'only blocks with this status', oneOf('free', 'partial', 'used')),
         VRF_QUERY,
-        ...PLACEMENT,
+        ...PLACEMENT_PARAMETERS,
         ...PAGE,
       ],
       responses: { 200: ContainerBlockList },

@@ -16,7 +16,7 @@ import {
   RemedyReport,
   RemedyRequest,
 } from '../schemas/drift.ts';
-import { DRIFT_KINDS, DRIFT_SEVERITIES, DRIFT_STATUSES } from '../drift-words.ts';
+import { DRIFT_KIND_WORDS, DRIFT_SEVERITIES, DRIFT_STATUSES } from '../drift-words.ts';
 import {
   ACTOR,
   CHANGE,
@@ -24,12 +24,12 @@ import {
   NETWORK_METADATA_QUERY,
   type Operations,
   PAGE,
-  PLACEMENT,
+  PLACEMENT_PARAMETERS,
 } from './operation.ts';
 import { NAME, oneOf, path, query, someOf, TEXT, VRF } from './parameter.ts';
 
 const FILTERS = [
-  query('kind', `only these kinds, separated by commas: ${DRIFT_KINDS.join(', ')}`, someOf(DRIFT_KINDS)),
+  query('kind', `only these kinds, separated by commas: ${DRIFT_KIND_WORDS.join(', ')}`, someOf(DRIFT_KIND_WORDS)),
   query(
     'severity',
     `only these severities, separated by commas: ${DRIFT_SEVERITIES.join(', ')}`,
@@ -38,7 +38,7 @@ const FILTERS = [
   query('provider', 'only drift at this provider', NAME),
   ...NETWORK_METADATA_QUERY,
   ...METADATA_QUERY,
-  ...PLACEMENT,
+  ...PLACEMENT_PARAMETERS,
   query('vrf', 'only in this VRF', VRF),
   query('network', 'only drift in this network or container, by id, name, or CIDR', NAME),
 ] as const;

@@ -1,6 +1,6 @@
 import { Activity } from '../schemas/activity.ts';
 import { Event, EVENT_TYPE_LIST, EventList } from '../schemas/events.ts';
-import { type Operations, PAGE, PLACEMENT } from './operation.ts';
+import { type Operations, PAGE, PLACEMENT_PARAMETERS } from './operation.ts';
 import { NAME, query, TEXT, TIME, VRF } from './parameter.ts';
 
 /** Past events, and streams of new events. */
@@ -18,7 +18,7 @@ export const EVENT_OPERATIONS = {
         query('network', 'only events of this network: its id, or its name or CIDR while it exists', NAME),
         query('vrf', 'only events of networks in this VRF', VRF),
         query('tenant', 'only events of networks that belonged to this tenant at the time', NAME),
-        ...PLACEMENT,
+        ...PLACEMENT_PARAMETERS,
       ],
       responses: { 200: EventList },
       lines: Event,

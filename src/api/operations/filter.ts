@@ -1,8 +1,8 @@
 import { FilterExemption, FilterExemptionList } from '../schemas/filter.ts';
 import { ACTOR, CHANGE, type Operations } from './operation.ts';
-import { path, VM_ID } from './parameter.ts';
+import { path, VM_ID_PARAMETER } from './parameter.ts';
 
-const vmId = path('vm_id', 'the ID of the VM, or the UUID of its guest', VM_ID);
+const vmId = path('vm_id', 'the ID of the VM, or the UUID of its guest', VM_ID_PARAMETER);
 
 /** The VMs that are exempt from the port filter. */
 export const FILTER_OPERATIONS = {

@@ -8,7 +8,7 @@ import {
   NETWORK_METADATA_QUERY,
   type Operations,
   PAGE,
-  PLACEMENT,
+  PLACEMENT_PARAMETERS,
   VRF_QUERY,
 } from './operation.ts';
 import { ID_TEXT, NAME, oneOf, query, TEXT, TIME, TIME_OR_DAY } from './parameter.ts';
@@ -34,7 +34,7 @@ export const HISTORY_OPERATIONS = {
         query('user', 'only changes that this user, token, or client made', NAME),
         query('request_id', 'only changes of the request with this id', NAME),
         VRF_QUERY,
-        ...PLACEMENT,
+        ...PLACEMENT_PARAMETERS,
         ...METADATA_QUERY,
         ...NETWORK_METADATA_QUERY,
         query(
@@ -63,7 +63,7 @@ export const HISTORY_OPERATIONS = {
           'only allocations that existed at this RFC 3339 time, or at any time on this date in UTC',
           TIME_OR_DAY,
         ),
-        ...PLACEMENT,
+        ...PLACEMENT_PARAMETERS,
         LIMIT_QUERY,
       ],
       responses: { 200: TenureList },

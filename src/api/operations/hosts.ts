@@ -15,7 +15,7 @@ import {
 } from '../schemas/hosts.ts';
 import { SightingChecks, SightingReport } from '../schemas/sightings.ts';
 import { ACTOR, CHANGE, type Operations } from './operation.ts';
-import { FLAG, header, NAME, type ParameterType, path, query, VM_ID } from './parameter.ts';
+import { FLAG, header, NAME, type ParameterType, path, query, VM_ID_PARAMETER } from './parameter.ts';
 
 const HOST_NAME: ParameterType<string> = {
   schema: { type: 'string', pattern: '^[!-~]{1,255}$' },
@@ -26,7 +26,7 @@ const HOST_NAME: ParameterType<string> = {
 };
 
 const host = path('host', 'the name of the host', HOST_NAME);
-const vmId = path('vm_id', 'the ID of the VM', VM_ID);
+const vmId = path('vm_id', 'the ID of the VM', VM_ID_PARAMETER);
 export const AGENT = [
   header('X-Agent-Version', 'the version of the agent'),
   header(

@@ -15,12 +15,12 @@ import {
   NETWORK_QUERY,
   type Operations,
   PAGE,
-  PLACEMENT,
+  PLACEMENT_PARAMETERS,
   VRF_QUERY,
 } from './operation.ts';
-import { NAME, oneOf, path, query, TEXT, VM_ID } from './parameter.ts';
+import { NAME, oneOf, path, query, TEXT, VM_ID_PARAMETER } from './parameter.ts';
 
-const vmId = path('vm_id', 'the VM', VM_ID);
+const vmId = path('vm_id', 'the VM', VM_ID_PARAMETER);
 
 /** One address per VM: the API of the sidecar. */
 export const IP_OPERATIONS = {
@@ -91,7 +91,7 @@ export const IP_OPERATIONS = {
       rateClass: 'read',
       parameters: [
         ...PAGE,
-        ...PLACEMENT,
+        ...PLACEMENT_PARAMETERS,
         // An empty prefix is allowed, because clients of this API may send one. It matches every ID.
         query('vm_id_prefix', 'only VMs whose id has this prefix', { ...TEXT, hasPlus: true }),
         query('ip', 'only this address', TEXT),

@@ -1,5 +1,5 @@
 import { Job, JobList, JobRequest, JobResult, UseOfNetwork, UtilizationReport } from '../schemas/jobs.ts';
-import { ACTOR, CHANGE, type Operations, PLACEMENT } from './operation.ts';
+import { ACTOR, CHANGE, type Operations, PLACEMENT_PARAMETERS } from './operation.ts';
 import { oneOf, path } from './parameter.ts';
 
 const JOB = oneOf('expired_allocations', 'expired_reservations', 'utilization_report', 'ip_conflicts');
@@ -33,7 +33,7 @@ export const JOB_OPERATIONS = {
       summary: 'Report the utilization of each network',
       permission: 'read',
       rateClass: 'read',
-      parameters: PLACEMENT,
+      parameters: PLACEMENT_PARAMETERS,
       responses: { 200: UtilizationReport },
       lines: UseOfNetwork,
       errors: [400, 503],

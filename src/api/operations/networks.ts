@@ -18,7 +18,7 @@ import {
   NETWORK_METADATA_QUERY,
   type Operations,
   PAGE,
-  PLACEMENT,
+  PLACEMENT_PARAMETERS,
   VRF_QUERY,
 } from './operation.ts';
 import { FLAG, integer, NAME, oneOf, path, query, TEXT, VRF } from './parameter.ts';
@@ -51,7 +51,7 @@ export const NETWORK_OPERATIONS = {
         ),
         query('stats', 'include the address counts of each network', FLAG),
         query('free_ranges', 'with tree: include the free space of each container', FLAG),
-        ...PLACEMENT,
+        ...PLACEMENT_PARAMETERS,
         ...METADATA_QUERY,
         query('site', 'only networks with this site', NAME),
         ...NETWORK_METADATA_QUERY,

@@ -77,7 +77,7 @@ export const PAGE = [
 ] as const;
 
 /** Parameters of a list whose entries have addresses. */
-export const PLACEMENT = [
+export const PLACEMENT_PARAMETERS = [
   query('within', 'only results that lie entirely within this CIDR or range', RANGE),
   query('containing', 'only results that contain this address, or this entire CIDR or range', RANGE),
 ] as const;

@@ -50,7 +50,7 @@ export const SEARCH_TEXT: ParameterType<string> = {
 };
 /** An ID, or a part of an ID, to filter by. */
 export const ID_TEXT: ParameterType<string> = { ...NAME, hasPlus: true };
-export const VM_ID: ParameterType<string> = { schema: VmId, parse: vmIdField };
+export const VM_ID_PARAMETER: ParameterType<string> = { schema: VmId, parse: vmIdField };
 /** Milliseconds since 1970. */
 export const TIME: ParameterType<number> = { schema: { type: 'string', format: 'date-time' }, parse: timeField };
 /** A moment, or a whole day in UTC: its first and last millisecond since 1970. */

@@ -1,7 +1,14 @@
 import { BULK_BODY_LIMIT } from '../limits.ts';
 import { PLAN_FORMATS } from '../plan-text.ts';
 import { SavedPlan, ListedPlan, Plan, PlanApplication, PlanList, PlanRequest } from '../schemas/plans.ts';
-import { ACTOR, CHANGE, METADATA_QUERY, NETWORK_METADATA_QUERY, type Operations, PLACEMENT } from './operation.ts';
+import {
+  ACTOR,
+  CHANGE,
+  METADATA_QUERY,
+  NETWORK_METADATA_QUERY,
+  type Operations,
+  PLACEMENT_PARAMETERS,
+} from './operation.ts';
 import { FLAG, oneOf, path, query, TEXT } from './parameter.ts';
 
 const FORMAT = query(
@@ -19,7 +26,7 @@ export const PLAN_OPERATIONS = {
       summary: 'List saved plans; filters select the plans that add a matching network or container',
       permission: 'read',
       rateClass: 'read',
-      parameters: [...PLACEMENT, ...METADATA_QUERY, ...NETWORK_METADATA_QUERY],
+      parameters: [...PLACEMENT_PARAMETERS, ...METADATA_QUERY, ...NETWORK_METADATA_QUERY],
       responses: { 200: PlanList },
       lines: ListedPlan,
       errors: [400, 503],

@@ -1,4 +1,4 @@
-import { ACTION_KINDS, PROPOSAL_STATUSES } from '../proposal-words.ts';
+import { ACTION_KINDS, PROPOSAL_STATUS_WORDS } from '../proposal-words.ts';
 import {
   CommentRequest,
   Policy,
@@ -16,7 +16,7 @@ import {
   NETWORK_METADATA_QUERY,
   type Operations,
   PAGE,
-  PLACEMENT,
+  PLACEMENT_PARAMETERS,
 } from './operation.ts';
 import { NAME, path, query, someOf, TEXT } from './parameter.ts';
 
@@ -39,14 +39,14 @@ export const PROPOSAL_OPERATIONS = {
       parameters: [
         query(
           'status',
-          `only these statuses, separated by commas: ${PROPOSAL_STATUSES.join(', ')}`,
-          someOf(PROPOSAL_STATUSES),
+          `only these statuses, separated by commas: ${PROPOSAL_STATUS_WORDS.join(', ')}`,
+          someOf(PROPOSAL_STATUS_WORDS),
         ),
         query('kind', `only these kinds, separated by commas: ${ACTION_KINDS.join(', ')}`, someOf(ACTION_KINDS)),
         query('provider', 'only proposals for this provider', NAME),
         ...NETWORK_METADATA_QUERY,
         ...METADATA_QUERY,
-        ...PLACEMENT,
+        ...PLACEMENT_PARAMETERS,
         query('drift', 'only proposals that result from this drift, by id', NAME),
         query('plan', 'only proposals that result from this plan', NAME),
         ...PAGE,

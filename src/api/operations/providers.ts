@@ -13,7 +13,7 @@ import {
   Sync,
   SyncList,
 } from '../schemas/providers.ts';
-import { ACTOR, CHANGE, type Operations, PAGE, PLACEMENT } from './operation.ts';
+import { ACTOR, CHANGE, type Operations, PAGE, PLACEMENT_PARAMETERS } from './operation.ts';
 import { NAME, oneOf, path, query, SEARCH_TEXT, TEXT } from './parameter.ts';
 
 const provider = path('provider', 'the name of the provider', TEXT);
@@ -129,7 +129,7 @@ export const PROVIDER_OPERATIONS = {
         query('account', 'only resources in the account with this key', NAME),
         query('region', 'only resources in one of these regions, separated by commas', NAME),
         query('label', 'only resources with this tag: a key, or a key and value such as team=web', NAME),
-        ...PLACEMENT,
+        ...PLACEMENT_PARAMETERS,
         query('kind', 'only resources of this kind', oneOf(...RESOURCE_KINDS)),
         query('status', 'active (still reported) or stale (missing from a complete listing)', oneOf('active', 'stale')),
         query('network', 'only the network with this provider-side ID, and its contents', NAME),

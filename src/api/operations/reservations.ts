@@ -1,6 +1,6 @@
 import { Reservation, ReservationList, ReservationRequest } from '../schemas/reservations.ts';
 import { NETWORK_PATH } from './networks.ts';
-import { ACTOR, CHANGE, IF_MATCH, type Operations, PLACEMENT, VRF_QUERY } from './operation.ts';
+import { ACTOR, CHANGE, IF_MATCH, type Operations, PLACEMENT_PARAMETERS, VRF_QUERY } from './operation.ts';
 import { path, TEXT } from './parameter.ts';
 
 const reservation = path('reservation', 'the id of the reservation', TEXT);
@@ -13,7 +13,7 @@ export const RESERVATION_OPERATIONS = {
       summary: 'List reservations',
       permission: 'read',
       rateClass: 'read',
-      parameters: [NETWORK_PATH, VRF_QUERY, ...PLACEMENT],
+      parameters: [NETWORK_PATH, VRF_QUERY, ...PLACEMENT_PARAMETERS],
       responses: { 200: ReservationList },
       lines: Reservation,
       errors: [400, 404, 409, 503],

@@ -25,7 +25,7 @@ import {
   query,
   SEARCH_TEXT,
   TEXT,
-  VM_ID,
+  VM_ID_PARAMETER,
   VRF,
 } from './parameter.ts';
 
@@ -38,7 +38,7 @@ const INSTANCE: ParameterType<string> = {
   },
 };
 
-const vmId = path('vm_id', 'the ID of the VM', VM_ID);
+const vmId = path('vm_id', 'the ID of the VM', VM_ID_PARAMETER);
 const vrf = query('vrf', "only the VM's addresses in this VRF; default: in all VRFs", VRF);
 const dryRun = query('dry_run', 'report the result without changing anything', FLAG);
 

@@ -1,6 +1,6 @@
 import { Chain } from '../schemas/why.ts';
 import type { Operations } from './operation.ts';
-import { path, query, VM_ID, VRF } from './parameter.ts';
+import { path, query, VM_ID_PARAMETER, VRF } from './parameter.ts';
 
 /** The diagnosis of a VM. */
 export const WHY_OPERATIONS = {
@@ -11,7 +11,7 @@ export const WHY_OPERATIONS = {
       allowsHostTokens: true,
       rateClass: 'read',
       parameters: [
-        path('vm_id', 'the ID of the VM', VM_ID),
+        path('vm_id', 'the ID of the VM', VM_ID_PARAMETER),
         query('vrf', "only the VM's addresses in this VRF; default: in all VRFs", VRF),
       ],
       responses: { 200: Chain },

@@ -2,7 +2,7 @@ import type { Static } from 'typebox';
 import * as Type from 'typebox';
 import {
   DRIFT_ACTIONS,
-  DRIFT_KINDS,
+  DRIFT_KIND_WORDS,
   DRIFT_SEVERITIES,
   PROPOSAL_LIMIT,
   REMEDIES,
@@ -28,7 +28,7 @@ function text(what: string, maxLength = 255) {
   return Type.String({ minLength: 1, maxLength, description: `${what} (1 to ${maxLength} characters)` });
 }
 
-const Kind = oneOf(DRIFT_KINDS);
+const Kind = oneOf(DRIFT_KIND_WORDS);
 const Severity = oneOf(DRIFT_SEVERITIES);
 const Remedy = oneOf(REMEDIES);
 const Action = oneOf(DRIFT_ACTIONS);
@@ -85,7 +85,7 @@ export const DriftSummary = Type.Object({
   total: Type.Integer({ description: 'excludes ignored drift, as do by_severity and by_kind' }),
   ignored: Type.Integer(),
   by_severity: countsOf(DRIFT_SEVERITIES),
-  by_kind: countsOf(DRIFT_KINDS),
+  by_kind: countsOf(DRIFT_KIND_WORDS),
 });
 export type DriftSummary = Static<typeof DriftSummary>;
 

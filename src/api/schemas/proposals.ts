@@ -3,7 +3,7 @@ import * as Type from 'typebox';
 import { DAY_SECONDS } from '../../time-units.ts';
 import { DRIFT_SEVERITIES } from '../drift-words.ts';
 import { Time } from './networks.ts';
-import { ACTION_KINDS, APPROVALS, PROPOSAL_STATUSES } from '../proposal-words.ts';
+import { ACTION_KINDS, APPROVAL_WORDS, PROPOSAL_STATUS_WORDS } from '../proposal-words.ts';
 import { Name, nullable, UNPRINTABLE } from '../schema.ts';
 
 // Changes that await approval, and the policies that decide how many approvals they need.
@@ -34,7 +34,7 @@ const SentCall = Type.Object({
 
 export const Proposal = Type.Object({
   id: Type.String({ description: 'empty in a dry run' }),
-  status: oneOf(PROPOSAL_STATUSES),
+  status: oneOf(PROPOSAL_STATUS_WORDS),
   kind: oneOf(ACTION_KINDS),
   description: Type.String({ description: 'a human-readable description of the change' }),
   action: Type.Record(Type.String(), Type.Unknown(), {
@@ -110,7 +110,7 @@ export const Policy = Type.Object(
     kind: Type.Optional(oneOf(ACTION_KINDS)),
     min_size: Type.Optional(Size),
     max_size: Type.Optional(Size),
-    approvals: Type.Optional(oneOf(APPROVALS)),
+    approvals: Type.Optional(oneOf(APPROVAL_WORDS)),
     expires_seconds: Type.Optional(
       Type.Integer({
         minimum: 60,

@@ -8,7 +8,7 @@ const LONGEST_RETRY_MS = HOUR_MS;
 /** How often the clock is checked. One long timer would be unreliable, because it may stop while the machine is suspended. */
 const POLL_INTERVAL_MS = 30_000;
 
-export interface Schedule {
+export interface BackupSchedule {
   /** Milliseconds between the beginnings of two runs. */
   readonly every: number;
   /** When the last run began, in this process or an earlier one, in milliseconds since 1970. Undefined if there has been no run. */
@@ -20,7 +20,7 @@ export interface Schedule {
 }
 
 /** Repeats a task until the process ends. A failed run is retried with backoff, and waits at most one interval. */
-export async function repeat(task: () => Promise<void>, { every, last, now, failed }: Schedule): Promise<never> {
+export async function repeat(task: () => Promise<void>, { every, last, now, failed }: BackupSchedule): Promise<never> {
   let due = last === undefined || last > now() ? now() : last + every;
   for (let failures = 0; ;) {
     while (now() < due) await sleep(Math.min(POLL_INTERVAL_MS, due - now()));

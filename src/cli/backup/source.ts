@@ -1,14 +1,14 @@
 import { PoolError } from '../../errors.ts';
 import type { Receive } from '../../migration/backup.ts';
 import type { Context } from '../command.ts';
-import { configOf, type DataLocation, locationsOf } from '../database.ts';
+import { databaseConfigOf, type DataLocation, locationsOf } from '../database.ts';
 import { targetOf } from '../connect/target.ts';
 
 /** The flags that name a database; the same for backup and restore. */
 export const DATABASES = { etcd: 'etcd', postgres: 'postgres' } as const;
 
 /** Passes the lines of a backup to `receive`. The flags choose the source: a data folder, a database, or the service. */
-export async function linesOf(context: Context, receive: Receive): Promise<void> {
+export async function readBackupLines(context: Context, receive: Receive): Promise<void> {
   const { input, env, client } = context;
   const history = !input.on('without-history');
   const { db } = targetOf(input.flags, env);
@@ -27,7 +27,9 @@ export async function linesOf(context: Context, receive: Receive): Promise<void>
   const how = { created: new Date().toISOString(), application: packageVersion(), withHistory: history };
   if (place?.kind === 'folder') return backupFolder(place.value, emptyReducers(), how, receive);
   const backUp = async (at: DataLocation) =>
-    withClusterSource(await configOf(context, at), (cluster) => backupCluster(cluster, emptyReducers(), how, receive));
+    withClusterSource(await databaseConfigOf(context, at), (cluster) =>
+      backupCluster(cluster, emptyReducers(), how, receive),
+    );
   if (place) return backUp(place);
   return withLoneMember(node ?? '', input.text('etcd-binary') ?? 'etcd', (value) => backUp({ kind: 'etcd', value }));
 }

@@ -5,7 +5,7 @@ import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import { emptyReducers } from '../../compose/offline.ts';
 import { PoolError } from '../../errors.ts';
-import { checked, type LoadedBackup, loadBackup } from '../../migration/restore.ts';
+import { checkedBackup, type LoadedBackup, loadBackup } from '../../migration/restore.ts';
 
 export interface WrittenBackup extends LoadedBackup {
   /** The size of the file, in bytes. */
@@ -51,5 +51,5 @@ export async function writeBackup(file: string, lines: AsyncIterable<string>): P
 
 /** Writes a backup to standard output. @throws PoolError `data_corrupt` when it was incomplete */
 export async function printBackup(stdout: NodeJS.WritableStream, lines: AsyncIterable<string>): Promise<void> {
-  await pipeline(checked(lines, 'The backup'), createGzip(COMPRESSION), stdout, { end: false });
+  await pipeline(checkedBackup(lines, 'The backup'), createGzip(COMPRESSION), stdout, { end: false });
 }

@@ -1,12 +1,12 @@
 import { BULK_LIMIT, COUNT_LIMIT, WAIT_LIMIT } from '../../api/limits.ts';
 import type { AllocationRequest, NetworkAllocation } from '../../client/client.ts';
-import { addressesOf, ALLOCATIONS, factsOf } from '../allocation.ts';
+import { allocationFactsOf, ALLOCATIONS, expandAddresses } from '../allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { DATE_FLAGS, MAP_FLAG, RENAME_VRF_FLAG } from '../exchange/read-flags.ts';
 import { idempotencyKeyOf } from '../idempotency-key.ts';
 import type { Flag } from '../parse/flag.ts';
 import { defined, type Input, flagError } from '../parse/input.ts';
-import { ALLOCATION_METADATA_FLAGS, metadataIn, NAME_FLAGS, namesIn } from '../metadata.ts';
+import { ALLOCATION_METADATA_FLAGS, metadataIn, NAME_FLAGS, readNameFlags } from '../metadata.ts';
 
 const DEFAULT_NETWORK = 'default';
 /** The flags that are valid only together with --from. */
@@ -100,9 +100,10 @@ export const allocate: Command = {
     const idempotencyKey = idempotencyKeyOf(input);
     const isQuiet = input.on('quiet');
     const response = await (await client()).allocations.create(request, { idempotencyKey });
-    if (isQuiet && !out.isJson) for (const address of [response].flat().flatMap(addressesOf)) await out.line(address);
+    if (isQuiet && !out.isJson)
+      for (const address of [response].flat().flatMap(expandAddresses)) await out.line(address);
     else if (Array.isArray(response)) await out.list(response, ALLOCATIONS);
-    else await out.value(response, titleOf(response), factsOf(response));
+    else await out.value(response, titleOf(response), allocationFactsOf(response));
     return 0;
   },
 };
@@ -136,7 +137,7 @@ function requestOf(input: Input): AllocationRequest {
     mac: input.text('mac'),
     description: input.text('description'),
     tags: input.clearableList('tags'),
-    ...namesIn(input),
+    ...readNameFlags(input),
     ...metadataIn(input),
     ttl: input.seconds('ttl'),
     wait: input.whole('wait', 1, WAIT_LIMIT),

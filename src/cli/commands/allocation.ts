@@ -1,9 +1,9 @@
 import type { NetworkAllocation } from '../../client/client.ts';
-import { factsOf, spanOf } from '../allocation.ts';
+import { allocationFactsOf, formatSpan } from '../allocation.ts';
 import { type Command, type Context, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { findAllocation, searchAreaOf } from '../find-allocation.ts';
 import { defined, missingInputError } from '../parse/input.ts';
-import { ALLOCATION_METADATA_FLAGS, metadataIn, NAME_FLAGS, namesIn } from '../metadata.ts';
+import { ALLOCATION_METADATA_FLAGS, metadataIn, NAME_FLAGS, readNameFlags } from '../metadata.ts';
 import { ATTRIBUTE_FLAGS } from './allocate.ts';
 
 // Commands for one allocation, named by its id or address.
@@ -21,7 +21,7 @@ export const allocationShow: Command = {
   missingFolder: 'empty',
   run: async (context) => {
     const allocation = await resolve(context);
-    await context.out.value(allocation, spanOf(allocation), factsOf(allocation));
+    await context.out.value(allocation, formatSpan(allocation), allocationFactsOf(allocation));
     return 0;
   },
 };
@@ -46,7 +46,7 @@ export const allocationEdit: Command = {
       mac: input.clearable('mac'),
       description: input.clearable('description'),
       tags: input.clearableList('tags'),
-      ...namesIn(input),
+      ...readNameFlags(input),
       ...metadataIn(input),
     });
     if (Object.keys(change).length === 0) {
@@ -54,7 +54,7 @@ export const allocationEdit: Command = {
     }
     const { id } = await resolve(context);
     const allocation = await (await client()).allocations.update(id, change);
-    await out.value(allocation, `${spanOf(allocation)} updated successfully`, factsOf(allocation));
+    await out.value(allocation, `${formatSpan(allocation)} updated successfully`, allocationFactsOf(allocation));
     return 0;
   },
 };
@@ -79,7 +79,11 @@ export const allocationRenew: Command = {
     const ttl = context.input.seconds('ttl');
     const { id } = await resolve(context);
     const allocation = await (await context.client()).allocations.renew(id, ttl === undefined ? undefined : { ttl });
-    await context.out.value(allocation, `${spanOf(allocation)} renewed successfully`, factsOf(allocation));
+    await context.out.value(
+      allocation,
+      `${formatSpan(allocation)} renewed successfully`,
+      allocationFactsOf(allocation),
+    );
     return 0;
   },
 };
@@ -105,7 +109,7 @@ export const allocationClaim: Command = {
     const change = { vm_id, ...defined({ nic: input.text('nic') }), ...(input.on('force') ? { force: true } : {}) };
     const { id } = await resolve(context);
     const allocation = await (await client()).allocations.update(id, change);
-    await out.value(allocation, `${spanOf(allocation)} now belongs to ${vm_id}`, factsOf(allocation));
+    await out.value(allocation, `${formatSpan(allocation)} now belongs to ${vm_id}`, allocationFactsOf(allocation));
     return 0;
   },
 };

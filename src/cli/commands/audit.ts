@@ -2,9 +2,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { AuditEntry, AuditFilter, Client } from '../../client/client.ts';
 import { secondOf } from '../allocation.ts';
 import { type Command, VRF_FLAG } from '../command.ts';
-import { newIn, summaryOf } from '../output/details.ts';
+import { formatDetails, newIn } from '../output/details.ts';
 import { flagError } from '../parse/input.ts';
-import type { Listed } from '../output/table.ts';
+import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 
 /** go-ipam's names for network_added and network_removed, which the service also accepts. */
@@ -17,7 +17,7 @@ const POLL_MS = 1000;
 /** How far back each poll reaches before the last entry, because the nodes of a cluster may write timestamps out of order. */
 const OVERLAP_MS = 60_000;
 
-const ENTRIES: Listed<AuditEntry> = {
+const ENTRIES: ListLayout<AuditEntry> = {
   none: 'Nothing found.',
   nameOf: ({ id }) => id,
   columns: [
@@ -37,8 +37,8 @@ const ENTRIES: Listed<AuditEntry> = {
       head: 'Details',
       rank: 4,
       shrinksTo: 24,
-      cell: (entry) => summaryOf(newIn(detailsOf(entry), entry.resource)),
-      exact: (entry) => summaryOf(detailsOf(entry)),
+      cell: (entry) => formatDetails(newIn(detailsOf(entry), entry.resource)),
+      exact: (entry) => formatDetails(detailsOf(entry)),
     },
   ],
 };

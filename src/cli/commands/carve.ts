@@ -4,13 +4,13 @@ import { type Command, VRF_FLAG } from '../command.ts';
 import { refuseEndless } from '../endless-blocks.ts';
 import { idempotencyKeyOf } from '../idempotency-key.ts';
 import { defined, missingInputError } from '../parse/input.ts';
-import type { Listed } from '../output/table.ts';
+import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 import { METADATA_FLAGS, metadataIn } from '../metadata.ts';
 import { STATUS_FLAGS, statusIn } from '../network-status.ts';
 import { NEW_NETWORK_FLAGS, newNetworkIn, SUBNET_LENGTH_FLAG, subnetLengthIn } from '../new-network.ts';
-import { confirm, REALIZATION_FLAGS, realizationIn } from '../realization.ts';
-import { TREE } from './tree.ts';
+import { confirmProposals, REALIZATION_FLAGS, realizationIn } from '../realization.ts';
+import { TREE_TABLE } from './tree.ts';
 
 const STRATEGIES = ['best', 'first', 'largest', 'sparse', 'random'] as const;
 
@@ -84,9 +84,9 @@ export const networkCarve: Command = {
     const isDryRun = carved.some(({ dry_run }) => dry_run);
     const isQuiet = input.on('quiet') && !out.isJson && !isDryRun;
     if (isQuiet) for (const { cidr } of carved) await out.line(cidr);
-    else await out.list(carved, TREE);
+    else await out.list(carved, TREE_TABLE);
     if (!isQuiet && out.isTable)
-      await confirm(
+      await confirmProposals(
         out,
         carved.map(({ realization }) => realization),
         isDryRun,
@@ -97,7 +97,7 @@ export const networkCarve: Command = {
 
 const STATUSES = ['free', 'partial', 'used'] as const;
 
-const BLOCKS: Listed<ContainerBlock> = {
+const BLOCKS: ListLayout<ContainerBlock> = {
   none: 'No blocks found.',
   nameOf: ({ cidr }) => cidr,
   columns: [

@@ -1,13 +1,13 @@
 import type { Finding } from '../../client/client.ts';
 import { plural } from '../../plural.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
-import type { Color, Listed } from '../output/table.ts';
+import type { Color, ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 
 const SEVERITIES = ['error', 'warning', 'info'] as const;
 const COLORS: Readonly<Record<Finding['severity'], Color>> = { error: 'red', warning: 'yellow', info: 'dim' };
 
-const FINDINGS: Listed<Finding> = {
+const FINDINGS: ListLayout<Finding> = {
   none: 'No problems found.',
   nameOf: ({ id }) => id,
   columns: [

@@ -1,7 +1,7 @@
 import { type Command, VRF_FLAG } from '../command.ts';
-import { IF_MATCH_FLAG, ifMatch } from '../etag.ts';
+import { IF_MATCH_FLAG, ifMatchHeader } from '../etag.ts';
 import { defined } from '../parse/input.ts';
-import { APPLY_FLAGS, confirm } from '../realization.ts';
+import { APPLY_FLAGS, confirmProposals } from '../realization.ts';
 import { IGNORE_FLAG, removeEach } from '../remove.ts';
 
 export const networkDelete: Command = {
@@ -23,7 +23,7 @@ export const networkDelete: Command = {
     const { input, client } = context;
     const where = {
       vrf: input.text('vrf'),
-      ifMatch: ifMatch(input),
+      ifMatch: ifMatchHeader(input),
       ...(input.on('force') ? { force: true } : {}),
       ...(input.on('purge') ? { purge: true } : {}),
     };
@@ -44,13 +44,13 @@ export const networkDecommission: Command = {
   examples: ['network decommission web', 'network decommission web --apply'],
   run: async ({ input, out, client }) => {
     const request = { dry_run: !input.on('apply'), ...defined({ reason: input.text('reason') }) };
-    const where = { vrf: input.text('vrf'), ifMatch: ifMatch(input) };
+    const where = { vrf: input.text('vrf'), ifMatch: ifMatchHeader(input) };
     const network = await (await client()).networks.decommission(input.operand ?? '', request, where);
     const { id, realization } = network;
     const [verb, when] =
       realization?.state === 'deleting' ? ['will be', 'after its subnet'] : ['is', 'at once, because it has no subnet'];
     await out.value(network, `Network ${id} ${request.dry_run ? 'would be' : verb} deleted ${when}`);
-    await confirm(out, [realization], request.dry_run);
+    await confirmProposals(out, [realization], request.dry_run);
     return 0;
   },
 };

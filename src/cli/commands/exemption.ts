@@ -1,11 +1,11 @@
 import type { FilterExemption } from '../../client/client.ts';
 import type { Command } from '../command.ts';
 import { vmIdOf } from '../find-vm.ts';
-import type { Listed } from '../output/table.ts';
+import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 import { IGNORE_FLAG, removeEach } from '../remove.ts';
 
-const EXEMPTIONS: Listed<FilterExemption> = {
+const EXEMPTIONS: ListLayout<FilterExemption> = {
   none: 'No VM is exempt from the port filter. Exempt one with ippool exemption add.',
   nameOf: ({ vm_id }) => vm_id,
   columns: [

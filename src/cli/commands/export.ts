@@ -30,13 +30,13 @@ export const exporting: Command = {
     if (isOfNetworks && format === 'json')
       throw flagError('networks', 'needs --format csv; a JSON export always includes the networks');
     if (isOfNetworks && network !== undefined) throw flagError('networks', 'cannot be combined with --network');
-    const { CSV_LEAVES_OUT, exportCsv, exportNetworks, writeFile } = await import('../exchange/export.ts');
+    const { CSV_LEAVES_OUT, exportCsv, exportNetworks, writeExportFile } = await import('../exchange/export.ts');
     const service = await client();
     const rows = () => (isOfNetworks ? exportNetworks(service) : exportCsv(service, network));
     const text = format === 'csv' ? rows() : service.export({ network });
     if (file === undefined) {
       for await (const part of text) await (format === 'csv' ? out.data(part) : out.write(part));
-    } else await writeFile(file, text);
+    } else await writeExportFile(file, text);
     if (format === 'csv' && !isOfNetworks)
       out.note(`CSV leaves out ${CSV_LEAVES_OUT}: use --format json to keep them, or ippool backup for everything`);
     return 0;

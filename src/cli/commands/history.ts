@@ -1,20 +1,20 @@
 import { isDay } from '../../api/time.ts';
 import type { Tenure } from '../../client/client.ts';
-import { ownerOf, secondOf, VM_WIDTH } from '../allocation.ts';
+import { formatOwner, secondOf, VM_WIDTH } from '../allocation.ts';
 import { type Command, VRF_FLAG } from '../command.ts';
 import { anyVmIdOf, vmFilterOf } from '../find-vm.ts';
 import { type Input, missingInputError, flagError } from '../parse/input.ts';
-import type { Listed } from '../output/table.ts';
+import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 
 const MAX_ENTRIES = 10_000;
 
-const TENURES: Listed<Tenure> = {
+const TENURES: ListLayout<Tenure> = {
   none: 'Nothing found.',
   nameOf: ({ ip }) => ip,
   columns: [
     { name: 'ip', head: 'IP', rank: 1, cell: ({ ip, end_ip }) => (end_ip === undefined ? ip : `${ip}-${end_ip}`) },
-    { name: 'vm_id', head: 'VM', rank: 2, shrinksTo: VM_WIDTH, cell: ownerOf, exact: ({ vm_id }) => vm_id ?? '' },
+    { name: 'vm_id', head: 'VM', rank: 2, shrinksTo: VM_WIDTH, cell: formatOwner, exact: ({ vm_id }) => vm_id ?? '' },
     { name: 'hostname', head: 'Hostname', rank: 6, shrinksTo: 12, cell: ({ hostname }) => hostname },
     { name: 'from', head: 'From', rank: 3, cell: ({ from }) => secondOf(from), exact: ({ from }) => from },
     {
@@ -32,7 +32,7 @@ const TENURES: Listed<Tenure> = {
 };
 
 /** Makes a narrow terminal drop the column of the queried address or VM first, because it has the same value in every row. */
-function known(name: 'ip' | 'vm_id'): Listed<Tenure> {
+function known(name: 'ip' | 'vm_id'): ListLayout<Tenure> {
   const columns = TENURES.columns.map((column) => (column.name === name ? { ...column, rank: Infinity } : column));
   return { ...TENURES, columns };
 }

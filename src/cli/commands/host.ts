@@ -6,7 +6,7 @@ import type { Host } from '../../client/client.ts';
 import { shellWord } from '../../shell-quote.ts';
 import type { Command, Context } from '../command.ts';
 import { printable } from '../output/printable.ts';
-import type { Listed } from '../output/table.ts';
+import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 import { IGNORE_FLAG, removeEach } from '../remove.ts';
 import { hostAdd } from './host-add.ts';
@@ -24,7 +24,7 @@ function stepOf({ status, in_step, restored_at }: Host): string {
   return in_step ? 'in step' : 'not in step';
 }
 
-const HOSTS: Listed<Host> = {
+const HOSTS: ListLayout<Host> = {
   none: 'No hosts found. A host appears when its ippool agent has started.',
   nameOf: ({ name }) => name,
   columns: [
@@ -39,7 +39,7 @@ const HOSTS: Listed<Host> = {
 };
 
 /** Adds the settings column for `-o wide`. The other formats keep their columns, because scripts read them. */
-const WIDE_HOSTS: Listed<Host> = {
+const WIDE_HOSTS: ListLayout<Host> = {
   ...HOSTS,
   columns: [...HOSTS.columns, { name: 'settings', head: 'Settings', rank: 8, cell: describeSettings }],
 };

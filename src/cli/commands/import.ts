@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import type { Client } from '../../client/client.ts';
 import type { Command, Context } from '../command.ts';
-import { FORMATS, type ReadChoices } from '../../importer/choices.ts';
+import { IMPORT_FORMATS, type ReadChoices } from '../../importer/choices.ts';
 import type { ExportFile } from '../../importer/import-file.ts';
 import type { ImportClient, ImportStop } from '../../importer/import-run.ts';
 import { choicesOf, DATE_FLAGS, MAP_FLAG, RENAME_VRF_FLAG } from '../exchange/read-flags.ts';
@@ -21,7 +21,7 @@ export const importing: Command = {
       name: 'format',
       short: 'f',
       kind: 'text',
-      choices: FORMATS,
+      choices: IMPORT_FORMATS,
       help: 'Format of the file: csv or json (default: detected)',
     },
     { name: 'sheet', kind: 'list', help: 'Sheet of a workbook to read; repeat the flag for more (default: all)' },
@@ -88,7 +88,7 @@ async function importFile(context: Context, choices: ReadChoices, warned: readon
 }
 
 async function restore({ input, out, client }: Context, { records }: ExportFile): Promise<Totals> {
-  const [{ checkImport, runImport }, { describeStop }, { partsOf }] = await Promise.all([
+  const [{ checkImport, runImport }, { describeStop }, { exportPartsOf }] = await Promise.all([
     import('../../importer/import-run.ts'),
     import('../../importer/outcome.ts'),
     import('../../importer/parts.ts'),
@@ -97,7 +97,7 @@ async function restore({ input, out, client }: Context, { records }: ExportFile)
   try {
     const options = {
       client: importClientOf(await client()),
-      parts: () => partsOf(records()),
+      parts: () => exportPartsOf(records()),
       advance: (rows: number) => progress.advance(rows),
       stopped: (stop: ImportStop) => {
         progress.stop();

@@ -3,14 +3,14 @@ import { formatAddress } from '../../net/address.ts';
 import { firstHost, parseCidr, sizeOf } from '../../net/cidr.ts';
 import { type Command, type Context, VRF_FLAG } from '../command.ts';
 import type { Flag } from '../parse/flag.ts';
-import { IF_MATCH_FLAG, ifMatch, shownEtag } from '../etag.ts';
+import { IF_MATCH_FLAG, ifMatchHeader, shownEtag } from '../etag.ts';
 import { defined, flagError, type Input, missingInputError } from '../parse/input.ts';
 import { METADATA_FLAGS, metadataFacts, metadataIn } from '../metadata.ts';
-import { STATUS_FLAGS, STATUSES, statusIn } from '../network-status.ts';
+import { NETWORK_STATUS_CHOICES, STATUS_FLAGS, statusIn } from '../network-status.ts';
 import { NEW_NETWORK_FLAGS, newNetworkIn, SUBNET_LENGTH_FLAG, subnetLengthIn } from '../new-network.ts';
-import { QUOTA_FLAGS, quotaOf, quotaText } from '../quota.ts';
-import { confirm, REALIZATION_FLAGS, realizationFacts, realizationIn } from '../realization.ts';
-import type { Listed } from '../output/table.ts';
+import { QUOTA_FLAGS, quotaText, readQuotaFlags } from '../quota.ts';
+import { confirmProposals, REALIZATION_FLAGS, realizationFacts, realizationIn } from '../realization.ts';
+import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 
 const STRATEGIES = ['round-robin', 'lowest', 'random'] as const;
@@ -46,7 +46,7 @@ const SETTINGS_FLAGS: readonly Flag[] = [
   ...REALIZATION_FLAGS,
 ];
 
-const NETWORKS: Listed<Network> = {
+const NETWORKS: ListLayout<Network> = {
   none: 'No networks found.',
   nameOf: ({ id }) => id,
   columns: [
@@ -113,13 +113,18 @@ export const networkList: Command = {
   help: 'List networks',
   flags: [
     { ...VRF_FLAG, help: 'Only networks of this VRF' },
-    { name: 'status', kind: 'text', choices: STATUSES, help: `Only with this status: ${STATUSES.join(', ')}` },
+    {
+      name: 'status',
+      kind: 'text',
+      choices: NETWORK_STATUS_CHOICES,
+      help: `Only with this status: ${NETWORK_STATUS_CHOICES.join(', ')}`,
+    },
     { name: 'deleted', kind: 'switch', help: 'List deleted networks, which network restore can bring back' },
     ...viewFlags(NETWORKS.columns),
   ],
   missingFolder: 'empty',
   run: async ({ input, out, client }) => {
-    const where = { vrf: input.text('vrf'), status: input.oneOf('status', STATUSES) };
+    const where = { vrf: input.text('vrf'), status: input.oneOf('status', NETWORK_STATUS_CHOICES) };
     const { networks } = await client();
     await out.list(await (input.on('deleted') ? networks.deleted(where) : networks.list(where)), NETWORKS);
     return 0;
@@ -167,7 +172,7 @@ export const networkUpdate: Command = {
     const { operand: name = '' } = input;
     const change: NetworkChange = { ...defined({ cidr: input.text('cidr') }), ...settingsOf(input) };
     if (Object.keys(change).length === 0) throw missingInputError('what to change', `network update ${name} --drain`);
-    const where = { vrf: input.text('vrf'), ifMatch: ifMatch(input) };
+    const where = { vrf: input.text('vrf'), ifMatch: ifMatchHeader(input) };
     const terms = defined({ keep_allocations: input.switch('keep-allocations') });
     const network = await (await client()).networks.update(name, { ...change, ...terms }, where);
     await printChanged(out, network, `Network ${network.id} updated successfully`);
@@ -179,11 +184,11 @@ export const networkUpdate: Command = {
 async function printChanged(out: Context['out'], network: Network, title: string): Promise<void> {
   const { dry_run = false, realization } = network;
   await out.value(network, dry_run ? 'The network would be' : title, factsOf(network));
-  await confirm(out, [realization], dry_run);
+  await confirmProposals(out, [realization], dry_run);
 }
 
 function settingsOf(input: Input): Omit<NetworkChange, 'cidr'> {
-  const quota = quotaOf(input);
+  const quota = readQuotaFlags(input);
   return defined({
     ...metadataIn(input),
     ...realizationIn(input),

@@ -4,10 +4,10 @@ import { plural } from '../../plural.ts';
 import type { Command, Context } from '../command.ts';
 import { EXIT_REFUSED } from '../exit.ts';
 import { defined } from '../parse/input.ts';
-import { confirm, PLACEMENT_FLAGS, placementIn } from '../realization.ts';
+import { confirmProposals, PLACEMENT_FLAGS, placementIn } from '../realization.ts';
 import { IGNORE_FLAG, removeEach } from '../remove.ts';
 import { printable } from '../output/printable.ts';
-import type { Listed } from '../output/table.ts';
+import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 
 const FORMAT_FLAG = {
@@ -28,7 +28,7 @@ async function print({ input, out }: Context, plan: Plan, outcome?: string, isDr
   if (format === 'text' && !out.isJson) {
     const { blocks, realization_problem: problem } = plan;
     const realizations = blocks.map(({ realization }) => realization);
-    await confirm(out, realizations, isDryRun);
+    await confirmProposals(out, realizations, isDryRun);
     if (problem !== undefined) await out.line(printable(`Its subnets cannot be proposed: ${problem}`));
     if (outcome !== undefined && !isDryRun) out.note(outcome);
   }
@@ -83,7 +83,7 @@ export const plan: Command = {
   },
 };
 
-const PLANS: Listed<ListedPlan> = {
+const PLANS: ListLayout<ListedPlan> = {
   none: 'No plans found.',
   nameOf: ({ id }) => id,
   columns: [

@@ -4,7 +4,7 @@ import { type Command, type Context, NETWORK_FLAG, VRF_FLAG } from '../command.t
 import type { Flag } from '../parse/flag.ts';
 import { defined, type Input } from '../parse/input.ts';
 import { IGNORE_FLAG, removeEach } from '../remove.ts';
-import type { Listed } from '../output/table.ts';
+import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 
 const STRATEGIES = ['round-robin', 'lowest', 'random'] as const;
@@ -19,7 +19,7 @@ type Row = Pool & { readonly network: string; readonly allocated: number | strin
 const ttlText = ({ min_ttl, ttl, max_ttl }: Pool) =>
   [min_ttl && `at least ${min_ttl} s`, ttl && `${ttl} s`, max_ttl && `at most ${max_ttl} s`].filter(Boolean).join(', ');
 
-const POOLS: Listed<Row> = {
+const POOLS: ListLayout<Row> = {
   none: 'No pools found.',
   nameOf: ({ name }) => name,
   columns: [

@@ -3,10 +3,10 @@ import { PoolError } from '../../errors.ts';
 import type { Command } from '../command.ts';
 import { EXIT_REFUSED } from '../exit.ts';
 import { missingInputError } from '../parse/input.ts';
-import type { Listed } from '../output/table.ts';
+import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 
-const RECOMMENDATIONS: Listed<Recommendation> = {
+const RECOMMENDATIONS: ListLayout<Recommendation> = {
   none: 'Nothing to recommend.',
   nameOf: ({ id }) => id,
   columns: [

@@ -1,22 +1,22 @@
 import type { ReconcileResponse } from '../../client/client.ts';
 import { plural } from '../../plural.ts';
 import { incompleteListMessage } from '../advice.ts';
-import { ownerOf, VM_WIDTH } from '../allocation.ts';
+import { formatOwner, VM_WIDTH } from '../allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { selectedHostOf } from '../host-flag.ts';
 import { readLiveVms } from '../live-file.ts';
 import { defined, flagError, missingInputError } from '../parse/input.ts';
-import type { Listed } from '../output/table.ts';
+import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 
 type Missing = ReconcileResponse['missing'][number];
 
-const MISSING: Listed<Missing> = {
+const MISSING: ListLayout<Missing> = {
   none: 'No VM is missing.',
   nameOf: ({ id }) => id,
   columns: [
     { name: 'ip', head: 'IP', rank: 1, cell: ({ ip }) => ip },
-    { name: 'vm_id', head: 'VM', rank: 2, shrinksTo: VM_WIDTH, cell: ownerOf, exact: ({ vm_id }) => vm_id },
+    { name: 'vm_id', head: 'VM', rank: 2, shrinksTo: VM_WIDTH, cell: formatOwner, exact: ({ vm_id }) => vm_id },
     { name: 'network_id', head: 'Network', rank: 5, cell: ({ network_id }) => network_id },
     { name: 'missing_since', head: 'Missing since', rank: 4, cell: ({ missing_since }) => missing_since },
     {

@@ -1,6 +1,6 @@
 import type { Client, NetworkAllocation } from '../../client/client.ts';
 import { PoolError } from '../../errors.ts';
-import { spanOf } from '../allocation.ts';
+import { formatSpan } from '../allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { findWhole, type SearchArea, searchAreaOf } from '../find-allocation.ts';
 import { missingInputError, flagError } from '../parse/input.ts';
@@ -38,7 +38,7 @@ export const release: Command = {
         }));
       }
       const found = await allocationsOf(service, place, { vm_id, nic });
-      return found.map((one) => ({ name: spanOf(one), remove: () => allocations.release(one.id) }));
+      return found.map((one) => ({ name: formatSpan(one), remove: () => allocations.release(one.id) }));
     });
   },
 };

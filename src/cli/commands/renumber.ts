@@ -2,7 +2,7 @@ import type { Client, RenumberedAddress, Renumbering } from '../../client/client
 import { type Command, VRF_FLAG } from '../command.ts';
 import type { Flag } from '../parse/flag.ts';
 import { defined, type Input, missingInputError } from '../parse/input.ts';
-import type { Listed } from '../output/table.ts';
+import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 
 const OF_NETWORK = { group: 'Networks', operand: '<network>', operandCompletes: 'network' } as const;
@@ -12,7 +12,7 @@ const DATE_FLAG: Flag = {
   help: 'When to release old addresses without confirmation: RFC 3339, a date, 7d from now, or none',
 };
 
-const RENUMBERINGS: Listed<Renumbering> = {
+const RENUMBERINGS: ListLayout<Renumbering> = {
   none: 'No renumberings found.',
   nameOf: ({ network_id }) => network_id,
   columns: [
@@ -27,7 +27,7 @@ const RENUMBERINGS: Listed<Renumbering> = {
   ],
 };
 
-const ADDRESSES: Listed<RenumberedAddress> = {
+const ADDRESSES: ListLayout<RenumberedAddress> = {
   none: 'No old addresses are left.',
   nameOf: ({ vm_id, old_ip }) => vm_id || old_ip,
   columns: [

@@ -2,24 +2,24 @@ import type { Client, Reservation } from '../../client/client.ts';
 import { PoolError } from '../../errors.ts';
 import { contains, parseCidr } from '../../net/cidr.ts';
 import { formatRange, parseRange } from '../../net/range.ts';
-import { minuteOf, ownerOf, VM_WIDTH } from '../allocation.ts';
+import { formatOwner, minuteOf, VM_WIDTH } from '../allocation.ts';
 import { type Command, type Context, NETWORK_FLAG } from '../command.ts';
 import { defined, type Input, flagError } from '../parse/input.ts';
 import { IGNORE_FLAG, removeEach } from '../remove.ts';
-import type { Listed } from '../output/table.ts';
+import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 
 /** A reservation as the command line shows it. */
 type Row = Reservation & { readonly network: string };
 
-const RESERVATIONS: Listed<Row> = {
+const RESERVATIONS: ListLayout<Row> = {
   none: 'No reservations found.',
   nameOf: ({ id }) => id,
   columns: [
     { name: 'range', head: 'Range', rank: 1, cell: ({ range }) => range },
     { name: 'id', head: 'ID', rank: 2, cell: ({ id }) => id },
     { name: 'network', head: 'Network', rank: 4, cell: ({ network }) => network },
-    { name: 'vm_id', head: 'VM', rank: 5, shrinksTo: VM_WIDTH, cell: ownerOf, exact: ({ vm_id }) => vm_id ?? '' },
+    { name: 'vm_id', head: 'VM', rank: 5, shrinksTo: VM_WIDTH, cell: formatOwner, exact: ({ vm_id }) => vm_id ?? '' },
     {
       name: 'expires_at',
       head: 'Expires',

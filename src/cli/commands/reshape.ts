@@ -3,11 +3,11 @@ import type { Growth } from '../../api/schemas/reshaping.ts';
 import type { Reshaped } from '../../client/client.ts';
 import { shellWord } from '../../shell-quote.ts';
 import { type Command, type Context, VRF_FLAG } from '../command.ts';
-import { IF_MATCH_FLAG, ifMatch } from '../etag.ts';
+import { IF_MATCH_FLAG, ifMatchHeader } from '../etag.ts';
 import { wrap } from '../help/wrap.ts';
 import type { Flag } from '../parse/flag.ts';
 import { defined, type Input, missingInputError } from '../parse/input.ts';
-import type { Listed } from '../output/table.ts';
+import type { ListLayout } from '../output/table.ts';
 
 const GATEWAYS = ['first', 'last', 'none'] as const;
 const COMMON: readonly Flag[] = [
@@ -22,7 +22,7 @@ const FLAGS: readonly Flag[] = [
 
 type Row = Reshaped['after'][number] & { readonly state: string };
 
-const ROWS: Listed<Row> = {
+const ROWS: ListLayout<Row> = {
   none: 'No networks found.',
   nameOf: ({ id }) => id,
   columns: [
@@ -65,7 +65,7 @@ function showGrowth(out: Context['out'], growth: Growth, title: string): void {
   out.note(['', title, ...steps, '', ...notes].join('\n'));
 }
 
-const whereOf = (input: Input) => ({ vrf: input.text('vrf'), ifMatch: ifMatch(input) });
+const whereOf = (input: Input) => ({ vrf: input.text('vrf'), ifMatch: ifMatchHeader(input) });
 const commonOf = (input: Input) => defined({ gateway: input.text('gateway'), dry_run: input.switch('dry-run') });
 
 export const networkSplit: Command = {

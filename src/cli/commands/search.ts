@@ -1,9 +1,9 @@
 import type { AddressReport, Tenure } from '../../client/client.ts';
 import { PoolError } from '../../errors.ts';
-import { ALLOCATIONS, factsOf, lastSeenFact } from '../allocation.ts';
+import { allocationFactsOf, ALLOCATIONS, lastSeenFact } from '../allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { missingInputError } from '../parse/input.ts';
-import { TREE } from './tree.ts';
+import { TREE_TABLE } from './tree.ts';
 
 export const search: Command = {
   words: 'search',
@@ -24,7 +24,7 @@ export const search: Command = {
       return 0;
     }
     const { networks, allocations, has_more } = found;
-    if (networks.length > 0) await out.list(networks, TREE);
+    if (networks.length > 0) await out.list(networks, TREE_TABLE);
     if (networks.length > 0 && allocations.length > 0) await out.line('');
     if (allocations.length > 0) await out.list(allocations, ALLOCATIONS);
     if (networks.length + allocations.length === 0) await out.line(`Nothing found for ${text}.`);
@@ -71,7 +71,7 @@ function factsAbout({
 }: AddressReport): [string, string | undefined][] {
   return [
     ['Available', reason === null ? 'yes' : `no: ${reason}`],
-    ...(allocation ? factsOf(allocation).filter(([name]) => name !== 'IP') : [lastSeenFact(last_seen)]),
+    ...(allocation ? allocationFactsOf(allocation).filter(([name]) => name !== 'IP') : [lastSeenFact(last_seen)]),
     ['Free instead', alternatives.join(', ')],
     ...history.map((tenure, at): [string, string] => [at === 0 ? 'History' : ' '.repeat(at), ownerOf(tenure)]),
   ];

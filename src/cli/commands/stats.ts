@@ -2,14 +2,14 @@ import { roundPercent } from '../../api/percent.ts';
 import type { Network, NetworkStats } from '../../client/client.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { readableCount, shortCount } from '../output/count.ts';
-import type { Listed } from '../output/table.ts';
+import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 
 /** The utilization, in percent, from which it is shown in yellow (`HIGH`) and in red (`FULL`). */
 const HIGH = 80;
 const FULL = 95;
 
-const STATS: Listed<NetworkStats> = {
+const STATS: ListLayout<NetworkStats> = {
   none: 'No networks found.',
   nameOf: ({ network_id }) => network_id,
   columns: [
@@ -73,7 +73,7 @@ const STATS: Listed<NetworkStats> = {
  * Adds the name and VRF columns, and allows percentages such as `<0.1%`. A pipe gets neither, because scripts rely on the column positions
  * and on plain numbers.
  */
-function forTerminal(networks: readonly Network[]): Listed<NetworkStats> {
+function forTerminal(networks: readonly Network[]): ListLayout<NetworkStats> {
   const byId = new Map(networks.map((network) => [network.id, network]));
   const nameOf = ({ network_id: id }: NetworkStats) => {
     const name = byId.get(id)?.name ?? '';

@@ -2,11 +2,11 @@ import type { Tenant } from '../../api/schemas/tokens.ts';
 import type { Command } from '../command.ts';
 import { defined } from '../parse/input.ts';
 import { IGNORE_FLAG, removeEach } from '../remove.ts';
-import { QUOTA_FLAGS, quotaColumns, quotaOf, quotaText, REQUESTS_FLAG, requestsOf } from '../quota.ts';
-import type { Listed } from '../output/table.ts';
+import { QUOTA_FLAGS, quotaColumns, quotaText, readQuotaFlags, readRequestsFlag, REQUESTS_FLAG } from '../quota.ts';
+import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 
-const TENANTS: Listed<Tenant> = {
+const TENANTS: ListLayout<Tenant> = {
   none: 'No tenants found.',
   nameOf: ({ name }) => name,
   columns: [
@@ -40,8 +40,8 @@ export const tenantSet: Command = {
       name: input.operand ?? '',
       vrfs: input.list('vrf'),
       networks: input.list('network'),
-      ...quotaOf(input),
-      ...requestsOf(input),
+      ...readQuotaFlags(input),
+      ...readRequestsFlag(input),
     });
     const tenant = await (await client()).tokens.setTenant(request);
     await out.value(tenant, `Tenant ${tenant.name} changed successfully`, [

@@ -6,11 +6,11 @@ import type { Command, Context } from '../command.ts';
 import type { Flag } from '../parse/flag.ts';
 import { defined, type Input, flagError } from '../parse/input.ts';
 import { IGNORE_FLAG, removeEach } from '../remove.ts';
-import { QUOTA_FLAGS, quotaColumns, quotaOf, quotaText, REQUESTS_FLAG, requestsOf } from '../quota.ts';
-import type { Listed } from '../output/table.ts';
+import { QUOTA_FLAGS, quotaColumns, quotaText, readQuotaFlags, readRequestsFlag, REQUESTS_FLAG } from '../quota.ts';
+import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 
-const TOKENS: Listed<Token> = {
+const TOKENS: ListLayout<Token> = {
   none: 'No tokens found: nobody needs one.',
   nameOf: ({ name }) => name,
   columns: [
@@ -67,8 +67,8 @@ export const tokenCreate: Command = {
       networks: input.list('network'),
       tenant: input.text('tenant'),
       own: input.on('own') || undefined,
-      ...quotaOf(input),
-      ...requestsOf(input),
+      ...readQuotaFlags(input),
+      ...readRequestsFlag(input),
       expires_at: endOf(input),
       secret: secretOf(input, env),
     });

@@ -1,10 +1,10 @@
 import type { ListedNetwork } from '../../client/client.ts';
 import { type Command, VRF_FLAG } from '../command.ts';
-import type { Listed } from '../output/table.ts';
+import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 
 /** The table of networks and containers, in which each CIDR is indented by its depth in the tree. */
-export const TREE: Listed<ListedNetwork> = {
+export const TREE_TABLE: ListLayout<ListedNetwork> = {
   none: 'No networks found.',
   nameOf: ({ id }) => id,
   columns: [
@@ -37,14 +37,17 @@ export const networkTree: Command = {
   operand: '[container]',
   operandCompletes: 'network',
   help: 'Show containers and networks as a tree',
-  flags: [{ ...VRF_FLAG, help: 'Only this VRF' }, ...viewFlags(TREE.columns)],
+  flags: [{ ...VRF_FLAG, help: 'Only this VRF' }, ...viewFlags(TREE_TABLE.columns)],
   examples: ['network tree', 'network tree 10.0.0.0/8'],
   missingFolder: 'empty',
   run: async ({ input, out, client }) => {
     const { operand } = input;
     const { networks } = await client();
     const where = { vrf: input.text('vrf') };
-    await out.list(await (operand === undefined ? networks.tree(where) : networks.children(operand, where)), TREE);
+    await out.list(
+      await (operand === undefined ? networks.tree(where) : networks.children(operand, where)),
+      TREE_TABLE,
+    );
     return 0;
   },
 };

@@ -4,21 +4,21 @@ import { VM_WIDTH } from '../allocation.ts';
 import { type Command, type Context, NETWORK_FLAG } from '../command.ts';
 import { exitCodeOf } from '../exit.ts';
 import { formerVmIdOf, shownVmIdOf, vmIdOf } from '../find-vm.ts';
-import { NAME_FLAGS, namesIn } from '../metadata.ts';
+import { NAME_FLAGS, readNameFlags } from '../metadata.ts';
 import { nicsOf } from '../nic-flags.ts';
-import type { Listed } from '../output/table.ts';
+import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 import type { Flag } from '../parse/flag.ts';
 import { defined, flagError, type Input, missingInputError } from '../parse/input.ts';
 import { IGNORE_FLAG, removeEach } from '../remove.ts';
 import { writeSeed } from '../seed.ts';
-import { describeMove, factsOf, releasesOf, titleOf } from '../vm-facts.ts';
+import { describeMove, releasesOf, vmFactsOf, vmTitleOf } from '../vm-facts.ts';
 
 const VRF_FLAG: Flag = { name: 'vrf', kind: 'text', help: 'Only the addresses in this VRF' };
 const DRY_RUN_FLAG: Flag = { name: 'dry-run', kind: 'switch', help: 'Show the result without changing anything' };
 const FAMILIES = { '4': 4, '6': 6 } as const;
 
-const VMS: Listed<Vm> = {
+const VMS: ListLayout<Vm> = {
   none: 'No VMs found.',
   nameOf: ({ vm_id }) => vm_id,
   columns: [
@@ -73,7 +73,7 @@ const vmSet: Command = {
   takesOnlyVmIds: true,
   run: async (context) => {
     const vm = await set(context);
-    await context.out.value(vm, titleOf(`VM ${vm.vm_id}`, vm), [...factsOf(vm), ...releasesOf(vm)]);
+    await context.out.value(vm, vmTitleOf(`VM ${vm.vm_id}`, vm), [...vmFactsOf(vm), ...releasesOf(vm)]);
     return 0;
   },
 };
@@ -83,13 +83,13 @@ function set(context: Context): Promise<DeclaredVm> {
   if (input.list('network') !== undefined || input.list('nic')?.some((part) => part.includes('=')))
     return declare(context);
   if (input.on('replace')) return replaceAddresses(context);
-  return Object.keys(namesIn(input)).length > 0 ? updateNames(context) : declare(context);
+  return Object.keys(readNameFlags(input)).length > 0 ? updateNames(context) : declare(context);
 }
 
 async function declare({ input, client }: Context): Promise<DeclaredVm> {
   const request = defined({
     hostname: input.text('hostname'),
-    ...namesIn(input),
+    ...readNameFlags(input),
     host: input.text('host'),
     migrating: input.switch('migrating'),
     force: input.switch('force'),
@@ -115,7 +115,7 @@ async function replaceAddresses({ input, client }: Context): Promise<DeclaredVm>
 
 async function updateNames({ input, client }: Context): Promise<DeclaredVm> {
   allowWithoutNics(input, ['aliases', 'ptr']);
-  return (await client()).vms.update(input.operand ?? '', namesIn(input), optionsOf(input));
+  return (await client()).vms.update(input.operand ?? '', readNameFlags(input), optionsOf(input));
 }
 
 /** Refuses every flag of `vm set` except `flags`, --vrf, and --dry-run, because the others need the VM's NICs to be listed. */
@@ -168,8 +168,8 @@ const vmRestore: Command = {
   run: async ({ input, out, client }) => {
     const [service, options] = [await client(), optionsOf(input)];
     const vm = await service.vms.restore(await formerVmIdOf(service, input.operand ?? '', options.vrf), options);
-    await out.value(vm, titleOf(`VM ${vm.vm_id} ${vm.restored ? 'restored' : 'was already restored'}`, vm), [
-      ...factsOf(vm),
+    await out.value(vm, vmTitleOf(`VM ${vm.vm_id} ${vm.restored ? 'restored' : 'was already restored'}`, vm), [
+      ...vmFactsOf(vm),
       ['Deleted at', vm.deleted_at],
       [
         'Left out',
@@ -193,7 +193,7 @@ const vmShow: Command = {
   run: async ({ input, out, client }) => {
     const [service, vrf] = [await client(), input.text('vrf')];
     const vm = await service.vms.get(await shownVmIdOf(service, input.operand ?? '', vrf), { vrf });
-    await out.value(vm, `VM ${vm.vm_id}`, factsOf(vm));
+    await out.value(vm, `VM ${vm.vm_id}`, vmFactsOf(vm));
     return 0;
   },
 };

@@ -2,7 +2,7 @@ import type { Client, Event } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
 import { secondOf } from '../allocation.ts';
 import type { Command } from '../command.ts';
-import { newIn, summaryOf } from '../output/details.ts';
+import { formatDetails, newIn } from '../output/details.ts';
 import { printable } from '../output/printable.ts';
 
 /** The width of the type column, which fits `reservation_removed`. */
@@ -72,7 +72,7 @@ async function isUnknownTenant({ tokens }: Client, name: string): Promise<boolea
 /** Formats an event as one line. The first columns have fixed widths, because the values of later events are not known yet. */
 function lineOf({ timestamp, type, resource, network_id, user, data }: Event): string {
   const { id: _, ...details } = data;
-  const rest = summaryOf(newIn({ ...details, network: network_id }, resource));
+  const rest = formatDetails(newIn({ ...details, network: network_id }, resource));
   const cells = [secondOf(timestamp), type.padEnd(TYPE_WIDTH), resource.padEnd(RESOURCE_WIDTH), `by ${user}`, rest];
   return printable(cells.join('  ')).trimEnd();
 }

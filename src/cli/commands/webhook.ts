@@ -3,10 +3,10 @@ import { minuteOf } from '../allocation.ts';
 import type { Command } from '../command.ts';
 import { defined } from '../parse/input.ts';
 import { IGNORE_FLAG, removeEach } from '../remove.ts';
-import type { Listed } from '../output/table.ts';
+import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 
-const WEBHOOKS: Listed<Webhook> = {
+const WEBHOOKS: ListLayout<Webhook> = {
   none: 'No webhooks found.',
   nameOf: ({ id }) => id,
   columns: [
@@ -19,7 +19,7 @@ const WEBHOOKS: Listed<Webhook> = {
   ],
 };
 
-const FAILED: Listed<FailedEvent> = {
+const FAILED: ListLayout<FailedEvent> = {
   none: 'It has got every event.',
   nameOf: ({ id }) => id,
   columns: [

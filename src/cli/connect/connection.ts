@@ -1,7 +1,7 @@
 /*
- * This folder gives a command its API client. target.ts chooses the `Target` (a server or a data folder, and a token) from the flags, the
- * environment, and the saved login (login.ts), and client-tls.ts chooses the certificates. `connect` then returns a `Connection`. For a
- * data folder, it runs the service in this process, so a command uses the same client in both cases.
+ * This folder gives a command its API client. target.ts chooses the `ConnectionTarget` (a server or a data folder, and a token) from the
+ * flags, the environment, and the saved login (login.ts), and client-tls.ts chooses the certificates. `connect` then returns a
+ * `ClientConnection`. For a data folder, it runs the service in this process, so a command uses the same client in both cases.
  *
  * new-login.ts implements `ippool login`, and login-nodes.ts lets a login follow a cluster. unreachable.ts and missing-home.ts explain a
  * failed connection.
@@ -17,10 +17,10 @@ import { PoolError } from '../../errors.ts';
 import { clientTls } from './client-tls.ts';
 import type { Command } from '../command.ts';
 import type { Io } from '../io.ts';
-import type { Output, Sink } from '../output/output.ts';
+import type { Output, OutputStream } from '../output/output.ts';
 import { chosenBy, targetOf } from './target.ts';
 
-export interface Connection {
+export interface ClientConnection {
   readonly client: Client;
   close(): Promise<void>;
 }
@@ -45,7 +45,7 @@ export async function connect(
   flags: Raw,
   { env, stderr }: Io,
   { missingFolder, fatal, onWarning }: ConnectOptions,
-): Promise<Connection> {
+): Promise<ClientConnection> {
   const { server, db, token, actor, login } = targetOf(flags, env);
   const traceparent = callersTrace(env);
   if (db === undefined) {
@@ -93,7 +93,7 @@ export async function withAgentSettings(flags: Raw, env: NodeJS.ProcessEnv, out:
 }
 
 /** Calls `open`. If that takes long, tells the user at a terminal that it is waiting for another process to release the folder. */
-async function withNotice<T>(stderr: Sink, db: string, open: () => Promise<T>): Promise<T> {
+async function withNotice<T>(stderr: OutputStream, db: string, open: () => Promise<T>): Promise<T> {
   const notice = setTimeout(() => {
     if (stderr.isTTY === true) stderr.write(`Waiting for another ippool process to finish with ${db} …\n`);
   }, NOTICE_MS);

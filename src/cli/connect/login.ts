@@ -7,9 +7,9 @@ import { readNodes, saveNodes } from '../../client/nodes-file.ts';
 import { setIn } from '../../config/environment.ts';
 import { readSettingsText } from '../../config/input-file.ts';
 import { PoolError } from '../../errors.ts';
-import { jsonText, writeFile } from '../setup/files.ts';
+import { jsonText, writeSetupFile } from '../setup/files.ts';
 
-export interface Login {
+export interface LoginDetails {
   /** A URL, or `unix:PATH`. */
   readonly server: string;
   /** Absent if the service requires no token. */
@@ -21,7 +21,7 @@ export interface Login {
   readonly key_file?: string | undefined;
 }
 
-export interface SavedLogin extends Login {
+export interface SavedLogin extends LoginDetails {
   readonly path: string;
 }
 
@@ -54,14 +54,14 @@ export function usableLogin(env: NodeJS.ProcessEnv): SavedLogin | undefined {
 }
 
 /** Replaces the login, in a file that only this user can read. @returns its path @throws PoolError `usage` */
-export function saveLogin({ server, token, ca, cert_file, key_file }: Login, env: NodeJS.ProcessEnv): string {
+export function saveLogin({ server, token, ca, cert_file, key_file }: LoginDetails, env: NodeJS.ProcessEnv): string {
   const path = loginPath(env);
   if (path === undefined)
     throw new PoolError('usage', 'There is no folder for the login: set HOME or XDG_CONFIG_HOME to an absolute path');
   change(path, () => {
     mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
     rmSync(nodesPathOf(path), { force: true });
-    writeFile(path, jsonText({ version: VERSION, server, token, ca, cert_file, key_file }), 0o600);
+    writeSetupFile(path, jsonText({ version: VERSION, server, token, ca, cert_file, key_file }), 0o600);
   });
   return path;
 }
@@ -127,6 +127,6 @@ function fieldsOf(text: string): Readonly<Record<string, unknown>> {
   }
 }
 
-function isLogin(fields: object): fields is Login {
+function isLogin(fields: object): fields is LoginDetails {
   return 'server' in fields && Object.values(fields).every((value) => typeof value === 'string');
 }

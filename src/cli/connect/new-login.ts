@@ -16,14 +16,14 @@ import { caWithFingerprint } from './fingerprint.ts';
 import { isOurHealth } from './identify.ts';
 import { isSameServer, saveLogin, usableLogin } from './login.ts';
 import { learnNodes } from './login-nodes.ts';
-import { chosenBy, isLocalServer, TOKEN, urlOf } from './target.ts';
+import { chosenBy, isLocalServer, normalizeServerUrl, TOKEN } from './target.ts';
 
 const TIMEOUT_MS = 15_000;
 
 /** @throws PoolError, ApiError, Unreachable */
 export async function logIn(context: Context): Promise<number> {
   const { input, env, out } = context;
-  const server = urlOf(input.operand ?? '', 'The address', 'https').replace(/\/+$/, '');
+  const server = normalizeServerUrl(input.operand ?? '', 'The address', 'https').replace(/\/+$/, '');
   const tls = await tlsFor(server, context);
   await requireIppool(server, tls);
   const token = await tokenFor(server, tls, context);

@@ -7,7 +7,7 @@ import { serverOfContainer } from '../../process/container.ts';
 import { isLoginFor, readLogin, type SavedLogin, usableLogin } from './login.ts';
 
 /** Where a command finds the service. */
-export interface Target {
+export interface ConnectionTarget {
   readonly server: string;
   /** A data folder to use instead of the server. */
   readonly db: string | undefined;
@@ -43,7 +43,7 @@ const ACTOR = /^[\x21-\x7e](?:[\x20-\x7e]{0,126}[\x21-\x7e])?$/;
  *
  * @throws PoolError `usage`
  */
-export function targetOf(flags: Raw, env: NodeJS.ProcessEnv): Target {
+export function targetOf(flags: Raw, env: NodeJS.ProcessEnv): ConnectionTarget {
   if (flags.server !== undefined && flags.db !== undefined) {
     throw new PoolError('usage', '--server cannot be combined with --db', { field: '--db' });
   }
@@ -61,8 +61,9 @@ export function targetOf(flags: Raw, env: NodeJS.ProcessEnv): Target {
   const user = setIn(env, 'USER');
   const isChosen = chosenBy(flags, env) !== undefined;
   const saved = isChosen ? usableLogin(env) : readLogin(env);
-  const named = server === undefined ? undefined : urlOf(String(server), source);
-  const url = saved && !isChosen ? urlOf(saved.server, `The server in ${saved.path}`) : (named ?? ownServer(env));
+  const named = server === undefined ? undefined : normalizeServerUrl(String(server), source);
+  const url =
+    saved && !isChosen ? normalizeServerUrl(saved.server, `The server in ${saved.path}`) : (named ?? ownServer(env));
   const login = saved && isLoginFor(saved, url) ? saved : undefined;
   return {
     server: url,
@@ -106,7 +107,7 @@ function serverIn(env: NodeJS.ProcessEnv): string | undefined {
 }
 
 /** Normalizes a server's address: adds the scheme to `host:port`, and drops the query and fragment of a URL copied from the console. */
-export function urlOf(text: string, source: string, scheme: 'http' | 'https' = 'http'): string {
+export function normalizeServerUrl(text: string, source: string, scheme: 'http' | 'https' = 'http'): string {
   if (/^unix:\/./.test(text)) return text;
   const written = /^(?:unix:|\w+:\/\/)/.test(text) ? text : `${scheme}://${text}`;
   const url = URL.canParse(written) ? new URL(written) : undefined;

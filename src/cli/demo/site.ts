@@ -21,7 +21,7 @@ export const HOSTS = ['hv1', 'hv2', 'hv3', 'hv4'] as const;
 const SERVED = { site: 'ams1', gateway: 'first', unique_mac: true, domain: 'ams1.example.net' } as const;
 const PRODUCTION = { ...SERVED, environment: 'production' } as const;
 
-export const NETWORKS: readonly NetworkRequest[] = [
+export const DEMO_NETWORKS: readonly NetworkRequest[] = [
   { name: 'ams1', cidr: '10.20.0.0/21', kind: 'container', description: 'Data center' },
   { name: 'servers', cidr: '10.20.0.0/25', vlan: 20, description: 'Applications and databases', ...PRODUCTION },
   { name: 'servers6', cidr: 'fd4e:9c21:7b30:20::/64', vlan: 20, description: 'IPv6 of the servers', ...PRODUCTION },

@@ -1,7 +1,7 @@
 // The history of the site that `ippool demo` simulates. Every step is an ordinary API request.
 import type { Client } from '../../client/client.ts';
 import type { DemoAgent } from './agent.ts';
-import { DAYS, type DemoVm, demoVms, HOSTS, NETWORKS } from './site.ts';
+import { DAYS, DEMO_NETWORKS, type DemoVm, demoVms, HOSTS } from './site.ts';
 
 type Step = readonly [daysAgo: number, run: () => Promise<unknown>];
 
@@ -38,7 +38,7 @@ export function storyOf(operator: Client, agentOf: (host: string) => DemoAgent):
     nics: [{ name: 'eth0', networks: ['servers'], mac: 'auto' }],
   };
   const steps: Step[] = [
-    ...NETWORKS.map((network): Step => [DAYS, () => operator.networks.add(network)]),
+    ...DEMO_NETWORKS.map((network): Step => [DAYS, () => operator.networks.add(network)]),
     [
       DAYS,
       () => operator.networks.reserve('servers', { range: '10.20.0.2-10.20.0.9', reason: 'Switches and routers' }),

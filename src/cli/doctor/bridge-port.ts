@@ -1,8 +1,8 @@
 // Plugs a temporary network namespace into a bridge, as if it were a guest.
 import type { Socket } from 'node:dgram';
 import { waitWhile } from '../../retry.ts';
-import { textOf } from '../setup/files.ts';
-import { readLinks } from '../setup/links.ts';
+import { readTextIfExists } from '../setup/files.ts';
+import { readHostInterfaces } from '../setup/links.ts';
 import type { Programs } from '../setup/programs.ts';
 import { Namespace } from './namespace.ts';
 
@@ -23,7 +23,7 @@ interface Jack {
 
 /** Returns undefined unless the bridge is a Linux bridge on which a new port starts forwarding within seconds. */
 export async function findJack(link: string, programs: Programs): Promise<Jack | undefined> {
-  const { vlan } = (await readLinks(programs)).find(({ name }) => name === link) ?? {};
+  const { vlan } = (await readHostInterfaces(programs)).find(({ name }) => name === link) ?? {};
   const bridge = vlan?.parent ?? link;
   const stp = attribute(bridge, 'bridge/stp_state');
   const isQuick = stp === '0' || (stp === '1' && Number(attribute(bridge, 'bridge/forward_delay')) <= MAX_DELAY);
@@ -80,5 +80,5 @@ export async function withBridgePort<T>(
 }
 
 function attribute(link: string, name: string): string {
-  return textOf(`/sys/class/net/${link}/${name}`)?.trim() ?? '';
+  return readTextIfExists(`/sys/class/net/${link}/${name}`)?.trim() ?? '';
 }

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { HOOK_SETTINGS_PATH, installedHookSettings, matchesHookSettings } from '../../agent/hooks/hook-settings.ts';
 import { type AgentSettings, hypervisorOf } from '../../agent/settings.ts';
-import { labelOf } from '../setup/record.ts';
+import { bindingLabelOf } from '../setup/record.ts';
 import { type Diagnosis, ok, problem } from './diagnosis.ts';
 
 export function repairOf(settings: AgentSettings): string {
@@ -10,7 +10,7 @@ export function repairOf(settings: AgentSettings): string {
 }
 
 export function checkBridge(about: string, bridge: string): Diagnosis {
-  const label = labelOf({ bridge });
+  const label = bindingLabelOf({ bridge });
   if (existsSync(`/sys/class/net/${bridge}`)) return ok(about, `${label} exists`);
   return problem(about, `${label} does not exist`, "create it in this host's network configuration");
 }

@@ -1,9 +1,9 @@
 /** How urgently an operator must act: not at all (`ok`), soon (`warning`), or now (`problem`). `unknown` means that it was not checked. */
-export type Level = 'ok' | 'unknown' | 'warning' | 'problem';
+export type DiagnosisLevel = 'ok' | 'unknown' | 'warning' | 'problem';
 
 export interface Diagnosis {
   readonly about: string;
-  readonly level: Level;
+  readonly level: DiagnosisLevel;
   /** Describes the state that was found, including any measured value. */
   readonly what: string;
   /** What the operator should do, if anything. With the level `ok`, it is only a suggestion. */

@@ -1,13 +1,13 @@
 import { TABLE } from '../../agent/filter/ruleset.ts';
 import { type Binding, isFiltered } from '../../agent/settings.ts';
-import type { AgentStatus } from '../setup/agent-status.ts';
+import type { AgentSocketStatus } from '../setup/agent-status.ts';
 import type { Programs } from '../setup/programs.ts';
 import { type Diagnosis, ok, unknown, warning } from './diagnosis.ts';
 
 const ABOUT = 'Port filter';
 
 /** Checks the port filter of a binding. Returns nothing if its filter is off. */
-export function checkFilter(binding: Binding, status: AgentStatus | undefined, repair: string): Diagnosis[] {
+export function checkFilter(binding: Binding, status: AgentSocketStatus | undefined, repair: string): Diagnosis[] {
   if (!isFiltered(binding)) return [];
   const name = binding.libvirt_network ?? binding.bridge ?? '';
   if (!status) return [unknown(ABOUT, `${name}: only the agent can check it`)];

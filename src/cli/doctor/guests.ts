@@ -7,7 +7,7 @@ import { checksumUnit, hasChecksumRule, needsChecksums } from '../setup/checksum
 import { appArmorMode, appArmorSteps, seLinuxCommands } from '../setup/confinement.ts';
 import type { Programs } from '../setup/programs.ts';
 import { firewallAdvice, guestRules, isProxmoxFirewall } from '../setup/proxmox/firewall.ts';
-import { DNSMASQ_FOLDER, type Segment } from '../setup/record.ts';
+import { DNSMASQ_FOLDER, type SetupSegment } from '../setup/record.ts';
 import { findJack, withBridgePort } from './bridge-port.ts';
 import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
 import { readRules } from './firewall/rules.ts';
@@ -44,7 +44,7 @@ export async function checkOffer(
 }
 
 /** Whether the running guests are plugged into their bridges. */
-export function checkPorts({ ports }: AgentStatus): Diagnosis[] {
+export function diagnosePorts({ ports }: AgentStatus): Diagnosis[] {
   const about = 'Ports';
   if (!ports) return [unknown(about, 'the running agent is too old to check the ports of guests')];
   if (ports.checked === 0) return [unknown(about, 'no running guest has a port to check')];
@@ -55,7 +55,7 @@ export function checkPorts({ ports }: AgentStatus): Diagnosis[] {
   });
 }
 
-export async function checkChecksums(segment: Segment, programs: Programs, repair: string): Promise<Diagnosis[]> {
+export async function checkChecksums(segment: SetupSegment, programs: Programs, repair: string): Promise<Diagnosis[]> {
   const { bridge } = segment;
   if (!needsChecksums(segment)) return [];
   const what = `${bridge}: no iptables rule completes the checksums of replies, so guests such as FreeBSD may drop them`;

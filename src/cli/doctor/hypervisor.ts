@@ -5,19 +5,19 @@ import { restartDnsmasqCommand } from '../../agent/commands.ts';
 import { ApiError, type Client, type Network } from '../../client/client.ts';
 import { canLearnFrom } from '../../client/known-nodes.ts';
 import { readableCount } from '../output/count.ts';
-import { type AgentStatus, isOtherRelease, readAgentStatus } from '../setup/agent-status.ts';
+import { type AgentSocketStatus, isOtherRelease, readAgentStatus } from '../setup/agent-status.ts';
 import { withholdsHostNames } from '../setup/dnsmasq-config.ts';
-import { dnsmasqUnit, isRunning } from '../setup/dnsmasq.ts';
+import { dnsmasqUnit, isDnsmasqRunning } from '../setup/dnsmasq.ts';
 import { currentCidrOf, findNetwork, STICKY_DAYS } from '../setup/networks.ts';
 import { Programs } from '../setup/programs.ts';
-import { bindingOf, readRecord, type Segment } from '../setup/record.ts';
+import { bindingOf, readRecord, type SetupSegment } from '../setup/record.ts';
 import { ifPermitted } from '../setup/service.ts';
 import { hasSystemd } from '../setup/systemd.ts';
 import { repairOf } from './chain.ts';
 import { type Diagnosis, offer, ok, problem, unknown, warning } from './diagnosis.ts';
 import { checkFilter, checkLeftoverFilter } from './filter.ts';
 import { checkFirewallOf } from './firewall/binding.ts';
-import { checkChecksums, checkConfinement, checkOffer, checkPorts } from './guests.ts';
+import { checkChecksums, checkConfinement, checkOffer, diagnosePorts } from './guests.ts';
 import { checkKeepDhcp } from './keep-dhcp.ts';
 import { checkLibvirt } from './libvirt.ts';
 import { checkOtherServers } from './other-dhcp.ts';
@@ -29,7 +29,7 @@ export async function checkHypervisor(env: NodeJS.ProcessEnv): Promise<Diagnosis
   if (process.getuid?.() !== 0)
     return [unknown('Agent', 'checking the hypervisor requires root', 'run ippool doctor as root')];
   let settings: AgentSettings;
-  let segments: readonly Segment[];
+  let segments: readonly SetupSegment[];
   try {
     settings = readSettings();
     ({ segments } = readRecord());
@@ -76,12 +76,12 @@ export async function checkHypervisor(env: NodeJS.ProcessEnv): Promise<Diagnosis
     ...(await otherServers).flat(),
     ...settings.bindings.flatMap((binding) => checkFilter(binding, status, repair)),
     ...(await checkLeftoverFilter(settings.bindings, programs)),
-    ...(status ? checkPorts(status.agent) : []),
+    ...(status ? diagnosePorts(status.agent) : []),
   ];
 }
 
 /** @param isServiceFine if it is false, the agent's connection problems are left out, because they would repeat that finding */
-function checkAgent(settings: AgentSettings, status: AgentStatus | undefined, isServiceFine: boolean): Diagnosis {
+function checkAgent(settings: AgentSettings, status: AgentSocketStatus | undefined, isServiceFine: boolean): Diagnosis {
   const about = 'Agent';
   const { socket, host } = settings;
   const [start, log] = hasSystemd()
@@ -224,7 +224,7 @@ function offerSticky(network: Network | undefined): Diagnosis[] {
   ];
 }
 
-function checkDnsmasq(binding: Binding, status: AgentStatus | undefined, repair: string): Diagnosis {
+function checkDnsmasq(binding: Binding, status: AgentSocketStatus | undefined, repair: string): Diagnosis {
   const about = 'dnsmasq';
   const { dnsmasq: folder, libvirt_network, bridge } = binding;
   const name = libvirt_network ?? bridge ?? folder;
@@ -233,6 +233,6 @@ function checkDnsmasq(binding: Binding, status: AgentStatus | undefined, repair:
   if (!served) return problem(about, `${name}: the agent runs with older settings`, repair);
   if (served.problem !== null) return problem(about, `${name}: ${served.problem}`, repair);
   // Check the process too, because the agent notices a crash of dnsmasq only at its next change or repair.
-  if (!isRunning(binding)) return problem(about, `${name}: it is not running`, repair);
+  if (!isDnsmasqRunning(binding)) return problem(about, `${name}: it is not running`, repair);
   return ok(about, `${name}: it serves ${served.networks.join(' and ')}`);
 }

@@ -1,6 +1,6 @@
 import type { Binding } from '../../agent/settings.ts';
 import { plural } from '../../plural.ts';
-import type { AgentStatus } from '../setup/agent-status.ts';
+import type { AgentSocketStatus } from '../setup/agent-status.ts';
 import { obstacleOn } from '../setup/filter.ts';
 import type { Programs } from '../setup/programs.ts';
 import { type Diagnosis, ok, unknown, warning } from './diagnosis.ts';
@@ -10,7 +10,7 @@ const ABOUT = 'DHCP';
 /** Checks that the agent drops the replies of other DHCP servers. Returns nothing for a binding without `keep_dhcp`. */
 export async function checkKeepDhcp(
   { keep_dhcp, bridge, dnsmasq }: Binding,
-  status: AgentStatus | undefined,
+  status: AgentSocketStatus | undefined,
   programs: Programs,
   repair: string,
 ): Promise<Diagnosis[]> {

@@ -1,8 +1,8 @@
 import { type AgentSettings, type Binding, isHooked } from '../../agent/settings.ts';
-import { parseNetwork } from '../../provider/libvirt/definition.ts';
+import { parseNetworkXml } from '../../provider/libvirt/definition.ts';
 import { HOOK_PATHS, isCurrentHook, oldHooks } from '../setup/libvirt/hooks.ts';
 import { Libvirtd, type LibvirtNetwork } from '../setup/libvirt/libvirtd.ts';
-import { ANNOUNCE_DHCPV6, factsOf, includeOption } from '../setup/libvirt/network-xml.ts';
+import { ANNOUNCE_DHCPV6, includeOption, networkFactsOf } from '../setup/libvirt/network-xml.ts';
 import type { Programs } from '../setup/programs.ts';
 import { checkBridge, checkHookSettings } from './chain.ts';
 import { type Diagnosis, ok, problem, warning } from './diagnosis.ts';
@@ -44,12 +44,12 @@ function checkNetwork(
     [network.live, ''],
     [network.stored, 'after its next start, '],
   ] as const) {
-    const { options, ranges } = factsOf(xml);
+    const { options, ranges } = networkFactsOf(xml);
     if (!options.includes(includeOption(folder)))
       return problem(about, `${when}the dnsmasq of ${label} does not read ${folder}`, REPAIR);
     if (ranges.length > 0)
       return problem(about, `${when}${label} hands out ${ranges.join(', ')} without asking ippool`, REPAIR);
-    const hosts = parseNetwork(xml).hosts.map(({ ip }) => ip);
+    const hosts = parseNetworkXml(xml).hosts.map(({ ip }) => ip);
     if (hosts.length > 0)
       return problem(
         about,

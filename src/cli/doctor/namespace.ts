@@ -3,7 +3,7 @@ import type { Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
-import { type Programs, TIMEOUT_MS } from '../setup/programs.ts';
+import { PROGRAM_TIMEOUT_MS, type Programs } from '../setup/programs.ts';
 
 /** The script that runs in the namespace. It passes a UDP socket to its parent, and exits with the parent, which removes the namespace. */
 const CHILD = `
@@ -41,7 +41,7 @@ export class Namespace {
 
   /** Runs a command in the namespace. @throws Error with the first line of its error output */
   async run(command: readonly string[], input: string): Promise<void> {
-    const options = { env: this.#programs.environment, timeout: TIMEOUT_MS };
+    const options = { env: this.#programs.environment, timeout: PROGRAM_TIMEOUT_MS };
     const running = promisify(execFile)('nsenter', ['--target', this.pid, '--net', '--', ...command], options);
     // A command that fails may not read all of its input.
     running.child.stdin?.on('error', () => undefined).end(input);

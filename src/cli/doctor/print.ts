@@ -3,15 +3,15 @@ import { plural } from '../../plural.ts';
 import type { Output } from '../output/output.ts';
 import { printable } from '../output/printable.ts';
 import { wrap } from '../help/wrap.ts';
-import { type Diagnosis, type Level, NOT_SET_UP } from './diagnosis.ts';
+import { type Diagnosis, type DiagnosisLevel, NOT_SET_UP } from './diagnosis.ts';
 
 const LEVEL_WIDTH = 'warning'.length;
 
 /** Prints one line for each finding, with its remedy below it. @param open the number of warnings and problems */
-export async function printFindings(out: Output, findings: readonly Diagnosis[], open: number): Promise<void> {
+export async function printDiagnoses(out: Output, findings: readonly Diagnosis[], open: number): Promise<void> {
   const { stdout, columns } = out;
   const color = colors.createColors(stdout.isTTY === true && colors.isColorSupported);
-  const paint: Readonly<Record<Level, (text: string) => string>> = {
+  const paint: Readonly<Record<DiagnosisLevel, (text: string) => string>> = {
     ok: color.green,
     unknown: color.dim,
     warning: color.yellow,

@@ -2,7 +2,7 @@ import { agentUnit } from '../setup/agent.ts';
 import { shadowingProgram } from '../setup/installation.ts';
 import { serviceUnit, trialServerAt } from '../setup/local-service.ts';
 import { Programs } from '../setup/programs.ts';
-import { hasSystemd, type Unit } from '../setup/systemd.ts';
+import { hasSystemd, type SystemdUnit } from '../setup/systemd.ts';
 import { programFault } from '../setup/unit-program.ts';
 import { type Diagnosis, ok, problem, warning } from './diagnosis.ts';
 
@@ -37,7 +37,7 @@ export async function checkUnits(env: NodeJS.ProcessEnv, agentsServer: string | 
 }
 
 /** @returns undefined for a unit that is not in use */
-export async function checkUnit(unit: Unit, programs: Programs): Promise<Diagnosis | undefined> {
+export async function checkUnit(unit: SystemdUnit, programs: Programs): Promise<Diagnosis | undefined> {
   const { name } = unit;
   const [state, isEnabled] = [await unit.state(), await unit.isEnabled()];
   if (!isEnabled && state !== 'active' && state !== 'activating') return undefined;

@@ -1,6 +1,6 @@
 // The part of `ippool why` that works only on the VM's host.
 import { hypervisorOf, usesHook } from '../../agent/settings.ts';
-import { isRunning } from '../../api/chain-words.ts';
+import { isGuestRunning } from '../../api/chain-words.ts';
 import type { Chain } from '../../api/schemas/why.ts';
 import type { Vm } from '../../client/client.ts';
 import { isIn } from '../../dnsmasq/datagrams.ts';
@@ -11,7 +11,7 @@ import { readAgentStatus } from '../setup/agent-status.ts';
 import { Programs } from '../setup/programs.ts';
 import type { Diagnosis } from './diagnosis.ts';
 import { checkFirewallOf } from './firewall/binding.ts';
-import { type Probe, probeVm } from './vm-probes.ts';
+import { probeVm, type VmProbe } from './vm-probes.ts';
 
 interface HostFindings {
   /** The name of this host, if its agent does not answer. The service notices that only after several missed reports. */
@@ -19,7 +19,7 @@ interface HostFindings {
   /** The findings about the firewall. This command checks it, because the agent lacks the permission to read it. */
   readonly firewall: readonly Diagnosis[];
   /** Absent unless the guest is running on this host. */
-  readonly probes?: readonly Probe[];
+  readonly probes?: readonly VmProbe[];
 }
 
 /** Checks the agent, the firewall, and the guest on a VM's host. It returns no findings unless this process runs as root on that host. */
@@ -32,7 +32,7 @@ export async function checkHostOfVm(chain: Chain, vm: Vm | undefined, env: NodeJ
   const status = await readAgentStatus(settings.socket);
   if (host !== (status?.agent ?? settings).host) return { firewall };
   if (!status) return { silentHost: host, firewall };
-  if (!isRunning(chain)) return { firewall };
+  if (!isGuestRunning(chain)) return { firewall };
   const [{ bindings }, programs] = [status.agent, new Programs(env)];
   const served = bindings.flatMap(({ dnsmasq, bridge, networks }) => {
     const vrf = settings.bindings.find((each) => each.dnsmasq === dnsmasq)?.vrf ?? DEFAULT_VRF;

@@ -12,7 +12,7 @@ import { shellWord } from '../../shell-quote.ts';
 import { Libvirtd } from '../setup/libvirt/libvirtd.ts';
 import type { Programs } from '../setup/programs.ts';
 
-export interface Probe {
+export interface VmProbe {
   readonly target: 'guest' | 'gateway';
   readonly ip: string;
   /** `taken` means that another device answers at the guest's address, and `skipped` that this host cannot probe it, or need not. */
@@ -29,7 +29,7 @@ interface ServedNetwork {
   readonly bridge: string | undefined;
 }
 
-type Target = Pick<Probe, 'target' | 'ip'> & { readonly hasMac?: boolean };
+type Target = Pick<VmProbe, 'target' | 'ip'> & { readonly hasMac?: boolean };
 
 /** Probes the VM's addresses in the networks that the agent serves, and their gateways. */
 export async function probeVm(
@@ -37,7 +37,7 @@ export async function probeVm(
   networks: readonly ServedNetwork[],
   hypervisor: HypervisorName,
   programs: Programs,
-): Promise<Probe[]> {
+): Promise<VmProbe[]> {
   const probes = (await Promise.all(networks.map((network) => probeNetwork(vm, network)))).flat();
   const guest = probes.filter(({ target }) => target === 'guest');
   if (guest.length === 0 || guest.some(({ result }) => result === 'answered')) return probes;
@@ -51,7 +51,7 @@ export async function probeVm(
   );
 }
 
-async function probeNetwork(vm: Vm, { cidr: network, vrf, bridge }: ServedNetwork): Promise<Probe[]> {
+async function probeNetwork(vm: Vm, { cidr: network, vrf, bridge }: ServedNetwork): Promise<VmProbe[]> {
   const [cidr, own] = [parseCidr(network), readOwnAddresses()];
   // Skip floating addresses, which may have moved to another VM, and ranges, which need not be in use.
   const addresses = vm.nics
@@ -81,7 +81,7 @@ async function probeNetwork(vm: Vm, { cidr: network, vrf, bridge }: ServedNetwor
   }
 }
 
-function describe(vm: Vm, asked: Target, mac: string | null | undefined, device: string): Probe {
+function describe(vm: Vm, asked: Target, mac: string | null | undefined, device: string): VmProbe {
   const { target, ip, hasMac } = asked;
   if (mac === undefined)
     return skipped(asked, `Cannot ask for ${ip}: its entry in the neighbor table is static, or the table is full`);
@@ -100,7 +100,7 @@ function describe(vm: Vm, asked: Target, mac: string | null | undefined, device:
   return { target, ip, result: 'answered', mac, text: `${ip} answers on ${device}, from ${mac}`, remedy: null };
 }
 
-function skipped({ target, ip }: Target, text: string): Probe {
+function skipped({ target, ip }: Target, text: string): VmProbe {
   return { target, ip, result: 'skipped', mac: null, text, remedy: null };
 }
 

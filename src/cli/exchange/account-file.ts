@@ -9,7 +9,7 @@ import { PoolError } from '../../errors.ts';
 import { type ColumnChoice, ColumnReader, headingCounter, matchColumns, type Vocabulary } from '../../input/columns.ts';
 import { fileError, lineError, reading } from '../../input/file-error.ts';
 import type { Warn } from '../file.ts';
-import { checkChoices, headingsOf, nameOf, tablesOf, warnOfUnused } from '../../importer/tables.ts';
+import { checkChoices, headingsOf, tableNameOf, tablesOf, warnOfUnused } from '../../importer/tables.ts';
 import { readContent } from './content.ts';
 
 const FIELDS: Vocabulary = {
@@ -35,7 +35,7 @@ async function accountsIn(file: string, choices: readonly ColumnChoice[], warn: 
     throw fileError(file, `has no "key" column (${headingsOf(tables[0])}): name it with --map 'HEADING=key'`);
   const accounts = new Map<string, AccountRequest>();
   for (const table of tables) {
-    const name = nameOf(table, file);
+    const name = tableNameOf(table, file);
     if (count(table.header.cells) === 0) {
       warn(`Ignored ${name}: it has no "key" column`);
       continue;

@@ -7,7 +7,7 @@ import { PoolError } from '../../errors.ts';
 
 const METADATA = ['role', 'purpose', 'environment', 'labels'] as const;
 
-export const COLUMNS = [
+export const EXPORT_COLUMNS = [
   'network',
   'ip',
   'end_ip',
@@ -33,7 +33,7 @@ export const COLUMNS = [
 ] as const;
 
 export function cellsOf(allocation: NetworkAllocation): string[] {
-  return COLUMNS.map((column) => {
+  return EXPORT_COLUMNS.map((column) => {
     if (column === 'tags') return allocation.tags.join(',');
     if (column === 'labels') return formatMetadata('labels', allocation.labels);
     if (column === 'count' && (allocation.end_ip === undefined || allocation.prefix !== undefined)) return '';

@@ -1,7 +1,7 @@
-import { type Content, contentOf } from '../../importer/tables.ts';
+import { contentOf, type FileContent } from '../../importer/tables.ts';
 import { readBytes, type Warn } from '../file.ts';
 
 /** Reads a file, and recognizes its format. @throws PoolError `usage`, `import_refused` */
-export function readContent(file: string, warn: Warn): Content {
+export function readContent(file: string, warn: Warn): FileContent {
   return contentOf(readBytes(file, 'FILE'), file, warn);
 }

@@ -2,7 +2,7 @@ import { createWriteStream, existsSync, renameSync, rmSync, statSync } from 'nod
 import { pipeline } from 'node:stream/promises';
 import type { Client } from '../../client/client.ts';
 import { PoolError } from '../../errors.ts';
-import { cellsOf, COLUMNS } from './columns.ts';
+import { cellsOf, EXPORT_COLUMNS } from './columns.ts';
 import { csvWriter } from './csv.ts';
 import { cellsOfNetwork, NETWORK_COLUMNS } from '../../importer/network-columns.ts';
 
@@ -11,8 +11,8 @@ export const CSV_LEAVES_OUT = 'networks, reservations, cooling addresses, and id
 
 /** Yields the allocations as CSV, for spreadsheets; see {@link CSV_LEAVES_OUT}. */
 export async function* exportCsv(client: Client, network: string | undefined): AsyncGenerator<string, void> {
-  const row = await csvWriter(COLUMNS);
-  let head = row(COLUMNS);
+  const row = await csvWriter(EXPORT_COLUMNS);
+  let head = row(EXPORT_COLUMNS);
   for await (const allocation of client.allocations.stream({ network })) {
     yield `${head}${row(cellsOf(allocation))}`;
     head = '';
@@ -28,7 +28,7 @@ export async function* exportNetworks(client: Client): AsyncGenerator<string, vo
 }
 
 /** Writes a file through a temporary file, so a failure leaves an existing file unchanged. @throws PoolError `data_io` */
-export async function writeFile(file: string, text: AsyncIterable<string>): Promise<void> {
+export async function writeExportFile(file: string, text: AsyncIterable<string>): Promise<void> {
   const isPlain = !existsSync(file) || statSync(file).isFile(); // false for a device such as /dev/stdout
   const written = isPlain ? `${file}.tmp-${process.pid}` : file;
   try {

@@ -4,13 +4,13 @@ import { confirm } from '../confirm.ts';
 import { EXIT_REFUSED } from '../exit.ts';
 import type { Output } from '../output/output.ts';
 import { oneLine } from '../output/printable.ts';
-import type { Listed } from '../output/table.ts';
+import type { ListLayout } from '../output/table.ts';
 import { describePlace, type FileRows } from '../../importer/file-rows.ts';
 import { describeMissing, withoutRepeats } from '../../importer/missing-networks.ts';
-import { describeNothing, type ListOutcome, outcomeOf, sentenceOf } from '../../importer/outcome.ts';
+import { describeNothing, importOutcomeOf, importSentenceOf, type ListOutcome } from '../../importer/outcome.ts';
 import type { RowNote, Totals } from '../../importer/totals.ts';
 
-export interface ImportSummary {
+export interface PrintedImport {
   readonly file: string;
   readonly totals: Totals;
   /** The parsed rows, with notes on those that were changed or not sent. Absent if the file is an export of ippool. */
@@ -18,7 +18,7 @@ export interface ImportSummary {
   readonly isDry: boolean;
 }
 
-const ROWS: Listed<ListOutcome> = {
+const ROWS: ListLayout<ListOutcome> = {
   columns: [
     { name: 'list', head: 'Rows', cell: ({ list }) => list, rank: 0 },
     { name: 'take', head: 'Take', cell: ({ take }) => String(take), right: true, rank: 1 },
@@ -45,10 +45,10 @@ export async function acceptsNetworks(out: Output, file: string, rows: FileRows)
 }
 
 /** Prints the result of an import or of its dry run. Returns the exit code. */
-export async function reportImport(out: Output, summary: ImportSummary): Promise<number> {
+export async function reportImport(out: Output, summary: PrintedImport): Promise<number> {
   const { file, totals, rows: source, isDry } = summary;
   const { counts, unchanged } = totals;
-  const { refused, leftOut, changed, lists } = outcomeOf(totals, source);
+  const { refused, leftOut, changed, lists } = importOutcomeOf(totals, source);
   const placed = <T extends RowNote>(note: T) => ({ ...note, ...source?.placeOf(note.line) });
   const describe = (note: RowNote) => oneLine(`${describePlace(placed(note))}: ${note.reason}`);
   if (out.isJson) {
@@ -74,7 +74,7 @@ export async function reportImport(out: Output, summary: ImportSummary): Promise
     out.note(`ippool: ${text}`);
     return EXIT_REFUSED;
   }
-  if (!out.isJson) await out.line(sentenceOf(totals, leftOut.length, isDry ? 'Would import' : 'Imported'));
+  if (!out.isJson) await out.line(importSentenceOf(totals, leftOut.length, isDry ? 'Would import' : 'Imported'));
   const nothing = describeNothing(totals, source);
   if (nothing !== undefined) out.warn(`${file}: ${nothing}`);
   return 0;

@@ -1,4 +1,4 @@
-import { FORMATS, type ReadChoices, validated } from '../../importer/choices.ts';
+import { IMPORT_FORMATS, type ReadChoices, validated } from '../../importer/choices.ts';
 import { DATE_ORDERS } from '../../input/date.ts';
 import type { Flag } from '../parse/flag.ts';
 import { flagError, type Input } from '../parse/input.ts';
@@ -25,7 +25,7 @@ export const DATE_FLAGS: readonly Flag[] = [
 /** @throws PoolError `usage` */
 export function choicesOf(input: Input): ReadChoices {
   return validated({
-    format: input.oneOf('format', FORMATS),
+    format: input.oneOf('format', IMPORT_FORMATS),
     columns: pairsOf(input, 'map', 'HEADING=FIELD').map(([column, field]) => ({
       column,
       // The key of a label keeps its case.

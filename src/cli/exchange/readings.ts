@@ -1,20 +1,20 @@
 import { PoolError } from '../../errors.ts';
-import type { Layout } from '../../importer/layout.ts';
+import type { TableLayout } from '../../importer/layout.ts';
 import type { ColumnChoice } from '../../input/columns.ts';
-import { quoted } from '../../input/file-error.ts';
-import type { Table } from '../../input/table.ts';
+import { quotedExcerpt } from '../../input/file-error.ts';
+import type { InputTable } from '../../input/table.ts';
 import { commandLine } from '../command-line.ts';
 import type { Output } from '../output/output.ts';
 import { oneLine } from '../output/printable.ts';
 import type { Input } from '../parse/input.ts';
 
 /** Shows how the columns of a table are read, but only on a terminal. */
-export function showLayout(out: Output, { sheet }: Table, { columns }: Layout): void {
+export function showLayout(out: Output, { sheet }: InputTable, { columns }: TableLayout): void {
   if (out.isJson || out.stdout.isTTY !== true) return;
   const read = columns.flatMap(({ heading, index, field }) =>
-    field === undefined ? [] : `${quoted(heading || `#${index + 1}`)} as ${field}`,
+    field === undefined ? [] : `${quotedExcerpt(heading || `#${index + 1}`)} as ${field}`,
   );
-  out.note(oneLine(`Reading ${sheet === undefined ? '' : `sheet ${quoted(sheet)}: `}${read.join(', ')}`));
+  out.note(oneLine(`Reading ${sheet === undefined ? '' : `sheet ${quotedExcerpt(sheet)}: `}${read.join(', ')}`));
 }
 
 /** Returns the user's import command with additional --map flags. The value of --token is masked. */

@@ -1,6 +1,6 @@
 import { lineError } from '../../input/file-error.ts';
 import type { Warn } from '../file.ts';
-import { addressAt, type Lease } from './lease.ts';
+import { addressAt, type LeaseFileEntry } from './lease.ts';
 
 /** An expiry below this value, a time in 2001, is the length of the lease: dnsmasq writes lengths on a machine without a clock. */
 const FIRST_TIME = 1e9;
@@ -11,7 +11,7 @@ const FIRST_TIME = 1e9;
  *
  * @throws PoolError `import_refused` that names the line
  */
-export function parseDnsmasq(text: string, file: string, warn: Warn): Lease[] {
+export function parseDnsmasq(text: string, file: string, warn: Warn): LeaseFileEntry[] {
   const leases = text.split('\n').flatMap((content, index) => {
     const [first = '', mac, address, hostname] = content.trim().split(/\s+/);
     // Skip empty lines, comments, and lines that describe the server or add details to a lease.

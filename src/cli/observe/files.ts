@@ -14,7 +14,7 @@ import { flagError } from '../parse/input.ts';
 import { leasesOfDhcpd } from './dhcpd.ts';
 import { parseDnsmasq } from './dnsmasq.ts';
 import { olderKeaFiles, parseKea } from './kea.ts';
-import { addressAt, type Lease, toAddresses } from './lease.ts';
+import { addressAt, leasedAddressesOf, type LeaseFileEntry } from './lease.ts';
 import { parseLibvirtLeases } from './libvirt.ts';
 import { type PhpIpamRow, readPhpIpam, toResources } from './phpipam.ts';
 
@@ -32,12 +32,12 @@ interface Options {
   readonly columns?: readonly ColumnChoice[];
   readonly warn?: Warn;
   /** Called for each lease that has expired. */
-  readonly onExpired?: ((lease: Lease) => void) | undefined;
+  readonly onExpired?: ((lease: LeaseFileEntry) => void) | undefined;
 }
 
 /** The leases and static hosts in one file of a DHCP server. */
 interface Served {
-  readonly leases: readonly Lease[];
+  readonly leases: readonly LeaseFileEntry[];
   readonly fixed?: StaticHosts | undefined;
 }
 
@@ -65,7 +65,7 @@ export async function readFiles(
         : reading(file, () => servedBy(content.format, content.text, file, warn));
     if (!served) sheets.push(await reading(file, () => readPhpIpam(content, file, columns, warn)));
     else {
-      const leased = toAddresses(served.leases, now);
+      const leased = leasedAddressesOf(served.leases, now);
       if (leased.length === 0 && served.leases.length > 0) warn(`All leases in ${file} have expired or were released`);
       for (const lease of served.leases) if (lease.expiry * 1000 <= now) onExpired?.(lease);
       const found = [...leased, ...(served.fixed ? staticAddresses(served.fixed, file, warn) : [])];
@@ -125,5 +125,5 @@ function staticAddresses({ hosts, skipped }: StaticHosts, file: string, warn: Wa
     warn(`Left out line ${line} of ${file}: ${ip} is a prefix, not an address`);
     return [];
   });
-  return toAddresses(entries, 0).map((address) => ({ ...address, source: 'static' }));
+  return leasedAddressesOf(entries, 0).map((address) => ({ ...address, source: 'static' }));
 }

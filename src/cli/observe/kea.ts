@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { ColumnReader, headingCounter, matchColumns, type Vocabulary } from '../../input/columns.ts';
 import { readCsv } from '../../input/csv.ts';
 import { lineError } from '../../input/file-error.ts';
-import { addressAt, type Lease } from './lease.ts';
+import { addressAt, type LeaseFileEntry } from './lease.ts';
 
 const FIELDS: Vocabulary = {
   address: [],
@@ -26,7 +26,7 @@ export function olderKeaFiles(file: string): string[] {
 }
 
 /** Parses a lease file of Kea, for IPv4 or IPv6. @throws PoolError `import_refused` that names the line */
-export function parseKea(text: string, file: string): Lease[] {
+export function parseKea(text: string, file: string): LeaseFileEntry[] {
   // Remove the quotes from a file that Kea wrote, because Kea never quotes a cell: it writes a comma as &#x2c, and leaves quotes unescaped.
   // A different header means that a spreadsheet has saved the file.
   const csv = text.startsWith('address,') ? text.replaceAll('"', '') : text;

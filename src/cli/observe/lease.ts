@@ -1,10 +1,10 @@
 import type { ObservedAddress } from '../../drift/resource.ts';
-import { lineError, quoted } from '../../input/file-error.ts';
-import { addressIn, macIn } from '../../input/spelling.ts';
+import { lineError, quotedExcerpt } from '../../input/file-error.ts';
+import { addressIn, parseLooseMac } from '../../input/spelling.ts';
 import { present } from '../../provider/present.ts';
 
 /** An entry in the lease file of a DHCP server. A later entry replaces an earlier one for the same address. */
-export interface Lease {
+export interface LeaseFileEntry {
   /** The address in canonical form. */
   readonly ip: string;
   /** The end of the lease in seconds since 1970. Infinity means that it never expires, and 0 that it has been released. */
@@ -21,12 +21,12 @@ export interface Lease {
 const HOSTNAME = /^(\P{C}{1,253}?)\.?$/u;
 
 /** The addresses whose last lease has not expired. @param now milliseconds since 1970 */
-export function toAddresses(leases: readonly Lease[], now: number): ObservedAddress[] {
+export function leasedAddressesOf(leases: readonly LeaseFileEntry[], now: number): ObservedAddress[] {
   const active = [...new Map(leases.map((lease) => [lease.ip, lease])).values()].filter(
     ({ expiry }) => expiry * 1000 > now,
   );
   return active.map(({ ip, mac = '', hostname }) => {
-    const known = present({ mac: macIn(mac), hostname: HOSTNAME.exec(hostname ?? '')?.[1] });
+    const known = present({ mac: parseLooseMac(mac), hostname: HOSTNAME.exec(hostname ?? '')?.[1] });
     return { kind: 'address', id: ip, ip, source: 'lease', ...known };
   });
 }
@@ -35,6 +35,6 @@ export function toAddresses(leases: readonly Lease[], now: number): ObservedAddr
 export function addressAt(file: string, line: number, text = ''): string {
   const ip = addressIn(text.trim());
   if (ip === undefined)
-    throw lineError(file, line, `has ${quoted(text)} instead of an IP address: correct or remove the line`);
+    throw lineError(file, line, `has ${quotedExcerpt(text)} instead of an IP address: correct or remove the line`);
   return ip;
 }

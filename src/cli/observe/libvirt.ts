@@ -1,9 +1,9 @@
 import { lineError } from '../../input/file-error.ts';
 import { isObject, linesOfItems, readJson } from '../../input/json.ts';
-import { addressAt, type Lease } from './lease.ts';
+import { addressAt, type LeaseFileEntry } from './lease.ts';
 
 /** Parses a lease file of libvirt, such as /var/lib/libvirt/dnsmasq/virbr0.status. @throws PoolError `usage`, `import_refused` */
-export function parseLibvirtLeases(text: string, file: string): Lease[] {
+export function parseLibvirtLeases(text: string, file: string): LeaseFileEntry[] {
   const entries = [readJson(text, file)].flat();
   const lines = linesOfItems(text).get('');
   return entries.map((entry, index) => {

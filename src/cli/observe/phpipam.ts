@@ -9,12 +9,12 @@ import {
   matchColumns,
   type Vocabulary,
 } from '../../input/columns.ts';
-import { fileError, lineError, quoted } from '../../input/file-error.ts';
-import { macIn, networkIn, onOneLine } from '../../input/spelling.ts';
+import { fileError, lineError, quotedExcerpt } from '../../input/file-error.ts';
+import { networkIn, onOneLine, parseLooseMac } from '../../input/spelling.ts';
 import { type Cidr, contains, formatCidr } from '../../net/cidr.ts';
 import { present } from '../../provider/present.ts';
 import { flagOf } from '../../importer/cells.ts';
-import { checkChoices, type Content, nameOf, tablesOf, warnOfUnused } from '../../importer/tables.ts';
+import { checkChoices, type FileContent, tableNameOf, tablesOf, warnOfUnused } from '../../importer/tables.ts';
 import { ADDRESS_FIELDS } from '../../importer/vocabulary.ts';
 import type { Warn } from '../file.ts';
 import { addressAt } from './lease.ts';
@@ -39,7 +39,7 @@ const FIELDS: Vocabulary = Object.fromEntries(
 
 /** Reads either export. @throws PoolError `import_refused` that names the line, `usage` */
 export async function readPhpIpam(
-  content: Content,
+  content: FileContent,
   file: string,
   choices: readonly ColumnChoice[],
   warn: Warn,
@@ -59,7 +59,7 @@ export async function readPhpIpam(
     throw fileError(file, `is not a lease file, and has no "Subnet" or "IP Address" column: ${remedy}`);
   }
   return tables.flatMap((table) => {
-    const name = nameOf(table, file);
+    const name = tableNameOf(table, file);
     if (count(table.header.cells) === 0) {
       warn(`Ignored ${name}: it has no "Subnet" or "IP Address" column`);
       return [];
@@ -85,14 +85,14 @@ function rowOf(fields: Fields, ip: string | undefined, file: string, line: numbe
   const { section = 'phpipam', vrf = 'default', subnet, netmask = '', description, mac = '', hostname } = fields;
   const cidr = networkIn(subnet ?? '') ?? networkIn(`${subnet ?? ip ?? ''}/${netmask}`);
   if (!cidr && (subnet !== undefined || ip === undefined))
-    throw lineError(file, line, `has ${quoted(subnet ?? '')} instead of a subnet such as 10.0.0.0/24`);
+    throw lineError(file, line, `has ${quotedExcerpt(subnet ?? '')} instead of a subnet such as 10.0.0.0/24`);
   const network = {
     id: onOneLine(`${section}/${vrf}`).normalize('NFC'),
     name: onOneLine(vrf === 'default' ? section : vrf),
   };
   const row = { network, cidr, name: description && onOneLine(description) };
   if (ip === undefined) return row;
-  const address = { ip, ...present({ mac: macIn(mac), hostname: hostname && onOneLine(hostname) }) };
+  const address = { ip, ...present({ mac: parseLooseMac(mac), hostname: hostname && onOneLine(hostname) }) };
   return { ...row, address, isGateway: flagOf(fields.gateway) === true };
 }
 

@@ -13,7 +13,7 @@ export function newIn(
 }
 
 /** Formats details as `name=value` pairs, and leaves out empty values. */
-export function summaryOf(details: Readonly<Record<string, unknown>>): string {
+export function formatDetails(details: Readonly<Record<string, unknown>>): string {
   return Object.entries(details)
     .filter(
       ([, value]) =>

@@ -1,36 +1,36 @@
 /*
- * This folder prints the results of commands. `Output` prints one value or a list in the `View` that the user has chosen (view.ts): a
- * table, JSON, CSV, or names. A command describes a list with a `Listed` object and its `Column`s (table.ts), and print-table.ts fits them
- * to the terminal. Scripts parse piped output, so colors and shortened cells are used only in a terminal.
+ * This folder prints the results of commands. `Output` prints one value or a list in the `ListView` that the user has chosen (view.ts): a
+ * table, JSON, CSV, or names. A command describes a list with a `ListLayout` object and its `OutputColumn`s (table.ts), and print-table.ts
+ * fits them to the terminal. Scripts parse piped output, so colors and shortened cells are used only in a terminal.
  */
 
 import { once } from 'node:events';
 import type { Writable } from 'node:stream';
 import { oneLine, printable } from './printable.ts';
-import type { Listed } from './table.ts';
-import type { View } from './view.ts';
+import type { ListLayout } from './table.ts';
+import type { ListView } from './view.ts';
 
 /** A stream to print to. A terminal also has a size. */
-export interface Sink extends Writable {
+export interface OutputStream extends Writable {
   readonly isTTY?: boolean;
   readonly columns?: number | undefined;
   readonly rows?: number | undefined;
 }
 
 export interface Streams {
-  readonly stdout: Sink;
-  readonly stderr: Sink;
+  readonly stdout: OutputStream;
+  readonly stderr: OutputStream;
 }
 
 type Items<T> = AsyncIterable<T> | Iterable<T>;
 
 /** Prints in the format that the user chose. */
 export class Output {
-  readonly stdout: Sink;
-  readonly stderr: Sink;
-  readonly #view: View;
+  readonly stdout: OutputStream;
+  readonly stderr: OutputStream;
+  readonly #view: ListView;
 
-  constructor({ stdout, stderr }: Streams, view: View) {
+  constructor({ stdout, stderr }: Streams, view: ListView) {
     this.stdout = stdout;
     this.stderr = stderr;
     this.#view = view;
@@ -93,7 +93,7 @@ export class Output {
   }
 
   /** A list, in the format, order, and number of rows that the user chose. A long list is printed while it arrives. */
-  async list<T>(all: Items<T>, listed: Listed<T>): Promise<void> {
+  async list<T>(all: Items<T>, listed: ListLayout<T>): Promise<void> {
     const items = await this.#select(all, listed);
     switch (this.#view.format) {
       case 'json':
@@ -113,7 +113,7 @@ export class Output {
    *
    * @param measured the number of rows that determine the column widths; nothing is printed until they have arrived
    */
-  async stream<T>(items: Items<T>, listed: Listed<T>, measured?: number): Promise<void> {
+  async stream<T>(items: Items<T>, listed: ListLayout<T>, measured?: number): Promise<void> {
     const { printTable } = await import('./print-table.ts');
     return printTable(this.stdout, (text) => this.line(text), items, listed, {
       isWide: this.#view.format === 'wide',
@@ -121,7 +121,7 @@ export class Output {
     });
   }
 
-  async #select<T>(items: Items<T>, { columns }: Listed<T>): Promise<Items<T>> {
+  async #select<T>(items: Items<T>, { columns }: ListLayout<T>): Promise<Items<T>> {
     const { sort, isReverse = false, limit = Infinity } = this.#view;
     if (sort === undefined && !isReverse) return limit === Infinity ? items : firstOf(items, limit);
     const column = columns.find(({ name }) => name === sort);
@@ -139,7 +139,7 @@ export class Output {
     await this.write(separator === ',\n' ? '\n]\n' : '[]\n');
   }
 
-  async #csv<T>(items: Items<T>, { columns }: Listed<T>): Promise<void> {
+  async #csv<T>(items: Items<T>, { columns }: ListLayout<T>): Promise<void> {
     const { csvWriter } = await import('../exchange/csv.ts');
     const names = columns.map(({ name }) => name);
     const row = await csvWriter(names);

@@ -1,6 +1,6 @@
 import colors from 'picocolors';
 import { printable } from './printable.ts';
-import { cellOf, type Color, type Column, fit, layOut, type Listed } from './table.ts';
+import { cellOf, type Color, fit, layOutColumns, type ListLayout, type OutputColumn } from './table.ts';
 
 /** The number of rows that determine the column widths. A wider cell in a later row is shortened in a terminal, and overflows in a pipe. */
 const MEASURED = 1000;
@@ -21,7 +21,7 @@ export async function printTable<T>(
   { isTTY = false, columns: available = DEFAULT_WIDTH }: Terminal,
   print: (line: string) => Promise<void>,
   items: AsyncIterable<T> | Iterable<T>,
-  { columns, none }: Listed<T>,
+  { columns, none }: ListLayout<T>,
   { isWide, measured: count = MEASURED }: { readonly isWide: boolean; readonly measured?: number | undefined },
 ): Promise<void> {
   const cellsOf = (item: T) =>
@@ -35,9 +35,11 @@ export async function printTable<T>(
   if (first.length === 0) return print(none);
   const heads = columns.map(({ head }) => head);
   const measured = [heads, ...first.map(cellsOf)];
-  const fitted = isTTY ? fit(columns, measured, isWide ? Infinity : available || DEFAULT_WIDTH) : layOut(measured);
+  const fitted = isTTY
+    ? fit(columns, measured, isWide ? Infinity : available || DEFAULT_WIDTH)
+    : layOutColumns(measured);
   const color = colors.createColors(isTTY && colors.isColorSupported);
-  const line = (cells: readonly string[], paint: (text: string, column: Column<T> | undefined) => string) =>
+  const line = (cells: readonly string[], paint: (text: string, column: OutputColumn<T> | undefined) => string) =>
     fitted
       .map(({ at, width }, place) => {
         const isRight = columns[at]?.right === true;

@@ -1,5 +1,5 @@
 import type { Progress } from '../../importer/progress.ts';
-import type { Sink } from './output.ts';
+import type { OutputStream } from './output.ts';
 
 export type { Progress };
 
@@ -11,7 +11,7 @@ const MAX_BAR = 40;
 const TEXT_WIDTH = 46;
 
 /** Draws a progress bar on stderr if that is a terminal. @param total 0 if it is unknown; only a count is shown then */
-export async function startProgress(stderr: Sink, total: number, what: string): Promise<Progress> {
+export async function startProgress(stderr: OutputStream, total: number, what: string): Promise<Progress> {
   if (stderr.isTTY !== true) return SILENT;
   const { default: cliProgress } = await import('cli-progress'); // CommonJS, without named exports
   const format =

@@ -1,8 +1,8 @@
-import type { Summary } from '../../migration/checksum.ts';
+import type { StateSummary } from '../../migration/checksum.ts';
 import { plural } from '../../plural.ts';
 
 /** Formats the counts and checksums of a store. Two stores that print the same lines have the same content. */
-export function factsOf(summary: Summary): (readonly [string, string])[] {
+export function summaryFactsOf(summary: StateSummary): (readonly [string, string])[] {
   const { networks, reservations, allocations, remembered: cooling, allocationsSum, othersSum, ...others } = summary;
   const addresses = plural(cooling, 'cooling address', 'cooling addresses');
   return [

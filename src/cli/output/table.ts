@@ -1,6 +1,6 @@
 import measure from 'fast-string-truncated-width';
 
-export interface Column<T> {
+export interface OutputColumn<T> {
   /** The name of the field in JSON, which is also the CSV header and the value for --sort. */
   readonly name: string;
   readonly head: string;
@@ -18,8 +18,8 @@ export interface Column<T> {
 }
 
 /** How a list of items is printed. */
-export interface Listed<T> {
-  readonly columns: readonly Column<T>[];
+export interface ListLayout<T> {
+  readonly columns: readonly OutputColumn<T>[];
   /** Returns the name that `-o name` prints, and that other commands accept. */
   readonly nameOf: (item: T) => string;
   /** Printed instead of a table without rows. */
@@ -47,7 +47,7 @@ const BESIDE_ONE = 12;
  * @param available the width of a line, in characters
  */
 export function fit(
-  columns: readonly Pick<Column<never>, 'shrinksTo' | 'rank'>[],
+  columns: readonly Pick<OutputColumn<never>, 'shrinksTo' | 'rank'>[],
   rows: readonly (readonly string[])[],
   available: number,
 ): readonly Fitted[] {
@@ -79,7 +79,7 @@ export function fit(
 }
 
 /** Columns as wide as their cells, for a pipe. */
-export function layOut(rows: readonly (readonly string[])[]): readonly Fitted[] {
+export function layOutColumns(rows: readonly (readonly string[])[]): readonly Fitted[] {
   return (rows[0] ?? []).map((_, at) => ({ at, width: Math.max(...rows.map((row) => widthOf(row[at] ?? ''))) }));
 }
 

@@ -1,13 +1,13 @@
 import type { Flag } from '../parse/flag.ts';
 import { type Input } from '../parse/input.ts';
-import type { Column } from './table.ts';
+import type { OutputColumn } from './table.ts';
 
 const FORMATS = ['table', 'wide', 'json', 'csv', 'name'] as const;
-export type Format = (typeof FORMATS)[number];
+export type OutputFormat = (typeof FORMATS)[number];
 
 /** How the user wants to see a list. */
-export interface View {
-  readonly format: Format;
+export interface ListView {
+  readonly format: OutputFormat;
   /** The name of the column to sort by. */
   readonly sort?: string | undefined;
   readonly isReverse?: boolean;
@@ -16,7 +16,7 @@ export interface View {
 }
 
 /** The flags of a command that prints a list with these columns. */
-export function viewFlags(columns: readonly Pick<Column<never>, 'name'>[]): Flag[] {
+export function viewFlags(columns: readonly Pick<OutputColumn<never>, 'name'>[]): Flag[] {
   return [
     { name: 'output', short: 'o', kind: 'text', choices: FORMATS, help: `Format: ${FORMATS.join(', ')}` },
     {
@@ -32,7 +32,7 @@ export function viewFlags(columns: readonly Pick<Column<never>, 'name'>[]): Flag
 }
 
 /** Reads the flags of {@link viewFlags}. @param flags the command's flags, which list the columns to sort by @throws PoolError `usage` */
-export function viewOf(input: Input, flags: readonly Flag[]): View {
+export function viewOf(input: Input, flags: readonly Flag[]): ListView {
   const columns = flags.find(({ name }) => name === 'sort')?.choices ?? [];
   return {
     format: input.on('json') ? 'json' : (input.oneOf('output', FORMATS) ?? 'table'),

@@ -16,7 +16,7 @@ type Token =
   | { readonly kind: 'help' };
 
 /** A parsed command line. It may have errors: {@link canonicalArguments} reports them. */
-export interface Line {
+export interface ParsedLine {
   /** Undefined if the line names no command. */
   readonly command: Command | undefined;
   /** The words that are neither flags, nor values of flags, nor the name of the command. */
@@ -33,7 +33,7 @@ export interface Line {
  *
  * @param fallback the command whose flags apply if the line names no command
  */
-export function parseLine(argv: readonly string[], commands: readonly Command[], fallback?: Command): Line {
+export function parseLine(argv: readonly string[], commands: readonly Command[], fallback?: Command): ParsedLine {
   const candidates = commands
     .flatMap((command) =>
       [command.words, ...(command.aliases ?? [])].map((name) => ({ command, name: name.split(' ') })),
@@ -47,7 +47,7 @@ export function parseLine(argv: readonly string[], commands: readonly Command[],
   return lineOf(undefined, tokenize(argv, fallback ? flagsOf(fallback) : [], commands));
 }
 
-function lineOf(command: Command | undefined, tokens: readonly Token[]): Line {
+function lineOf(command: Command | undefined, tokens: readonly Token[]): ParsedLine {
   const operands = tokens.flatMap((token) => (token.kind === 'operand' ? [token.text] : []));
   return { command, operands, wantsHelp: tokens.some(({ kind }) => kind === 'help'), tokens };
 }
@@ -121,7 +121,7 @@ function mayTakeValue(name: string, commands: readonly Command[]): boolean {
  *
  * @throws PoolError `usage` for an unknown flag, a missing or empty value, or the wrong number of operands
  */
-export function canonicalArguments({ tokens, operands, wantsHelp }: Line, command: Command): string[] {
+export function canonicalArguments({ tokens, operands, wantsHelp }: ParsedLine, command: Command): string[] {
   const flags = tokens.flatMap((token) => {
     if (token.kind === 'unknown') throw unknownFlagError(token.name, command);
     return token.kind === 'flag' ? [canonicalFlag(token.flag, token.value)] : [];

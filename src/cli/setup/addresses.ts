@@ -6,8 +6,8 @@ import { isUuid } from '../../pool/owner/uuid.ts';
 import { shellWord } from '../../shell-quote.ts';
 import { findNetwork } from './networks.ts';
 import { recordAddress } from './outside-ranges.ts';
-import type { Segment } from './record.ts';
-import { refusal, type Step } from './steps.ts';
+import type { SetupSegment } from './record.ts';
+import { setupRefusal, type SetupStep } from './steps.ts';
 
 /** An address that was in use on a segment before ippool served it. */
 export type UsedAddress = VmAddress | OtherAddress;
@@ -26,13 +26,13 @@ interface OtherAddress {
 
 /** Returns the steps that allocate to each VM the address that it already uses, and that reserve the addresses of other clients. */
 export async function adoptionSteps(
-  { networks, vrf }: Segment,
+  { networks, vrf }: SetupSegment,
   used: readonly UsedAddress[],
   site: { readonly client: Client; readonly host: string; readonly networks: readonly Network[] },
-): Promise<Step[]> {
+): Promise<SetupStep[]> {
   const { client, host } = site;
-  const releases: Step[] = [];
-  const steps: Step[] = [];
+  const releases: SetupStep[] = [];
+  const steps: SetupStep[] = [];
   for (const { cidr: network } of networks) {
     const addresses = used.filter(({ ip }) => isInRanges([network], ip));
     const allocations: NetworkAllocation[] = [];
@@ -68,10 +68,10 @@ export async function adoptionSteps(
       if (holder?.ip === ip && holder.mac === mac && !isUuid(holder.vm_id ?? '') && (holder.linked_uuid ?? id) === id) {
         const advice = otherHostAdvice(name, holder, host);
         if (advice === undefined) continue;
-        throw refusal(advice);
+        throw setupRefusal(advice);
       }
       if (holder)
-        throw refusal(
+        throw setupRefusal(
           `${name} uses ${ip} and the MAC ${mac}, but ippool has allocated ${holder.ip} with the MAC ${holder.mac ?? 'none'} to ${holder.vm_id ?? 'no VM'}. If that allocation is out of date, release it with: ippool release ${holder.ip} --vrf ${vrf}`,
         );
       const request = { network, vrf, ip, vm_id: id, mac, hostname: name, host };

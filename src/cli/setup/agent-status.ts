@@ -11,21 +11,21 @@ interface Watch {
   readonly error?: string | null;
 }
 
-export interface AgentStatus extends Partial<Record<HypervisorName, Watch>> {
+export interface AgentSocketStatus extends Partial<Record<HypervisorName, Watch>> {
   readonly agent: ReturnType<Agent['status']>;
 }
 
 /** Whether the agent runs another version than this command, as after an upgrade without a restart. Earlier releases report no version. */
-export function isOtherRelease({ agent }: AgentStatus): boolean {
+export function isOtherRelease({ agent }: AgentSocketStatus): boolean {
   return agent.version !== packageVersion();
 }
 
 /** Asks the agent through its socket. @returns undefined if nothing answers */
-export async function readAgentStatus(socket: string): Promise<AgentStatus | undefined> {
+export async function readAgentStatus(socket: string): Promise<AgentSocketStatus | undefined> {
   const request = { method: 'GET', headers: {}, signal: AbortSignal.timeout(TIMEOUT_MS) };
   try {
     const response = await nodeFetch(socket)('http://agent/status', request);
-    return JSON.parse(await response.text()) as AgentStatus;
+    return JSON.parse(await response.text()) as AgentSocketStatus;
   } catch {
     return undefined;
   }

@@ -1,19 +1,19 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type AgentSettings, type Binding, DEFAULT_SETTINGS_FILE, serversOf } from '../../agent/settings.ts';
-import { type AgentStatus, isOtherRelease, readAgentStatus } from './agent-status.ts';
-import { changedAt, jsonText, textOf, writeSteps } from './files.ts';
+import { type AgentSocketStatus, isOtherRelease, readAgentStatus } from './agent-status.ts';
+import { changedAt, jsonText, readTextIfExists, writeSteps } from './files.ts';
 import type { Programs } from './programs.ts';
 import { AGENT_UNIT } from './shipped.ts';
-import type { Step } from './steps.ts';
-import { hasSystemd, Unit } from './systemd.ts';
+import type { SetupStep } from './steps.ts';
+import { hasSystemd, SystemdUnit } from './systemd.ts';
 import { requireRunnable } from './unit-program.ts';
 
 const WAIT_MS = 60_000;
 const POLL_MS = 200;
 
-export function agentUnit(programs: Programs): Unit {
-  return new Unit('ippool-agent.service', AGENT_UNIT, programs);
+export function agentUnit(programs: Programs): SystemdUnit {
+  return new SystemdUnit('ippool-agent.service', AGENT_UNIT, programs);
 }
 
 export async function restartRunningAgent(programs: Programs): Promise<void> {
@@ -26,12 +26,16 @@ export async function restartRunningAgent(programs: Programs): Promise<void> {
  *
  * @param hasNewAccess whether earlier steps change the agent's token, CA, or capabilities
  */
-export async function agentSteps(settings: AgentSettings, hasNewAccess: boolean, programs: Programs): Promise<Step[]> {
+export async function agentSteps(
+  settings: AgentSettings,
+  hasNewAccess: boolean,
+  programs: Programs,
+): Promise<SetupStep[]> {
   const writes = writeSteps(DEFAULT_SETTINGS_FILE, jsonText(settings));
   const status = await readAgentStatus(settings.socket);
   const hasNewSettings = hasNewAccess || writes.length > 0 || hasOldSettings(settings);
   const isOutdated = hasNewSettings || (status !== undefined && isOtherRelease(status));
-  const starts: Step[] = [];
+  const starts: SetupStep[] = [];
   if (hasSystemd()) {
     const unit = agentUnit(programs);
     const installs = unit.installSteps();
@@ -50,7 +54,7 @@ export async function agentSteps(settings: AgentSettings, hasNewAccess: boolean,
   return [...writes, ...starts, ...(isReady ? [] : [connectionStep(settings)])];
 }
 
-export function connectionStep(settings: AgentSettings): Required<Step> {
+export function connectionStep(settings: AgentSettings): Required<SetupStep> {
   const run = () =>
     waitFor(settings, ({ is_connected, problems, bindings }) => {
       if (is_connected && settings.bindings.every(hasRanges)) return undefined;
@@ -64,7 +68,7 @@ export function connectionStep(settings: AgentSettings): Required<Step> {
 }
 
 /** Returns a step that waits until the agent reports no problem with these dnsmasqs. The agent tests each one with a query. */
-export function confirmationStep(settings: AgentSettings, folders: readonly string[]): Step {
+export function confirmationStep(settings: AgentSettings, folders: readonly string[]): SetupStep {
   const run = () =>
     waitFor(settings, ({ bindings }) => {
       return bindings.find(({ dnsmasq, problem }) => problem && folders.includes(dnsmasq))?.problem ?? undefined;
@@ -74,7 +78,7 @@ export function confirmationStep(settings: AgentSettings, folders: readonly stri
 
 /** Whether the agent has written a `dhcp-range` for each network. dnsmasq reads these lines only when it starts. */
 function hasRanges({ dnsmasq, networks = [] }: Binding): boolean {
-  const config = textOf(join(dnsmasq, 'ippool.conf')) ?? '';
+  const config = readTextIfExists(join(dnsmasq, 'ippool.conf')) ?? '';
   return (config.match(/^dhcp-range=/gm) ?? []).length >= networks.length;
 }
 
@@ -86,7 +90,7 @@ export function hasOldSettings({ socket, token_file = '', ca_file = '' }: AgentS
 /** Polls the agent's status until `problemIn` returns undefined, and throws the last problem after a timeout. */
 async function waitFor(
   { socket }: AgentSettings,
-  problemIn: (status: AgentStatus['agent']) => string | undefined,
+  problemIn: (status: AgentSocketStatus['agent']) => string | undefined,
 ): Promise<void> {
   const end = Date.now() + WAIT_MS;
   for (;;) {

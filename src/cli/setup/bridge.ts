@@ -6,17 +6,17 @@ import { formatRange, isInRanges, normalizeRanges, parseRange, type Range } from
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { rangesOf } from '../../pool/network/ranges.ts';
 import { defined, flagError, type Input } from '../parse/input.ts';
-import type { Link, Route } from './links.ts';
+import type { HostInterface, HostRoute } from './links.ts';
 import { findNetwork, type NewSegment } from './networks.ts';
-import { labelOf, readRecord, type Segment } from './record.ts';
-import { refusal } from './steps.ts';
+import { bindingLabelOf, readRecord, type SetupSegment } from './record.ts';
+import { setupRefusal } from './steps.ts';
 
 /** The allowed names of a bridge. The name becomes part of a systemd unit's name and of a path. */
 const NAME = /^\w[\w.-]{0,14}$/;
 
 interface Surroundings {
-  readonly links: readonly Link[];
-  readonly routes: readonly Route[];
+  readonly links: readonly HostInterface[];
+  readonly routes: readonly HostRoute[];
   /** The networks that exist in the service. */
   readonly networks: readonly Network[];
 }
@@ -35,7 +35,9 @@ export function bridgeSegment(bridge: string, input: Input, { links, routes, net
   }
   if (!NAME.test(bridge)) throw flagError('bridge', 'must have a name of letters, digits, and _ . -');
   if (link.addresses.length === 0)
-    throw refusal(`${bridge} has no address. Give it one in the subnet of the VMs, because dnsmasq answers from there`);
+    throw setupRefusal(
+      `${bridge} has no address. Give it one in the subnet of the VMs, because dnsmasq answers from there`,
+    );
 
   const vrf = input.text('vrf') ?? DEFAULT_VRF;
   const cidrs = [...link.addresses.map(({ cidr }) => cidr), ...routedThrough(link, networks, vrf)];
@@ -62,9 +64,9 @@ export function bridgeSegment(bridge: string, input: Input, { links, routes, net
       throw flagError('range', `differs from the network ${text} in ippool. Omit it, or first ${change}`);
     }
     if (cidr.family === 6 && cidr.prefixLength < 64)
-      throw refusal(`dnsmasq cannot serve ${text}: it needs a /64 or a longer prefix`);
+      throw setupRefusal(`dnsmasq cannot serve ${text}: it needs a /64 or a longer prefix`);
     if (cidr.prefixLength === 0)
-      throw refusal(`dnsmasq cannot serve ${text}: use smaller networks, or a static configuration`);
+      throw setupRefusal(`dnsmasq cannot serve ${text}: use smaller networks, or a static configuration`);
     const gateway = existing?.gateway ?? [...gateways, ...routers].find((ip) => isInRanges([text], ip));
     if (!existing && gateway === undefined && cidr.family === 4)
       throw flagError('gateway', `is missing, and ${bridge} has no default route: pass the router of ${text}`);
@@ -92,7 +94,7 @@ export function bridgeSegment(bridge: string, input: Input, { links, routes, net
 }
 
 /** Returns the routed IPv4 networks whose gateway is an address of the link. dnsmasq can serve them without an address in their CIDR. */
-function routedThrough({ addresses }: Link, networks: readonly Network[], vrf: string): Cidr[] {
+function routedThrough({ addresses }: HostInterface, networks: readonly Network[], vrf: string): Cidr[] {
   return networks
     .filter((each) => each.vrf === vrf && (each.gateway_on_link ?? each.point_to_point))
     .filter(({ gateway }) => addresses.some(({ ip, cidr }) => ip === gateway && cidr.family === 4))
@@ -100,9 +102,9 @@ function routedThrough({ addresses }: Link, networks: readonly Network[], vrf: s
 }
 
 /** Returns the notes for the user about a bridge, unless it is already set up. @param more the hypervisor's own notes */
-export function bridgeNotes(segment: Segment, ...more: readonly string[]): string[] {
+export function bridgeNotes(segment: SetupSegment, ...more: readonly string[]): string[] {
   const { bridge } = segment;
-  if (readRecord().segments.some((each) => labelOf(each) === labelOf(segment))) return [];
+  if (readRecord().segments.some((each) => bindingLabelOf(each) === bindingLabelOf(segment))) return [];
   return [
     `ippool's range must lie outside the pool of any other DHCP server on ${bridge}, or two devices may get one address.`,
     `If this host has a firewall, let it accept UDP ports 67 and 547 (DHCP) and port 53 (DNS) from ${bridge}.`,

@@ -1,26 +1,26 @@
 // The rule that completes the checksums of DHCP replies. config/ippool-checksum@.service explains it.
 import type { Programs } from './programs.ts';
-import type { Segment } from './record.ts';
+import type { SetupSegment } from './record.ts';
 import { CHECKSUM_UNIT } from './shipped.ts';
-import type { Step } from './steps.ts';
-import { hasSystemd, Unit } from './systemd.ts';
+import type { SetupStep } from './steps.ts';
+import { hasSystemd, SystemdUnit } from './systemd.ts';
 
 const LEGACY = 'iptables-legacy';
 const MANGLE = ['--wait', '--table', 'mangle'] as const;
 
-export function checksumUnit(bridge: string, programs: Programs): Unit {
+export function checksumUnit(bridge: string, programs: Programs): SystemdUnit {
   // Some distributions have only iptables-nft.
   const isNftOnly = programs.find('iptables') !== undefined && programs.find(LEGACY) === undefined;
   const text = isNftOnly ? CHECKSUM_UNIT.replaceAll(`=-${LEGACY} `, '=-iptables ') : CHECKSUM_UNIT;
-  return new Unit(`ippool-checksum@${bridge}.service`, text, programs);
+  return new SystemdUnit(`ippool-checksum@${bridge}.service`, text, programs);
 }
 
 /** Whether a segment has IPv4, and a bridge whose name is valid in the name of a systemd unit. */
-export function needsChecksums({ bridge, networks }: Segment): boolean {
+export function needsChecksums({ bridge, networks }: SetupSegment): boolean {
   return hasSystemd() && /^[\w.-]+$/.test(bridge) && networks.some(({ cidr }) => !cidr.includes(':'));
 }
 
-export async function checksumSteps(segments: readonly Segment[], programs: Programs): Promise<Step[]> {
+export async function checksumSteps(segments: readonly SetupSegment[], programs: Programs): Promise<SetupStep[]> {
   if (programs.find('iptables') === undefined) return [];
   const units = segments.filter(needsChecksums).map(({ bridge }) => checksumUnit(bridge, programs));
   const starts = await Promise.all(units.map((unit) => unit.startSteps(false)));
@@ -28,9 +28,9 @@ export async function checksumSteps(segments: readonly Segment[], programs: Prog
 }
 
 /** Removes the rules that an earlier release's running unit has added to nftables. The current unit must be installed first. */
-export async function checksumMoveSteps(segments: readonly Segment[], programs: Programs): Promise<Step[]> {
+export async function checksumMoveSteps(segments: readonly SetupSegment[], programs: Programs): Promise<SetupStep[]> {
   if (programs.find('iptables-nft') === undefined) return [];
-  const steps: Step[] = [];
+  const steps: SetupStep[] = [];
   for (const { bridge } of segments.filter(needsChecksums)) {
     const unit = checksumUnit(bridge, programs);
     // Skip an inactive unit, because a checksum rule in nftables was then added by the user.
@@ -49,7 +49,7 @@ export async function checksumMoveSteps(segments: readonly Segment[], programs: 
   return steps;
 }
 
-export async function checksumRemovalSteps(segment: Segment, programs: Programs): Promise<Step[]> {
+export async function checksumRemovalSteps(segment: SetupSegment, programs: Programs): Promise<SetupStep[]> {
   return needsChecksums(segment) ? checksumUnit(segment.bridge, programs).stopSteps() : [];
 }
 

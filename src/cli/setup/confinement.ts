@@ -1,9 +1,9 @@
 // Gives dnsmasq access to the agent's files if AppArmor or SELinux confines it.
 import { existsSync, readFileSync } from 'node:fs';
-import { rewriteFile, textOf } from './files.ts';
+import { readTextIfExists, rewriteFile } from './files.ts';
 import type { Programs } from './programs.ts';
 import { DNSMASQ_FOLDER } from './record.ts';
-import type { Step } from './steps.ts';
+import type { SetupStep } from './steps.ts';
 
 const PROFILE = '/etc/apparmor.d/usr.sbin.dnsmasq';
 /** dnsmasq's AppArmor profile includes this file, and package upgrades do not overwrite it. */
@@ -19,8 +19,8 @@ export function appArmorMode(): string | undefined {
 /**
  * Returns the step that adds ippool's AppArmor rules. They are added even in `complain` mode, because the profile may be enforced later.
  */
-export function appArmorSteps(programs: Programs): Step[] {
-  const text = textOf(LOCAL_RULES) ?? '';
+export function appArmorSteps(programs: Programs): SetupStep[] {
+  const text = readTextIfExists(LOCAL_RULES) ?? '';
   const lines = text.split('\n').map((line) => line.trim());
   if (!existsSync(PROFILE) || !programs.find('apparmor_parser') || RULES.every((rule) => lines.includes(rule)))
     return [];
@@ -29,8 +29,8 @@ export function appArmorSteps(programs: Programs): Step[] {
 }
 
 /** Returns the step that removes ippool's AppArmor rules. They stay in the kernel until the profile is reloaded, which is harmless. */
-export function appArmorRemovalSteps(): Step[] {
-  const text = textOf(LOCAL_RULES) ?? '';
+export function appArmorRemovalSteps(): SetupStep[] {
+  const text = readTextIfExists(LOCAL_RULES) ?? '';
   const run = () => rewriteFile(LOCAL_RULES, text.replace(BLOCK, ''));
   return text.includes(BLOCK) ? [{ text: `Remove ippool's rules from ${LOCAL_RULES}`, run }] : [];
 }

@@ -5,8 +5,8 @@ import { configurationOf } from '../../dnsmasq/configuration.ts';
 import { includeLine, serversFileLine } from '../../dnsmasq/format.ts';
 import { defaultPidFile, findDnsmasq } from '../../dnsmasq/process.ts';
 import { tagsText } from '../../dnsmasq/tags.ts';
-import { textOf, writeFile } from './files.ts';
-import type { Step } from './steps.ts';
+import { readTextIfExists, writeSetupFile } from './files.ts';
+import type { SetupStep } from './steps.ts';
 
 // Updates an ippool.conf that an earlier release has written. The agent does not, because the change needs a restart of dnsmasq, which only
 // setup may do.
@@ -16,10 +16,10 @@ const NAME_OPTION = /,(?:option:domain-name|12)(?:,|$)/m;
 
 /** Whether guests do not get their host names, because ippool.conf does not include tags.conf. */
 export function withholdsHostNames({ dnsmasq: folder }: Binding): boolean {
-  const [config, options] = [textOf(join(folder, 'ippool.conf')), join(folder, 'options')];
+  const [config, options] = [readTextIfExists(join(folder, 'ippool.conf')), join(folder, 'options')];
   if (config === undefined || /^conf-file=/m.test(config) || !existsSync(options)) return false;
   return readdirSync(options).some(
-    (name) => name.startsWith('ippool-') && NAME_OPTION.test(textOf(join(options, name)) ?? ''),
+    (name) => name.startsWith('ippool-') && NAME_OPTION.test(readTextIfExists(join(options, name)) ?? ''),
   );
 }
 
@@ -28,7 +28,7 @@ export function withholdsHostNames({ dnsmasq: folder }: Binding): boolean {
  *
  * @param pending other settings that dnsmasq will have after that restart, such as the XML of a libvirt network
  */
-export function configUpgradeSteps(binding: Binding, pending = ''): Step[] {
+export function configUpgradeSteps(binding: Binding, pending = ''): SetupStep[] {
   if (!withholdsHostNames(binding)) return [];
   const { dnsmasq: folder, pid_file = defaultPidFile(folder) } = binding;
   const [config, tags, names] = [join(folder, 'ippool.conf'), join(folder, 'tags.conf'), join(folder, 'local-names')];
@@ -38,8 +38,11 @@ export function configUpgradeSteps(binding: Binding, pending = ''): Step[] {
     // Add a `servers-file` option only if dnsmasq has none yet, because it does not start with two.
     const hasNone =
       pid !== undefined && configurationOf(pid).serverFiles.length === 0 && !pending.includes('servers-file');
-    if (!existsSync(tags)) writeFile(tags, tagsText());
-    writeFile(config, [textOf(config), hasNone ? serversFileLine(names) : '', includeLine(tags)].join(''));
+    if (!existsSync(tags)) writeSetupFile(tags, tagsText());
+    writeSetupFile(
+      config,
+      [readTextIfExists(config), hasNone ? serversFileLine(names) : '', includeLine(tags)].join(''),
+    );
   };
   return [{ text: `Update ${config}, so that guests get their host names`, run }];
 }

@@ -3,11 +3,11 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { createServer, isIPv6 } from 'node:net';
 import { parseCidr } from '../../net/cidr.ts';
-import { isRunning } from './dnsmasq.ts';
-import { textOf } from './files.ts';
-import { readLinks } from './links.ts';
+import { isDnsmasqRunning } from './dnsmasq.ts';
+import { readTextIfExists } from './files.ts';
+import { readHostInterfaces } from './links.ts';
 import type { Programs } from './programs.ts';
-import { bindingOf, type Segment } from './record.ts';
+import { bindingOf, type SetupSegment } from './record.ts';
 import { hasSystemd } from './systemd.ts';
 
 interface Port {
@@ -20,10 +20,10 @@ interface Port {
 const WILDCARDS: readonly string[] = ['0.0.0.0', '::', '*'];
 
 /** @returns the cause and the remedy; undefined if the ports are free, or if setup has no dnsmasq to start */
-export async function findPortConflict(segment: Segment, programs: Programs): Promise<string | undefined> {
+export async function findPortConflict(segment: SetupSegment, programs: Programs): Promise<string | undefined> {
   const { bridge, libvirt_network, networks } = segment;
-  if (libvirt_network !== undefined || !hasSystemd() || isRunning(bindingOf(segment))) return undefined;
-  const { addresses = [] } = (await readLinks(programs)).find(({ name }) => name === bridge) ?? {};
+  if (libvirt_network !== undefined || !hasSystemd() || isDnsmasqRunning(bindingOf(segment))) return undefined;
+  const { addresses = [] } = (await readHostInterfaces(programs)).find(({ name }) => name === bridge) ?? {};
   const ports = [
     ...addresses.map(({ ip }): Port => ({ service: 'DNS', protocol: 'tcp', address: ip, number: 53 })),
     ...networks.map(({ cidr }): Port =>
@@ -35,7 +35,7 @@ export async function findPortConflict(segment: Segment, programs: Programs): Pr
   for (const port of ports) {
     const holder = await holderOf(port, bridge, programs);
     if (!holder || !(await isInUse(port))) continue;
-    const unit = /\/([^/\s]+\.service)$/m.exec(textOf(`/proc/${holder.pid}/cgroup`) ?? '')?.[1];
+    const unit = /\/([^/\s]+\.service)$/m.exec(readTextIfExists(`/proc/${holder.pid}/cgroup`) ?? '')?.[1];
     const limit =
       holder.name === 'dnsmasq'
         ? `add bind-dynamic and except-interface=${bridge} to its configuration`

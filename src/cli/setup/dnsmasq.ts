@@ -4,19 +4,19 @@ import { defaultPidFile, findDnsmasq } from '../../dnsmasq/process.ts';
 import { configUpgradeSteps } from './dnsmasq-config.ts';
 import { changedAt } from './files.ts';
 import type { Programs } from './programs.ts';
-import { bindingOf, type Segment } from './record.ts';
+import { bindingOf, type SetupSegment } from './record.ts';
 import { DNSMASQ_UNIT } from './shipped.ts';
-import type { Step } from './steps.ts';
-import { hasSystemd, Unit } from './systemd.ts';
+import type { SetupStep } from './steps.ts';
+import { hasSystemd, SystemdUnit } from './systemd.ts';
 
 // Starts and stops the dnsmasq of a plain bridge, which is a bridge that no libvirt network owns.
 
-export function dnsmasqUnit(bridge: string, programs: Programs): Unit {
+export function dnsmasqUnit(bridge: string, programs: Programs): SystemdUnit {
   const text = DNSMASQ_UNIT.replace('/usr/sbin/dnsmasq', (path) => programs.find('dnsmasq') ?? path);
-  return new Unit(`ippool-dnsmasq@${bridge}.service`, text, programs);
+  return new SystemdUnit(`ippool-dnsmasq@${bridge}.service`, text, programs);
 }
 
-export async function dnsmasqSteps(segment: Segment, programs: Programs): Promise<Step[]> {
+export async function dnsmasqSteps(segment: SetupSegment, programs: Programs): Promise<SetupStep[]> {
   const folder = bindingOf(segment).dnsmasq;
   const upgrades = configUpgradeSteps(bindingOf(segment));
   if (hasSystemd()) {
@@ -24,19 +24,19 @@ export async function dnsmasqSteps(segment: Segment, programs: Programs): Promis
     const installs = [...upgrades, ...unit.installSteps()];
     return [...installs, ...(await unit.startSteps(installs.length > 0 || needsRestart(bindingOf(segment))))];
   }
-  if (isRunning(bindingOf(segment)))
+  if (isDnsmasqRunning(bindingOf(segment)))
     return upgrades.length === 0 ? [] : [...upgrades, { text: `Restart the dnsmasq on ${segment.bridge}` }];
   const flags = `--conf-file=${folder}/ippool.conf --interface=${segment.bridge} --except-interface=lo --bind-dynamic`;
   return [{ text: `Have your service manager run this as root, at every boot and before VMs start: dnsmasq ${flags}` }];
 }
 
-export async function dnsmasqRemovalSteps(segment: Segment, programs: Programs): Promise<Step[]> {
+export async function dnsmasqRemovalSteps(segment: SetupSegment, programs: Programs): Promise<SetupStep[]> {
   if (hasSystemd()) return dnsmasqUnit(segment.bridge, programs).stopSteps();
-  if (!isRunning(bindingOf(segment))) return [];
+  if (!isDnsmasqRunning(bindingOf(segment))) return [];
   return [{ text: `Stop the dnsmasq on ${segment.bridge}, and remove it from your service manager` }];
 }
 
-export function isRunning({ dnsmasq, pid_file = defaultPidFile(dnsmasq) }: Binding): boolean {
+export function isDnsmasqRunning({ dnsmasq, pid_file = defaultPidFile(dnsmasq) }: Binding): boolean {
   return findDnsmasq(pid_file) !== undefined;
 }
 

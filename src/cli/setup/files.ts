@@ -10,11 +10,11 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import type { Step } from './steps.ts';
+import type { SetupStep } from './steps.ts';
 
 export const SETTINGS_FOLDER = '/etc/ippool';
 
-export function textOf(path: string): string | undefined {
+export function readTextIfExists(path: string): string | undefined {
   return existsSync(path) ? readFileSync(path, 'utf8') : undefined;
 }
 
@@ -23,7 +23,7 @@ export function jsonText(value: object): string {
 }
 
 /** Replaces a file atomically and durably, whatever the umask is. */
-export function writeFile(path: string, text: string, mode = 0o644): void {
+export function writeSetupFile(path: string, text: string, mode = 0o644): void {
   const folder = dirname(path);
   if (mkdirSync(folder, { recursive: true }) !== undefined) chmodSync(folder, 0o755);
   const temporary = temporaryFor(path);
@@ -32,9 +32,9 @@ export function writeFile(path: string, text: string, mode = 0o644): void {
   renameSync(temporary, path);
 }
 
-/** Like {@link writeFile}, but keeps the mode of an existing file, which the user may have written. */
+/** Like {@link writeSetupFile}, but keeps the mode of an existing file, which the user may have written. */
 export function rewriteFile(path: string, text: string): void {
-  writeFile(path, text, statSync(path, { throwIfNoEntry: false })?.mode);
+  writeSetupFile(path, text, statSync(path, { throwIfNoEntry: false })?.mode);
 }
 
 export function replaceLink(path: string, target: string): void {
@@ -51,14 +51,14 @@ function temporaryFor(path: string): string {
 }
 
 export function isWritten(path: string, text: string, mode = 0o644): boolean {
-  return textOf(path) === text && (statSync(path).mode & 0o777) === mode;
+  return readTextIfExists(path) === text && (statSync(path).mode & 0o777) === mode;
 }
 
-export function writeSteps(path: string, text: string): Step[] {
-  return textOf(path) === text ? [] : [{ text: `Write ${path}`, run: () => writeFile(path, text) }];
+export function writeSteps(path: string, text: string): SetupStep[] {
+  return readTextIfExists(path) === text ? [] : [{ text: `Write ${path}`, run: () => writeSetupFile(path, text) }];
 }
 
-export function removeSteps(...paths: readonly string[]): Step[] {
+export function removeSteps(...paths: readonly string[]): SetupStep[] {
   return paths
     .filter((path) => existsSync(path))
     .map((path) => ({ text: `Remove ${path}`, run: () => rmSync(path, { recursive: true }) }));

@@ -3,18 +3,18 @@ import { existsSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { FILTER_MODES } from '../../agent/filter/modes.ts';
 import { Nftables } from '../../agent/filter/nftables.ts';
-import { TABLES } from '../../agent/filter/open-table.ts';
+import { NFTABLES_TABLES } from '../../agent/filter/open-table.ts';
 import { type AgentSettings, type Binding, usesNftables } from '../../agent/settings.ts';
 import { STATE_FILES } from '../../agent/state-folder.ts';
 import type { Input } from '../parse/input.ts';
 import { readAgentStatus } from './agent-status.ts';
-import { textOf, writeFile } from './files.ts';
+import { readTextIfExists, writeSetupFile } from './files.ts';
 import type { Hypervisor } from './hypervisor.ts';
-import { readLinks } from './links.ts';
+import { readHostInterfaces } from './links.ts';
 import type { Programs } from './programs.ts';
-import { bindingOf, labelOf, type Segment } from './record.ts';
-import { refusal, type Step } from './steps.ts';
-import { hasSystemd, type Unit } from './systemd.ts';
+import { bindingLabelOf, bindingOf, type SetupSegment } from './record.ts';
+import { setupRefusal, type SetupStep } from './steps.ts';
+import { hasSystemd, type SystemdUnit } from './systemd.ts';
 
 const DROP_IN_PATH = '/etc/systemd/system/ippool-agent.service.d/filter.conf';
 const DROP_IN = `# Installed by ippool setup for as long as a binding has a port filter.
@@ -38,27 +38,28 @@ interface FilterSetup {
  * @throws PoolError only for an explicit `--filter`
  */
 export async function filterOf(
-  segment: Segment,
+  segment: SetupSegment,
   former: AgentSettings,
   setup: FilterSetup,
 ): Promise<Pick<Binding, 'filter'>> {
   const { input, selected = segment, programs } = setup;
-  const label = labelOf(segment);
-  const known = former.bindings.find((each) => labelOf(each) === label);
-  const wanted = labelOf(selected) === label ? input.oneOf('filter', FILTER_MODES) : undefined;
+  const label = bindingLabelOf(segment);
+  const known = former.bindings.find((each) => bindingLabelOf(each) === label);
+  const wanted = bindingLabelOf(selected) === label ? input.oneOf('filter', FILTER_MODES) : undefined;
   if (wanted === 'off') return {};
   if (!wanted && known) return known.filter ? { filter: known.filter } : {};
   const obstacle = await obstacleOn(segment, programs);
   const filter = setup.defaultFilters?.get(label) ?? 'report';
   if (!wanted) return obstacle === undefined && filter !== 'off' ? { filter } : {};
-  if (obstacle !== undefined) throw refusal(`The port filter cannot work on ${label}: ${obstacle}, or omit --filter`);
+  if (obstacle !== undefined)
+    throw setupRefusal(`The port filter cannot work on ${label}: ${obstacle}, or omit --filter`);
   if (wanted === 'enforce' && known?.filter !== 'enforce' && !input.on('force'))
     await refuseAffected(segment, former, setup);
   return { filter: wanted };
 }
 
 /** Grants the agent the right to change nftables, or takes it away. The agent must be restarted after these steps. */
-export function filterSteps(settings: AgentSettings, agent: Unit, programs: Programs): Step[] {
+export function filterSteps(settings: AgentSettings, agent: SystemdUnit, programs: Programs): SetupStep[] {
   if (!hasSystemd()) return [];
   if (!settings.bindings.some(usesNftables)) {
     const removal = filterRemovalSteps(settings, programs);
@@ -66,18 +67,20 @@ export function filterSteps(settings: AgentSettings, agent: Unit, programs: Prog
     return removal.length > 0 ? [agent.pauseStep(), ...removal] : [];
   }
   const run = () => {
-    writeFile(DROP_IN_PATH, DROP_IN);
+    writeSetupFile(DROP_IN_PATH, DROP_IN);
     return programs.run('systemctl', 'daemon-reload');
   };
-  return textOf(DROP_IN_PATH) === DROP_IN ? [] : [{ text: `Let the agent filter ports, in ${DROP_IN_PATH}`, run }];
+  return readTextIfExists(DROP_IN_PATH) === DROP_IN
+    ? []
+    : [{ text: `Let the agent filter ports, in ${DROP_IN_PATH}`, run }];
 }
 
 /** Returns the steps that remove the agent's nftables tables and its CAP_NET_ADMIN. They must run while the agent is stopped. */
-export function filterRemovalSteps({ state_dir }: AgentSettings, programs: Programs): Step[] {
+export function filterRemovalSteps({ state_dir }: AgentSettings, programs: Programs): SetupStep[] {
   const marker = join(state_dir, STATE_FILES.filter);
   const removeTables = async () => {
     const { stdout = '' } = programs.find('nft') ? await programs.attempt('nft', 'list', 'tables') : {};
-    for (const { name } of TABLES)
+    for (const { name } of NFTABLES_TABLES)
       if (stdout.includes(`table ${name}\n`)) await programs.run('nft', `delete table ${name}`);
     rmSync(marker);
   };
@@ -93,9 +96,12 @@ export function filterRemovalSteps({ state_dir }: AgentSettings, programs: Progr
 }
 
 /** Returns why the agent's nftables rules cannot work on a bridge, with the remedy, or undefined if they can. */
-export async function obstacleOn({ bridge }: Pick<Segment, 'bridge'>, programs: Programs): Promise<string | undefined> {
+export async function obstacleOn(
+  { bridge }: Pick<SetupSegment, 'bridge'>,
+  programs: Programs,
+): Promise<string | undefined> {
   if (programs.find('nft') === undefined) return 'nft is not installed. Install the package nftables';
-  if ((await readLinks(programs)).some(({ name, isOpenVswitch }) => name === bridge && isOpenVswitch))
+  if ((await readHostInterfaces(programs)).some(({ name, isOpenVswitch }) => name === bridge && isOpenVswitch))
     return 'Open vSwitch bypasses nftables. Use a Linux bridge';
   return new Nftables(programs.environment.PATH).check().then(
     () => undefined,
@@ -107,12 +113,16 @@ export async function obstacleOn({ bridge }: Pick<Segment, 'bridge'>, programs: 
  * Refuses to enforce the filter if that could cut off running guests. Only a filter that is already in `report` mode knows what they send,
  * so guests that it has not watched are a reason to refuse too.
  */
-async function refuseAffected(segment: Segment, { socket }: AgentSettings, { hypervisor }: FilterSetup): Promise<void> {
-  const label = labelOf(segment);
+async function refuseAffected(
+  segment: SetupSegment,
+  { socket }: AgentSettings,
+  { hypervisor }: FilterSetup,
+): Promise<void> {
+  const label = bindingLabelOf(segment);
   const bindings = (await readAgentStatus(socket))?.agent.bindings ?? [];
   const filter = bindings.find(({ dnsmasq }) => dnsmasq === bindingOf(segment).dnsmasq)?.filter;
   if (filter?.findings.length)
-    throw refusal(
+    throw setupRefusal(
       `Enforcing the port filter on ${label} would block this traffic of the last 10 minutes: ${filter.findings.join('; ')}. Correct these guests, exempt them with ippool exemption add VM, or add --force`,
     );
   const unwatched =
@@ -120,7 +130,7 @@ async function refuseAffected(segment: Segment, { socket }: AgentSettings, { hyp
       ? filter.unfiltered.map(({ vm }) => vm)
       : (await hypervisor.existingVms(segment)).flatMap(({ name, isRunning }) => (isRunning ? name : []));
   if (unwatched.length > 0)
-    throw refusal(
+    throw setupRefusal(
       `The port filter has not watched these running VMs on ${label}, so enforcing it could cut them off: ${unwatched.join(', ')}. Use --filter report first and check ippool doctor, or add --force`,
     );
 }

@@ -4,8 +4,8 @@ import type { Input } from '../parse/input.ts';
 import type { UsedAddress } from './addresses.ts';
 import type { ExistingVm } from './adoption/evidence.ts';
 import type { NewSegment } from './networks.ts';
-import type { Segment } from './record.ts';
-import type { Plan, Step } from './steps.ts';
+import type { SetupSegment } from './record.ts';
+import type { SetupStep, StepPlan } from './steps.ts';
 
 /** The parts of a setup that depend on the hypervisor. Every method only reads; changes happen when a step runs. */
 export interface Hypervisor {
@@ -16,14 +16,14 @@ export interface Hypervisor {
    * Plans how to connect a segment to the agent's files, and returns the addresses that are already in use there as `used`. The steps run
    * after those addresses are recorded in ippool, and after the agent is ready.
    */
-  planSegment(segment: Segment): Promise<Plan & { readonly used: readonly UsedAddress[] }>;
+  planSegment(segment: SetupSegment): Promise<StepPlan & { readonly used: readonly UsedAddress[] }>;
   /** The VMs of this host that have a NIC on a plain bridge. */
-  existingVms(segment: Segment): Promise<ExistingVm[]>;
+  existingVms(segment: SetupSegment): Promise<ExistingVm[]>;
   /** @throws PoolError if a running VM would lose its address */
-  planRemoval(segment: Segment): Promise<Plan>;
+  planRemoval(segment: SetupSegment): Promise<StepPlan>;
   /** Plans the installation of the hooks. These steps run after all other changes, so that a failed setup does not block VM starts. */
-  planHooks(settings: AgentSettings): Plan;
-  hookRemovalSteps(): Step[];
+  planHooks(settings: AgentSettings): StepPlan;
+  hookRemovalSteps(): SetupStep[];
   /** Removes what the agent has stored in the hypervisor's folders, after the agent has stopped. */
-  stateRemovalSteps?(): Step[];
+  stateRemovalSteps?(): SetupStep[];
 }

@@ -2,7 +2,7 @@
 import { isUtf8 } from 'node:buffer';
 import { existsSync, lstatSync, readFileSync, readlinkSync, realpathSync } from 'node:fs';
 import { replaceLink, rewriteFile } from './files.ts';
-import type { Step } from './steps.ts';
+import type { SetupStep } from './steps.ts';
 
 /** The paths of an installation by npm. The units in config/ refer to this program, and a tarball installation is linked there too. */
 export const LOCAL = { program: '/usr/local/bin/ippool', folder: '/usr/local/lib/node_modules/ippool' } as const;
@@ -26,7 +26,7 @@ export function withPackagePaths(text: string): string {
 }
 
 /** Returns a step that replaces the paths of an npm installation with those of the Debian package, in a user's file or symbolic link. */
-export function repointingSteps(path: string): Step[] {
+export function repointingSteps(path: string): SetupStep[] {
   if (!isPackaged()) return [];
   const stats = lstatSync(path);
   const former = stats.isSymbolicLink() ? readlinkSync(path) : stats.isFile() ? plainTextOf(path) : '';

@@ -3,7 +3,7 @@ import type { Binding } from '../../agent/settings.ts';
 import { flagError, type Input } from '../parse/input.ts';
 import { obstacleOn } from './filter.ts';
 import type { Programs } from './programs.ts';
-import { labelOf, type Segment } from './record.ts';
+import { bindingLabelOf, type SetupSegment } from './record.ts';
 
 interface KeepDhcpSetup {
   readonly input: Input;
@@ -12,11 +12,14 @@ interface KeepDhcpSetup {
 }
 
 /** Applies the flag. Without it, each segment keeps its setting. @throws PoolError `usage` */
-export function withKeepDhcp(segments: readonly Segment[], { input, selected }: KeepDhcpSetup): readonly Segment[] {
+export function withKeepDhcp(
+  segments: readonly SetupSegment[],
+  { input, selected }: KeepDhcpSetup,
+): readonly SetupSegment[] {
   const isWanted = input.switch('keep-dhcp');
   if (isWanted === undefined) return segments;
-  const isMeant = (segment: Segment) =>
-    segment.libvirt_network === undefined && labelOf(selected ?? segment) === labelOf(segment);
+  const isMeant = (segment: SetupSegment) =>
+    segment.libvirt_network === undefined && bindingLabelOf(selected ?? segment) === bindingLabelOf(segment);
   if (isWanted && !segments.some(isMeant)) throw flagError('keep-dhcp', 'needs --bridge');
   return segments.map((segment) => {
     const { keep_dhcp: _, ...rest } = segment;
@@ -25,10 +28,10 @@ export function withKeepDhcp(segments: readonly Segment[], { input, selected }: 
 }
 
 /** Returns a note with the remedy if the agent cannot drop the replies of the other DHCP server. */
-export async function keepDhcpNotes(segment: Segment, programs: Programs): Promise<string[]> {
+export async function keepDhcpNotes(segment: SetupSegment, programs: Programs): Promise<string[]> {
   const obstacle = segment.keep_dhcp && (await obstacleOn(segment, programs));
   if (obstacle === undefined) return [];
   return [
-    `The other DHCP server can still answer new VMs on ${labelOf(segment)}: ${obstacle}, or switch that server off.`,
+    `The other DHCP server can still answer new VMs on ${bindingLabelOf(segment)}: ${obstacle}, or switch that server off.`,
   ];
 }

@@ -3,7 +3,7 @@ import type { Programs } from './programs.ts';
 
 // The network interfaces of this host, as ip(8) reports them.
 
-export interface Link {
+export interface HostInterface {
   readonly name: string;
   readonly isBridge: boolean;
   /** Whether the link is a bridge or an internal port of Open vSwitch. */
@@ -20,7 +20,7 @@ export interface Link {
   readonly isIsolated: boolean;
 }
 
-export interface Route {
+export interface HostRoute {
   /** Undefined for a default route. */
   readonly to: Cidr | undefined;
   readonly via: string | undefined;
@@ -40,7 +40,7 @@ interface ReportedLink {
   readonly addr_info: readonly { readonly local: string; readonly prefixlen: number; readonly scope: string }[];
 }
 
-export async function readLinks(programs: Programs): Promise<Link[]> {
+export async function readHostInterfaces(programs: Programs): Promise<HostInterface[]> {
   const links = await report<ReportedLink>(programs, '-details', 'address');
   return links.map(({ ifname, master, link = '', linkinfo, addr_info }) => ({
     name: ifname,
@@ -58,7 +58,7 @@ export async function readLinks(programs: Programs): Promise<Link[]> {
 }
 
 /** The IPv4 routes. */
-export async function readRoutes(programs: Programs): Promise<Route[]> {
+export async function readRoutes(programs: Programs): Promise<HostRoute[]> {
   const routes = await report<{ dst: string; gateway?: string; dev?: string }>(programs, 'route');
   return routes.map(({ dst, gateway, dev }) => ({
     to: enclosingNetwork(dst.includes('/') ? dst : `${dst}/32`),
@@ -68,13 +68,13 @@ export async function readRoutes(programs: Programs): Promise<Route[]> {
 }
 
 /** The IPv4 addresses that this host has recently seen on a link. */
-export async function readNeighbors(programs: Programs, link: string): Promise<{ ip: string; mac: string }[]> {
+export async function readRecentNeighbors(programs: Programs, link: string): Promise<{ ip: string; mac: string }[]> {
   const neighbors = await report<{ dst: string; dev: string; lladdr?: string }>(programs, '-4', 'neighbor');
   return neighbors.flatMap(({ dst, dev, lladdr }) => (dev === link && lladdr ? [{ ip: dst, mac: lladdr }] : []));
 }
 
 /** Makes a link a port of its bridge again, after the bridge has been deleted and created. */
-export async function reattach(programs: Programs, { name, isIsolated }: Link, bridge: string): Promise<void> {
+export async function reattach(programs: Programs, { name, isIsolated }: HostInterface, bridge: string): Promise<void> {
   await programs.run('ip', 'link', 'set', 'dev', name, 'master', bridge);
   if (isIsolated) await programs.run('ip', 'link', 'set', 'dev', name, 'type', 'bridge_slave', 'isolated', 'on');
 }

@@ -1,4 +1,4 @@
-import { textOf } from './files.ts';
+import { readTextIfExists } from './files.ts';
 import type { Programs } from './programs.ts';
 
 /** A process of this host that listens on a TCP port. */
@@ -30,12 +30,13 @@ export async function listenerOn(port: number, programs: Programs): Promise<List
 /** Whether a process is an ippool, as opposed to a tunnel or a proxy, and belongs to neither a system service nor a container. */
 export function isHandStartedIppool({ pid }: Listener): boolean {
   const isIppool = /(?:\/ippool|\/ipam|dist\/main\.js|src\/bin\.cjs)$/.test(
-    textOf(`/proc/${pid}/cmdline`)
+    readTextIfExists(`/proc/${pid}/cmdline`)
       ?.split('\0')
       .slice(1)
       .find((word) => !word.startsWith('-')) ?? '',
   );
   return (
-    isIppool && !/^0::\/(?:system\.slice|machine\.slice|kubepods|docker)/m.test(textOf(`/proc/${pid}/cgroup`) ?? '')
+    isIppool &&
+    !/^0::\/(?:system\.slice|machine\.slice|kubepods|docker)/m.test(readTextIfExists(`/proc/${pid}/cgroup`) ?? '')
   );
 }

@@ -4,24 +4,24 @@ import { Unreachable } from '../../client/errors.ts';
 import type { Config } from '../../config/config.ts';
 import { packageVersion } from '../../process/version.ts';
 import { flagError } from '../parse/input.ts';
-import { removeSteps, rewriteFile, textOf } from './files.ts';
+import { readTextIfExists, removeSteps, rewriteFile } from './files.ts';
 import { isHandStartedIppool, listenerOn, loopbackPortOf } from './listener.ts';
 import type { Programs } from './programs.ts';
 import { readRecord, recordSteps } from './record.ts';
 import { isThisService } from './server/endpoint.ts';
-import { configOf, environmentOf, planDataCopy } from './service-data.ts';
+import { environmentOf, planDataCopy, serviceConfigOf } from './service-data.ts';
 import type { Service } from './service.ts';
 import { SERVICE_UNIT } from './shipped.ts';
-import { joined, type Plan, planOf, refusal, type Step } from './steps.ts';
-import { hasSystemd, Unit } from './systemd.ts';
+import { joinPlans, planOf, setupRefusal, type SetupStep, type StepPlan } from './steps.ts';
+import { hasSystemd, SystemdUnit } from './systemd.ts';
 import { requireRunnable } from './unit-program.ts';
 
-export const SETTINGS = '/etc/default/ippool';
+export const SERVICE_ENV_FILE = '/etc/default/ippool';
 const PORT_LINES = '# From ippool setup --port.\nIPPOOL_PORT=';
 const DEFAULT_PORT = 8080;
 
-export function serviceUnit(programs: Programs): Unit {
-  return new Unit('ippool.service', SERVICE_UNIT, programs);
+export function serviceUnit(programs: Programs): SystemdUnit {
+  return new SystemdUnit('ippool.service', SERVICE_UNIT, programs);
 }
 
 /** Whether setup has started the service. For a setup.json without a version, only the header of the unit file shows that. */
@@ -44,7 +44,7 @@ export async function planServiceStart(
   error: Unreachable,
   chosenPort: number | undefined,
   programs: Programs,
-): Promise<Plan> {
+): Promise<StepPlan> {
   const { server } = error;
   const unit = serviceUnit(programs);
   const secured = server.startsWith('https:') ? tlsConfigOf(unit) : undefined;
@@ -52,7 +52,7 @@ export async function planServiceStart(
     const notes = readRecord().server
       ? ['To check the rest of the server, such as its backups, run: ippool setup server']
       : [];
-    return joined(await planServiceLaunch(secured.port, programs, environmentOf(unit)), { steps: [], notes });
+    return joinPlans(await planServiceLaunch(secured.port, programs, environmentOf(unit)), { steps: [], notes });
   }
   const port = loopbackPortOf(server);
   if (port === undefined || server !== `http://127.0.0.1:${port}` || !hasSystemd()) throw error;
@@ -68,14 +68,14 @@ export async function planServiceStart(
     );
   const notes =
     port === DEFAULT_PORT ? [] : [`Other ippool commands find the service after: export IPPOOL_PORT=${port}`];
-  return joined(await planServiceLaunch(port, programs, environmentOf(unit)), { steps: [], notes });
+  return joinPlans(await planServiceLaunch(port, programs, environmentOf(unit)), { steps: [], notes });
 }
 
 /** Returns the service's settings if its variables turn on TLS. These variables remain after ippool is uninstalled. */
-export function tlsConfigOf(unit: Unit): Config | undefined {
-  if (!hasSystemd() || !/^\s*IPPOOL_TLS_/m.test(textOf(SETTINGS) ?? '')) return undefined;
+export function tlsConfigOf(unit: SystemdUnit): Config | undefined {
+  if (!hasSystemd() || !/^\s*IPPOOL_TLS_/m.test(readTextIfExists(SERVICE_ENV_FILE) ?? '')) return undefined;
   try {
-    const config = configOf(unit, environmentOf(unit));
+    const config = serviceConfigOf(unit, environmentOf(unit));
     return config.tls ? config : undefined;
   } catch {
     return undefined; // starting the service reports invalid settings
@@ -88,11 +88,11 @@ export function tlsConfigOf(unit: Unit): Config | undefined {
  * @param env the service's variables after the caller's earlier steps; if they give another port than `port`, the plan changes the port
  * @throws PoolError
  */
-export async function planServiceLaunch(port: number, programs: Programs, env: NodeJS.ProcessEnv): Promise<Plan> {
+export async function planServiceLaunch(port: number, programs: Programs, env: NodeJS.ProcessEnv): Promise<StepPlan> {
   const unit = serviceUnit(programs);
   const listener = await listenerOn(port, programs);
   if (listener)
-    throw refusal(
+    throw setupRefusal(
       `Port ${port} belongs to ${listener.name} (process ${listener.pid}), which does not answer as ippool. Stop it, or choose another port with --port`,
     );
   await requireRunnable(unit, programs);
@@ -104,27 +104,28 @@ export async function planServiceLaunch(port: number, programs: Programs, env: N
     ...(port === Number(env.IPPOOL_PORT ?? DEFAULT_PORT) ? [] : [portStep(port)]),
     ...unit.installSteps(),
   ];
-  return joined(planOf(preparations), await planDataCopy(unit, programs, env), planOf(await unit.startSteps(false)));
+  return joinPlans(planOf(preparations), await planDataCopy(unit, programs, env), planOf(await unit.startSteps(false)));
 }
 
-function portStep(port: number): Step {
-  const run = () => rewriteFile(SETTINGS, `${usersSettings().replace(/(?<=[^\n])$/, '\n')}${PORT_LINES}${port}\n`);
-  return { text: `Set the port ${port} in ${SETTINGS}`, run };
+function portStep(port: number): SetupStep {
+  const run = () =>
+    rewriteFile(SERVICE_ENV_FILE, `${usersSettings().replace(/(?<=[^\n])$/, '\n')}${PORT_LINES}${port}\n`);
+  return { text: `Set the port ${port} in ${SERVICE_ENV_FILE}`, run };
 }
 
 function usersSettings(): string {
-  return (textOf(SETTINGS) ?? '').replace(new RegExp(`${PORT_LINES}\\d+\\n`), '');
+  return (readTextIfExists(SERVICE_ENV_FILE) ?? '').replace(new RegExp(`${PORT_LINES}\\d+\\n`), '');
 }
 
 /** Updates the unit, and restarts the service if it runs. */
-export async function planServiceUpgrade(programs: Programs): Promise<Plan> {
+export async function planServiceUpgrade(programs: Programs): Promise<StepPlan> {
   const unit = serviceUnit(programs);
   const isRunning = await unit.shouldRun();
   if (isRunning) await requireRunnable(unit, programs);
   const copy = await planDataCopy(unit, programs);
   if (!isRunning) {
     const notes = (await unit.isEnabled()) ? [`${unit.name} is stopped. Start it with: systemctl start ippool`] : [];
-    return joined(copy, { steps: unit.updateSteps(), notes });
+    return joinPlans(copy, { steps: unit.updateSteps(), notes });
   }
   const restart =
     copy.steps.length === 0
@@ -134,7 +135,7 @@ export async function planServiceUpgrade(programs: Programs): Promise<Plan> {
 }
 
 /** Plans the maintenance of a running service: upgrades it if setup has started it, and warns if it was started by hand. */
-export async function planServiceUpkeep(service: Service, programs: Programs): Promise<Plan> {
+export async function planServiceUpkeep(service: Service, programs: Programs): Promise<StepPlan> {
   if (!hasSystemd()) return planOf([]);
   const unit = serviceUnit(programs);
   if (!(await unit.isActive())) {
@@ -145,7 +146,7 @@ export async function planServiceUpkeep(service: Service, programs: Programs): P
   if (!isOurService(programs)) return planOf([]);
   const isOtherVersion = !service.isRemote && (await service.client.health()).version !== packageVersion();
   const upgrade = isOtherVersion || unit.updateSteps().length > 0 ? await planServiceUpgrade(programs) : planOf([]);
-  return joined(upgrade, planOf(await unit.startSteps(false)));
+  return joinPlans(upgrade, planOf(await unit.startSteps(false)));
 }
 
 /** @returns a warning, if the server at a URL was started by hand on this host */
@@ -157,11 +158,11 @@ export async function trialServerAt(server: string, programs: Programs): Promise
 }
 
 /** Plans the removal of a service that setup has started. If the user has configured it, it stays, because it may serve other hosts. */
-export async function planServiceRemoval(programs: Programs): Promise<Plan> {
+export async function planServiceRemoval(programs: Programs): Promise<StepPlan> {
   const unit = serviceUnit(programs);
   if (!hasSystemd() || !isOurService(programs)) return planOf([]);
   if (usersSettings() !== '' || unit.isUsers || existsSync(`${unit.path}.d`))
     return { steps: [], notes: [`${unit.name} keeps running, because you have configured it.`] };
-  const steps = [...(await unit.stopSteps()), ...unit.uninstallSteps(), ...removeSteps(SETTINGS)];
+  const steps = [...(await unit.stopSteps()), ...unit.uninstallSteps(), ...removeSteps(SERVICE_ENV_FILE)];
   return { steps, notes: ["The service's data remains in /var/lib/ippool."] };
 }

@@ -7,16 +7,16 @@ import { overlaps, parseCidr } from '../../net/cidr.ts';
 import { isInRanges } from '../../net/range.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { DAY_SECONDS } from '../../time-units.ts';
-import type { Segment } from './record.ts';
-import { refusal, type Step } from './steps.ts';
+import type { SetupSegment } from './record.ts';
+import { setupRefusal, type SetupStep } from './steps.ts';
 
 /** The sticky period of the networks that setup creates: a VM that is defined again within this time gets its old address back. */
 export const STICKY_DAYS = 7;
 
 /** A segment whose VRF has not been chosen yet; see {@link placeSegment}. */
-export type NewSegment = Omit<Segment, 'vrf' | 'created'>;
+export type NewSegment = Omit<SetupSegment, 'vrf' | 'created'>;
 
-export interface Site {
+export interface SetupSite {
   readonly host: string;
   /** Whether the service runs on another host. */
   readonly isRemote: boolean;
@@ -34,12 +34,12 @@ export interface Site {
  *
  * @throws PoolError if a network overlaps another one, or is local to another host
  */
-export function placeSegment(segment: NewSegment, site: Site): Segment {
+export function placeSegment(segment: NewSegment, site: SetupSite): SetupSegment {
   const obstacleIn = (vrf: string) => segment.networks.map((each) => obstacle(each, vrf, site)).find(Boolean);
   const isApart = segment.is_local && (site.isRemote || obstacleIn(DEFAULT_VRF) !== undefined);
   const vrf = site.vrf ?? (isApart ? asName(`host-${site.host}`) : DEFAULT_VRF);
   const reason = obstacleIn(vrf);
-  if (reason !== undefined) throw refusal(`${reason}. Use another subnet, or another VRF with --vrf`);
+  if (reason !== undefined) throw setupRefusal(`${reason}. Use another subnet, or another VRF with --vrf`);
 
   const names = new Set(site.networks.filter((network) => network.vrf === vrf).map(({ name }) => name));
   const networks = segment.networks.map(({ name, ...network }) => {
@@ -67,21 +67,21 @@ export function findNetwork(networks: readonly Network[], cidr: string, vrf: str
 /** Returns the current CIDR of a network, which may have been resized since the setup. The agent follows a resize by itself. */
 export function currentCidrOf(networks: readonly Network[], cidr: string, vrf: string): string {
   const [only, another] = networks.filter(
-    (each) => each.kind === 'network' && each.vrf === vrf && isOverlap(each.cidr, cidr),
+    (each) => each.kind === 'network' && each.vrf === vrf && doCidrsOverlap(each.cidr, cidr),
   );
   return only && !another ? only.cidr : cidr;
 }
 
 /** Returns the segment with the CIDR of each network replaced by {@link currentCidrOf}. */
-export function withCurrentCidrs(segment: Segment, existing: readonly Network[]): Segment {
+export function withCurrentCidrs(segment: SetupSegment, existing: readonly Network[]): SetupSegment {
   const networks = segment.networks.map((each) => ({ ...each, cidr: currentCidrOf(existing, each.cidr, segment.vrf) }));
   return { ...segment, networks };
 }
 
 /** Creates the missing networks of a segment, and prepares the existing ones for DHCP. */
-export function networkSteps(segment: Segment, existing: readonly Network[], client: Client): Step[] {
+export function networkSetupSteps(segment: SetupSegment, existing: readonly Network[], client: Client): SetupStep[] {
   const { vrf } = segment;
-  return withCurrentCidrs(segment, existing).networks.flatMap((request): Step[] => {
+  return withCurrentCidrs(segment, existing).networks.flatMap((request): SetupStep[] => {
     const title = `the ippool network ${request.cidr}${vrf === DEFAULT_VRF ? '' : ` in the VRF ${vrf}`}`;
     const network = findNetwork(existing, request.cidr, vrf);
     const sticky_seconds = STICKY_DAYS * DAY_SECONDS;
@@ -118,15 +118,15 @@ export function mayAllocate(
   return (ranges.length === 0 || isInRanges(ranges, ip)) && !isInRanges(excluded, ip);
 }
 
-function obstacle({ cidr }: NetworkRequest, vrf: string, { networks, host }: Site): string | undefined {
-  const other = networks.find((each) => each.kind === 'network' && each.vrf === vrf && isOverlap(each.cidr, cidr));
+function obstacle({ cidr }: NetworkRequest, vrf: string, { networks, host }: SetupSite): string | undefined {
+  const other = networks.find((each) => each.kind === 'network' && each.vrf === vrf && doCidrsOverlap(each.cidr, cidr));
   if (!other) return undefined;
   if (other.cidr !== cidr) return `${cidr} overlaps the network ${other.cidr} in the VRF ${vrf}`;
   const owner = markOf(other, 'localTo') ?? host;
   return owner === host ? undefined : `${cidr} in the VRF ${vrf} is local to the host ${owner}`;
 }
 
-export function isOverlap(first: string, second: string): boolean {
+export function doCidrsOverlap(first: string, second: string): boolean {
   const [a, b] = [parseCidr(first), parseCidr(second)];
   return a !== undefined && b !== undefined && overlaps(a, b);
 }

@@ -1,13 +1,13 @@
 // Looks for other DHCP servers on a plain bridge, and writes the messages that setup and doctor print about them.
 import type { Binding, HypervisorName } from '../../agent/settings.ts';
 import { ApiError, type Client, Unreachable } from '../../client/client.ts';
-import { discoverServers, type Offer } from '../../dnsmasq/discover.ts';
+import { type DhcpOffer, discoverServers } from '../../dnsmasq/discover.ts';
 import { readOwnAddresses } from '../../dnsmasq/interfaces.ts';
 import { isInRanges } from '../../net/range.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { rangesOf } from '../../pool/network/ranges.ts';
 import { currentCidrOf, findNetwork, mayAllocate } from './networks.ts';
-import { bindingOf, type Segment } from './record.ts';
+import { bindingOf, type SetupSegment } from './record.ts';
 
 export interface Advice {
   readonly what: string;
@@ -21,7 +21,11 @@ export interface Advice {
  *
  * @throws Error if the request cannot be sent
  */
-export async function findOtherServers({ bridge, libvirt_network, networks }: Binding): Promise<Offer[] | undefined> {
+export async function findOtherServers({
+  bridge,
+  libvirt_network,
+  networks,
+}: Binding): Promise<DhcpOffer[] | undefined> {
   if (bridge === undefined || libvirt_network !== undefined) return undefined;
   const own = readOwnAddresses().filter(({ family, devices }) => family === 4 && devices.includes(bridge));
   const source = own.find(({ ip }) => isInRanges(networks ?? [], ip));
@@ -29,7 +33,7 @@ export async function findOtherServers({ bridge, libvirt_network, networks }: Bi
 }
 
 /** What to do about a server that competes with ippool for the guests. */
-export function competition({ server }: Offer, bridge: string, hypervisor: HypervisorName): Advice {
+export function competition({ server }: DhcpOffer, bridge: string, hypervisor: HypervisorName): Advice {
   return {
     what: `DHCP server ${server} also answers on ${bridge}, so a guest may get its address instead of ippool's`,
     remedy: `run ippool setup ${hypervisor} --bridge ${bridge} --keep-dhcp, which needs no change to that server; or switch it off`,
@@ -42,10 +46,10 @@ export function competition({ server }: Offer, bridge: string, hypervisor: Hyper
  * @param planned the networks that setup would create, for a dry run
  */
 export async function overlap(
-  { server, offered }: Offer,
+  { server, offered }: DhcpOffer,
   { networks = [], vrf = DEFAULT_VRF }: Binding,
   client: Client,
-  planned: Segment['networks'] = [],
+  planned: SetupSegment['networks'] = [],
 ): Promise<Advice | undefined> {
   const existing = (await ifAnswered(client.networks.list())) ?? [];
   const cidr = networks.map((each) => currentCidrOf(existing, each, vrf)).find((each) => isInRanges([each], offered));
@@ -65,7 +69,7 @@ export async function overlap(
 
 /** Starts the search in the background while setup runs its steps. @returns a function that waits for the notes and the warnings */
 export function watchForOtherServers(
-  segment: Segment,
+  segment: SetupSegment,
   hypervisor: HypervisorName,
   client: Client,
 ): () => Promise<{ notes: string[]; warnings: string[] }> {

@@ -3,12 +3,12 @@ import type { Context } from '../command.ts';
 import { localAgent } from '../connect/agent-target.ts';
 import { serviceUnit } from './local-service.ts';
 import { Programs } from './programs.ts';
-import { Progress } from './progress.ts';
+import { SetupProgress } from './progress.ts';
 import { Admin } from './server/admin.ts';
 import { isNode } from './server/node/node.ts';
 import { ServiceSettings } from './server/settings.ts';
 import { planCopyBeforeStart } from './service-data.ts';
-import { refusal } from './steps.ts';
+import { setupRefusal } from './steps.ts';
 
 const REMEDY = 'Undo the setup on those hosts first. To remove the package anyway, first run: systemctl stop ippool';
 
@@ -19,7 +19,7 @@ const REMEDY = 'Undo the setup on those hosts first. To remove the package anywa
  */
 export async function checkRemoval({ env, out }: Context): Promise<number> {
   if (isNode())
-    throw refusal(
+    throw setupRefusal(
       'This machine is a node of a cluster. First run: ippool setup server --undo. To remove the package anyway, first run: systemctl stop ippool',
     );
   let admin: Admin;
@@ -35,7 +35,7 @@ export async function checkRemoval({ env, out }: Context): Promise<number> {
 
 /** Copies the service's data if its next start will convert it. @throws PoolError */
 export async function copyData(context: Context): Promise<number> {
-  const [programs, progress] = [new Programs(context.env), new Progress(context)];
+  const [programs, progress] = [new Programs(context.env), new SetupProgress(context)];
   await progress.run(await planCopyBeforeStart(serviceUnit(programs), programs));
   return progress.finish([]);
 }

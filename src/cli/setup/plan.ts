@@ -18,11 +18,11 @@ import type { Hypervisor } from './hypervisor.ts';
 import { inherit } from './join/inherit.ts';
 import { keepDhcpNotes, withKeepDhcp } from './keep-dhcp.ts';
 import { isOurService, planServiceStart, planServiceUpkeep } from './local-service.ts';
-import { networkSteps, type NewSegment, placeSegment, withCurrentCidrs } from './networks.ts';
+import { networkSetupSteps, type NewSegment, placeSegment, withCurrentCidrs } from './networks.ts';
 import type { Programs } from './programs.ts';
-import { bindingOf, labelOf, readRecord, recordSteps, type Segment, type SetupRecord } from './record.ts';
+import { bindingLabelOf, bindingOf, readRecord, recordSteps, type SetupRecord, type SetupSegment } from './record.ts';
 import { CA_PATH, type Service } from './service.ts';
-import { joined, type Plan, planOf, refusal, type Step } from './steps.ts';
+import { joinPlans, planOf, setupRefusal, type SetupStep, type StepPlan } from './steps.ts';
 import { joinSteps, planToken } from './token.ts';
 
 export interface Setup {
@@ -39,12 +39,12 @@ export interface Setup {
   readonly defaultFilters?: ReadonlyMap<string, Binding['filter']>;
 }
 
-export interface SetupPlan extends Plan {
+export interface SetupPlan extends StepPlan {
   /**
    * The steps that start or upgrade this host's service, or join a remote one. The other steps depend on them, so plan again afterwards.
    */
-  readonly first: Plan;
-  readonly segments: readonly Segment[];
+  readonly first: StepPlan;
+  readonly segments: readonly SetupSegment[];
 }
 
 /** Adds the selected segment, and repairs everything that was set up before. @throws PoolError, ApiError, Unreachable */
@@ -56,12 +56,14 @@ export async function planSetup(setup: Setup): Promise<SetupPlan> {
   const first =
     listed instanceof Unreachable
       ? await planServiceStart(listed, service.port, programs)
-      : joined(await planServiceUpkeep(service, programs), planOf(await joinSteps(service, programs)));
+      : joinPlans(await planServiceUpkeep(service, programs), planOf(await joinSteps(service, programs)));
   const networks = listed instanceof Unreachable ? undefined : listed;
 
   const record = { ...readRecord(), has_service: isOurService(programs) };
   if (networks && !join && !existsSync(DEFAULT_SETTINGS_FILE)) await requireUnusedName(service);
-  const known = selected ? record.segments.find((each) => labelOf(each) === labelOf(selected)) : record.segments[0];
+  const known = selected
+    ? record.segments.find((each) => bindingLabelOf(each) === bindingLabelOf(selected))
+    : record.segments[0];
   const segments = [...record.segments];
   if (known) requireSame(known, input);
   else {
@@ -73,7 +75,7 @@ export async function planSetup(setup: Setup): Promise<SetupPlan> {
   const joining = { ...setup, others: join?.others ?? [], former: service.settings };
   const inherited = await Promise.all(segments.map((segment) => inherit(segment, networks ?? [], joining)));
   const conflicts = await checkPorts(segments, setup);
-  const defaultFilters = new Map(inherited.map(({ segment, filter }) => [labelOf(segment), filter]));
+  const defaultFilters = new Map(inherited.map(({ segment, filter }) => [bindingLabelOf(segment), filter]));
   const wanted = withKeepDhcp(
     inherited.map(({ segment }) => segment),
     setup,
@@ -85,7 +87,7 @@ export async function planSetup(setup: Setup): Promise<SetupPlan> {
     networks,
   );
   const last = { steps: join?.lastSteps() ?? [], notes: [...inherited.flatMap(({ notes }) => notes), ...conflicts] };
-  return { first, segments: wanted, ...joined(plan, last) };
+  return { first, segments: wanted, ...joinPlans(plan, last) };
 }
 
 /**
@@ -94,12 +96,12 @@ export async function planSetup(setup: Setup): Promise<SetupPlan> {
  *
  * @throws PoolError
  */
-async function checkPorts(segments: readonly Segment[], { input, programs }: Setup): Promise<string[]> {
+async function checkPorts(segments: readonly SetupSegment[], { input, programs }: Setup): Promise<string[]> {
   for (const segment of segments) {
     const conflict = await findPortConflict(segment, programs);
     if (conflict === undefined) continue;
     if (input.on('dry-run')) return [`${conflict}.`];
-    throw refusal(conflict);
+    throw setupRefusal(conflict);
   }
   return [];
 }
@@ -125,12 +127,12 @@ export async function planSegments(
   record: SetupRecord,
   former: AgentSettings,
   networks: readonly Network[] | undefined,
-): Promise<Plan> {
+): Promise<StepPlan> {
   const { hypervisor, service, programs, adoption } = setup;
   const { client, ca } = service;
   const site = { client, host: former.host, networks: networks ?? [] };
   const addsGuests = hypervisor.name === 'proxmox' && setup.allGuests && former.all_guests !== true;
-  const [adoptions, connections, notes]: [Step[], Step[], string[]] = [[], [], []];
+  const [adoptions, connections, notes]: [SetupStep[], SetupStep[], string[]] = [[], [], []];
   const own: Binding[] = [];
   for (const segment of record.segments) {
     const filter = await filterOf(segment, former, setup);
@@ -140,12 +142,13 @@ export async function planSegments(
     // When --all-guests is turned on, guests without the hookscript have not been served so far, so adopt them as on a new bridge.
     const served = addsGuests ? [] : former.bindings;
     // After a finished join, skip the adoption: the host's token cannot see imported VMs and reservations, so they would be adopted again.
-    const isAdopted = service.join?.isFinished && served.some((each) => labelOf(each) === labelOf(segment));
+    const isAdopted =
+      service.join?.isFinished && served.some((each) => bindingLabelOf(each) === bindingLabelOf(segment));
     const adopted = isAdopted ? planOf([]) : await adoption.plan(current, site, served);
     adoptions.push(...adopted.steps);
     // An upgrade sets `exact_name` to leave some guests unserved. Drop it once setup has looked for those guests' addresses.
     const isSurveyed = !isAdopted && setup.input.text('bridge') === segment.bridge;
-    const { exact_name } = served.find((each) => labelOf(each) === labelOf(segment)) ?? {};
+    const { exact_name } = served.find((each) => bindingLabelOf(each) === bindingLabelOf(segment)) ?? {};
     own.push({
       ...withObserve(bindingOf(segment), former.bindings, setup),
       ...filter,
@@ -160,20 +163,20 @@ export async function planSegments(
     notes.push('This host has already joined with this secret. To adopt more VMs, use a new one.');
   const token = networks && (await planToken(service, record));
   const secrets = [...(token?.steps ?? []), ...(ca === undefined ? [] : writeSteps(CA_PATH, ca))];
-  const labels = record.segments.map(labelOf);
+  const labels = record.segments.map(bindingLabelOf);
   const { token_file: _, bindings, ...rest } = former;
   const settings = {
     ...rest,
     ...(hypervisor.name !== 'libvirt' && { hypervisor: hypervisor.name }),
     ...(addsGuests && { all_guests: true }),
     ...(token?.file !== undefined && { token_file: token.file }),
-    bindings: [...bindings.filter((each) => !labels.includes(labelOf(each))), ...own],
+    bindings: [...bindings.filter((each) => !labels.includes(bindingLabelOf(each))), ...own],
   };
   const rights = filterSteps(settings, agentUnit(programs), programs);
   const hooks = hypervisor.planHooks(settings);
   const access = [...secrets, ...rights, ...service.nodeSteps()];
   const steps = [
-    ...record.segments.flatMap((segment) => networkSteps(segment, site.networks, client)),
+    ...record.segments.flatMap((segment) => networkSetupSteps(segment, site.networks, client)),
     ...recordSteps({ ...record, has_token: token?.isOurs === true }),
     ...adoptions,
     ...access,
@@ -190,8 +193,9 @@ export async function planSegments(
 
 /** Turns on `observe` for a new binding. An existing binding keeps its setting, unless `--observe` applies to it. */
 function withObserve(binding: Binding, former: readonly Binding[], { input, selected = binding }: Setup): Binding {
-  const known = former.find((each) => labelOf(each) === labelOf(binding));
-  const observe = !known || (input.on('observe') && labelOf(selected) === labelOf(binding)) || known.observe;
+  const known = former.find((each) => bindingLabelOf(each) === bindingLabelOf(binding));
+  const observe =
+    !known || (input.on('observe') && bindingLabelOf(selected) === bindingLabelOf(binding)) || known.observe;
   return observe === undefined ? binding : { ...binding, observe };
 }
 
@@ -202,13 +206,13 @@ async function requireUnusedName({ client, settings: { host } }: Service): Promi
     throw error;
   });
   if (!other || other.status === 'dead') return;
-  throw refusal(
+  throw setupRefusal(
     `The service already has a host named ${host}. Name this one differently with --host. If it replaces that host, first run: ippool host declare-dead ${shellWord(host)}`,
   );
 }
 
 /** Refuses flags that differ from the recorded segment. Setup never changes a segment's networks, and must not ignore such a request. */
-function requireSame(segment: Segment, input: Input): void {
+function requireSame(segment: SetupSegment, input: Input): void {
   const { networks, vrf } = segment;
   const recorded = {
     cidr: networks.map(({ cidr }) => cidr),
@@ -225,6 +229,6 @@ function requireSame(segment: Segment, input: Input): void {
   for (const [flag, values] of Object.entries(recorded)) {
     if (input.list(flag)?.some((text) => !values.map(canonical).includes(canonical(text))) !== true) continue;
     const remedy = 'Use ippool network update, or --undo this setup first';
-    throw flagError(flag, `differs from how ${labelOf(segment)} has been set up. ${remedy}`);
+    throw flagError(flag, `differs from how ${bindingLabelOf(segment)} has been set up. ${remedy}`);
   }
 }

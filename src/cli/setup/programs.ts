@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { type ProgramResult, runProgram } from '../../provider/program.ts';
-import { refusal } from './steps.ts';
+import { setupRefusal } from './steps.ts';
 
 const PACKAGES = {
   apparmor_parser: 'apparmor',
@@ -35,7 +35,7 @@ const PACKAGES = {
 type Program = keyof typeof PACKAGES;
 
 /** The time limit for any program. It is longer than the time that systemd waits for ippool.service to start. */
-export const TIMEOUT_MS = 360_000;
+export const PROGRAM_TIMEOUT_MS = 360_000;
 
 /** Finds and runs the external programs that setup and doctor need. */
 export class Programs {
@@ -55,20 +55,20 @@ export class Programs {
   /** @returns its path @throws PoolError if it is not installed */
   require(program: Program): string {
     const path = this.find(program);
-    if (path === undefined) throw refusal(`${program} is not installed. Install the package ${PACKAGES[program]}`);
+    if (path === undefined) throw setupRefusal(`${program} is not installed. Install the package ${PACKAGES[program]}`);
     return path;
   }
 
   attempt(program: Program, ...args: readonly string[]): Promise<ProgramResult> {
     const { environment } = this;
-    const signal = AbortSignal.timeout(TIMEOUT_MS);
+    const signal = AbortSignal.timeout(PROGRAM_TIMEOUT_MS);
     return runProgram({ program, args, package: PACKAGES[program], environment, signal });
   }
 
   /** @returns its output @throws PoolError if it fails */
   async run(program: Program, ...args: readonly string[]): Promise<string> {
     const { isSuccess, stdout, stderr } = await this.attempt(program, ...args);
-    if (!isSuccess) throw refusal(`${program} ${args.join(' ')} failed: ${stderr.trim()}`);
+    if (!isSuccess) throw setupRefusal(`${program} ${args.join(' ')} failed: ${stderr.trim()}`);
     return stdout;
   }
 }

@@ -2,24 +2,24 @@ import type { Context } from '../command.ts';
 import { EXIT_TRY_AGAIN } from '../exit.ts';
 import { wrap } from '../help/wrap.ts';
 import { printable } from '../output/printable.ts';
-import { type Plan, runSteps, type Step } from './steps.ts';
+import { runSteps, type SetupStep, type StepPlan } from './steps.ts';
 
 /** Runs plans, unless it is a dry run, and tells the user about them. */
-export class Progress {
+export class SetupProgress {
   readonly #out: Context['out'];
   readonly #isDryRun: boolean;
   readonly #steps: string[] = [];
   readonly #notes: string[] = [];
   /** The first step that the user must do by hand. */
-  #pending: Step | undefined;
+  #pending: SetupStep | undefined;
 
   constructor({ input, out }: Context) {
     this.#out = out;
     this.#isDryRun = input.on('dry-run');
   }
 
-  async run({ steps, notes }: Plan): Promise<void> {
-    const announce = ({ text }: Step) => this.#print(`${this.#steps.push(text)}. ${text}`, 3);
+  async run({ steps, notes }: StepPlan): Promise<void> {
+    const announce = ({ text }: SetupStep) => this.#print(`${this.#steps.push(text)}. ${text}`, 3);
     this.note(notes);
     if (this.#isDryRun) for (const step of steps) await announce(step);
     else this.#pending = await runSteps(steps, announce);

@@ -4,8 +4,8 @@ import type { Binding } from '../../agent/settings.ts';
 import type { NetworkRequest } from '../../api/schemas/networks.ts';
 import { readSettingsText } from '../../config/input-file.ts';
 import { PoolError } from '../../errors.ts';
-import { jsonText, removeSteps, SETTINGS_FOLDER, textOf, writeFile } from './files.ts';
-import { refusal, type Step } from './steps.ts';
+import { jsonText, readTextIfExists, removeSteps, SETTINGS_FOLDER, writeSetupFile } from './files.ts';
+import { setupRefusal, type SetupStep } from './steps.ts';
 
 export const RECORD_PATH = join(SETTINGS_FOLDER, 'setup.json');
 /** The format version of setup.json. A file without one lacks `has_service`. Version 2 adds `server`, and 3 `keep_dhcp` and `vlan`. */
@@ -13,7 +13,7 @@ const VERSION = 3;
 export const DNSMASQ_FOLDER = '/var/lib/ippool-dnsmasq';
 
 /** A bridge of this host whose VMs get their addresses from ippool. */
-export interface Segment {
+export interface SetupSegment {
   /** The libvirt network that owns the bridge and runs its dnsmasq; absent for a plain bridge. */
   readonly libvirt_network?: string;
   readonly bridge: string;
@@ -43,7 +43,7 @@ interface ServerRecord {
 
 /** The content of setup.json. It records what was set up on this host, so that setup can repair and undo it. */
 export interface SetupRecord {
-  readonly segments: readonly Segment[];
+  readonly segments: readonly SetupSegment[];
   /** Whether setup has created the host's token, and may therefore replace and revoke it. */
   readonly has_token: boolean;
   /** Whether setup has started the service of this host, and may therefore restart and stop it. */
@@ -62,7 +62,7 @@ export function readRecord(path = RECORD_PATH): SetupRecord {
     );
   const isKnown = (version === 1 || version === 2 || version === VERSION) && (server === undefined || isServer(server));
   if (!isKnown || !Array.isArray(segments) || !segments.every(isSegment))
-    throw refusal(`${path} is damaged. Restore it from a backup of /etc`);
+    throw setupRefusal(`${path} is damaged. Restore it from a backup of /etc`);
   return { segments, has_token: has_token === true, has_service: has_service === true, ...(server && { server }) };
 }
 
@@ -74,7 +74,7 @@ function fieldsOf(path: string): Readonly<Record<string, unknown>> {
   }
 }
 
-function isSegment(value: unknown): value is Segment {
+function isSegment(value: unknown): value is SetupSegment {
   const { bridge, vrf, networks, created } = (value ?? {}) as Record<string, unknown>;
   return typeof bridge === 'string' && typeof vrf === 'string' && Array.isArray(networks) && Array.isArray(created);
 }
@@ -94,25 +94,25 @@ function versionOf({ segments, server }: SetupRecord): number {
   return server ? 2 : 1;
 }
 
-export function recordSteps(record: SetupRecord, subject = 'this setup'): Step[] {
+export function recordSteps(record: SetupRecord, subject = 'this setup'): SetupStep[] {
   const text = recordText(record);
-  if (textOf(RECORD_PATH) === text) return [];
-  return [{ text: `Record ${subject} in ${RECORD_PATH}`, run: () => writeFile(RECORD_PATH, text) }];
+  if (readTextIfExists(RECORD_PATH) === text) return [];
+  return [{ text: `Record ${subject} in ${RECORD_PATH}`, run: () => writeSetupFile(RECORD_PATH, text) }];
 }
 
 /** Returns the steps that remove the hypervisor's setup from the record. The entry for `ippool setup server` stays. */
-export function recordRemovalSteps(record: SetupRecord): Step[] {
+export function recordRemovalSteps(record: SetupRecord): SetupStep[] {
   return record.server
     ? recordSteps({ ...record, segments: [], has_token: false }, 'the change')
     : removeSteps(RECORD_PATH);
 }
 
 /** Returns a label such as `the libvirt network default` or `the bridge br0`, which is used in messages and as the segment's key. */
-export function labelOf({ libvirt_network, bridge = '' }: Pick<Binding, 'libvirt_network' | 'bridge'>): string {
+export function bindingLabelOf({ libvirt_network, bridge = '' }: Pick<Binding, 'libvirt_network' | 'bridge'>): string {
   return libvirt_network === undefined ? `the bridge ${bridge}` : `the libvirt network ${libvirt_network}`;
 }
 
-export function bindingOf({ libvirt_network: name, bridge, networks, vrf, keep_dhcp, vlan }: Segment): Binding {
+export function bindingOf({ libvirt_network: name, bridge, networks, vrf, keep_dhcp, vlan }: SetupSegment): Binding {
   const served = { networks: networks.map(({ cidr }) => cidr), vrf };
   // config/ippool-dnsmasq@.service expects this folder.
   if (name === undefined)

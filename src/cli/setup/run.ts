@@ -1,9 +1,9 @@
 /*
- * This folder implements `ippool setup`. Setup first inspects the host and builds a `Plan` (steps.ts), which lists only the `Step`s that
- * are still needed. `Progress` then runs them, or only prints them in a dry run. So repeating the command repairs a host, or continues a
- * setup that has failed.
+ * This folder implements `ippool setup`. Setup first inspects the host and builds a `StepPlan` (steps.ts), which lists only the
+ * `SetupStep`s that are still needed. `SetupProgress` then runs them, or only prints them in a dry run. So repeating the command repairs a
+ * host, or continues a setup that has failed.
  *
- * A `Segment` (record.ts) is a bridge whose VMs get their addresses from ippool; it becomes a binding in the agent's settings. plan.ts
+ * A `SetupSegment` (record.ts) is a bridge whose VMs get their addresses from ippool; it becomes a binding in the agent's settings. plan.ts
  * assembles the steps for all segments, and undo.ts and upgrade.ts plan their removal and upgrade. libvirt/ and proxmox/ implement
  * `Hypervisor`, adoption/ lets existing VMs keep their addresses, join/ joins a remote service, and server/ opens this host's service to
  * other hosts.
@@ -22,11 +22,11 @@ import { movedLoginSteps } from './moved-login.ts';
 import { watchForOtherServers } from './other-dhcp.ts';
 import { planSetup, type Setup } from './plan.ts';
 import { Programs } from './programs.ts';
-import { Progress } from './progress.ts';
-import { labelOf, readRecord, type Segment } from './record.ts';
+import { SetupProgress } from './progress.ts';
+import { bindingLabelOf, readRecord, type SetupSegment } from './record.ts';
 import { withOwnServer } from './server/defaults.ts';
 import { Service } from './service.ts';
-import { planOf, refusal } from './steps.ts';
+import { planOf, setupRefusal } from './steps.ts';
 import { planUndo } from './undo.ts';
 import { planUpgrade } from './upgrade.ts';
 
@@ -51,13 +51,13 @@ export async function runSetup(
     out.warn(`The node ${node} is unreachable or not ready: start it, or correct --server or --cacert`);
   const former = hypervisorOf(setup.service.settings);
   if (former !== setup.hypervisor.name && readRecord().segments.length > 0)
-    throw refusal(`This host has been set up for ${former}. Undo that first, with: ippool setup ${former} --undo`);
+    throw setupRefusal(`This host has been set up for ${former}. Undo that first, with: ippool setup ${former} --undo`);
   try {
     return await carryOut(setup, context);
   } catch (error) {
-    if (error instanceof ProviderError) throw refusal(`${error.message}. Check that the hypervisor is running`);
+    if (error instanceof ProviderError) throw setupRefusal(`${error.message}. Check that the hypervisor is running`);
     if (error instanceof ApiError && error.status === 401)
-      throw refusal(
+      throw setupRefusal(
         `${error.message}. Set IPPOOL_TOKEN to an admin token, or pass this host's token with --token-file, or a new secret from ippool host add with --join`,
       );
     throw error;
@@ -67,18 +67,18 @@ export async function runSetup(
 /** Moves this host to the installed version, and prints each step. Returns the exit code. */
 export async function runUpgrade(context: Context): Promise<number> {
   requireRoot();
-  const progress = new Progress(context);
+  const progress = new SetupProgress(context);
   await progress.run(await planUpgrade(new Programs(context.env)));
   return progress.finish([]);
 }
 
 export function requireRoot(): void {
-  if (process.getuid?.() !== 0) throw refusal('Setup reads and changes system files. Run it as root');
+  if (process.getuid?.() !== 0) throw setupRefusal('Setup reads and changes system files. Run it as root');
 }
 
 async function carryOut(setup: Setup, context: Context): Promise<number> {
   const { input, out } = context;
-  const progress = new Progress(context);
+  const progress = new SetupProgress(context);
   if (input.on('undo')) {
     const plan = await planUndo(setup);
     await progress.run(plan);
@@ -105,6 +105,6 @@ async function carryOut(setup: Setup, context: Context): Promise<number> {
   return progress.finish(plan.segments.map(summaryOf), { vms: setup.adoption.rows });
 }
 
-function summaryOf(segment: Segment): string {
-  return `VMs on ${labelOf(segment)} get their addresses from ${segment.networks.map(({ cidr }) => cidr).join(' and ')}.`;
+function summaryOf(segment: SetupSegment): string {
+  return `VMs on ${bindingLabelOf(segment)} get their addresses from ${segment.networks.map(({ cidr }) => cidr).join(' and ')}.`;
 }

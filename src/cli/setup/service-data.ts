@@ -5,17 +5,17 @@ import type { Config } from '../../config/config.ts';
 import { loadConfig } from '../../config/load.ts';
 import { packageVersion } from '../../process/version.ts';
 import { serveFlags } from '../serve-flags.ts';
-import { textOf } from './files.ts';
+import { readTextIfExists } from './files.ts';
 import type { Programs } from './programs.ts';
-import { type Plan, planOf, refusal } from './steps.ts';
-import { type Unit, valuesIn } from './systemd.ts';
+import { planOf, setupRefusal, type StepPlan } from './steps.ts';
+import { type SystemdUnit, valuesIn } from './systemd.ts';
 
 /** The flags of `serve` that can name a data folder. */
 const STORE_FLAGS: readonly string[] = ['data', 'db', 'config'];
 const BACKUPS = '/var/backups/ippool';
 
 /** Returns the variables that systemd gives a unit. `EnvironmentFile` takes precedence over `Environment`. */
-export function environmentOf(unit: Unit, read = textOf): NodeJS.ProcessEnv {
+export function environmentOf(unit: SystemdUnit, read = readTextIfExists): NodeJS.ProcessEnv {
   const text = unit.text('planned');
   const files = valuesIn(text, 'EnvironmentFile').map((path) => read(path.replace(/^-/, '')) ?? '');
   return parseEnv([...wordsIn(text, 'Environment'), ...files].join('\n'));
@@ -32,8 +32,12 @@ function wordsIn(unitText: string, key: string): string[] {
  *
  * @throws PoolError if there is no room for the copy, or if the data is newer than this version
  */
-export async function planDataCopy(unit: Unit, programs: Programs, env = environmentOf(unit)): Promise<Plan> {
-  const config = configOf(unit, env);
+export async function planDataCopy(
+  unit: SystemdUnit,
+  programs: Programs,
+  env = environmentOf(unit),
+): Promise<StepPlan> {
+  const config = serviceConfigOf(unit, env);
   const folder = dataFolderOf(config);
   // A cluster converts its data only after its last node is upgraded.
   if (config.member) return planOf([]);
@@ -46,7 +50,7 @@ export async function planDataCopy(unit: Unit, programs: Programs, env = environ
   const { version, newest } = await offline.format(folder);
   if (version === newest) return { steps: [], notes: [] };
   if (version > newest)
-    throw refusal(
+    throw setupRefusal(
       `A newer ippool has written ${folder}. Install that version, or see "Go back" in docs/operate/upgrade.md`,
     );
 
@@ -74,9 +78,9 @@ export async function planDataCopy(unit: Unit, programs: Programs, env = environ
  * As {@link planDataCopy}, just before systemd starts the service. A service that keeps failing is restarted every few seconds, so data
  * that has not changed since its last copy is not copied again.
  */
-export async function planCopyBeforeStart(unit: Unit, programs: Programs): Promise<Plan> {
-  if (await unit.isActive()) throw refusal(`${unit.name} is running. Stop it first, or run ippool setup upgrade`);
-  const folder = dataFolderOf(configOf(unit, environmentOf(unit)));
+export async function planCopyBeforeStart(unit: SystemdUnit, programs: Programs): Promise<StepPlan> {
+  if (await unit.isActive()) throw setupRefusal(`${unit.name} is running. Stop it first, or run ippool setup upgrade`);
+  const folder = dataFolderOf(serviceConfigOf(unit, environmentOf(unit)));
   const isCopied =
     folder !== undefined && latestChange(BACKUPS, `before-${packageVersion()}-`) > latestChange(folder, 'journal-');
   return isCopied ? planOf([]) : planDataCopy(unit, programs);
@@ -98,7 +102,7 @@ function dataFolderOf({ data, memory, etcd, postgres }: Config): string | undefi
 }
 
 /** Returns the service's settings for an environment. Of the flags in the unit, only those that can name a data folder are read. */
-export function configOf(unit: Unit, env: NodeJS.ProcessEnv): Config {
+export function serviceConfigOf(unit: SystemdUnit, env: NodeJS.ProcessEnv): Config {
   const args = wordsIn(unit.text('planned'), 'ExecStart');
   const options = Object.fromEntries(STORE_FLAGS.map((name) => [name, { type: 'string' } as const]));
   const given = Object.entries(parseArgs({ args, options, strict: false }).values);
@@ -117,7 +121,7 @@ function requireRoomFor(folder: string): void {
   );
   const { bavail, bsize } = statfsSync([BACKUPS, '/var/backups'].find((path) => existsSync(path)) ?? '/var');
   if (bavail * bsize < needed)
-    throw refusal(
+    throw setupRefusal(
       `${BACKUPS} has no room for a copy of ${folder}. Free ${Math.ceil(needed / 1e6)} MB there, and try again`,
     );
 }

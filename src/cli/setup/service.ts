@@ -19,8 +19,8 @@ import { isLocalServer, targetOf } from '../connect/target.ts';
 import { readText } from '../file.ts';
 import { defined, flagError, type Input } from '../parse/input.ts';
 import { SETTINGS_FOLDER } from './files.ts';
-import type { Join } from './join/join.ts';
-import type { Step } from './steps.ts';
+import type { HostJoin } from './join/join.ts';
+import type { SetupStep } from './steps.ts';
 
 export const TOKEN_PATH = join(SETTINGS_FOLDER, 'agent.token');
 export const CA_PATH = join(SETTINGS_FOLDER, 'agent-ca.pem');
@@ -37,14 +37,14 @@ export class Service {
   /** The port that the user has chosen for a service on this host. */
   readonly port: number | undefined;
   /** Set when joining with a secret, which then determines the servers, the CA, the name of this host, and the token. */
-  readonly join: Join | undefined;
+  readonly join: HostJoin | undefined;
   /** Whether the user has named a server that the agent has dropped, because it was no longer a node. */
   readonly #namesFormerNode: boolean;
   readonly #token: string | undefined;
   #options: ConstructorParameters<typeof Client>[0];
 
   /** @throws PoolError `usage` */
-  constructor(input: Input, env: NodeJS.ProcessEnv, joining?: Join) {
+  constructor(input: Input, env: NodeJS.ProcessEnv, joining?: HostJoin) {
     this.join = joining;
     const former = existsSync(DEFAULT_SETTINGS_FILE) ? readSettings() : undefined;
     this.port = input.whole('port', 1024, 65_535);
@@ -113,7 +113,7 @@ export class Service {
   }
 
   /** Returns the step that makes the agent use the servers that the user has named, instead of the nodes that it has learned. */
-  nodeSteps(): Step[] {
+  nodeSteps(): SetupStep[] {
     const text = 'Forget the nodes that the agent has learned';
     return this.#namesFormerNode ? [{ text, run: () => forgetNodes(this.settings) }] : [];
   }

@@ -1,7 +1,7 @@
 import { PoolError } from '../../errors.ts';
 
 /** One change. A plan has only the steps that are still needed, so a repeated setup continues where the last one stopped. */
-export interface Step {
+export interface SetupStep {
   /** An imperative sentence without a full stop. */
   readonly text: string;
   /** Makes the change. If it is absent, the user must do this step by hand, and the later steps wait until then. */
@@ -9,22 +9,22 @@ export interface Step {
 }
 
 /** The steps that a setup needs. Making a plan checks the input and the state of the host, but changes nothing. */
-export interface Plan {
-  readonly steps: readonly Step[];
+export interface StepPlan {
+  readonly steps: readonly SetupStep[];
   /** What the user should know afterwards. */
   readonly notes: readonly string[];
 }
 
-export function planOf(steps: readonly Step[]): Plan {
+export function planOf(steps: readonly SetupStep[]): StepPlan {
   return { steps, notes: [] };
 }
 
-export function joined(...plans: readonly Plan[]): Plan {
+export function joinPlans(...plans: readonly StepPlan[]): StepPlan {
   return { steps: plans.flatMap(({ steps }) => steps), notes: plans.flatMap(({ notes }) => notes) };
 }
 
 /** The error for a host that cannot be set up as it is. @param message the cause and the remedy */
-export function refusal(message: string): PoolError {
+export function setupRefusal(message: string): PoolError {
   return new PoolError('precondition_failed', message);
 }
 
@@ -36,9 +36,9 @@ export function refusal(message: string): PoolError {
  * @throws PoolError that names the step
  */
 export async function runSteps(
-  steps: readonly Step[],
-  announce: (step: Step) => Promise<void>,
-): Promise<Step | undefined> {
+  steps: readonly SetupStep[],
+  announce: (step: SetupStep) => Promise<void>,
+): Promise<SetupStep | undefined> {
   for (const step of steps) {
     if (!step.run) return step;
     await announce(step);

@@ -1,13 +1,13 @@
 // Handles the internal ports of Open vSwitch. To the kernel, such a port looks like a bridge, but no VM's configuration refers to it.
 import type { Binding } from '../../agent/settings.ts';
 import { flagError } from '../parse/input.ts';
-import type { Link } from './links.ts';
+import type { HostInterface } from './links.ts';
 import type { Programs } from './programs.ts';
 
 /** The VLAN of an internal port. @returns undefined for any other link @throws PoolError if the port has no tag */
 export async function switchVlanOf(
   programs: Programs,
-  links: readonly Link[],
+  links: readonly HostInterface[],
   wanted: string,
 ): Promise<Binding['vlan']> {
   if (!links.some(({ name, isOpenVswitch }) => name === wanted && isOpenVswitch)) return undefined;
@@ -19,7 +19,11 @@ export async function switchVlanOf(
 }
 
 /** Refuses any internal port. This is for a hypervisor on which ippool does not serve NICs with a VLAN tag. @throws PoolError */
-export async function refuseSwitchPort(programs: Programs, links: readonly Link[], wanted: string): Promise<void> {
+export async function refuseSwitchPort(
+  programs: Programs,
+  links: readonly HostInterface[],
+  wanted: string,
+): Promise<void> {
   const vlan = await switchVlanOf(programs, links, wanted);
   if (!vlan) return;
   const remedy = `Move the VMs and the port's address to a bridge for that VLAN, and pass it instead: ovs-vsctl add-br NAME ${vlan.bridge} ${vlan.tag}`;

@@ -1,10 +1,10 @@
 import { existsSync, readdirSync, readlinkSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { rewriteFile, textOf, writeFile } from './files.ts';
+import { readTextIfExists, rewriteFile, writeSetupFile } from './files.ts';
 import { installedProgram, isPackaged, LOCAL, repointingSteps, withPackagePaths } from './installation.ts';
 import type { Programs } from './programs.ts';
 import { isReleasedUnit } from './released-units.ts';
-import { refusal, type Step } from './steps.ts';
+import { setupRefusal, type SetupStep } from './steps.ts';
 
 const FOLDER = '/etc/systemd/system';
 const PACKAGE_FOLDER = '/usr/lib/systemd/system';
@@ -19,7 +19,7 @@ export function hasSystemd(): boolean {
  * A systemd unit, such as `ippool-dnsmasq@br0.service`. Its file comes from the Debian package, from setup, or from the user. In a file
  * that the user has edited, only the path of ippool is ever changed.
  */
-export class Unit {
+export class SystemdUnit {
   readonly name: string;
   /** The unit file in /etc, written by setup or by the user. It overrides the package's file. */
   readonly path: string;
@@ -42,7 +42,7 @@ export class Unit {
 
   /** Whether setup has written the unit file. */
   get isOurs(): boolean {
-    return textOf(this.path)?.startsWith(HEADER) === true;
+    return readTextIfExists(this.path)?.startsWith(HEADER) === true;
   }
 
   get isUsers(): boolean {
@@ -51,8 +51,9 @@ export class Unit {
 
   /** Returns the text of the unit file with its drop-ins, as it is now or as it will be after {@link installSteps}. */
   text(when: 'now' | 'planned'): string {
-    const main = (when === 'now' ? textOf(this.path) : this.#wantedFile()) ?? textOf(this.#packagePath);
-    const text = [main, ...this.#dropIns().map(textOf)].join('\n');
+    const main =
+      (when === 'now' ? readTextIfExists(this.path) : this.#wantedFile()) ?? readTextIfExists(this.#packagePath);
+    const text = [main, ...this.#dropIns().map(readTextIfExists)].join('\n');
     return when === 'planned' && isPackaged() ? withPackagePaths(text) : text;
   }
 
@@ -88,13 +89,13 @@ export class Unit {
     return messages.findLast((message) => /^\S/.test(message)) ?? '';
   }
 
-  installSteps(): Step[] {
+  installSteps(): SetupStep[] {
     return [...this.#fileSteps(), ...this.#dropInSteps()];
   }
 
-  #fileSteps(): Step[] {
+  #fileSteps(): SetupStep[] {
     const wanted = this.#wantedFile();
-    if (textOf(this.path) === wanted) return [];
+    if (readTextIfExists(this.path) === wanted) return [];
     if (wanted === undefined)
       return [{ text: `Replace ${this.path} with the unit of the package`, run: () => this.#yieldToPackage() }];
     const run = async () => {
@@ -105,7 +106,7 @@ export class Unit {
   }
 
   /** Like {@link installSteps}, but never creates a unit file that does not exist yet. */
-  updateSteps(): Step[] {
+  updateSteps(): SetupStep[] {
     return existsSync(this.path) ? this.installSteps() : this.#dropInSteps();
   }
 
@@ -114,7 +115,7 @@ export class Unit {
    *
    * @param isOutdated whether a running process must be restarted
    */
-  async startSteps(isOutdated: boolean): Promise<Step[]> {
+  async startSteps(isOutdated: boolean): Promise<SetupStep[]> {
     const [isActive, isEnabled] = [await this.isActive(), await this.isEnabled()];
     const enable = { text: `Enable ${this.name} at boot`, run: () => this.#systemctl('enable', this.name) };
     return [
@@ -124,7 +125,7 @@ export class Unit {
   }
 
   /** If the unit fails to start, the step stops it, because systemd would otherwise keep trying. */
-  launchStep(verb: 'Start' | 'Restart'): Required<Step> {
+  launchStep(verb: 'Start' | 'Restart'): Required<SetupStep> {
     const command = verb.toLowerCase();
     const run = async () => {
       const { isSuccess, stderr } = await this.#programs.attempt('systemctl', command, this.name);
@@ -140,15 +141,15 @@ export class Unit {
   }
 
   /** Stops the unit, but leaves it enabled. */
-  pauseStep(): Required<Step> {
+  pauseStep(): Required<SetupStep> {
     const run = () => {
-      writeFile(this.#pauseMark, '');
+      writeSetupFile(this.#pauseMark, '');
       return this.#systemctl('stop', this.name);
     };
     return { text: `Stop ${this.name}`, run };
   }
 
-  async stopSteps(): Promise<Step[]> {
+  async stopSteps(): Promise<SetupStep[]> {
     if (!(await this.shouldRun()) && !(await this.isEnabled())) return [];
     const run = () => {
       rmSync(this.#pauseMark, { force: true });
@@ -157,7 +158,7 @@ export class Unit {
     return [{ text: `Stop and disable ${this.name}`, run }];
   }
 
-  uninstallSteps(): Step[] {
+  uninstallSteps(): SetupStep[] {
     const run = async () => {
       rmSync(this.path);
       await this.#systemctl('daemon-reload');
@@ -167,10 +168,10 @@ export class Unit {
 
   /** Returns what {@link path} should contain, or undefined if it should not exist because the package's file is correct. */
   #wantedFile(): string | undefined {
-    const installed = textOf(this.path) ?? '';
+    const installed = readTextIfExists(this.path) ?? '';
     if (this.isUsers && !isReleasedUnit(installed)) return isPackaged() ? withPackagePaths(installed) : installed;
     const text = this.#shipped.replaceAll(LOCAL.program, requireProgram);
-    return textOf(this.#packagePath) === text ? undefined : (this.isUsers ? '' : HEADER) + text;
+    return readTextIfExists(this.#packagePath) === text ? undefined : (this.isUsers ? '' : HEADER) + text;
   }
 
   #dropIns(): string[] {
@@ -179,7 +180,7 @@ export class Unit {
     return names.sort().map((name) => join(folder, name));
   }
 
-  #dropInSteps(): Step[] {
+  #dropInSteps(): SetupStep[] {
     const steps = this.#dropIns().flatMap(repointingSteps);
     return steps.length === 0
       ? []
@@ -211,7 +212,7 @@ function requireProgram(): string {
   const program = installedProgram();
   if (program !== undefined) return program;
   const command = 'npm install --global --prefix /usr/local "$(npm pack --silent)"';
-  throw refusal(
+  throw setupRefusal(
     `The systemd units need an installed ippool. Install its package, or run this in the checkout: ${command}`,
   );
 }

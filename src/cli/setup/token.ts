@@ -1,13 +1,13 @@
 import { shellWord } from '../../shell-quote.ts';
 import { restartRunningAgent } from './agent.ts';
-import { writeFile } from './files.ts';
+import { writeSetupFile } from './files.ts';
 import type { Programs } from './programs.ts';
 import type { SetupRecord } from './record.ts';
 import { ifPermitted, type Service, TOKEN_PATH } from './service.ts';
-import { refusal, type Step } from './steps.ts';
+import { setupRefusal, type SetupStep } from './steps.ts';
 
 interface TokenPlan {
-  readonly steps: readonly Step[];
+  readonly steps: readonly SetupStep[];
   /** The path of the agent's token, or undefined if the service needs no token. */
   readonly file: string | undefined;
   /** Whether setup has created the token, or will. */
@@ -18,11 +18,11 @@ interface TokenPlan {
  * Returns the first steps of a join. If joining revokes the agent's current token, the agent gets the new token at once, so that new VMs
  * can still start if a later step fails.
  */
-export async function joinSteps({ join, settings: { token_file } }: Service, programs: Programs): Promise<Step[]> {
+export async function joinSteps({ join, settings: { token_file } }: Service, programs: Programs): Promise<SetupStep[]> {
   if (!join) return [];
   if (token_file === undefined || !(await join.endsStoredToken())) return join.firstSteps();
   const run = async () => {
-    writeFile(token_file, `${join.hostSecret}\n`, 0o600);
+    writeSetupFile(token_file, `${join.hostSecret}\n`, 0o600);
     await restartRunningAgent(programs);
   };
   return [...join.firstSteps(), { text: `Switch the agent to the new token in ${token_file}`, run }];
@@ -40,7 +40,7 @@ export async function planToken(service: Service, { segments, has_token }: Setup
     const seen = (await ifPermitted(service.clientWith(secret).networks.list())) ?? [];
     return needed.find(({ cidr, vrf }) => !seen.some((network) => network.cidr === cidr && network.vrf === vrf));
   };
-  const save = (secret: string) => writeFile(file, `${secret}\n`, 0o600);
+  const save = (secret: string) => writeSetupFile(file, `${secret}\n`, 0o600);
   if (join) {
     const step = {
       text: `Save the token ${host}, limited to this host and its networks, in ${file}`,
@@ -62,12 +62,12 @@ export async function planToken(service: Service, { segments, has_token }: Setup
 
   const tokens = await ifPermitted(client.tokens.list());
   if (!tokens)
-    throw refusal(
+    throw setupRefusal(
       `The agent needs a token. Pass --join with the secret from ippool host add, set IPPOOL_TOKEN to an admin token so that setup can create one, or pass --token-file with the secret from: ippool token create ${shellWord(host)} --role allocator --own`,
     );
   const exists = tokens.some(({ name }) => name === host);
   if (exists && !has_token)
-    throw refusal(
+    throw setupRefusal(
       `A token named ${host} exists. Pass its secret with --token-file, revoke it, or name this host differently with --host`,
     );
   const run = async () => {

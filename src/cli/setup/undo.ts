@@ -15,29 +15,32 @@ import { JOIN_KEY_PATH } from './join/flags.ts';
 import { planServiceRemoval } from './local-service.ts';
 import { findNetwork, withCurrentCidrs } from './networks.ts';
 import { planSegments, type Setup } from './plan.ts';
-import { bindingOf, labelOf, readRecord, recordRemovalSteps, type Segment } from './record.ts';
+import { bindingLabelOf, bindingOf, readRecord, recordRemovalSteps, type SetupSegment } from './record.ts';
 import { CA_PATH, ifPermitted, type Service, TOKEN_PATH } from './service.ts';
-import { joined, type Plan, planOf, refusal, type Step } from './steps.ts';
+import { joinPlans, planOf, setupRefusal, type SetupStep, type StepPlan } from './steps.ts';
 import { hasSystemd } from './systemd.ts';
 
 /** Removes the selected segment, or all. Removing the last segment also removes the hooks and the agent. @throws PoolError, ApiError */
-export async function planUndo(setup: Setup): Promise<Plan> {
+export async function planUndo(setup: Setup): Promise<StepPlan> {
   const { selected, hypervisor, service, programs } = setup;
   const record = readRecord();
-  const removed = record.segments.filter((each) => !selected || labelOf(each) === labelOf(selected));
-  if (selected && removed.length === 0) throw refusal(`Cannot undo ${labelOf(selected)}: setup has not bound it`);
+  const removed = record.segments.filter((each) => !selected || bindingLabelOf(each) === bindingLabelOf(selected));
+  if (selected && removed.length === 0)
+    throw setupRefusal(`Cannot undo ${bindingLabelOf(selected)}: setup has not bound it`);
   // If there is an agent but no record, the user has set up that agent by hand, and it may need the service.
   if (removed.length === 0 && existsSync(DEFAULT_SETTINGS_FILE)) return planOf([]);
   if (removed.length === 0)
-    return joined(
+    return joinPlans(
       await planServiceRemoval(programs),
       planOf(removeSteps(JOIN_KEY_PATH)),
       planOf(recordRemovalSteps(record)),
     );
   const segments = record.segments.filter((each) => !removed.includes(each));
-  const bindings = service.settings.bindings.filter((each) => !removed.map(labelOf).includes(labelOf(each)));
+  const bindings = service.settings.bindings.filter(
+    (each) => !removed.map(bindingLabelOf).includes(bindingLabelOf(each)),
+  );
 
-  const disconnections: Plan[] = [];
+  const disconnections: StepPlan[] = [];
   for (const segment of removed) {
     // For a plain bridge, `planRemoval` only checks that no VM is running, so --force can skip it.
     const isForced = segment.libvirt_network === undefined && setup.input.on('force');
@@ -52,17 +55,17 @@ export async function planUndo(setup: Setup): Promise<Plan> {
   if (bindings.length > 0 || segments.length > 0) {
     if (networks instanceof Unreachable) throw networks;
     const rest = await planSegments(setup, { ...record, segments }, { ...service.settings, bindings }, networks);
-    return joined(...disconnections, rest, await planNetworkRemoval(removed, networks, service), folders);
+    return joinPlans(...disconnections, rest, await planNetworkRemoval(removed, networks, service), folders);
   }
   const inService =
     networks instanceof Unreachable
       ? { steps: [], notes: [`${networks.message}. This host's networks, VMs, and token remain there.`] }
-      : joined(
+      : joinPlans(
           await planHostRemoval(service),
           await planNetworkRemoval(removed, networks, service),
           await planRevocation(record.has_token, service),
         );
-  return joined(
+  return joinPlans(
     planOf(hypervisor.hookRemovalSteps()),
     ...disconnections,
     planOf(await agentRemovalSteps(setup)),
@@ -78,7 +81,7 @@ export async function planUndo(setup: Setup): Promise<Plan> {
   );
 }
 
-async function agentRemovalSteps({ service, programs }: Setup): Promise<Step[]> {
+async function agentRemovalSteps({ service, programs }: Setup): Promise<SetupStep[]> {
   if (!hasSystemd()) {
     const isRunning = (await readAgentStatus(service.settings.socket)) !== undefined;
     return isRunning ? [{ text: 'Stop ippool agent, and remove it from your service manager' }] : [];
@@ -89,7 +92,7 @@ async function agentRemovalSteps({ service, programs }: Setup): Promise<Step[]> 
 }
 
 /** Removes only the agent's own files, because the user may have chosen a folder that has other content too. */
-function stateRemovalSteps(folder: string): Step[] {
+function stateRemovalSteps(folder: string): SetupStep[] {
   const run = () => {
     for (const name of Object.values(STATE_FILES)) rmSync(join(folder, name), { recursive: true, force: true });
     if (readdirSync(folder).length === 0) rmdirSync(folder);
@@ -99,11 +102,11 @@ function stateRemovalSteps(folder: string): Step[] {
 
 /** Deletes a network only if setup has created it for this host alone, and all its allocations are this host's. */
 async function planNetworkRemoval(
-  segments: readonly Segment[],
+  segments: readonly SetupSegment[],
   existing: readonly Network[],
   { client, settings }: Service,
-): Promise<Plan> {
-  const [steps, notes]: [Step[], string[]] = [[], []];
+): Promise<StepPlan> {
+  const [steps, notes]: [SetupStep[], string[]] = [[], []];
   // The agent's own token, which setup falls back on, cannot delete networks.
   const isAdmin = (await ifPermitted(client.tokens.list())) !== undefined;
   for (const { networks, created, vrf, is_local } of segments.map((each) => withCurrentCidrs(each, existing))) {
@@ -129,7 +132,7 @@ async function planNetworkRemoval(
 }
 
 /** Removes this host from the service, which would otherwise hold the host's released addresses until its agent returns. */
-async function planHostRemoval({ client, settings: { host } }: Service): Promise<Plan> {
+async function planHostRemoval({ client, settings: { host } }: Service): Promise<StepPlan> {
   if (!(await ifPermitted(client.tokens.list())))
     return { steps: [], notes: [`Retire this host as an admin: ippool host declare-dead ${shellWord(host)}`] };
   const run = async () => {
@@ -140,7 +143,7 @@ async function planHostRemoval({ client, settings: { host } }: Service): Promise
   return planOf(isListed ? [{ text: `Remove the host ${host} from the service`, run }] : []);
 }
 
-async function planRevocation(hasToken: boolean, { client, settings: { host } }: Service): Promise<Plan> {
+async function planRevocation(hasToken: boolean, { client, settings: { host } }: Service): Promise<StepPlan> {
   const tokens = hasToken ? await ifPermitted(client.tokens.list()) : [];
   if (!tokens)
     return { steps: [], notes: [`Revoke this host's token as an admin: ippool token revoke ${shellWord(host)}`] };

@@ -2,8 +2,8 @@
 import { oldestNode, packageVersion } from '../../process/version.ts';
 import { LOCAL, PACKAGE } from './installation.ts';
 import type { Programs } from './programs.ts';
-import { refusal } from './steps.ts';
-import { type Unit, valuesIn } from './systemd.ts';
+import { setupRefusal } from './steps.ts';
+import { type SystemdUnit, valuesIn } from './systemd.ts';
 
 /** The settings that decide which Node.js a unit finds, and which files it may read. */
 const SETTINGS = [
@@ -54,7 +54,7 @@ export async function programFault(unitText: string, programs: Programs): Promis
 }
 
 /** @throws PoolError unless the unit will be able to run ippool once it is installed */
-export async function requireRunnable(unit: Unit, programs: Programs): Promise<void> {
+export async function requireRunnable(unit: SystemdUnit, programs: Programs): Promise<void> {
   const fault = await programFault(unit.text('planned'), programs);
-  if (fault) throw refusal(`${unit.name} would not start: ${fault.what}. To fix that, ${fault.remedy}`);
+  if (fault) throw setupRefusal(`${unit.name} would not start: ${fault.what}. To fix that, ${fault.remedy}`);
 }

@@ -12,7 +12,7 @@ import { Proxmox } from './proxmox/proxmox.ts';
 import { readRecord, recordSteps } from './record.ts';
 import { backupUnits } from './server/backups.ts';
 import { planNodeUpgrade } from './server/node/upgrade.ts';
-import { joined, type Plan, planOf, refusal, type Step } from './steps.ts';
+import { joinPlans, planOf, setupRefusal, type SetupStep, type StepPlan } from './steps.ts';
 import { hasSystemd } from './systemd.ts';
 import { requireRunnable } from './unit-program.ts';
 
@@ -20,16 +20,16 @@ import { requireRunnable } from './unit-program.ts';
  * Upgrades this host's setup to the installed version. It needs neither a token nor the service, starts no stopped service or agent, and
  * leaves dnsmasq and the hypervisor running, so the package can run it unattended.
  */
-export async function planUpgrade(programs: Programs): Promise<Plan> {
+export async function planUpgrade(programs: Programs): Promise<StepPlan> {
   if (!hasSystemd())
-    throw refusal('This host does not run systemd. Upgrade it by hand, as docs/operate/upgrade.md says');
+    throw setupRefusal('This host does not run systemd. Upgrade it by hand, as docs/operate/upgrade.md says');
   const record = { ...readRecord(), has_service: isOurService(programs) };
   const isBound = record.segments.length > 0;
   const others = [...Object.values(backupUnits(programs)), dnsmasqUnit('', programs)];
   const migration = isBound || record.has_service ? recordSteps(record) : [];
   const shadow = shadowingProgram();
   const node = await planNodeUpgrade(programs);
-  return joined(
+  return joinPlans(
     // Start the checksum units only when migrating an older record. With a current record, a stopped unit was turned off by the user.
     planOf(
       migration.length > 0
@@ -48,7 +48,7 @@ export async function planUpgrade(programs: Programs): Promise<Plan> {
   );
 }
 
-async function agentUpgradeSteps(programs: Programs): Promise<Step[]> {
+async function agentUpgradeSteps(programs: Programs): Promise<SetupStep[]> {
   const unit = agentUnit(programs);
   if (!(await unit.shouldRun())) return unit.updateSteps();
   await requireRunnable(unit, programs);
@@ -56,7 +56,7 @@ async function agentUpgradeSteps(programs: Programs): Promise<Step[]> {
 }
 
 /** Older hooks work with this agent, so a failure here becomes a note, and does not block the rest of the upgrade. */
-async function planHookUpgrade(programs: Programs): Promise<Plan> {
+async function planHookUpgrade(programs: Programs): Promise<StepPlan> {
   try {
     const settings = readSettings();
     return settings.hypervisor === 'proxmox' ? (await Proxmox.read(programs)).planHooks(settings) : planHooks(settings);

@@ -1,12 +1,12 @@
 import { type Address, parseAddress } from '../../net/address.ts';
 import { DAY_MS } from '../../time-units.ts';
 import { isSighted } from '../observed/agents.ts';
-import type { Link } from '../records/events.ts';
+import type { ResourceLink } from '../records/events.ts';
 import { findEffect } from '../records/rules.ts';
 import type { Observation, ObservedAddress } from '../resource.ts';
 import type { DesiredAllocation, DesiredBlock } from './desired.ts';
 import { isUntouched, type MappedDomain } from './domain.ts';
-import type { Difference, DiffInput, Steps } from './drift.ts';
+import type { Difference, DiffInput, DiffSteps } from './drift.ts';
 
 /** An allocated address is reported as unseen after this many days without use, unless a rule sets another number. */
 const UNSEEN_DAYS = 7;
@@ -47,10 +47,10 @@ export class AddressDiff {
   }
 
   /** Collects the addresses of a domain. @param isContested whether the domain overlaps another domain in its VRF */
-  *collect(domain: MappedDomain, isContested: boolean): Steps {
+  *collect(domain: MappedDomain, isContested: boolean): DiffSteps {
     if (domain.addresses.length === 0) return;
     const { desired, records } = this.#input;
-    const links = new Map<string, Link>();
+    const links = new Map<string, ResourceLink>();
     const reserved = new Set<string | undefined>();
     for (const { key, resource, stale_since } of domain.subnets) {
       for (const link of records.linksOf(key)) links.set(link.block, link);
@@ -77,7 +77,7 @@ export class AddressDiff {
   }
 
   /** Call it after all domains were collected. */
-  *compare(): Steps {
+  *compare(): DiffSteps {
     const { desired, records } = this.#input;
     yield* this.#collectWire();
     const shown = new Set<Use | undefined>();
@@ -87,7 +87,7 @@ export class AddressDiff {
       const use = this.#uses.get(block.id)?.get(declined.address);
       const allocation = desired.findAllocation(block, address);
       const observation = use?.difference?.observation;
-      const isOfProvider = ({ provider }: Link) => provider === declined.provider;
+      const isOfProvider = ({ provider }: ResourceLink) => provider === declined.provider;
       const link = observation ? use.difference?.link : records.links.get(block.id)?.find(isOfProvider);
       const remedies = observation ? [] : (['release'] as const); // an address that is still in use must not be released
       shown.add(use);
@@ -109,7 +109,7 @@ export class AddressDiff {
     yield* this.#findUnseen();
   }
 
-  *#collectWire(): Steps {
+  *#collectWire(): DiffSteps {
     const { desired, wire } = this.#input;
     for (const { observation, block, isDoubted, isOwnerSeen, vms } of wire?.findings() ?? []) {
       yield;
@@ -141,7 +141,7 @@ export class AddressDiff {
   }
 
   /** Records when another account with addresses in a shared network was listed. Its listings may fail while the owner's succeed. */
-  #noteListing({ block }: Link, observation: Observation): void {
+  #noteListing({ block }: ResourceLink, observation: Observation): void {
     if (observation.stale_since !== undefined) return;
     const at = this.#input.observed.listedAt(observation.provider, observation, 'address') ?? Infinity;
     this.#listedAt.set(block, Math.min(at, this.#listedAt.get(block) ?? at));
@@ -151,7 +151,7 @@ export class AddressDiff {
     observation: Observation<ObservedAddress>,
     address: Address,
     block: DesiredBlock,
-    link: Link | undefined,
+    link: ResourceLink | undefined,
     isReserved: boolean,
   ): void {
     const { observed, desired } = this.#input;
@@ -189,7 +189,7 @@ export class AddressDiff {
    * Finds allocations that have not been seen for too long. Time is measured up to the last complete listing, so an unreachable provider
    * does not make addresses look unused.
    */
-  *#findUnseen(): Steps {
+  *#findUnseen(): DiffSteps {
     const { desired, records } = this.#input;
     let vms: Set<string> | undefined;
     for (const block of records.links.size === 0 ? [] : desired.networks()) {
@@ -221,7 +221,7 @@ export class AddressDiff {
    * Returns the network's first link whose addresses have been listed completely, and the cutoff time: an address that was last seen at or
    * before `latest` counts as unseen.
    */
-  #findWatch({ id }: DesiredBlock): { readonly link: Link; readonly latest: number } | undefined {
+  #findWatch({ id }: DesiredBlock): { readonly link: ResourceLink; readonly latest: number } | undefined {
     const { observed, records } = this.#input;
     for (const link of records.links.get(id) ?? []) {
       const listedAt = observed.listedAt(link.provider, link, 'address');
@@ -234,7 +234,7 @@ export class AddressDiff {
   }
 
   /** The ids and names of the VMs that exist, in lower case. */
-  *#findVms(): Steps<Set<string>> {
+  *#findVms(): DiffSteps<Set<string>> {
     const vms = new Set<string>();
     for (const { resource, stale_since } of this.#input.observed.all()) {
       if (resource.kind === 'vm' && stale_since === undefined)

@@ -1,10 +1,10 @@
 import { contains, parseCidr } from '../../net/cidr.ts';
 import { MARK_TAG } from '../action.ts';
 import { isAwaited } from '../realizations/realization.ts';
-import type { Link } from '../records/events.ts';
+import type { ResourceLink } from '../records/events.ts';
 import type { Observation } from '../resource.ts';
-import { type Domain, isUntouched, type MappedDomain } from './domain.ts';
-import { blockKindOf, type Difference, type DiffInput, type Prefix, type Steps } from './drift.ts';
+import { isUntouched, type MappedDomain, type RoutingDomain } from './domain.ts';
+import { blockKindOf, type Difference, type DiffInput, type DiffSteps, type ObservedPrefix } from './drift.ts';
 import { compareLinked, isElsewhere, pairCidrs, resolveLinks } from './linked.ts';
 import { cidrsOf, type Routed } from './overlaps.ts';
 
@@ -15,7 +15,7 @@ const LINK = ['link', 'import'] as const;
 interface Rest {
   /** The VRFs of the blocks that the domain is linked to. */
   readonly vrfs: ReadonlySet<string>;
-  readonly unlinked: readonly Prefix[];
+  readonly unlinked: readonly ObservedPrefix[];
 }
 
 /**
@@ -38,9 +38,9 @@ export class BlockDiff {
   }
 
   /** The first pass: compares the linked resources, for which the domain's VRF need not be known. */
-  *compareLinked(domain: Domain): Steps<Rest> {
+  *compareLinked(domain: RoutingDomain): DiffSteps<Rest> {
     const { network, subnets } = domain;
-    const [vrfs, unlinked] = [new Set<string>(), [] as Prefix[]];
+    const [vrfs, unlinked] = [new Set<string>(), [] as ObservedPrefix[]];
     this.#noteListing(domain);
     for (const observation of network ? [network, ...subnets] : subnets) {
       const [cidrs, links] = [cidrsOf(observation), this.#input.records.linksOf(observation.key)];
@@ -64,7 +64,7 @@ export class BlockDiff {
   }
 
   /** The second pass: compares the unlinked resources. @param contested the domain's prefixes that overlap another domain */
-  *compareUnlinked(domain: MappedDomain, unlinked: readonly Prefix[], contested: readonly Routed[]): Steps {
+  *compareUnlinked(domain: MappedDomain, unlinked: readonly ObservedPrefix[], contested: readonly Routed[]): DiffSteps {
     const { network, vrf } = domain;
     if (network && isUntouched(domain)) {
       if (network.stale_since !== undefined) return;
@@ -77,7 +77,7 @@ export class BlockDiff {
       const movable = [domain, other?.domain].find((each) => each?.network && each.mappedBy !== 'link')?.network;
       yield { kind: 'overlap', vrf, subject: text, remedies: [], observation, other, movable };
     }
-    const keyOf = ({ observation, text }: Prefix) => `${observation.key} ${text}`;
+    const keyOf = ({ observation, text }: ObservedPrefix) => `${observation.key} ${text}`;
     const keys = new Set(contested.map(keyOf));
     // Without a link, it is unclear which of the overlapping networks the plan refers to, until they are mapped to different VRFs.
     const outer = domain.mappedBy === 'link' ? [] : contested.filter(({ observation }) => observation === network);
@@ -88,7 +88,7 @@ export class BlockDiff {
   }
 
   /** Finds the blocks of the plan that no provider reports. Call it after both passes. */
-  *findMissing(): Steps {
+  *findMissing(): DiffSteps {
     const { desired, records, observed } = this.#input;
     // `#suspects` misses links to forgotten observations, so all links are checked if any link was not reached.
     for (const id of this.#reached === records.linkCount ? this.#suspects : records.links.keys()) {
@@ -114,7 +114,7 @@ export class BlockDiff {
     }
   }
 
-  #compare({ observation, text: subject }: Prefix, vrf: string): Difference | undefined {
+  #compare({ observation, text: subject }: ObservedPrefix, vrf: string): Difference | undefined {
     const { desired, records, realizations } = this.#input;
     const cidr = parseCidr(subject);
     // Skip a subnet that ippool is creating: it will be linked as soon as the creation is done.
@@ -136,7 +136,7 @@ export class BlockDiff {
   }
 
   /** Whether the provider has shown that a linked resource no longer exists, or no longer has the linked CIDR. */
-  #isGone(link: Link): boolean {
+  #isGone(link: ResourceLink): boolean {
     const { observed } = this.#input;
     if (link.is_new && isAwaited(observed, link)) return false;
     const observation = observed.find(link.observation);
@@ -144,7 +144,7 @@ export class BlockDiff {
     return !this.#isThere(link);
   }
 
-  #isThere(link: Link): boolean {
+  #isThere(link: ResourceLink): boolean {
     const { observed, records } = this.#input;
     const observation = observed.find(link.observation);
     if (!observation || observation.stale_since !== undefined || !('cidrs' in observation.resource)) return false;
@@ -160,7 +160,7 @@ export class BlockDiff {
 }
 
 /** Whether a subnet has the same CIDR as its network, as in libvirt. Such a network needs no container. */
-function isAllOfSubnet({ subnets }: Domain, text: string): boolean {
+function isAllOfSubnet({ subnets }: RoutingDomain, text: string): boolean {
   return subnets.some((subnet) => cidrsOf(subnet).includes(text));
 }
 

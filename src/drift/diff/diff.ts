@@ -7,13 +7,13 @@
  * a drift in words.
  */
 
-import { digestOf } from '../digest.ts';
+import { shortDigestOf } from '../digest.ts';
 import { DEFAULT_SEVERITIES } from '../kind.ts';
 import { findEffect } from '../records/rules.ts';
 import { AddressDiff, type Unplanned } from './addresses.ts';
 import { BlockDiff } from './blocks.ts';
 import { findDomains, mapDomain, type MappedDomain } from './domain.ts';
-import type { Difference, DiffInput, Drift, Prefix, Steps } from './drift.ts';
+import type { Difference, DiffInput, DiffSteps, Drift, ObservedPrefix } from './drift.ts';
 import { findOverlaps } from './overlaps.ts';
 
 export interface Diff {
@@ -46,9 +46,9 @@ export function* diff(input: DiffInput): Generator<undefined, Diff, void> {
   }
 }
 
-function* findDifferences(input: DiffInput): Steps<Omit<Diff, 'drifts'>> {
+function* findDifferences(input: DiffInput): DiffSteps<Omit<Diff, 'drifts'>> {
   const [blocks, addresses] = [new BlockDiff(input), new AddressDiff(input)];
-  const rests = new Map<MappedDomain, readonly Prefix[]>();
+  const rests = new Map<MappedDomain, readonly ObservedPrefix[]>();
   for (const domain of yield* findDomains(input)) {
     const { vrfs, unlinked } = yield* blocks.compareLinked(domain);
     rests.set(mapDomain(input, domain, vrfs), unlinked);
@@ -70,7 +70,7 @@ function toDrift({ records }: DiffInput, difference: Difference): Drift {
   const usual = difference.isDoubted ? 'info' : DEFAULT_SEVERITIES[kind];
   const severity = findEffect(records.rules, 'severity', subject, kind) ?? usual;
   // Use join(), because a concatenated string keeps its parts alive, which takes several times the memory.
-  const id = ['drift-', digestOf(`${kind} ${identityOf(difference)}`)].join('');
+  const id = ['drift-', shortDigestOf(`${kind} ${identityOf(difference)}`)].join('');
   return Object.assign(difference, { id, severity });
 }
 

@@ -3,11 +3,11 @@ import { observationKey } from '../observed/key.ts';
 import { findEffect } from '../records/rules.ts';
 import type { Location, Observation, ObservedAddress, ObservedNetwork, ObservedSubnet } from '../resource.ts';
 import type { DesiredBlock } from './desired.ts';
-import type { DiffInput, Steps } from './drift.ts';
+import type { DiffInput, DiffSteps } from './drift.ts';
 import { toName } from './naming.ts';
 
 /** A routing domain: an observed network with its subnets and addresses. */
-export interface Domain extends Location {
+export interface RoutingDomain extends Location {
   readonly provider: string;
   /** The provider's id of the network; empty for addresses that name none. */
   readonly id: string;
@@ -18,7 +18,7 @@ export interface Domain extends Location {
   readonly addresses: Observation<ObservedAddress>[];
 }
 
-export interface MappedDomain extends Domain {
+export interface MappedDomain extends RoutingDomain {
   readonly vrf: string;
   readonly mappedBy: 'link' | 'hand' | 'rule' | 'default';
   /** The VRFs of the linked blocks. There are several only if a user has moved some of the blocks to another VRF. */
@@ -29,7 +29,7 @@ export interface MappedDomain extends Domain {
 const OWN_VRF = '{account}-{region}-{id}';
 
 /** Groups the observations by their network. */
-export function* findDomains(input: DiffInput): Steps<Iterable<Domain>> {
+export function* findDomains(input: DiffInput): DiffSteps<Iterable<RoutingDomain>> {
   const index = new DomainIndex();
   for (const observation of input.observed.all()) {
     const { resource, provider, account, region } = observation;
@@ -57,7 +57,7 @@ export function* findDomains(input: DiffInput): Steps<Iterable<Domain>> {
  */
 export function mapDomain(
   { records }: Pick<DiffInput, 'records'>,
-  domain: Domain,
+  domain: RoutingDomain,
   vrfs: Iterable<string>,
 ): MappedDomain {
   const { network, provider, account, region, id } = domain;
@@ -102,7 +102,7 @@ export function isObservedIn(
   return mapDomain({ records }, domain, []).vrf === block.vrf;
 }
 
-function expandVrf(template: string, values: Pick<Domain, 'provider' | 'account' | 'region' | 'id'>): string {
+function expandVrf(template: string, values: Pick<RoutingDomain, 'provider' | 'account' | 'region' | 'id'>): string {
   const text = template.replace(/\{(provider|account|region|id)\}/g, (_, name: keyof typeof values) => values[name]);
   return toName(text.replace(/-+/g, '-')) ?? DEFAULT_VRF;
 }
@@ -113,11 +113,11 @@ export function isUntouched({ network, mappedBy }: MappedDomain): boolean {
 }
 
 class DomainIndex {
-  readonly all = new Map<string, Domain>();
+  readonly all = new Map<string, RoutingDomain>();
   /** Caches the last result, because the resources of one network often follow each other. */
-  #last: Domain | undefined;
+  #last: RoutingDomain | undefined;
 
-  add(provider: string, account: string, region: string, id: string): Domain {
+  add(provider: string, account: string, region: string, id: string): RoutingDomain {
     const key = keyOf(provider, account, region, id);
     let domain = this.all.get(key);
     if (!domain) {
@@ -128,7 +128,7 @@ class DomainIndex {
   }
 
   /** Returns the domain of the network that a resource names: the network in the resource's region, or else a global network. */
-  near(provider: string, account: string, region: string, id: string): Domain {
+  near(provider: string, account: string, region: string, id: string): RoutingDomain {
     const last = this.#last;
     if (last?.id === id && last.region === region && last.account === account && last.provider === provider)
       return last;

@@ -1,6 +1,6 @@
-import type { DriftKind, Remedy, Severity } from '../kind.ts';
+import type { DriftKind, DriftSeverity, Remedy } from '../kind.ts';
 import type { RealizationTable } from '../realizations/table.ts';
-import type { AddressDeclined, Link } from '../records/events.ts';
+import type { AddressDeclined, ResourceLink } from '../records/events.ts';
 import type { DriftRecords } from '../records/records.ts';
 import type { Observation, ObservedAddress, ObservedState } from '../resource.ts';
 import type { DesiredAllocation, DesiredBlock, DesiredState } from './desired.ts';
@@ -49,13 +49,13 @@ export interface Difference {
   readonly block?: DesiredBlock | undefined;
   readonly allocation?: DesiredAllocation | undefined;
   /** The link between the two sides. Absent if they were matched only by their addresses. */
-  readonly link?: Link | undefined;
+  readonly link?: ResourceLink | undefined;
   /** For `overlap`: the other observed prefix. Absent if the overlap is with `block`. */
-  readonly other?: Pick<Prefix, 'observation' | 'text'> | undefined;
+  readonly other?: Pick<ObservedPrefix, 'observation' | 'text'> | undefined;
   /** For `overlap`: one of the two networks that has no link, and so can be mapped to another VRF. */
   readonly movable?: Observation | undefined;
   /** For `default_network`: the prefixes that an import would add. */
-  readonly prefixes?: readonly Prefix[];
+  readonly prefixes?: readonly ObservedPrefix[];
   readonly declined?: AddressDeclined;
   /** For `in_use_but_free`: see {@link WireFinding.isDoubted}. */
   readonly isDoubted?: boolean;
@@ -67,11 +67,11 @@ export interface Difference {
 export interface Drift extends Difference {
   /** The ID is the same on every node, and does not change for as long as the drift lasts. */
   readonly id: string;
-  readonly severity: Severity;
+  readonly severity: DriftSeverity;
 }
 
 /** One CIDR of an observed network or subnet. */
-export interface Prefix {
+export interface ObservedPrefix {
   readonly observation: Observation;
   readonly text: string;
 }
@@ -80,7 +80,7 @@ export interface Prefix {
  * A generator that lets its caller pause between steps. Each step yields a difference that it found, the number of entries that it handled,
  * or undefined for one entry.
  */
-export type Steps<Result = void> = Generator<Difference | number | undefined, Result, void>;
+export type DiffSteps<Result = void> = Generator<Difference | number | undefined, Result, void>;
 
 /** Returns the kind of block that corresponds to a resource: a provider's network is a container, and its subnets are networks. */
 export function blockKindOf({ resource }: Observation): DesiredBlock['kind'] {

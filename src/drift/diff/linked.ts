@@ -2,15 +2,15 @@ import { userLabelsOf } from '../../marks.ts';
 import { formatAddress, parseAddress } from '../../net/address.ts';
 import { firstHost, overlaps, parseCidr } from '../../net/cidr.ts';
 import { isAwaited } from '../realizations/realization.ts';
-import type { Link } from '../records/events.ts';
+import type { ResourceLink } from '../records/events.ts';
 import type { Observation } from '../resource.ts';
 import type { DesiredBlock } from './desired.ts';
 import type { Difference, DiffInput } from './drift.ts';
-import { labelsOf, namesOf, toName } from './naming.ts';
+import { candidateNamesOf, labelsOf, toName } from './naming.ts';
 
 /** A link whose block exists. */
 export interface Linked {
-  readonly link: Link;
+  readonly link: ResourceLink;
   readonly block: DesiredBlock;
 }
 
@@ -28,7 +28,7 @@ const FITS: readonly ((text: string, block: DesiredBlock) => boolean)[] = [
 ];
 
 /** Pairs each link with its block, and drops the links whose block no longer exists. */
-export function resolveLinks({ desired }: DiffInput, links: readonly Link[]): Linked[] {
+export function resolveLinks({ desired }: DiffInput, links: readonly ResourceLink[]): Linked[] {
   const linked: Linked[] = [];
   for (const link of links) {
     const block = desired.find(link.block);
@@ -101,8 +101,8 @@ function findFreeReserved({ desired }: DiffInput, { resource }: Observation, blo
 }
 
 /** If several providers report one block, only the first one that was linked is compared with it, because their names would never agree. */
-function isDescribedBy({ observed, records }: DiffInput, link: Link): boolean {
-  const isThere = (each: Link) => {
+function isDescribedBy({ observed, records }: DiffInput, link: ResourceLink): boolean {
+  const isThere = (each: ResourceLink) => {
     const observation = observed.find(each.observation);
     return observation !== undefined && observation.stale_since === undefined;
   };
@@ -117,7 +117,7 @@ export function isElsewhere({ settings: { meta } }: DesiredBlock, { account, reg
 function hasOtherName({ settings: { name }, cidrText }: DesiredBlock, observation: Observation, cidr: string): boolean {
   const observed = observation.resource.name;
   if (name === undefined || observed === undefined || name === observed || toName(observed) === undefined) return false;
-  return ![cidr, cidrText].some((text) => namesOf(observation, text).includes(name));
+  return ![cidr, cidrText].some((text) => candidateNamesOf(observation, text).includes(name));
 }
 
 function hasOtherLabels({ block, link }: Linked, { resource }: Observation): boolean {

@@ -1,6 +1,6 @@
 import { isMarkLabel, MAX_LABELS } from '../../marks.ts';
 import { MARK_TAG } from '../action.ts';
-import { digestOf } from '../digest.ts';
+import { shortDigestOf } from '../digest.ts';
 import type { Observation, Resource } from '../resource.ts';
 
 // The names and labels of the plan have stricter rules than those of providers; see api/schema.ts and api/schemas/metadata.ts.
@@ -19,13 +19,13 @@ export function toName(text: string): string | undefined {
 }
 
 /** Returns the names that one CIDR of a resource may have in the plan: the resource's name, and a suffixed name for when that is taken. */
-export function namesOf({ key, resource }: Observation, cidr: string): readonly string[] {
+export function candidateNamesOf({ key, resource }: Observation, cidr: string): readonly string[] {
   const name = resource.name === undefined ? undefined : toName(resource.name);
   return name === undefined ? [] : [name, withSuffix(name, `${key} ${cidr}`)];
 }
 
 function withSuffix(name: string, source: string): string {
-  return `${name.slice(0, NAME_LENGTH - SUFFIX_LENGTH - 1)}-${digestOf(source).slice(-SUFFIX_LENGTH)}`;
+  return `${name.slice(0, NAME_LENGTH - SUFFIX_LENGTH - 1)}-${shortDigestOf(source).slice(-SUFFIX_LENGTH)}`;
 }
 
 /**

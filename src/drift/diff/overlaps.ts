@@ -2,10 +2,10 @@ import { sortStepwise } from '../../collections/stepwise-sort.ts';
 import { type Cidr, contains, parseCidr } from '../../net/cidr.ts';
 import type { Observation, ObservedNetwork, ObservedSubnet } from '../resource.ts';
 import { isUntouched, type MappedDomain } from './domain.ts';
-import type { Prefix, Steps } from './drift.ts';
+import type { DiffSteps, ObservedPrefix } from './drift.ts';
 
 /** A prefix that a domain routes: a CIDR of its network, or a CIDR of a subnet that lies outside the network's CIDRs. */
-export interface Routed extends Prefix {
+export interface Routed extends ObservedPrefix {
   readonly cidr: Cidr;
   readonly domain: MappedDomain;
   /** A prefix of another domain in the same VRF that overlaps it. */
@@ -18,7 +18,7 @@ export function cidrsOf(observation: Observation<ObservedNetwork | ObservedSubne
 }
 
 /** Returns, for each domain, its prefixes that overlap another domain in the same VRF. Pools and untouched default networks are skipped. */
-export function* findOverlaps(domains: readonly MappedDomain[]): Steps<Map<MappedDomain, Routed[]>> {
+export function* findOverlaps(domains: readonly MappedDomain[]): DiffSteps<Map<MappedDomain, Routed[]>> {
   const byVrf = new Map<string, MappedDomain[]>();
   for (const domain of domains) {
     if (!domain.network?.resource.is_pool && !isUntouched(domain)) append(byVrf, domain.vrf, domain);
@@ -39,7 +39,7 @@ export function* findOverlaps(domains: readonly MappedDomain[]): Steps<Map<Mappe
   return contested;
 }
 
-function* collectRouted(domain: MappedDomain, routed: Routed[]): Steps {
+function* collectRouted(domain: MappedDomain, routed: Routed[]): DiffSteps {
   const { network, subnets } = domain;
   const own: Cidr[] = [];
   for (const observation of network ? [network, ...subnets] : subnets) {
@@ -67,7 +67,7 @@ function compareRouted(a: Routed, b: Routed): number {
  * While a prefix on the stack has no rival, the whole stack belongs to one domain. So the loops stay short, even if thousands of networks
  * or subnets have the same CIDR.
  */
-function* markRivals(sorted: readonly Routed[]): Steps {
+function* markRivals(sorted: readonly Routed[]): DiffSteps {
   const around: Routed[] = [];
   /** For each prefix in `around`, the nearest enclosing prefix that belongs to another network. */
   const foreign: (Routed | undefined)[] = [];

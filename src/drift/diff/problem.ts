@@ -34,7 +34,7 @@ const PROBLEMS: Readonly<Record<DriftKind, (drift: Drift) => string>> = {
 };
 
 /** A drift as one sentence for people. */
-export function problemOf(drift: Drift): string {
+export function describeDrift(drift: Drift): string {
   return PROBLEMS[drift.kind](drift);
 }
 

@@ -1,24 +1,24 @@
 import type { CallBegun, CallEnded } from '../proposals/events.ts';
-import { callsOf, eventsOf, type Proposal } from '../proposals/proposal.ts';
+import { begunCallsOf, type Proposal, proposalEventsOf } from '../proposals/proposal.ts';
 
 /** A call to a provider that was begun, and its outcome. */
-export interface Attempt extends Pick<CallBegun, 'call' | 'operation' | 'undoes' | 'at'> {
+export interface CallAttempt extends Pick<CallBegun, 'call' | 'operation' | 'undoes' | 'at'> {
   /** Also `unknown` while no outcome has been recorded. */
   readonly outcome: CallEnded['outcome'];
   readonly reason: string | undefined;
 }
 
 /** Returns the attempts of a proposal, oldest first. */
-export function attemptsOf(proposal: Proposal): Attempt[] {
-  const ends = eventsOf(proposal, 'call_ended');
-  return callsOf(proposal).map((begun) => {
+export function attemptsOf(proposal: Proposal): CallAttempt[] {
+  const ends = proposalEventsOf(proposal, 'call_ended');
+  return begunCallsOf(proposal).map((begun) => {
     const end = ends.find(({ call }) => call === begun.call);
     return { ...begun, outcome: end?.outcome ?? 'unknown', reason: end?.reason };
   });
 }
 
 /** Whether an attempt has changed the provider, or may have changed it. */
-export function mayHaveEffect({ outcome }: Attempt): boolean {
+export function mayHaveEffect({ outcome }: CallAttempt): boolean {
   return outcome === 'ok' || outcome === 'unknown';
 }
 

@@ -1,14 +1,14 @@
-import type { Origin } from '../records/events.ts';
+import type { DriftOrigin } from '../records/events.ts';
 
 /** Freezes a provider: no call to it begins until the freeze is lifted. */
-export interface FreezeSet extends Origin {
+export interface FreezeSet extends DriftOrigin {
   readonly type: 'freeze_set';
   /** If absent, the freeze applies to all providers, including those that are added later. */
   readonly provider?: string;
   readonly reason?: string;
 }
 
-export interface FreezeLifted extends Origin {
+export interface FreezeLifted extends DriftOrigin {
   readonly type: 'freeze_lifted';
   /** If absent, every freeze is lifted. */
   readonly provider?: string;
@@ -31,7 +31,7 @@ export interface ChangeLimits {
 }
 
 /** Replaces the limits of a provider. */
-export interface LimitsSet extends Origin, ChangeLimits {
+export interface LimitsSet extends DriftOrigin, ChangeLimits {
   readonly type: 'provider_limits_set';
   readonly provider: string;
 }

@@ -1,11 +1,11 @@
 import { PoolError } from '../../errors.ts';
 import { resolveSource } from '../observed/decide.ts';
 import type { Observed } from '../observed/observed.ts';
-import { textOf } from '../proposals/conflict.ts';
+import { canonicalJson } from '../proposals/conflict.ts';
 import type { ProposalEvent } from '../proposals/events.ts';
-import { approvalsOf, statusOf } from '../proposals/proposal.ts';
+import { approvalsOf, proposalStatusOf } from '../proposals/proposal.ts';
 import type { ProposalTable } from '../proposals/table.ts';
-import type { Origin } from '../records/events.ts';
+import type { DriftOrigin } from '../records/events.ts';
 import type { ChangeLimits, ControlEvent, FreezeSet } from './control-events.ts';
 import { checkQuietHours } from './quiet-hours.ts';
 
@@ -21,7 +21,7 @@ const MAX_NAMES = 1000;
 export function decideFreeze(
   { table, observed }: State,
   request: Pick<FreezeSet, 'provider' | 'reason'>,
-  origin: Origin,
+  origin: DriftOrigin,
 ): ControlEvent[] {
   const { freezes } = table.controls;
   if (request.provider !== undefined) resolveSource(observed, request.provider);
@@ -40,7 +40,7 @@ export function decideFreeze(
 export function decideUnfreeze(
   { table, observed }: State,
   provider: string | undefined,
-  origin: Origin,
+  origin: DriftOrigin,
 ): ProposalEvent[] {
   const { freezes } = table.controls;
   if (provider === undefined) return freezes.size > 0 ? [{ type: 'freeze_lifted', ...origin }] : [];
@@ -57,14 +57,14 @@ export function decideSetLimits(
   { table, observed }: State,
   provider: string,
   limits: ChangeLimits,
-  origin: Origin,
+  origin: DriftOrigin,
 ): ControlEvent[] {
   resolveSource(observed, provider);
   if (limits.quiet_hours) checkQuietHours(limits.quiet_hours);
   const all = table.controls.limits;
   const eventOf = (name: string) => ({ type: 'provider_limits_set', provider: name, ...origin }) as const;
   const event = { ...eventOf(provider), ...limits };
-  if (textOf({ ...all.get(provider), ...eventOf(provider) }) === textOf(event)) return [];
+  if (canonicalJson({ ...all.get(provider), ...eventOf(provider) }) === canonicalJson(event)) return [];
   return [...findSurplus(all, observed).map(eventOf), event];
 }
 
@@ -79,7 +79,7 @@ export function decideAfterRestore(table: ProposalTable, at: number): ProposalEv
   if (table.all.size + table.policies.length + table.realizations.all.size === 0) return [];
   const origin = { at, actor: 'ippool', request_id: 'restore' };
   const ends = [...table.open.values()]
-    .filter((proposal) => statusOf(proposal) !== 'pending' || approvalsOf(proposal).length > 0)
+    .filter((proposal) => proposalStatusOf(proposal) !== 'pending' || approvalsOf(proposal).length > 0)
     .map(({ made: { proposal, action } }): ProposalEvent => {
       // The restore has reset ippool's own state, so a destruction cannot be half done.
       const status = action.provider === undefined ? 'withdrawn' : 'half_done';

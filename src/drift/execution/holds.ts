@@ -1,5 +1,5 @@
 import { HOUR_MS } from '../../time-units.ts';
-import { callsOf, type ProviderProposal } from '../proposals/proposal.ts';
+import { begunCallsOf, type ProviderProposal } from '../proposals/proposal.ts';
 import type { ProposalTable } from '../proposals/table.ts';
 import { mayHaveChanged } from './attempts.ts';
 import { findPredecessor } from './neighbors.ts';
@@ -9,7 +9,7 @@ import { isQuiet } from './quiet-hours.ts';
 export const DEFAULT_CHANGES_PER_HOUR = 100;
 
 /** Finds the reasons why approved proposals must not send a call at a given moment. It caches the results for each provider. */
-export class Holds {
+export class ExecutionHolds {
   readonly #table: ProposalTable;
   readonly #now: number;
   readonly #ofProviders = new Map<string, { readonly quiet: string | undefined; readonly changes: Set<string> }>();
@@ -54,7 +54,7 @@ export class Holds {
     const changes = new Set<string>();
     for (const [id, proposal] of this.#table.all) {
       if (proposal.made.action.provider !== provider) continue;
-      if (callsOf(proposal).some(({ at }) => this.#now - at < HOUR_MS)) changes.add(id);
+      if (begunCallsOf(proposal).some(({ at }) => this.#now - at < HOUR_MS)) changes.add(id);
     }
     const hours = this.#table.controls.limits.get(provider)?.quiet_hours;
     const quiet =

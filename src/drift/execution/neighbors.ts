@@ -1,9 +1,9 @@
-import { isOverlap } from '../proposals/conflict.ts';
+import { doActionsOverlap } from '../proposals/conflict.ts';
 import type { Action } from '../proposals/events.ts';
-import { endOf, type Proposal, statusOf } from '../proposals/proposal.ts';
+import { type Proposal, proposalEndOf, proposalStatusOf } from '../proposals/proposal.ts';
 import type { ProposalTable } from '../proposals/table.ts';
 import { mayHaveChanged } from './attempts.ts';
-import type { Situation } from './step.ts';
+import type { ExecutionSituation } from './step.ts';
 import { LAG_MS, UNKNOWN_MS } from './timing.ts';
 
 /**
@@ -15,7 +15,7 @@ export function findPredecessor({ open }: ProposalTable, { made }: Proposal): Pr
   for (const other of open.values()) {
     if (other.made.proposal === made.proposal) isOlder = false;
     else if (isSameSubnet(made.action, other.made.action)) {
-      if (mayHaveChanged(other) || (isOlder && statusOf(other) !== 'pending')) return other;
+      if (mayHaveChanged(other) || (isOlder && proposalStatusOf(other) !== 'pending')) return other;
     }
   }
   return undefined;
@@ -26,10 +26,10 @@ export function aftermathOf(
   { all }: ProposalTable,
   action: Action,
   now: number,
-): Pick<Situation, 'isInDoubt' | 'isSequel'> {
+): Pick<ExecutionSituation, 'isInDoubt' | 'isSequel'> {
   let [isInDoubt, isSequel] = [false, false];
   for (const other of all.values()) {
-    const end = isSameSubnet(action, other.made.action) ? endOf(other) : undefined;
+    const end = isSameSubnet(action, other.made.action) ? proposalEndOf(other) : undefined;
     if (!end || !mayHaveChanged(other)) continue;
     const isHalfDone = end.status === 'half_done';
     isInDoubt ||= now - end.at < (isHalfDone ? UNKNOWN_MS : LAG_MS);
@@ -43,7 +43,7 @@ export function countUnattended({ all }: ProposalTable): number {
   let unattended: Action[] = [];
   for (const proposal of all.values()) {
     const { made, events } = proposal;
-    const status = endOf(proposal)?.status;
+    const status = proposalEndOf(proposal)?.status;
     if (status === 'done') unattended = unattended.filter((action) => !isSameSubnet(action, made.action));
     if (status !== 'half_done') continue;
     const last = events.findLast(({ type }) => type === 'proposal_ended' || type === 'proposal_commented');
@@ -62,5 +62,5 @@ function isSameSubnet(first: Action, second: Action): boolean {
   if (first.kind !== 'create_subnet' && second.kind !== 'create_subnet') return first.subnet === second.subnet;
   if (first.mark === second.mark) return true;
   const isApart = first.kind === 'create_subnet' && second.kind === 'create_subnet' && first.parent !== second.parent;
-  return !isApart && (first.kind === second.kind ? first.cidr === second.cidr : isOverlap(first, second));
+  return !isApart && (first.kind === second.kind ? first.cidr === second.cidr : doActionsOverlap(first, second));
 }

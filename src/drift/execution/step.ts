@@ -1,7 +1,7 @@
 /*
  * Decides how to carry out an approved proposal so that no call to a provider takes effect twice. The executor in service/cloud/execution/
- * repeatedly reads the subnet from the provider and passes the `Reading` to `decideStep`, which answers with a `Step`: send the next call,
- * wait, undo, or end.
+ * repeatedly reads the subnet from the provider and passes the `SubnetReading` to `decideStep`, which answers with an `ExecutionStep`: send
+ * the next call, wait, undo, or end.
  *
  * An intent is stored before each call, and the outcome after it (attempts.ts). timing.ts has the time bounds that make a retry safe, and
  * safety.ts checks that the action may touch the subnet. holds.ts delays calls for freezes, quiet hours, and hourly limits.
@@ -12,12 +12,12 @@ import type { CreateSubnet, DeleteSubnet, ProviderAction } from '../action.ts';
 import type { ProposalEnded } from '../proposals/events.ts';
 import type { Policy } from '../proposals/policy-events.ts';
 import type { ObservedSubnet } from '../resource.ts';
-import { type Attempt, mayHaveEffect } from './attempts.ts';
+import { type CallAttempt, mayHaveEffect } from './attempts.ts';
 import { findDanger, isCreatedBy } from './safety.ts';
 import { LAG_MS, READ_BACK_MS, UNKNOWN_MS } from './timing.ts';
 
 /** The state of the subnet, as the provider's writer has just read it. */
-export interface Reading {
+export interface SubnetReading {
   readonly subnet?: ObservedSubnet | undefined;
   readonly usedBy?: string | undefined;
   readonly isPending?: boolean;
@@ -26,11 +26,11 @@ export interface Reading {
 }
 
 /** The facts besides the reading that decide the next step. */
-export interface Situation {
+export interface ExecutionSituation {
   /** The proposal's action, or the deletion that undoes it. */
   readonly action: ProviderAction;
   /** The attempts that were made for this action. */
-  readonly attempts: readonly Attempt[];
+  readonly attempts: readonly CallAttempt[];
   /** A lower bound on the time from the last intent or outcome to the start of the read, in milliseconds. */
   readonly ageMs: number;
   /** Whether another action has changed the subnet so recently that the read may not show that change yet. */
@@ -42,7 +42,7 @@ export interface Situation {
 
 export type End = Pick<ProposalEnded, 'status' | 'reason' | 'subnet'>;
 
-export type Step =
+export type ExecutionStep =
   | { readonly to: 'send' }
   | { readonly to: 'wait'; readonly reason: string }
   | { readonly to: 'end'; readonly end: End }
@@ -57,7 +57,7 @@ const MAX_UNKNOWN = 3;
 const IN_DOUBT = { to: 'wait', reason: 'The subnet has just been changed, and reads may not show that yet' } as const;
 
 /** Decides the next step of an action. It never returns `send` for a call that has taken effect, or still may. */
-export function decideStep(situation: Situation, reading: Reading): Step {
+export function decideStep(situation: ExecutionSituation, reading: SubnetReading): ExecutionStep {
   const { action } = situation;
   const step = decide(situation, reading);
   if (step.to !== 'end') return step;
@@ -74,19 +74,19 @@ export function inverseOf({ provider, account, region, cidr, mark }: CreateSubne
 }
 
 /** Ends an action that cannot continue. The status is `failed` only if the action has certainly changed nothing. */
-export function abandon(attempts: readonly Attempt[], reason: string): End {
+export function abandon(attempts: readonly CallAttempt[], reason: string): End {
   return { status: attempts.some(mayHaveEffect) ? 'half_done' : 'failed', reason };
 }
 
 /** Describes what a proposal is waiting for after its latest attempt. */
-export function waitAfter({ operation, outcome }: Attempt): string {
+export function waitAfter({ operation, outcome }: CallAttempt): string {
   if (outcome === 'ok') return `${operation} has succeeded, and no read shows that yet`;
   if (outcome === 'throttled' || outcome === 'unsent') return `${operation} was ${outcome}, and will be repeated`;
   if (outcome === 'refused') return `${operation} was refused: a read will show what is left`;
   return `The outcome of ${operation} is not known: unless a read shows its effect, it is repeated after ${UNKNOWN_MS / MINUTE_MS} minutes`;
 }
 
-function decide(situation: Situation, reading: Reading): Step {
+function decide(situation: ExecutionSituation, reading: SubnetReading): ExecutionStep {
   const { action, attempts, isInDoubt, isSequel, policies } = situation;
   const { subnet, usedBy, isPending, waitsFor = 'the provider to finish an earlier call', next } = reading;
   const isRemoval = action.kind === 'delete_subnet' || action.kind === 'remove_range';
@@ -103,7 +103,11 @@ function decide(situation: Situation, reading: Reading): Step {
   return decideCall(situation, next.operation, subnet);
 }
 
-function decideCall(situation: Situation, operation: string, subnet: ObservedSubnet | undefined): Step {
+function decideCall(
+  situation: ExecutionSituation,
+  operation: string,
+  subnet: ObservedSubnet | undefined,
+): ExecutionStep {
   const { action, attempts, ageMs, isInDoubt, isSequel } = situation;
   const tried = attempts.filter((each) => each.operation === operation);
   const last = tried.at(-1);
@@ -131,20 +135,20 @@ function decideCall(situation: Situation, operation: string, subnet: ObservedSub
  * Ends an action whose goal is reached, unless the read may be stale: a new subnet that is not listed yet looks deleted, for example. For a
  * creation, the mark is always proof.
  */
-function finish({ action, attempts, isInDoubt }: Situation): Step {
+function finish({ action, attempts, isInDoubt }: ExecutionSituation): ExecutionStep {
   if (isInDoubt && action.kind !== 'create_subnet' && attempts.at(-1)?.outcome !== 'ok') return IN_DOUBT;
   return { to: 'end', end: { status: 'done' } };
 }
 
 /** Gives up on an action. A read soon after a call may be stale, so in that case the action waits instead. */
-function stop({ attempts, ageMs }: Situation, reason: string): Step {
+function stop({ attempts, ageMs }: ExecutionSituation, reason: string): ExecutionStep {
   const last = attempts.findLast(mayHaveEffect);
   if (last && ageMs < (last.outcome === 'ok' ? LAG_MS : UNKNOWN_MS)) return { to: 'wait', reason };
   return { to: 'end', end: abandon(attempts, reason) };
 }
 
 /** Waits for a later read, for at most {@link READ_BACK_MS}. An action that has changed nothing waits until its proposal expires. */
-function awaitRead({ attempts, ageMs }: Situation, reason: string): Step {
+function awaitRead({ attempts, ageMs }: ExecutionSituation, reason: string): ExecutionStep {
   if (ageMs < READ_BACK_MS || !attempts.some(mayHaveEffect)) return { to: 'wait', reason };
   return { to: 'end', end: abandon(attempts, `${reason}, after ${READ_BACK_MS / MINUTE_MS} minutes`) };
 }

@@ -1,15 +1,15 @@
 import { PoolError } from '../../errors.ts';
 import { AGENTS } from './agents.ts';
-import type { Origin, ProviderEvent, ProviderSpec, SyncEvent, SyncProblem, SyncStatus } from './events.ts';
+import type { ObservationOrigin, ProviderEvent, ProviderSpec, SyncEvent, SyncProblem, SyncStatus } from './events.ts';
 import type { Observed } from './observed.ts';
 import { isSame } from './reading.ts';
-import { runningSync, type Source } from './source.ts';
+import { type ProviderSource, runningSync } from './source.ts';
 
 /** The limit allows one provider for each hypervisor of a large site. */
 const MAX_PROVIDERS = 1000;
 
 /** @throws PoolError `provider_not_found` */
-export function resolveSource({ sources }: Observed, name: string): Source {
+export function resolveSource({ sources }: Observed, name: string): ProviderSource {
   const source = sources.get(name);
   if (source) return source;
   const provider = name.slice(0, 64);
@@ -21,7 +21,11 @@ export function resolveSource({ sources }: Observed, name: string): Source {
  *
  * @throws PoolError `provider_conflict` if the provider exists with another type, or if there are too many providers
  */
-export function decideSetProvider({ sources }: Observed, spec: ProviderSpec, origin: Origin): ProviderEvent[] {
+export function decideSetProvider(
+  { sources }: Observed,
+  spec: ProviderSpec,
+  origin: ObservationOrigin,
+): ProviderEvent[] {
   const event = { type: 'provider_set', ...spec, ...origin } as const;
   const source = sources.get(spec.provider);
   if (!source) {
@@ -40,14 +44,18 @@ export function refuseReservedName(provider: string): void {
 }
 
 /** @throws PoolError `provider_conflict` */
-export function requireType({ spec: { provider, provider_type } }: Source, type: string): void {
+export function requireType({ spec: { provider, provider_type } }: ProviderSource, type: string): void {
   if (provider_type === type) return;
   const text = `Provider ${provider} already exists with type ${provider_type}, not ${type}: choose another name, or remove it first`;
   throw new PoolError('provider_conflict', text, { provider });
 }
 
 /** Begins a sync, and cancels the running one, if any. @param accounts the accounts to read, or undefined for all */
-export function decideBeginSync(source: Source, origin: Origin, accounts?: readonly string[]): SyncEvent[] {
+export function decideBeginSync(
+  source: ProviderSource,
+  origin: ObservationOrigin,
+  accounts?: readonly string[],
+): SyncEvent[] {
   const begun: SyncEvent = {
     type: 'sync_recorded',
     provider: source.spec.provider,
@@ -62,7 +70,7 @@ export function decideBeginSync(source: Source, origin: Origin, accounts?: reado
 }
 
 /** Cancels the running sync, if there is one. The observations that it has already recorded are kept. */
-export function decideCancelSync(source: Source, at: number): SyncEvent[] {
+export function decideCancelSync(source: ProviderSource, at: number): SyncEvent[] {
   const running = runningSync(source);
   return running ? [{ ...running, type: 'provider_synced', at, status: 'cancelled' }] : [];
 }
@@ -71,7 +79,7 @@ export function decideCancelSync(source: Source, at: number): SyncEvent[] {
  * Ends a sync. The end appears in the audit log only if the sync found a change, or if its status differs from that of the previous sync.
  */
 export function decideEndSync(
-  { syncs }: Source,
+  { syncs }: ProviderSource,
   running: SyncEvent,
   status: SyncStatus,
   problems: readonly SyncProblem[],

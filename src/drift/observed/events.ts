@@ -3,7 +3,7 @@ import type { Location, Resource, ResourceKind } from '../resource.ts';
 // The events of the family `provider`. Every type that was ever written stays readable. Times are milliseconds since 1970.
 
 /** When a change was made, by whom, and by which request. */
-export interface Origin {
+export interface ObservationOrigin {
   readonly at: number;
   readonly actor: string;
   readonly request_id: string;
@@ -33,12 +33,12 @@ export interface ReclaimRule {
 }
 
 /** Adds a provider, or replaces the spec of the provider with this name and keeps its observations. */
-export interface ProviderSet extends Origin, ProviderSpec {
+export interface ProviderSet extends ObservationOrigin, ProviderSpec {
   readonly type: 'provider_set';
 }
 
 /** Removes a provider and all its observations. */
-export interface ProviderRemoved extends Origin {
+export interface ProviderRemoved extends ObservationOrigin {
   readonly type: 'provider_removed';
   readonly provider: string;
 }
@@ -71,7 +71,7 @@ export interface SyncProblem extends Partial<ListingId> {
  * The full state of a sync. Its origin fields describe the request that started the sync. The type is `provider_synced` for an end that
  * belongs in the audit log, and `sync_recorded` otherwise.
  */
-export interface SyncEvent extends Origin {
+export interface SyncEvent extends ObservationOrigin {
   readonly type: 'sync_recorded' | 'provider_synced';
   readonly provider: string;
   /** The number of the sync, counted from 1 for each provider. */

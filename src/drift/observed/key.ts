@@ -1,4 +1,4 @@
-import { digestOf } from '../digest.ts';
+import { shortDigestOf } from '../digest.ts';
 import type { Location, ResourceKind } from '../resource.ts';
 import type { ListingId } from './events.ts';
 
@@ -13,7 +13,7 @@ export function observationKey(
   id: string,
 ): string {
   // join() produces one flat string, whereas `+` would also keep the parts in memory.
-  return ['res-', digestOf([provider, account, region, kind, id].join('\0'))].join('');
+  return ['res-', shortDigestOf([provider, account, region, kind, id].join('\0'))].join('');
 }
 
 /** Identifies a listing among those of its provider. Keys sort by account, region, and kind. */

@@ -1,6 +1,7 @@
 /*
- * Stores what providers have reported. A `Source` (source.ts) is one provider. A sync reads its listings, each of which holds the resources
- * of one kind in one account and region. A resource that is missing from a complete listing becomes stale, and is later forgotten.
+ * Stores what providers have reported. A `ProviderSource` (source.ts) is one provider. A sync reads its listings, each of which holds the
+ * resources of one kind in one account and region. A resource that is missing from a complete listing becomes stale, and is later
+ * forgotten.
  *
  * reading.ts compares the pages of a listing with the stored state and returns the events of events.ts. `Observed` applies those events and
  * answers queries. decide.ts adds providers, and begins and ends syncs.
@@ -19,7 +20,14 @@ import type {
   SyncEvent,
 } from './events.ts';
 import { listingKey, observationKey } from './key.ts';
-import { type KnownListing, lastFullSync, lastSeenIn, lastSuccess, type Sighting, type Source } from './source.ts';
+import {
+  type KnownListing,
+  lastFullSync,
+  lastSeenIn,
+  lastSuccess,
+  type ProviderSource,
+  type Sighting,
+} from './source.ts';
 
 /** How many syncs of a provider are kept, besides the last full one and the last success. */
 const MAX_SYNCS = 20;
@@ -28,7 +36,7 @@ export type AgentSighting = Sighting & Observation<SightedAddress>;
 
 /** The providers, and what they have reported. */
 export class Observed implements ObservedState {
-  readonly #sources = new Map<string, Source>();
+  readonly #sources = new Map<string, ProviderSource>();
   readonly #byKey = new Map<string, Sighting>();
   /** The sightings of agents are stored separately, so that a comparison need not visit the many that agree with ippool. */
   readonly #ofAgents = new Map<string, Sighting>();
@@ -43,7 +51,7 @@ export class Observed implements ObservedState {
   }
 
   /** The providers by name. */
-  get sources(): ReadonlyMap<string, Source> {
+  get sources(): ReadonlyMap<string, ProviderSource> {
     return this.#sources;
   }
 
@@ -94,7 +102,7 @@ export class Observed implements ObservedState {
     } else if (source) this.#applyTo(source, event);
   }
 
-  #applyTo(source: Source, event: Exclude<ProviderEvent, { type: 'provider_set' }>): void {
+  #applyTo(source: ProviderSource, event: Exclude<ProviderEvent, { type: 'provider_set' }>): void {
     switch (event.type) {
       case 'sync_recorded':
       case 'provider_synced':
@@ -118,12 +126,12 @@ export class Observed implements ObservedState {
     if (event.provider !== AGENTS) this.#version++;
   }
 
-  #remove({ spec, listings }: Source): void {
+  #remove({ spec, listings }: ProviderSource): void {
     for (const { sightings } of listings.values()) for (const each of sightings.values()) this.#drop(each);
     this.#sources.delete(spec.provider);
   }
 
-  #observe(source: Source, event: ResourcesObserved): void {
+  #observe(source: ProviderSource, event: ResourcesObserved): void {
     const listing = listingOf(source, event);
     // All resources of a listing share these strings, which saves memory.
     const { account, region, kind } = listing;
@@ -138,7 +146,7 @@ export class Observed implements ObservedState {
     }
   }
 
-  #mark(source: Source, event: ResourcesMarked): void {
+  #mark(source: ProviderSource, event: ResourcesMarked): void {
     const listing = source.listings.get(listingKey(event));
     if (!listing) return;
     for (const id of event.ids) {
@@ -182,14 +190,14 @@ export class Observed implements ObservedState {
   }
 }
 
-function listingOf({ listings }: Source, { account, region, kind }: ListingId): KnownListing {
+function listingOf({ listings }: ProviderSource, { account, region, kind }: ListingId): KnownListing {
   const key = listingKey({ account, region, kind });
   let listing = listings.get(key);
   if (!listing) listings.set(key, (listing = { account, region, kind, sightings: new Map(), completed: undefined }));
   return listing;
 }
 
-function complete(source: Source, { accounts, regions, kinds, sync, listed_at }: ListingsCompleted): void {
+function complete(source: ProviderSource, { accounts, regions, kinds, sync, listed_at }: ListingsCompleted): void {
   const completed = { sync, listed_at };
   for (const account of accounts) {
     for (const region of regions) {
@@ -201,7 +209,7 @@ function complete(source: Source, { accounts, regions, kinds, sync, listed_at }:
   }
 }
 
-function advance({ progress }: Source, event: ListingAdvanced): void {
+function advance({ progress }: ProviderSource, event: ListingAdvanced): void {
   const { account, region, kind } = event;
   const key = listingKey(event);
   const known = progress.get(key) ?? { account, region, kind, ids: new Set(), checkpoint: undefined, isPartial: false };
@@ -211,7 +219,7 @@ function advance({ progress }: Source, event: ListingAdvanced): void {
   progress.set(key, known);
 }
 
-function record(source: Source, event: SyncEvent): void {
+function record(source: ProviderSource, event: SyncEvent): void {
   const syncs = [...source.syncs.filter(({ sync }) => sync !== event.sync), event];
   const needed = [lastFullSync({ syncs }), lastSuccess({ syncs })];
   source.syncs = syncs.filter((each, at) => at >= syncs.length - MAX_SYNCS || needed.includes(each));

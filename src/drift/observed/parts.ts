@@ -4,7 +4,7 @@ import type { ListingBlock, ListingId } from './events.ts';
 const PART_LENGTH = 32 * 1024;
 
 /** Splits a list into parts that each fit into one event. An oversized item gets its own part. @param most the limit in characters */
-export function* partsOf<T>(items: Iterable<T>, most = PART_LENGTH): Generator<T[]> {
+export function* splitForEvents<T>(items: Iterable<T>, most = PART_LENGTH): Generator<T[]> {
   let part: T[] = [];
   let length = 0;
   for (const item of items) {
@@ -20,7 +20,7 @@ export function* partsOf<T>(items: Iterable<T>, most = PART_LENGTH): Generator<T
 }
 
 /** Encodes exactly these listings as a small number of blocks. The result does not depend on the order of the input. */
-export function* blocksOf(listings: Iterable<ListingId>): Generator<ListingBlock> {
+export function* encodeListings(listings: Iterable<ListingId>): Generator<ListingBlock> {
   const locations = groupsOf(listings, ({ account, region }) => `${account}\0${region}`).map((group) => {
     return { ...group[0], kinds: group.map(({ kind }) => kind).sort() };
   });
@@ -28,8 +28,8 @@ export function* blocksOf(listings: Iterable<ListingId>): Generator<ListingBlock
     return { ...group[0], regions: group.map(({ region }) => region) };
   });
   for (const group of groupsOf(accounts, ({ regions, kinds }) => JSON.stringify([regions, kinds]))) {
-    for (const regions of partsOf(group[0].regions)) {
-      for (const some of partsOf(group.map(({ account }) => account))) {
+    for (const regions of splitForEvents(group[0].regions)) {
+      for (const some of splitForEvents(group.map(({ account }) => account))) {
         yield { accounts: some, regions, kinds: group[0].kinds };
       }
     }

@@ -3,8 +3,8 @@ import { DAY_MS, HOUR_MS } from '../../time-units.ts';
 import type { Resource } from '../resource.ts';
 import type { ListingEvent, ListingId, ResourcesMarked } from './events.ts';
 import { listingKey } from './key.ts';
-import { partsOf } from './parts.ts';
-import { type KnownListing, lastSeenIn, type Sighting, type Source } from './source.ts';
+import { splitForEvents } from './parts.ts';
+import { type KnownListing, lastSeenIn, type ProviderSource, type Sighting } from './source.ts';
 
 /** How long a resource stays stale before it is forgotten; milliseconds. */
 export const FORGET_MS = 30 * DAY_MS;
@@ -27,19 +27,19 @@ export interface SyncChange {
  * The methods that end a listing may pause. That is safe: in the meantime, only this sync changes the listing, and only the resources that
  * it has read. If the sync is cancelled, none of its events is committed.
  */
-export class Reading {
+export class ListingComparison {
   /** The position after which the listing continues, or undefined to start from the beginning. */
   checkpoint: string | undefined;
   /** Whether the listing is incomplete, so that a resource that it lacks may still exist. */
   isPartial: boolean;
   readonly listing: ListingId;
-  readonly #source: Source;
+  readonly #source: ProviderSource;
   readonly #ids: Set<string>;
   /** The IDs that no `listing_advanced` event has recorded yet. */
   #unrecorded: string[] = [];
 
   /** Resumes from the stored progress of the running sync, which another process may have recorded. */
-  constructor(source: Source, { account, region, kind }: ListingId) {
+  constructor(source: ProviderSource, { account, region, kind }: ListingId) {
     this.#source = source;
     this.listing = { account, region, kind };
     const progress = source.progress.get(listingKey(this.listing));
@@ -59,7 +59,7 @@ export class Reading {
       const before = known?.get(resource.id);
       if (!isPresent(before) || !isSame(before.resource, resource)) changed.push(resource);
     }
-    for (const part of partsOf(changed)) {
+    for (const part of splitForEvents(changed)) {
       const updated = part.filter(({ id }) => isPresent(known?.get(id))).length;
       const event = { type: 'resources_observed', ...this.#subject(at), resources: part } as const;
       yield { event, created: part.length - updated, updated };
@@ -71,7 +71,7 @@ export class Reading {
     const { checkpoint, isPartial } = this;
     if (checkpoint === undefined) return;
     const event = { type: 'listing_advanced', ...this.#subject(at) } as const;
-    for (const ids of partsOf(this.#unrecorded)) yield { event: { ...event, ids } };
+    for (const ids of splitForEvents(this.#unrecorded)) yield { event: { ...event, ids } };
     this.#unrecorded = [];
     yield { event: { ...event, ids: [], checkpoint, ...(isPartial && { is_partial: true }) } };
   }
@@ -130,7 +130,7 @@ export class Reading {
 
   *#mark(type: ResourcesMarked['type'], all: readonly string[], at: number): Steps<SyncChange[]> {
     const changes: SyncChange[] = [];
-    for (const ids of partsOf(all)) {
+    for (const ids of splitForEvents(all)) {
       changes.push({ event: this.#marked(type, ids, at), ...(type === 'resources_missed' && { stale: ids.length }) });
       yield ids.length;
     }

@@ -1,7 +1,7 @@
 import { NOTHING_CLAIMED, type Requirements } from '../../claim.ts';
 import type { ProviderEvent } from './events.ts';
 import { Observed } from './observed.ts';
-import { snapshotOf } from './snapshot.ts';
+import { observedSnapshotOf } from './snapshot.ts';
 
 /** Whether each type of event appears in the audit log. The details of a sync are too numerous for it. */
 const IS_AUDITED: Readonly<Record<ProviderEvent['type'], boolean>> = {
@@ -55,7 +55,7 @@ export class ProviderReducer {
   }
 
   snapshot(): Iterable<ProviderEvent> {
-    return snapshotOf(this.observed);
+    return observedSnapshotOf(this.observed);
   }
 
   /** Exports omit providers, because permission to export networks must not reveal their settings. Backups include them. */

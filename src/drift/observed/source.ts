@@ -23,7 +23,7 @@ export interface ListingProgress extends ListingId {
 }
 
 /** A provider and everything that it has reported. Removing a provider and adding it again creates a new object. */
-export interface Source {
+export interface ProviderSource {
   spec: ProviderSet;
   /** The listings by their `listingKey`. */
   readonly listings: Map<string, KnownListing>;
@@ -34,23 +34,23 @@ export interface Source {
 }
 
 /** The sync that has begun and not ended, whether or not a node works on it now. */
-export function runningSync({ syncs }: Source): SyncEvent | undefined {
+export function runningSync({ syncs }: ProviderSource): SyncEvent | undefined {
   const last = syncs.at(-1);
   return last?.status === 'running' ? last : undefined;
 }
 
 /** Returns the last sync that covered all accounts. The next scheduled sync is timed from it. */
-export function lastFullSync({ syncs }: Pick<Source, 'syncs'>): SyncEvent | undefined {
+export function lastFullSync({ syncs }: Pick<ProviderSource, 'syncs'>): SyncEvent | undefined {
   return syncs.findLast(({ accounts }) => accounts === undefined);
 }
 
 /** The last sync that has read all accounts without a problem. */
-export function lastSuccess({ syncs }: Pick<Source, 'syncs'>): SyncEvent | undefined {
+export function lastSuccess({ syncs }: Pick<ProviderSource, 'syncs'>): SyncEvent | undefined {
   return syncs.findLast(({ accounts, status }) => accounts === undefined && status === 'succeeded');
 }
 
 /** Returns when the next sync is due, in milliseconds since 1970, or undefined if it runs only on request. A new spec is due at once. */
-export function nextSyncAt(source: Source): number | undefined {
+export function nextSyncAt(source: ProviderSource): number | undefined {
   const { interval_seconds, at } = source.spec;
   if (interval_seconds === undefined) return undefined;
   const began = lastFullSync(source)?.began_at ?? -Infinity;

@@ -1,7 +1,7 @@
 import { DAY_MS, HOUR_MS } from '../../time-units.ts';
-import type { Origin } from '../records/events.ts';
+import type { DriftOrigin } from '../records/events.ts';
 import type { ProposalEvent } from './events.ts';
-import { endOf, hasBegun, isOverdue } from './proposal.ts';
+import { hasBegun, isOverdue, proposalEndOf } from './proposal.ts';
 import type { ProposalTable } from './table.ts';
 
 /** How long a proposal is kept after it has ended, in milliseconds. The audit log keeps it for longer. */
@@ -12,7 +12,7 @@ const MAX_KEPT = 1000;
 const BATCH = 100;
 
 /** Decides which proposals have expired, and which are forgotten. Repeat it until it returns no event. */
-export function decideCleanup(table: ProposalTable, origin: Origin): ProposalEvent[] {
+export function decideCleanup(table: ProposalTable, origin: DriftOrigin): ProposalEvent[] {
   const events = [...table.open.values()]
     .filter((proposal) => isOverdue(proposal, origin.at))
     .slice(0, BATCH)
@@ -32,7 +32,7 @@ export function decideCleanup(table: ProposalTable, origin: Origin): ProposalEve
  */
 function findSurplus(table: ProposalTable, now: number): string[] {
   const ends = [...table.all.values()].flatMap((proposal) => {
-    const end = endOf(proposal);
+    const end = proposalEndOf(proposal);
     return end
       ? [{ end, group: end.status === 'half_done' ? 'half done' : hasBegun(proposal) ? 'sent' : 'unsent' }]
       : [];

@@ -1,8 +1,8 @@
 import { PoolError } from '../../errors.ts';
 import { DESTRUCTIONS } from '../action.ts';
-import type { Origin } from '../records/events.ts';
-import { textOf } from './conflict.ts';
-import type { Policy, PolicyEvent, PolicySet, ProposalsTightened, Terms } from './policy-events.ts';
+import type { DriftOrigin } from '../records/events.ts';
+import { canonicalJson } from './conflict.ts';
+import type { Policy, PolicyEvent, PolicySet, PolicyTerms, ProposalsTightened } from './policy-events.ts';
 import { termsOf } from './policy.ts';
 import { hasBegun } from './proposal.ts';
 import type { ProposalTable } from './table.ts';
@@ -11,10 +11,10 @@ import type { ProposalTable } from './table.ts';
 const MAX_POLICIES = 100;
 
 /** Decides to add a policy, or to replace the one with its name. @throws PoolError `invalid_request`, `quota_exceeded` */
-export function decideSetPolicy(table: ProposalTable, policy: Policy, origin: Origin): PolicyEvent[] {
+export function decideSetPolicy(table: ProposalTable, policy: Policy, origin: DriftOrigin): PolicyEvent[] {
   refuseMistake(policy);
   const known = table.policies.find(({ name }) => name === policy.name);
-  if (known && textOf(toPolicy(known)) === textOf(policy)) return [];
+  if (known && canonicalJson(toPolicy(known)) === canonicalJson(policy)) return [];
   const others = table.policies.filter((each) => each !== known);
   if (others.length >= MAX_POLICIES)
     throw new PoolError(
@@ -26,7 +26,7 @@ export function decideSetPolicy(table: ProposalTable, policy: Policy, origin: Or
 }
 
 /** Removes a policy. Removing one that required no approval can make open proposals stricter. @throws PoolError `policy_not_found` */
-export function decideRemovePolicy(table: ProposalTable, name: string, origin: Origin): PolicyEvent[] {
+export function decideRemovePolicy(table: ProposalTable, name: string, origin: DriftOrigin): PolicyEvent[] {
   const others = table.policies.filter((each) => each.name !== name);
   if (others.length < table.policies.length)
     return [{ type: 'policy_removed', name, ...origin }, ...tighten(table, others, origin)];
@@ -43,8 +43,8 @@ export function toPolicy({ type: _, at: __, actor: ___, request_id: ____, ...pol
  * Applies changed policies to the open proposals that have not begun. Terms are never relaxed, because a policy that is wrong for a minute
  * must not start every proposal that is waiting for approval.
  */
-function tighten(table: ProposalTable, policies: readonly Policy[], origin: Origin): ProposalsTightened[] {
-  const terms: Record<string, Terms> = {};
+function tighten(table: ProposalTable, policies: readonly Policy[], origin: DriftOrigin): ProposalsTightened[] {
+  const terms: Record<string, PolicyTerms> = {};
   for (const [id, proposal] of table.open) {
     if (hasBegun(proposal)) continue;
     const { made } = proposal;

@@ -1,16 +1,16 @@
 import { PoolError } from '../../errors.ts';
-import type { Origin } from '../records/events.ts';
+import type { DriftOrigin } from '../records/events.ts';
 import { isContradiction, isSameAction, isSameTarget } from './conflict.ts';
 import type { ProposalMade } from './events.ts';
-import type { Terms } from './policy-events.ts';
+import type { PolicyTerms } from './policy-events.ts';
 import { termsOf } from './policy.ts';
 import { hasBegun, isOverdue, type Proposal } from './proposal.ts';
 import type { ProposalTable } from './table.ts';
 
 /** A proposal before the policies have been applied to it. */
-export type Draft = Omit<ProposalMade, keyof Terms | keyof Origin | 'type'>;
+export type ProposalDraft = Omit<ProposalMade, keyof PolicyTerms | keyof DriftOrigin | 'type'>;
 
-export interface Proposed {
+export interface ProposalDecision {
   /** One proposal for each draft, in the same order: either a new proposal, or an equivalent one that is already open. */
   readonly proposals: readonly Proposal[];
   /** The events that create the new proposals. */
@@ -25,7 +25,11 @@ const MAX_OPEN = 1000;
  *
  * @throws PoolError `proposal_conflict` if a draft contradicts an open proposal or another draft; `quota_exceeded`
  */
-export function decidePropose(table: ProposalTable, drafts: readonly Draft[], origin: Origin): Proposed {
+export function decidePropose(
+  table: ProposalTable,
+  drafts: readonly ProposalDraft[],
+  origin: DriftOrigin,
+): ProposalDecision {
   const open = [...table.open.values()].filter((proposal) => !isOverdue(proposal, origin.at));
   const events: ProposalMade[] = [];
   const proposals = drafts.map((draft) => {
@@ -49,7 +53,7 @@ export function decidePropose(table: ProposalTable, drafts: readonly Draft[], or
 }
 
 /** A proposal that was made for earlier settings of the same provider will never begin, so it does not block a new draft. */
-function isOutdated(proposal: Proposal, draft: Draft): boolean {
+function isOutdated(proposal: Proposal, draft: ProposalDraft): boolean {
   const { made } = proposal;
   if (made.action.provider !== draft.action.provider || hasBegun(proposal)) return false;
   return !isSameTarget(made, draft.target);

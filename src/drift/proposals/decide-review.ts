@@ -1,8 +1,8 @@
 import { PoolError } from '../../errors.ts';
 import { mayHaveChanged } from '../execution/attempts.ts';
-import type { Origin } from '../records/events.ts';
+import type { DriftOrigin } from '../records/events.ts';
 import type { ProposalApproved, ProposalCommented, ProposalEvent } from './events.ts';
-import { approvalsOf, eventsOf, hasBegun, type Proposal, statusAt } from './proposal.ts';
+import { approvalsOf, hasBegun, type Proposal, proposalEventsOf, statusAt } from './proposal.ts';
 import type { ProposalTable } from './table.ts';
 
 const MAX_COMMENTS = 50;
@@ -23,7 +23,7 @@ export function resolveProposal(table: ProposalTable, id: string): Proposal {
  * @throws PoolError `forbidden` if the caller is not a signed-in user, or is the proposal's author; `proposal_conflict` if the proposal
  *   has begun or ended
  */
-export function decideApprove(proposal: Proposal, person: string | undefined, origin: Origin): ProposalApproved[] {
+export function decideApprove(proposal: Proposal, person: string | undefined, origin: DriftOrigin): ProposalApproved[] {
   const { proposal: id, people = [], actor, policy, action } = proposal.made;
   if (person === undefined) {
     // The strictest policy wins, so if a policy already matches, adding another would not help.
@@ -56,7 +56,7 @@ export function decideDrop(
   proposal: Proposal,
   status: 'rejected' | 'withdrawn',
   reason: string | undefined,
-  origin: Origin,
+  origin: DriftOrigin,
 ): ProposalEvent[] {
   const before = statusAt(proposal, origin.at);
   if (before === status) return [];
@@ -71,9 +71,9 @@ export function decideDrop(
  *
  * @throws PoolError `quota_exceeded`
  */
-export function decideComment(proposal: Proposal, text: string, origin: Origin): ProposalCommented[] {
+export function decideComment(proposal: Proposal, text: string, origin: DriftOrigin): ProposalCommented[] {
   const { proposal: id } = proposal.made;
-  const comments = eventsOf(proposal, 'proposal_commented');
+  const comments = proposalEventsOf(proposal, 'proposal_commented');
   if (comments.findLast(({ actor }) => actor === origin.actor)?.text === text) return [];
   if (comments.length >= MAX_COMMENTS) {
     throw new PoolError('quota_exceeded', `Proposal ${id} has reached the limit of ${MAX_COMMENTS} comments`);

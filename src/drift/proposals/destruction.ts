@@ -1,8 +1,8 @@
-import type { Origin } from '../records/events.ts';
-import { textOf } from './conflict.ts';
-import { decidePropose, type Draft } from './decide-proposal.ts';
+import type { DriftOrigin } from '../records/events.ts';
+import { canonicalJson } from './conflict.ts';
+import { decidePropose, type ProposalDraft } from './decide-proposal.ts';
 import type { ProposalEvent } from './events.ts';
-import { isOverdue, type Proposal, statusOf } from './proposal.ts';
+import { isOverdue, type Proposal, proposalStatusOf } from './proposal.ts';
 import type { ProposalTable } from './table.ts';
 import type { Destruction } from '../action.ts';
 
@@ -20,7 +20,7 @@ export function findOpen(
 
 /** Whether a proposal is approved and covers everything that this destruction would remove. */
 export function isApprovalOf(proposal: Proposal, destruction: Destruction): boolean {
-  return statusOf(proposal) === 'approved' && isCovered(destruction, proposal);
+  return proposalStatusOf(proposal) === 'approved' && isCovered(destruction, proposal);
 }
 
 /**
@@ -29,8 +29,8 @@ export function isApprovalOf(proposal: Proposal, destruction: Destruction): bool
  */
 export function decideProposeDestruction(
   table: ProposalTable,
-  draft: Draft & { readonly action: Destruction },
-  origin: Origin,
+  draft: ProposalDraft & { readonly action: Destruction },
+  origin: DriftOrigin,
 ): { readonly proposal: Proposal; readonly events: ProposalEvent[] } {
   const open = findOpen(table, draft.action, origin.at);
   if (open && isCovered(draft.action, open)) return { proposal: open, events: [] };
@@ -41,8 +41,8 @@ export function decideProposeDestruction(
 }
 
 /** Ends a proposal whose destruction has happened, so that its approval cannot be used again. */
-export function decideSpend(table: ProposalTable, proposal: Proposal, origin: Origin): ProposalEvent[] {
-  return statusOf(proposal) === 'approved'
+export function decideSpend(table: ProposalTable, proposal: Proposal, origin: DriftOrigin): ProposalEvent[] {
+  return proposalStatusOf(proposal) === 'approved'
     ? decideEnd(table, proposal, { status: 'done' }, origin)
     : decideEnd(table, proposal, { status: 'withdrawn', reason: 'It needed no approval any more' }, origin);
 }
@@ -51,7 +51,7 @@ function decideEnd(
   table: ProposalTable,
   { made: { proposal } }: Proposal,
   outcome: { readonly status: 'done' | 'withdrawn'; readonly reason?: string },
-  origin: Origin,
+  origin: DriftOrigin,
 ): ProposalEvent[] {
   return table.open.has(proposal) ? [{ type: 'proposal_ended', proposal, ...outcome, ...origin }] : [];
 }
@@ -63,5 +63,8 @@ function decideEnd(
 function isCovered({ size, ...rest }: Destruction, { made: { action } }: Proposal): boolean {
   if (action.provider !== undefined) return false;
   const { size: most, ...approved } = action;
-  return textOf(rest) === textOf(approved) && (size === undefined || most === undefined ? size === most : size <= most);
+  return (
+    canonicalJson(rest) === canonicalJson(approved) &&
+    (size === undefined || most === undefined ? size === most : size <= most)
+  );
 }

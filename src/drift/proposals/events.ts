@@ -1,28 +1,28 @@
 import type { Destruction, ProviderAction } from '../action.ts';
 import type { ControlEvent } from '../execution/control-events.ts';
-import type { Severity } from '../kind.ts';
+import type { DriftSeverity } from '../kind.ts';
 import type { ProviderSpec } from '../observed/events.ts';
 import type { RealizationEvent } from '../realizations/events.ts';
-import type { Origin } from '../records/events.ts';
-import type { PolicyEvent, Terms } from './policy-events.ts';
+import type { DriftOrigin } from '../records/events.ts';
+import type { PolicyEvent, PolicyTerms } from './policy-events.ts';
 
 /** What a proposal would do. */
 export type Action = ProviderAction | Destruction;
 
 /** The parts of a provider's spec that determine which cloud it connects to. */
-export type Target = Pick<ProviderSpec, 'provider_type' | 'settings'>;
+export type ProviderTarget = Pick<ProviderSpec, 'provider_type' | 'settings'>;
 
-interface OfProposal extends Origin {
+interface OfProposal extends DriftOrigin {
   /** The ID of the proposal. */
   readonly proposal: string;
 }
 
 /** Creates a proposal. In the log, the event has the original terms; in the state and in snapshots, it has the tightened terms. */
-export interface ProposalMade<A extends Action = Action> extends OfProposal, Terms {
+export interface ProposalMade<A extends Action = Action> extends OfProposal, PolicyTerms {
   readonly type: 'proposal_made';
   readonly action: A;
   /** The provider's type and settings when the proposal was made. The action is not carried out if they have changed. */
-  readonly target?: Target;
+  readonly target?: ProviderTarget;
   /** A description of the action, for people. */
   readonly description: string;
   /** The calls to the provider that the action will send. */
@@ -33,7 +33,7 @@ export interface ProposalMade<A extends Action = Action> extends OfProposal, Ter
   readonly people?: readonly string[];
   /** Where the proposal comes from: the ID and severity of a drift, or the name of a plan. */
   readonly drift?: string;
-  readonly severity?: Severity;
+  readonly severity?: DriftSeverity;
   readonly plan?: string;
   readonly reason?: string;
 }
@@ -49,11 +49,11 @@ export interface ProposalCommented extends OfProposal {
 }
 
 /** How a proposal ended. After `failed`, no change remains at the provider. After `half_done`, one may, and an operator must check. */
-export type Ending = 'done' | 'failed' | 'half_done' | 'rejected' | 'withdrawn' | 'expired';
+export type ProposalEnding = 'done' | 'failed' | 'half_done' | 'rejected' | 'withdrawn' | 'expired';
 
 export interface ProposalEnded extends OfProposal {
   readonly type: 'proposal_ended';
-  readonly status: Ending;
+  readonly status: ProposalEnding;
   readonly reason?: string;
   /** The provider's id of the subnet, as it was read back. */
   readonly subnet?: string;
@@ -82,7 +82,7 @@ export interface CallEnded extends OfProposal, Pick<CallBegun, 'call' | 'provide
 }
 
 /** Removes ended proposals from the state. */
-interface ProposalsForgotten extends Origin {
+interface ProposalsForgotten extends DriftOrigin {
   readonly type: 'proposals_forgotten';
   readonly proposals: readonly string[];
 }

@@ -1,5 +1,5 @@
-import type { Severity } from '../kind.ts';
-import type { Origin } from '../records/events.ts';
+import type { DriftSeverity } from '../kind.ts';
+import type { DriftOrigin } from '../records/events.ts';
 
 /** The values for how many different people must approve. The index of each value is that number. */
 export const APPROVALS = ['none', 'one', 'two'] as const;
@@ -9,7 +9,7 @@ export interface PolicyMatch {
   readonly provider?: string;
   readonly account?: string;
   /** The severity of the drift that the proposal comes from. */
-  readonly severity?: Severity;
+  readonly severity?: DriftSeverity;
   /** The kind of the proposal's action. */
   readonly kind?: string;
   /** Inclusive bounds on the number of addresses. Prefix sizes are powers of two, so a number represents them exactly even above 2^53. */
@@ -31,17 +31,17 @@ export interface Policy extends PolicyMatch, PolicyEffects {
 }
 
 /** Adds a policy, or replaces the policy with the same name. */
-export interface PolicySet extends Origin, Policy {
+export interface PolicySet extends DriftOrigin, Policy {
   readonly type: 'policy_set';
 }
 
-export interface PolicyRemoved extends Origin {
+export interface PolicyRemoved extends DriftOrigin {
   readonly type: 'policy_removed';
   readonly name: string;
 }
 
 /** What the policies require of a proposal. */
-export interface Terms {
+export interface PolicyTerms {
   /** How many different people must approve it. */
   readonly required: 0 | 1 | 2;
   /** The name of the policy that sets `required`. Absent if the default applies. */
@@ -51,10 +51,10 @@ export interface Terms {
 }
 
 /** Makes the terms of proposals that have not begun stricter. It is committed together with the change of policy that causes it. */
-export interface ProposalsTightened extends Origin {
+export interface ProposalsTightened extends DriftOrigin {
   readonly type: 'proposals_tightened';
   /** The new terms, by proposal ID. */
-  readonly terms: Readonly<Record<string, Terms>>;
+  readonly terms: Readonly<Record<string, PolicyTerms>>;
 }
 
 export type PolicyEvent = PolicySet | PolicyRemoved | ProposalsTightened;

@@ -1,15 +1,15 @@
 import { parseCidr, sizeOf } from '../../net/cidr.ts';
 import { DAY_SECONDS } from '../../time-units.ts';
 import type { DeleteSubnet, RemoveRange } from '../action.ts';
-import { SEVERITIES, type Severity } from '../kind.ts';
+import { DRIFT_SEVERITY_ORDER, type DriftSeverity } from '../kind.ts';
 import type { Action } from './events.ts';
-import { APPROVALS, type Policy, type Terms } from './policy-events.ts';
+import { APPROVALS, type Policy, type PolicyTerms } from './policy-events.ts';
 
 /** The facts about a proposal that policies are matched against. */
 export interface PolicySubject {
   readonly action: Action;
   /** The severity of the drift that the proposal comes from. Absent if it does not come from a drift. */
-  readonly severity?: Severity | undefined;
+  readonly severity?: DriftSeverity | undefined;
 }
 
 /** A proposal expires after a week, unless a policy sets another time. */
@@ -22,14 +22,14 @@ const DEFAULT_EXPIRES_SECONDS = 7 * DAY_SECONDS;
  *
  * @param at when the proposal was made, in milliseconds since 1970
  */
-export function termsOf(policies: readonly Policy[], { action, severity }: PolicySubject, at: number): Terms {
+export function termsOf(policies: readonly Policy[], { action, severity }: PolicySubject, at: number): PolicyTerms {
   const matching = policies.filter((policy) => matches(policy, action));
   if (action.provider === undefined) {
     // A destructive request to ippool itself needs approval only if a policy explicitly names its kind.
     const named = matching.filter(({ kind }) => kind !== undefined);
     return { ...approvalsOf(named, 0), expires_at: at + lifetimeOf(named) * 1000 };
   }
-  const bySeverity = (severity ? [severity] : SEVERITIES).map((each) =>
+  const bySeverity = (severity ? [severity] : DRIFT_SEVERITY_ORDER).map((each) =>
     matching.filter((policy) => (policy.severity ?? each) === each),
   );
   const seconds = Math.min(...bySeverity.map(lifetimeOf));
@@ -41,11 +41,11 @@ export function findPermit(policies: readonly Policy[], action: DeleteSubnet | R
   return policies.find((policy) => policy.may_delete?.includes(action.subnet) && matches(policy, action));
 }
 
-type Approvals = Omit<Terms, 'expires_at'>;
+type Approvals = Omit<PolicyTerms, 'expires_at'>;
 
-function approvalsOf(policies: readonly Policy[], byDefault: Terms['required']): Approvals {
+function approvalsOf(policies: readonly Policy[], byDefault: PolicyTerms['required']): Approvals {
   const all = policies.flatMap(({ name, approvals }): Approvals[] =>
-    approvals ? [{ required: APPROVALS.indexOf(approvals) as Terms['required'], policy: name }] : [],
+    approvals ? [{ required: APPROVALS.indexOf(approvals) as PolicyTerms['required'], policy: name }] : [],
   );
   return all.length > 0 ? all.reduce(stricter) : { required: byDefault };
 }

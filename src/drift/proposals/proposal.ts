@@ -10,9 +10,9 @@ import type { ProviderAction } from '../action.ts';
 import type {
   Action,
   CallBegun,
-  Ending,
   ProposalApproved,
   ProposalEnded,
+  ProposalEnding,
   ProposalEvent,
   ProposalMade,
 } from './events.ts';
@@ -27,7 +27,7 @@ export interface Proposal<A extends Action = Action> {
   readonly events: readonly LaterEvent[];
 }
 
-export type ProposalStatus = 'pending' | 'approved' | 'running' | Ending;
+export type ProposalStatus = 'pending' | 'approved' | 'running' | ProposalEnding;
 export const PROPOSAL_STATUSES: readonly ProposalStatus[] = [
   ...(['pending', 'approved', 'running'] as const),
   ...(['done', 'failed', 'half_done', 'rejected', 'withdrawn', 'expired'] as const),
@@ -41,16 +41,16 @@ export function isAtProvider(proposal: Proposal): proposal is ProviderProposal {
 }
 
 /** Returns a proposal's events of one type, oldest first. */
-export function eventsOf<T extends LaterEvent['type']>({ events }: Proposal, type: T) {
+export function proposalEventsOf<T extends LaterEvent['type']>({ events }: Proposal, type: T) {
   return events.filter((event): event is Extract<LaterEvent, { readonly type: T }> => event.type === type);
 }
 
 export function approvalsOf(proposal: Proposal): ProposalApproved[] {
-  return eventsOf(proposal, 'proposal_approved');
+  return proposalEventsOf(proposal, 'proposal_approved');
 }
 
-export function callsOf(proposal: Proposal): CallBegun[] {
-  return eventsOf(proposal, 'call_begun');
+export function begunCallsOf(proposal: Proposal): CallBegun[] {
+  return proposalEventsOf(proposal, 'call_begun');
 }
 
 /** Whether a call may have reached its provider. */
@@ -59,12 +59,12 @@ export function hasBegun({ events }: Proposal): boolean {
 }
 
 /** Returns the event that ended a proposal, or undefined if it is still open. */
-export function endOf(proposal: Proposal): ProposalEnded | undefined {
-  return eventsOf(proposal, 'proposal_ended').at(-1);
+export function proposalEndOf(proposal: Proposal): ProposalEnded | undefined {
+  return proposalEventsOf(proposal, 'proposal_ended').at(-1);
 }
 
-export function statusOf(proposal: Proposal): ProposalStatus {
-  const ended = endOf(proposal);
+export function proposalStatusOf(proposal: Proposal): ProposalStatus {
+  const ended = proposalEndOf(proposal);
   if (ended) return ended.status;
   if (hasBegun(proposal)) return 'running';
   return approvalsOf(proposal).length >= proposal.made.required ? 'approved' : 'pending';
@@ -72,10 +72,10 @@ export function statusOf(proposal: Proposal): ProposalStatus {
 
 /** Whether a proposal has expired before it began, even if that is not recorded yet. @param now milliseconds since 1970 */
 export function isOverdue(proposal: Proposal, now: number): boolean {
-  return now >= proposal.made.expires_at && ['pending', 'approved'].includes(statusOf(proposal));
+  return now >= proposal.made.expires_at && ['pending', 'approved'].includes(proposalStatusOf(proposal));
 }
 
-/** As {@link statusOf}, but `expired` as soon as it is overdue. */
+/** As {@link proposalStatusOf}, but `expired` as soon as it is overdue. */
 export function statusAt(proposal: Proposal, now: number): ProposalStatus {
-  return isOverdue(proposal, now) ? 'expired' : statusOf(proposal);
+  return isOverdue(proposal, now) ? 'expired' : proposalStatusOf(proposal);
 }

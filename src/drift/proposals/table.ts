@@ -1,8 +1,8 @@
 import { Controls } from '../execution/controls.ts';
 import { isRealizationEvent, RealizationTable } from '../realizations/table.ts';
 import type { ProposalEvent } from './events.ts';
-import type { PolicySet, Terms } from './policy-events.ts';
-import { endOf, isAtProvider, type Proposal, type ProviderProposal } from './proposal.ts';
+import type { PolicySet, PolicyTerms } from './policy-events.ts';
+import { isAtProvider, type Proposal, proposalEndOf, type ProviderProposal } from './proposal.ts';
 
 /** The proposals and the policies of a site. */
 export class ProposalTable {
@@ -70,7 +70,7 @@ export class ProposalTable {
     return [...this.controls.snapshot(), ...this.#policies, ...proposals, ...this.realizations.snapshot()];
   }
 
-  #tighten(id: string, terms: Terms): void {
+  #tighten(id: string, terms: PolicyTerms): void {
     const before = this.all.get(id);
     if (!before) return;
     const { policy: _, ...made } = before.made;
@@ -80,7 +80,7 @@ export class ProposalTable {
   #set(proposal: Proposal): void {
     const { proposal: id } = proposal.made;
     this.all.set(id, proposal);
-    if (endOf(proposal)) this.open.delete(id);
+    if (proposalEndOf(proposal)) this.open.delete(id);
     else this.open.set(id, proposal);
   }
 }

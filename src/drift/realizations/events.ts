@@ -1,4 +1,4 @@
-import type { Origin } from '../records/events.ts';
+import type { DriftOrigin } from '../records/events.ts';
 import type { Location } from '../resource.ts';
 
 // These events belong to the family `proposal`. Every type that was ever written stays readable.
@@ -17,7 +17,7 @@ export interface Destination extends Location {
  * Records that a network of the plan has a subnet at a provider, or that the subnet is being created or deleted. It replaces the network's
  * previous record.
  */
-export interface Realization extends Origin, Destination {
+export interface StoredRealization extends DriftOrigin, Destination {
   readonly type: 'realization_set';
   /** The id of the network. */
   readonly block: string;
@@ -38,7 +38,7 @@ export interface Realization extends Origin, Destination {
   readonly tag_names?: readonly string[];
 }
 
-export interface RealizationRemoved extends Origin {
+export interface RealizationRemoved extends DriftOrigin {
   readonly type: 'realization_removed';
   readonly block: string;
 }
@@ -51,7 +51,7 @@ export interface SubnetId extends Location {
 }
 
 /** Records that ippool has created a subnet. Only snapshots contain this event; in the log, the end of the proposal implies it. */
-export interface SubnetMarked extends Origin, SubnetId {
+export interface SubnetMarked extends DriftOrigin, SubnetId {
   readonly type: 'subnet_marked';
   readonly mark: string;
   /** The id of the proposal that has created it. */
@@ -59,8 +59,8 @@ export interface SubnetMarked extends Origin, SubnetId {
 }
 
 /** Removes the record of a subnet that ippool created and that has been gone for a long time. */
-export interface MarkForgotten extends Origin, SubnetId {
+export interface MarkForgotten extends DriftOrigin, SubnetId {
   readonly type: 'mark_forgotten';
 }
 
-export type RealizationEvent = Realization | RealizationRemoved | SubnetMarked | MarkForgotten;
+export type RealizationEvent = StoredRealization | RealizationRemoved | SubnetMarked | MarkForgotten;

@@ -1,38 +1,38 @@
 import { LAG_MS } from '../execution/timing.ts';
-import type { Link } from '../records/events.ts';
+import type { ResourceLink } from '../records/events.ts';
 import type { ObservedState } from '../resource.ts';
-import type { Realization, SubnetId } from './events.ts';
+import type { StoredRealization, SubnetId } from './events.ts';
 import { subnetKey } from './table.ts';
 
-export type RealizationState = Realization['phase'] | 'creation_failed' | 'deletion_failed';
+export type RealizationState = StoredRealization['phase'] | 'creation_failed' | 'deletion_failed';
 
 /** How long a cloud's listings may lack a resource that was just created, in milliseconds. */
 export const LISTING_LAG_MS = 60_000;
 
 /** Returns the state of a realization. After its proposal is done, it keeps its phase until the network has been updated. */
-export function stateOfRealization({ phase, outcome }: Realization): RealizationState {
+export function stateOfRealization({ phase, outcome }: StoredRealization): RealizationState {
   if (!outcome || outcome.status === 'done') return phase;
   return phase === 'creating' ? 'creation_failed' : 'deletion_failed';
 }
 
 /** Whether the realization's proposal is still open, or is done but the network has not been updated yet. */
-export function isUnderWay(realization: Realization): boolean {
+export function isRealizationUnderWay(realization: StoredRealization): boolean {
   return realization.phase !== 'realized' && stateOfRealization(realization) === realization.phase;
 }
 
 /** Whether a half-done proposal may have left parts of the subnet at the provider. */
-export function hasLeftovers({ has_leftovers, outcome }: Realization): boolean {
+export function hasLeftovers({ has_leftovers, outcome }: StoredRealization): boolean {
   return has_leftovers === true || outcome?.status === 'half_done';
 }
 
 /** Returns the ID of the subnet, or undefined if the provider's ID is not known yet. */
-export function subnetOf({ provider, account, region, subnet }: Realization): SubnetId | undefined {
+export function subnetOf({ provider, account, region, subnet }: StoredRealization): SubnetId | undefined {
   return subnet === undefined ? undefined : { provider, account, region, subnet };
 }
 
 /** Whether the subnet or range may exist at the provider, now or soon. @param cidr the CIDR of the network in ippool */
-export function mayExist(observed: ObservedState, realization: Realization, cidr: string): boolean {
-  if (isUnderWay(realization)) return true;
+export function mayExist(observed: ObservedState, realization: StoredRealization, cidr: string): boolean {
+  if (isRealizationUnderWay(realization)) return true;
   if (realization.phase === 'creating' && !hasLeftovers(realization)) return false;
   const id = subnetOf(realization);
   if (!id || realization.phase === 'creating') return true;
@@ -50,7 +50,7 @@ export function mayExist(observed: ObservedState, realization: Realization, cidr
 /** Whether it is too early to expect a sync to have reported a subnet that ippool created at `created.at`. */
 export function isAwaited(
   observed: ObservedState,
-  created: Pick<Link, 'observation' | 'provider' | 'account' | 'region' | 'at'>,
+  created: Pick<ResourceLink, 'observation' | 'provider' | 'account' | 'region' | 'at'>,
 ): boolean {
   const staleSince = observed.find(created.observation)?.stale_since;
   if (staleSince !== undefined && staleSince >= created.at) return false;

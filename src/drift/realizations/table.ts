@@ -1,6 +1,6 @@
 import { observationKey } from '../observed/key.ts';
 import type { ProposalEnded, ProposalMade } from '../proposals/events.ts';
-import type { Realization, RealizationEvent, SubnetId, SubnetMarked } from './events.ts';
+import type { RealizationEvent, StoredRealization, SubnetId, SubnetMarked } from './events.ts';
 
 const TYPES: ReadonlySet<string> = new Set<RealizationEvent['type']>([
   'realization_set',
@@ -22,9 +22,9 @@ export function subnetKey(id: SubnetId): string {
 /** Tracks which networks have a subnet at a provider, and which subnets ippool has created. The marks outlive proposals and networks. */
 export class RealizationTable {
   /** The realizations by network ID. */
-  readonly all = new Map<string, Realization>();
+  readonly all = new Map<string, StoredRealization>();
   /** The realizations that have a proposal, by proposal ID. */
-  readonly byProposal = new Map<string, Realization>();
+  readonly byProposal = new Map<string, StoredRealization>();
   /** The IDs of the networks whose proposal is done, but which have not been updated yet. */
   readonly due = new Set<string>();
   /** The subnets that ippool has created, by {@link subnetKey}. */
@@ -67,7 +67,7 @@ export class RealizationTable {
     return [...marks.map(([, marked]) => marked), ...this.all.values()];
   }
 
-  #set(block: string, realization: Realization | undefined): void {
+  #set(block: string, realization: StoredRealization | undefined): void {
     const { mark = '', proposed_in = '' } = this.all.get(block) ?? {};
     this.expected.delete(mark);
     this.byProposal.delete(proposed_in);

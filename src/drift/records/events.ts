@@ -1,11 +1,11 @@
-import type { DriftKind, Severity } from '../kind.ts';
+import type { DriftKind, DriftSeverity } from '../kind.ts';
 import type { Location } from '../resource.ts';
 
 // These events name a network or container in the field `block`, because the history treats any event with a field `network` as a change of
 // that network's addresses.
 
 /** When a change was made, by whom, and by which request. */
-export interface Origin {
+export interface DriftOrigin {
   /** Milliseconds since 1970. */
   readonly at: number;
   readonly actor: string;
@@ -13,7 +13,7 @@ export interface Origin {
 }
 
 /** Links an observed network or subnet to a block of the plan. It repeats the resource's identity, because it outlives the observation. */
-export interface Link extends Origin, Location {
+export interface ResourceLink extends DriftOrigin, Location {
   readonly type: 'link_set';
   /** The id of the container, or of the network. */
   readonly block: string;
@@ -30,26 +30,26 @@ export interface Link extends Origin, Location {
   readonly is_range?: true;
 }
 
-export interface LinkRemoved extends Origin {
+export interface LinkRemoved extends DriftOrigin {
   readonly type: 'link_removed';
   readonly block: string;
   readonly observation: string;
 }
 
 /** Assigns an observed network to a VRF manually, which overrides the rules. */
-export interface VrfMapped extends Origin {
+export interface VrfMapped extends DriftOrigin {
   readonly type: 'vrf_mapped';
   readonly observation: string;
   readonly to_vrf: string;
 }
 
-export interface VrfUnmapped extends Origin {
+export interface VrfUnmapped extends DriftOrigin {
   readonly type: 'vrf_unmapped';
   readonly observation: string;
 }
 
 /** The conditions of a rule. An absent field matches anything. */
-export interface Match {
+export interface DriftRuleMatch {
   readonly kind?: DriftKind;
   readonly provider?: string;
   readonly account?: string;
@@ -62,21 +62,21 @@ export interface Match {
 export interface Effects {
   /** A VRF name, in which `{provider}`, `{account}`, `{region}`, and `{id}` are replaced with the values of the observed network. */
   readonly to_vrf?: string;
-  readonly severity?: Severity;
+  readonly severity?: DriftSeverity;
   readonly unseen_days?: number;
 }
 
-export interface DriftRule extends Origin, Match, Effects {
+export interface StoredDriftRule extends DriftOrigin, DriftRuleMatch, Effects {
   readonly type: 'drift_rule_set';
   readonly name: string;
 }
 
-export interface DriftRuleRemoved extends Origin {
+export interface DriftRuleRemoved extends DriftOrigin {
   readonly type: 'drift_rule_removed';
   readonly name: string;
 }
 
-export interface DriftIgnored extends Origin {
+export interface DriftIgnored extends DriftOrigin {
   readonly type: 'drift_ignored';
   /** The ID of the drift. */
   readonly drift: string;
@@ -85,13 +85,13 @@ export interface DriftIgnored extends Origin {
   readonly until: number;
 }
 
-export interface DriftUnignored extends Origin {
+export interface DriftUnignored extends DriftOrigin {
   readonly type: 'drift_unignored';
   readonly drift: string;
 }
 
 /** Records that an address was excluded because another device uses it. The exclusion itself is another event in the same commit. */
-export interface AddressDeclined extends Origin {
+export interface AddressDeclined extends DriftOrigin {
   readonly type: 'address_declined';
   readonly block: string;
   readonly address: string;
@@ -100,35 +100,35 @@ export interface AddressDeclined extends Origin {
   readonly mac?: string;
 }
 
-export interface DeclineLifted extends Origin {
+export interface DeclineLifted extends DriftOrigin {
   readonly type: 'decline_lifted';
   readonly block: string;
   readonly address: string;
 }
 
 /** The announcement of a drift, which is made once. */
-export interface DriftFound extends Origin {
+export interface DriftFound extends DriftOrigin {
   readonly type: 'drift_found';
   readonly drift: string;
   readonly kind: DriftKind;
-  readonly severity: Severity;
+  readonly severity: DriftSeverity;
   /** The CIDR or the address. */
   readonly subject: string;
   readonly problem: string;
 }
 
 /** A drift that was announced is gone. */
-export interface DriftResolved extends Origin, Pick<DriftFound, 'drift' | 'kind' | 'subject'> {
+export interface DriftResolved extends DriftOrigin, Pick<DriftFound, 'drift' | 'kind' | 'subject'> {
   readonly type: 'drift_resolved';
 }
 
 /** The events of the family `drift`. Every event type that was ever written must stay readable. */
 export type DriftEvent =
-  | Link
+  | ResourceLink
   | LinkRemoved
   | VrfMapped
   | VrfUnmapped
-  | DriftRule
+  | StoredDriftRule
   | DriftRuleRemoved
   | DriftIgnored
   | DriftUnignored

@@ -1,21 +1,29 @@
-import type { AddressDeclined, DriftEvent, DriftFound, DriftIgnored, DriftRule, Link, VrfMapped } from './events.ts';
+import type {
+  AddressDeclined,
+  DriftEvent,
+  DriftFound,
+  DriftIgnored,
+  ResourceLink,
+  StoredDriftRule,
+  VrfMapped,
+} from './events.ts';
 
-const NONE: readonly Link[] = [];
+const NONE: readonly ResourceLink[] = [];
 
 /** Holds operators' decisions about observed resources, and the drifts that have been announced. Only {@link apply} changes it. */
 export class DriftRecords {
-  readonly #byBlock = new Map<string, readonly Link[]>();
-  readonly #byObservation = new Map<string, readonly Link[]>();
+  readonly #byBlock = new Map<string, readonly ResourceLink[]>();
+  readonly #byObservation = new Map<string, readonly ResourceLink[]>();
   readonly #mappings = new Map<string, VrfMapped>();
   readonly #ignored = new Map<string, DriftIgnored>();
   readonly #declined = new Map<string, AddressDeclined>();
   readonly #announced = new Map<string, DriftFound>();
-  #rules: readonly DriftRule[] = [];
+  #rules: readonly StoredDriftRule[] = [];
   #linkCount = 0;
   #prunedAt: number | undefined;
 
   /** The links by block ID, oldest first. A link is kept when its block is deleted, because the block may be restored. */
-  get links(): ReadonlyMap<string, readonly Link[]> {
+  get links(): ReadonlyMap<string, readonly ResourceLink[]> {
     return this.#byBlock;
   }
 
@@ -29,7 +37,7 @@ export class DriftRecords {
   }
 
   /** The rules, sorted by name, which is the order in which they apply. */
-  get rules(): readonly DriftRule[] {
+  get rules(): readonly StoredDriftRule[] {
     return this.#rules;
   }
 
@@ -43,7 +51,7 @@ export class DriftRecords {
   }
 
   /** Returns the links of an observation, one for each linked CIDR, sorted by block ID. */
-  linksOf(observation: string): readonly Link[] {
+  linksOf(observation: string): readonly ResourceLink[] {
     return this.#byObservation.get(observation) ?? NONE;
   }
 
@@ -105,9 +113,9 @@ export class DriftRecords {
   }
 
   /** Sets the link between a block and an observation, or removes it if `link` is undefined. */
-  #relink(block: string, observation: string, link: Link | undefined): void {
-    const isIt = (each: Link) => each.block === block && each.observation === observation;
-    const change = (index: Map<string, readonly Link[]>, key: string): Link[] => {
+  #relink(block: string, observation: string, link: ResourceLink | undefined): void {
+    const isIt = (each: ResourceLink) => each.block === block && each.observation === observation;
+    const change = (index: Map<string, readonly ResourceLink[]>, key: string): ResourceLink[] => {
       const links = [...(index.get(key) ?? NONE)];
       const at = links.findIndex(isIt);
       links.splice(at < 0 ? links.length : at, 1, ...(link ? [link] : []));

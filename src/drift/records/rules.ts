@@ -1,6 +1,6 @@
 import type { DriftKind } from '../kind.ts';
 import type { Resource } from '../resource.ts';
-import type { DriftRule, Effects } from './events.ts';
+import type { Effects, StoredDriftRule } from './events.ts';
 
 /** The provider, location, and tags that drift rules are matched against. */
 export interface RuleSubject {
@@ -12,7 +12,7 @@ export interface RuleSubject {
 
 /** Returns the effect from the first matching rule that sets it, if any. @param kind the kind of drift, if the lookup is for a drift */
 export function findEffect<Name extends keyof Effects>(
-  rules: readonly DriftRule[],
+  rules: readonly StoredDriftRule[],
   effect: Name,
   subject: RuleSubject,
   kind?: DriftKind,
@@ -23,7 +23,7 @@ export function findEffect<Name extends keyof Effects>(
   return undefined;
 }
 
-function matches({ provider, account, region, tag }: DriftRule, subject: RuleSubject): boolean {
+function matches({ provider, account, region, tag }: StoredDriftRule, subject: RuleSubject): boolean {
   if ((provider ?? subject.provider) !== subject.provider) return false;
   if ((account ?? subject.account) !== subject.account) return false;
   if ((region ?? subject.region) !== subject.region) return false;

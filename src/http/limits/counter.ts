@@ -1,7 +1,7 @@
 import { RateLimiterMemory, type RateLimiterAbstract, RateLimiterRedis, RateLimiterRes } from 'rate-limiter-flexible';
-import type { LimitClass, Quotas } from './profiles.ts';
+import type { LimitClass, RateLimitProfile } from './profiles.ts';
 
-export interface Count {
+export interface RateCount {
   /** Whether the caller has exceeded its quota. */
   readonly isExceeded: boolean;
   readonly remaining: number;
@@ -17,7 +17,7 @@ export interface Counter {
    * @param limit a class of requests, or `OWN` for the quota that is set on a token or tenant
    * @param most the maximum number of requests; defaults to the quota of the class
    */
-  take(limit: LimitClass | typeof OWN, caller: string, most?: number): Promise<Count>;
+  take(limit: LimitClass | typeof OWN, caller: string, most?: number): Promise<RateCount>;
 }
 
 export const OWN = 'own';
@@ -25,12 +25,12 @@ export const OWN = 'own';
 export const OWN_SECONDS = 60;
 
 /** Counts in the memory of this process. */
-export function localCounter(quotas: Quotas): Counter {
+export function localCounter(quotas: RateLimitProfile): Counter {
   return counterOf(quotas, (options) => new RateLimiterMemory(options));
 }
 
 /** Counts in Redis, so that all nodes share the counts. @param client an ioredis client */
-export function sharedCounter(quotas: Quotas, client: unknown): Counter {
+export function sharedCounter(quotas: RateLimitProfile, client: unknown): Counter {
   return counterOf(
     quotas,
     (options) => new RateLimiterRedis({ ...options, storeClient: client, rejectIfRedisNotReady: true }),
@@ -43,7 +43,7 @@ interface LimiterOptions {
   readonly keyPrefix: string;
 }
 
-function counterOf(quotas: Quotas, make: (options: LimiterOptions) => RateLimiterAbstract): Counter {
+function counterOf(quotas: RateLimitProfile, make: (options: LimiterOptions) => RateLimiterAbstract): Counter {
   const own = { requests: Number.MAX_SAFE_INTEGER, seconds: OWN_SECONDS };
   const limiters = new Map(
     Object.entries({ ...quotas, [OWN]: own }).map(([limit, { requests, seconds }]) => [

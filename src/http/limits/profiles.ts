@@ -5,12 +5,12 @@ import { HOUR_SECONDS } from '../../time-units.ts';
 export type LimitClass = RateClass | 'login';
 
 /** How many requests of a class one caller may send within a time; all of them may come at once. */
-export interface Quota {
+export interface RateLimit {
   readonly requests: number;
   readonly seconds: number;
 }
 
-export type Quotas = Readonly<Partial<Record<LimitClass, Quota>>>;
+export type RateLimitProfile = Readonly<Partial<Record<LimitClass, RateLimit>>>;
 
 /** The values of --limits, besides `off`. */
 export const PROFILES = {
@@ -37,4 +37,4 @@ export const PROFILES = {
     login: { requests: 300, seconds: 60 },
     read: { requests: 120_000, seconds: 60 },
   },
-} as const satisfies Readonly<Record<string, Quotas>>;
+} as const satisfies Readonly<Record<string, RateLimitProfile>>;

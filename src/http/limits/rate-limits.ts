@@ -5,10 +5,10 @@ import { PoolError } from '../../errors.ts';
 import type { Range } from '../../net/range.ts';
 import type { Scope } from '../../service/core/scope.ts';
 import { bearerOf } from '../access.ts';
-import { digestOf } from '../secret.ts';
+import { secretDigestOf } from '../secret.ts';
 import { clientAddress } from './client-address.ts';
-import { type Count, type Counter, OWN, OWN_SECONDS } from './counter.ts';
-import type { LimitClass, Quota, Quotas } from './profiles.ts';
+import { type Counter, OWN, OWN_SECONDS, type RateCount } from './counter.ts';
+import type { LimitClass, RateLimit, RateLimitProfile } from './profiles.ts';
 
 /*
  * The files in limits/ protect the service from too many requests. `RateLimits`, in this file, refuses a caller that exceeds a quota with
@@ -18,7 +18,7 @@ import type { LimitClass, Quota, Quotas } from './profiles.ts';
  */
 
 export interface RateLimitOptions {
-  readonly quotas: Quotas;
+  readonly quotas: RateLimitProfile;
   readonly counter: Counter;
   /** The trusted proxies, whose `X-Forwarded-For` header is believed. */
   readonly proxies: readonly Range[];
@@ -31,7 +31,7 @@ const RELEASE = /release|^DELETE .*\/vms\//;
 
 /** Limits how many requests each caller may send. The hot path and the router ask it before they read a body. */
 export class RateLimits {
-  readonly #quotas: Quotas;
+  readonly #quotas: RateLimitProfile;
   readonly #counter: Counter;
   readonly #proxies: readonly Range[];
   readonly #tokens: RateLimitOptions['tokens'];
@@ -89,7 +89,7 @@ export class RateLimits {
    */
   senderOf(request: IncomingMessage, now: number): string {
     const secret = bearerOf(request);
-    const token = secret === undefined ? undefined : this.#tokens.find(digestOf(secret), now);
+    const token = secret === undefined ? undefined : this.#tokens.find(secretDigestOf(secret), now);
     if (!token) return clientAddress(request, this.#proxies);
     return this.callerOf(request, { actor: token.name, role: token.role, tenant: token.tenant });
   }
@@ -120,8 +120,8 @@ export class RateLimits {
 /** @throws PoolError `rate_limited` */
 function refuseExcess(
   limit: LimitClass | typeof OWN,
-  quota: Quota,
-  { isExceeded, remaining, seconds }: Count,
+  quota: RateLimit,
+  { isExceeded, remaining, seconds }: RateCount,
   set: (headers: Record<string, string>) => void,
 ): void {
   // https://datatracker.ietf.org/doc/html/draft-ietf-httpapi-ratelimit-headers-11

@@ -1,4 +1,4 @@
-import { type AddressCount, STATES } from '../../service/reports/address-counts.ts';
+import { type AddressCount, COUNTED_STATES } from '../../service/reports/address-counts.ts';
 import { nextSlice } from '../../time-slicer.ts';
 
 const NAME = 'ippool_addresses';
@@ -21,7 +21,8 @@ export async function addressLines(counts: readonly AddressCount[]): Promise<str
     const labels = network
       ? `network="${escape(network.id)}",vrf="${escape(network.vrf)}",cidr="${network.cidrText}"`
       : `tenant="${escape(tenant)}"`;
-    for (const state of STATES) text += `${NAME}{${labels},family="${family}",state="${state}"} ${count[state]}\n`;
+    for (const state of COUNTED_STATES)
+      text += `${NAME}{${labels},family="${family}",state="${state}"} ${count[state]}\n`;
     outside += `${OUTSIDE_NAME}{${labels},family="${family}"} ${count.outsideRanges}\n`;
     for (const { name, isDefault, allocated, available: free, cooling } of count.pools ?? []) {
       const own = `${labels},family="${family}",pool="${escape(name)}",default="${isDefault}"`;

@@ -4,7 +4,7 @@ import { METRICS_OPERATIONS } from '../../api/operations/service.ts';
 import { anonymous } from '../access.ts';
 import { admission, refuseUnreadable } from '../admission.ts';
 import type { AppOptions } from '../app-options.ts';
-import { routerOf } from '../endpoints.ts';
+import { createRouter } from '../endpoints.ts';
 import { errorHandler, logLateErrors } from '../error-handler.ts';
 import { metricsHandlers } from '../routes/metrics.ts';
 import { unrouted } from '../unrouted.ts';
@@ -21,7 +21,7 @@ export function createMetricsHandler(
   app.use(admission(options));
   app.use(unrouted);
   app.use(
-    routerOf(METRICS_OPERATIONS, metricsHandlers(metrics), { identify, limits: undefined, ignoredNames }).routes(),
+    createRouter(METRICS_OPERATIONS, metricsHandlers(metrics), { identify, limits: undefined, ignoredNames }).routes(),
   );
   return app.callback();
 }

@@ -66,7 +66,7 @@ export class Requests {
 }
 
 /** Counts the requests of the Koa application. The router leaves the operation in `ctx.state.operation`. */
-export function counted(requests: Requests): Middleware {
+export function countRequests(requests: Requests): Middleware {
   return async (ctx: Context, next) => {
     const began = requests.begin();
     try {

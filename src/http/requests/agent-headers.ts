@@ -1,7 +1,7 @@
 import { MAX_EPOCH } from '../../api/limits.ts';
 import { MACHINE_MARK } from '../../api/machine.ts';
 import { invalid } from '../../errors.ts';
-import type { Agent } from '../../service/hosts/identity.ts';
+import type { CallingAgent } from '../../service/hosts/identity.ts';
 
 const MAX_MARKS = 33;
 
@@ -10,7 +10,7 @@ interface Request {
 }
 
 /** Reads the version and machine of a host's agent from the request headers. @throws PoolError `invalid_request` */
-export function agentOf(request: Request, host: string): Agent {
+export function agentOf(request: Request, host: string): CallingAgent {
   const version = headerOf(request, 'x-agent-version');
   if (version !== undefined && !/^[!-~]{1,64}$/.test(version))
     throw invalid('X-Agent-Version', 'it must be 1 to 64 ASCII characters without spaces, such as 1.2.0');
@@ -23,7 +23,7 @@ export function agentOf(request: Request, host: string): Agent {
 }
 
 /** The epoch that a request sends. @throws PoolError `invalid_request` */
-export function epochOf(request: Request): number | undefined {
+export function requestEpochOf(request: Request): number | undefined {
   const text = headerOf(request, 'x-epoch');
   if (text === undefined) return undefined;
   if (/^\d+$/.test(text) && Number(text) <= MAX_EPOCH) return Number(text);

@@ -1,11 +1,11 @@
-import type { AllocationChange, AllocationRequest as AllocationBody, BulkItem } from '../../api/schemas/allocations.ts';
+import type { AllocationChange, AllocationRequest, BulkItem } from '../../api/schemas/allocations.ts';
 import { PoolError } from '../../errors.ts';
-import type { HostReport } from '../../service/allocations/allocation-request.ts';
-import type { AllocationRequest } from '../../service/allocations/allocations.ts';
-import type { AllocationRow } from '../../service/transfer/imports.ts';
+import type { VmHostReport } from '../../service/allocations/allocation-request.ts';
+import type { RequestedAllocation } from '../../service/allocations/allocations.ts';
+import type { ImportedAllocation } from '../../service/transfer/imports.ts';
 import { changeMetadata, type MetadataChange } from '../../service/networks/networks.ts';
 import { macField, timeField } from '../../api/fields.ts';
-import type { AllocationRow as AllocationRowBody } from '../../api/schemas/imports.ts';
+import type { AllocationRow } from '../../api/schemas/imports.ts';
 import { HOUR_SECONDS } from '../../time-units.ts';
 import { tagsAndLabels } from './own-names.ts';
 import { blockOf, type RequestedBlock } from './requested-block.ts';
@@ -16,7 +16,7 @@ import { blockOf, type RequestedBlock } from './requested-block.ts';
 const ONE: RequestedBlock = { ip: undefined, count: undefined, prefixLength: undefined };
 
 /** The networks that a body names: those in `networks`, or the first of `network_id`, `network`, and `cidr`. */
-function networksOf({ network_id, network, cidr, networks }: AllocationBody): string[] {
+function networksOf({ network_id, network, cidr, networks }: AllocationRequest): string[] {
   // The schema refuses an empty `network`; go-ipam's clients send "" for an absent network_id or cidr.
   const named = [network_id, network, cidr].filter((text) => typeof text === 'string' && text !== '');
   if (networks && named.length > 0) {
@@ -41,7 +41,7 @@ function networksOf({ network_id, network, cidr, networks }: AllocationBody): st
  *
  * @param key the Idempotency-Key, which identifies the request if the body names no VM
  */
-export function requestsOf(body: AllocationBody, key: string | undefined): AllocationRequest[] {
+export function allocationRequestsOf(body: AllocationRequest, key: string | undefined): RequestedAllocation[] {
   const networks = networksOf(body);
   checkEnd(body);
   const claim = body.claim ?? false;
@@ -77,8 +77,8 @@ export function requestsOf(body: AllocationBody, key: string | undefined): Alloc
   });
 }
 
-/** Converts a body that has `select`, which chooses a network by its properties. @param key see {@link requestsOf} */
-export function selectedRequestOf(body: AllocationBody, key: string | undefined): AllocationRequest {
+/** Converts a body that has `select`, which chooses a network by its properties. @param key see {@link allocationRequestsOf} */
+export function selectedRequestOf(body: AllocationRequest, key: string | undefined): RequestedAllocation {
   const { network_id, network, cidr, networks, ip, prefix, claim, contiguous } = body;
   if (network_id || network || cidr || networks || ip || prefix || claim || contiguous === false) {
     const text = 'select is invalid: it cannot be combined with a network, ip, prefix, claim, or contiguous';
@@ -89,14 +89,14 @@ export function selectedRequestOf(body: AllocationBody, key: string | undefined)
 }
 
 /** Converts an item of a bulk request. @param key unique to the item */
-export function bulkRequestOf(item: BulkItem, key: string | undefined): AllocationRequest {
+export function bulkRequestOf(item: BulkItem, key: string | undefined): RequestedAllocation {
   const [network = ''] = networksOf(item);
   checkEnd(item);
   return requestOf(item, network, blockOf(item), ownerOf(item, key, 0));
 }
 
 /** Converts a row of an import. The network may be omitted if the row has an address. */
-export function importRowOf(item: AllocationRowBody): AllocationRow {
+export function importRowOf(item: AllocationRow): ImportedAllocation {
   // `network_id` has the lowest precedence, because that ID belongs to the installation that the row was exported from.
   const network = (item.network ?? item.cidr) || item.network_id || undefined;
   if (network === undefined && !item.ip && !item.ip_address) {
@@ -113,7 +113,7 @@ export function importRowOf(item: AllocationRowBody): AllocationRow {
  * The owner of an address in a list. Each address has its own NIC (`eth0`, `eth0#1`, `eth0#2` …), so that a repeated request
  * finds the same addresses.
  */
-function ownerOf(item: BulkItem, key: string | undefined, index: number): AllocationRequest['owner'] {
+function ownerOf(item: BulkItem, key: string | undefined, index: number): RequestedAllocation['owner'] {
   const { nic } = item;
   const vm_id = item.vm_id ?? item.assigned_to;
   if (vm_id !== undefined && vm_id !== null) {
@@ -136,8 +136,8 @@ function requestOf(
   item: BulkItem,
   network: string,
   block: RequestedBlock,
-  owner: AllocationRequest['owner'],
-): AllocationRequest {
+  owner: RequestedAllocation['owner'],
+): RequestedAllocation {
   const { vrf, pool, hostname, description, expires_at, floating } = item;
   if (floating && (block.ip === undefined || owner.vm_id === '' || owner.nic === '')) {
     const text = 'floating requires ip, vm_id, and nic: the address moves between VMs that have the same nic';
@@ -150,7 +150,7 @@ function requestOf(
     owner,
     attributes: {
       hostname: hostname === '' ? undefined : (hostname ?? undefined),
-      mac: macOf(item.mac ?? item.mac_address),
+      mac: parseMacField(item.mac ?? item.mac_address),
       description: description === '' ? undefined : (description ?? undefined),
       tags: tagsOf(item),
       meta: changeMetadata(undefined, metadataOf(item)),
@@ -195,7 +195,7 @@ interface HostFields {
 }
 
 /** Reads which host a hypervisor reports for the VM, and whether the VM is migrating. @throws PoolError `invalid_request` */
-export function hostReportOf({ host, migrating }: HostFields): HostReport | undefined {
+export function hostReportOf({ host, migrating }: HostFields): VmHostReport | undefined {
   if (host) return { host, migrating: migrating ?? undefined };
   if (migrating === undefined || migrating === null) return undefined;
   throw new PoolError('invalid_request', 'migrating requires host: name the host that takes over the VM', {
@@ -204,7 +204,7 @@ export function hostReportOf({ host, migrating }: HostFields): HostReport | unde
 }
 
 /** Returns `auto` or the canonical MAC address. */
-export function macOf(mac: string | null | undefined): string | undefined {
+export function parseMacField(mac: string | null | undefined): string | undefined {
   if (mac === undefined || mac === null || mac === '') return undefined;
   return mac === 'auto' ? mac : macField('mac', mac);
 }

@@ -2,7 +2,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import type { Context } from 'koa';
 import bodyParser from 'koa-bodyparser';
 import { BODY_LIMIT } from '../../api/limits.ts';
-import type { Checked } from '../../api/validate.ts';
+import type { Validated } from '../../api/validate.ts';
 import { PoolError } from '../../errors.ts';
 import { type Body, bodyError, tooLarge, validOf, valueOf } from './json.ts';
 import type { IsEssential } from './large-json.ts';
@@ -19,7 +19,10 @@ import { hasSmallBody, smallBodyReader } from './small-body.ts';
 const JSON_TYPE = /^application\/(?:[\w.+-]+\+)?json\s*(?:;|$)/i;
 
 /** Reads and validates the JSON body of a request. @throws PoolError that names the field */
-export type BodyReader = <T>(ctx: Context, check: (value: unknown) => Checked<T> | Promise<Checked<T>>) => Promise<T>;
+export type BodyReader = <T>(
+  ctx: Context,
+  check: (value: unknown) => Validated<T> | Promise<Validated<T>>,
+) => Promise<T>;
 
 /**
  * Makes a reader of JSON bodies of at most `limit` bytes. The Content-Type may be missing, because some clients send none.

@@ -6,7 +6,7 @@ import { scopeOf } from '../access.ts';
 const KEY = /^[\x21-\x7e]{1,128}$/;
 
 /** The idempotency key of a request; undefined if it has none. @throws PoolError `invalid_request` */
-export function keyOf(ctx: Context): string | undefined {
+export function requestKeyOf(ctx: Context): string | undefined {
   const key = ctx.req.headers['idempotency-key'];
   if (key === undefined) return undefined;
   if (typeof key === 'string' && KEY.test(key)) return key;
@@ -17,7 +17,7 @@ export function keyOf(ctx: Context): string | undefined {
 
 /** Hashes the idempotency key and the tenant into at most 13 letters and digits, for use in IDs. @throws PoolError `invalid_request` */
 export function idPartOf(ctx: Context): string | undefined {
-  const key = keyOf(ctx);
+  const key = requestKeyOf(ctx);
   if (key === undefined) return undefined;
   const text = JSON.stringify([scopeOf(ctx).tenant ?? '', key]);
   return createHash('sha256').update(text).digest().readBigUInt64BE().toString(36);

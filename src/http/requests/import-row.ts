@@ -1,14 +1,18 @@
-import type { Checked } from '../../api/validate.ts';
+import type { Validated } from '../../api/validate.ts';
 import type { Steps } from '../../collections/steps.ts';
 import { PoolError } from '../../errors.ts';
-import type { Row } from '../../service/transfer/imports.ts';
+import type { RowOrError } from '../../service/transfer/imports.ts';
 import { validOf } from './json.ts';
 
 /** The cost of reading a row; see {@link Steps}. */
 const ROW = 30;
 
 /** Validates and converts a row of an import. Returns the error instead of throwing it if the row is invalid. */
-export function readRow<T, R>(check: (value: unknown) => Checked<T>, row: unknown, read: (row: T) => R): Row<R> {
+export function readRow<T, R>(
+  check: (value: unknown) => Validated<T>,
+  row: unknown,
+  read: (row: T) => R,
+): RowOrError<R> {
   try {
     return read(validOf(check(row)));
   } catch (error) {
@@ -17,7 +21,7 @@ export function readRow<T, R>(check: (value: unknown) => Checked<T>, row: unknow
 }
 
 /** Like {@link readRow}, for a check that may take long. */
-export function* readRowStepwise<T, R>(check: Steps<Checked<T>>, read: (row: T) => R): Steps<Row<R>> {
+export function* readRowStepwise<T, R>(check: Steps<Validated<T>>, read: (row: T) => R): Steps<RowOrError<R>> {
   yield ROW;
   try {
     return read(validOf(yield* check));

@@ -1,5 +1,5 @@
 import bourne from '@hapi/bourne';
-import type { Checked } from '../../api/validate.ts';
+import type { Validated } from '../../api/validate.ts';
 import { PoolError } from '../../errors.ts';
 
 /** A parsed body. */
@@ -10,7 +10,7 @@ export interface Body {
 }
 
 /** Validates a body. @throws PoolError that names the field */
-export function checkedBody<T>(body: Body, check: (value: unknown) => Checked<T>): T {
+export function checkedBody<T>(body: Body, check: (value: unknown) => Validated<T>): T {
   return validOf(check(valueOf(body)));
 }
 
@@ -21,14 +21,14 @@ export function valueOf({ value, isAmbiguous }: Body): unknown {
 }
 
 /** @throws PoolError `invalid_request` that names the field */
-export function validOf<T>(checked: Checked<T>): T {
+export function validOf<T>(checked: Validated<T>): T {
   if ('value' in checked) return checked.value;
   const { field, message } = checked.problem;
   throw new PoolError('invalid_request', message, { field });
 }
 
 /** Like JSON.parse, but refuses the name `__proto__`. @throws SyntaxError */
-export function parseJson(text: string): unknown {
+export function parseSafeJson(text: string): unknown {
   const isSuspect = text.includes('__proto__') || text.includes('\\'); // escape sequences can also spell `__proto__`
   return isSuspect ? bourne.parse(text) : JSON.parse(text);
 }

@@ -1,7 +1,7 @@
 import { MAX_CONTAINERS, MAX_LEVELS, MAX_NAMES } from '../../api/limits.ts';
 import type { Steps } from '../../collections/steps.ts';
 import { PoolError } from '../../errors.ts';
-import { type Body, hasDuplicateName, parseJson } from './json.ts';
+import { type Body, hasDuplicateName, parseSafeJson } from './json.ts';
 
 // JSON.parse cannot be interrupted, and needs a third of a second for 8 MiB of small objects. So a first pass, which also enforces
 // the limits, divides the text at commas, and JSON.parse gets one piece at a time. Only JSON.parse decides what is valid.
@@ -73,7 +73,7 @@ class Container {
   }
 }
 
-/** Parses valid UTF-8 as {@link parseJson} does. @throws SyntaxError; PoolError `invalid_json` beyond a limit */
+/** Parses valid UTF-8 as {@link parseSafeJson} does. @throws SyntaxError; PoolError `invalid_json` beyond a limit */
 export function* parseStepwise(bytes: Buffer, isEssential: IsEssential = refuseName): Steps<Body> {
   const parsing = { isEssential, isAmbiguous: false };
   const values = (yield* parse(bytes, yield* divide(bytes), parsing)) as unknown[];
@@ -159,7 +159,7 @@ function* parse(bytes: Buffer, container: Container, parsing: Parsing): Steps<ob
       : bytes.toString('utf8', from, to);
     if (pieces.length > 1 && content.trim() === '') throw new SyntaxError('a comma is next to no entry');
     const text = isObject ? `{${content}}` : `[${content}]`;
-    const entries = parseJson(text) as Record<string, unknown>;
+    const entries = parseSafeJson(text) as Record<string, unknown>;
     parsing.isAmbiguous ||= hasDuplicateName(text, entries);
     yield Math.ceil(text.length / PARSED);
     const value = inner && (yield* parse(bytes, inner, parsing));

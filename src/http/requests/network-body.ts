@@ -12,7 +12,7 @@ export function newNetworkOf({ cidr, ...rest }: NetworkRequest) {
 }
 
 /** @throws PoolError `invalid_request` */
-export function gatewayOf(text: string): Address | 'first' | 'last' | null {
+export function parseGatewayField(text: string): Address | 'first' | 'last' | null {
   if (text === 'none') return null;
   return text === 'first' || text === 'last' ? text : addressField('gateway', text);
 }
@@ -41,7 +41,7 @@ export function specOf(settings: NetworkNames) {
     description: description === '' ? null : description,
     expires_at: typeof expires_at === 'string' ? timeField('expires_at', expires_at) : expires_at,
     tags: tags === null ? ([] as const) : tags,
-    gateway: gateway === undefined || gateway === null ? gateway : gatewayOf(gateway),
+    gateway: gateway === undefined || gateway === null ? gateway : parseGatewayField(gateway),
     ranges: ranges === undefined ? undefined : rangesField('ranges', ranges ?? []),
     excluded: excluded === undefined ? undefined : rangesField('excluded', excluded ?? []),
     pools: pools === undefined ? undefined : (pools ?? []).map(poolSpecOf),

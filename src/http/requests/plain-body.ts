@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { PoolError } from '../../errors.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
-import { type Body, bodyError, hasDuplicateName, parseJson } from './json.ts';
+import { type Body, bodyError, hasDuplicateName, parseSafeJson } from './json.ts';
 import { type IsEssential, parseStepwise } from './large-json.ts';
 
 const BYTE_ORDER_MARK = 0xfeff;
@@ -88,7 +88,7 @@ function parsedAtOnce(bytes: Buffer): Body {
   const json = text.charCodeAt(0) === BYTE_ORDER_MARK ? text.slice(1) : text;
   if (json === '') return { value: {}, isAmbiguous: false };
   if (!OBJECT_OR_LIST.test(json)) throw new SyntaxError('neither an object nor a list');
-  const value = parseJson(json);
+  const value = parseSafeJson(json);
   return { value, isAmbiguous: hasDuplicateName(json, value) };
 }
 

@@ -1,7 +1,7 @@
 import { cidrField, invalid } from '../../api/fields.ts';
 import { BULK_BODY_LIMIT, PLAN_LIMIT } from '../../api/limits.ts';
 import type { PlanRequest, Requirement } from '../../api/schemas/plans.ts';
-import { DIMENSIONS, type Level, repeated, times, type PlannedNetwork } from '../../service/planning/plans.ts';
+import { DIMENSIONS, type BlueprintLevel, repeated, times, type PlannedNetwork } from '../../service/planning/plans.ts';
 import type { PlanSpec } from '../../service/planning/plan-draft.ts';
 import { containerSpecOf } from './container-spec.ts';
 import { withOwnNames } from './own-names.ts';
@@ -48,7 +48,7 @@ export function planSpecOf(body: PlanRequest, templates: Templates): PlanSpec & 
   };
 }
 
-function levelOf(level: NonNullable<PlanRequest['blueprint']>[number]): Level {
+function levelOf(level: NonNullable<PlanRequest['blueprint']>[number]): BlueprintLevel {
   const dimension = DIMENSIONS.find((each) => level[each] !== undefined) ?? 'region';
   return { dimension, values: level[dimension] ?? [] };
 }

@@ -1,12 +1,12 @@
 import { invalid, rangeField, timeField } from '../../api/fields.ts';
-import type { ReservationRequest as ReservationBody } from '../../api/schemas/reservations.ts';
+import type { ReservationRequest } from '../../api/schemas/reservations.ts';
 import { PoolError } from '../../errors.ts';
 import { isFromSetup } from '../../pool/reservation/reservation-kind.ts';
-import type { ReservationRequest } from '../../service/allocations/reservations.ts';
+import type { NewReservation } from '../../service/allocations/reservations.ts';
 import { ttlOf } from './allocation-body.ts';
 
 /** Converts the body that describes a new reservation, including other products' names. @throws PoolError `invalid_request` */
-export function reservationOf(body: ReservationBody): ReservationRequest {
+export function reservationRequestOf(body: ReservationRequest): NewReservation {
   const field = (['range', 'ip_address', 'cidr_or_ip'] as const).find((name) => body[name] !== undefined) ?? 'range';
   const { [field]: range, nic, expires_at, reservation_time, ttl, ttl_hours, priority = 0 } = body;
   if (range === undefined) throw missing('range', 'specify an address, a range a-b, or a CIDR');

@@ -5,16 +5,16 @@ import type { ALLOCATION_OPERATIONS } from '../../api/operations/allocations.ts'
 import { mapStepwise } from '../../collections/steps.ts';
 import { PoolError } from '../../errors.ts';
 import type {
-  AllocationRequest,
+  RequestedAllocation,
   AllocationResult,
-  Outcome,
+  AllocationOutcome,
   Allocations,
 } from '../../service/allocations/allocations.ts';
 import { limitedTtl } from '../../service/allocations/allocation-request.ts';
 import { cooldownOf } from '../../service/core/dry-run.ts';
 import { withIndex } from '../../service/allocations/request-parts.ts';
 import { formatListPosition, parseListPosition } from '../../service/allocations/list-position.ts';
-import type { ListFilter, Listing } from '../../service/allocations/listing.ts';
+import type { AllocationListing, ListFilter } from '../../service/allocations/listing.ts';
 import type { SightingUseCases } from '../../service/cloud/sightings/use-cases.ts';
 import type { Scope } from '../../service/core/scope.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
@@ -22,18 +22,25 @@ import type { Bulk } from '../../service/allocations/bulk.ts';
 import type { HistoryService } from '../../service/history/history.ts';
 import type { NetworkPicker } from '../../service/allocations/network-picker.ts';
 import type { AllocationWaitQueue } from '../../service/allocations/wait-queue.ts';
-import { bulkRequestOf, macOf, metadataOf, requestsOf, selectedRequestOf, ttlOf } from '../requests/allocation-body.ts';
+import {
+  allocationRequestsOf,
+  bulkRequestOf,
+  metadataOf,
+  parseMacField,
+  selectedRequestOf,
+  ttlOf,
+} from '../requests/allocation-body.ts';
 import { BulkBody } from '../views/bulk-response.ts';
 import type { CallerIds } from '../caller-ids.ts';
 import type { Handlers } from '../endpoints.ts';
-import type { Log } from '../error-handler.ts';
+import type { HttpLog } from '../error-handler.ts';
 import { tagsAndLabels } from '../requests/own-names.ts';
 import { parseCursor, respondList, pageRequestOf } from '../pagination.ts';
 import { respondEmpty, respondEntries, respondJson, respondParts } from '../respond.ts';
 import { SameMacs } from '../same-macs.ts';
 import { warnOfStrangers } from '../stranger-warning.ts';
 import { scopeOf } from '../access.ts';
-import { keyOf } from '../requests/idempotency-key.ts';
+import { requestKeyOf } from '../requests/idempotency-key.ts';
 import { type Serializable, Views } from '../views/view.ts';
 import { waitOf } from '../wait.ts';
 
@@ -41,7 +48,7 @@ interface Services extends Pick<SightingUseCases, 'sightings' | 'strangers'> {
   readonly allocations: Allocations;
   readonly dryAllocations: Pick<Allocations, 'adopt' | 'update' | 'renew' | 'releaseById'>;
   readonly bulk: Bulk;
-  readonly listing: Listing;
+  readonly listing: AllocationListing;
   readonly history: HistoryService;
   readonly networkPicker: NetworkPicker;
   readonly waitQueue: AllocationWaitQueue;
@@ -55,7 +62,7 @@ const SLICE = 500;
 /** The handlers of allocations in any network. */
 export function allocationHandlers(
   services: Services,
-  log: Log,
+  log: HttpLog,
   callerIds: CallerIds,
 ): Handlers<typeof ALLOCATION_OPERATIONS> {
   const { allocations, dryAllocations, bulk, listing, history, networkPicker, waitQueue, strangers } = services;
@@ -66,7 +73,7 @@ export function allocationHandlers(
     dry_run ? dryAllocations : allocations;
 
   /** A single request, which is the usual case, needs none of the bookkeeping of a list. */
-  function allocateTogether(scope: Scope, requests: readonly AllocationRequest[]) {
+  function allocateTogether(scope: Scope, requests: readonly RequestedAllocation[]) {
     const only = requests.length === 1 ? requests[0] : undefined;
     return only
       ? allocations.allocate(scope, only).then((result) => [result])
@@ -76,8 +83,8 @@ export function allocationHandlers(
   /** Like {@link Bulk.allocate}, but atomic: all requests succeed, or none. */
   async function* allocateAll(
     scope: Scope,
-    requests: Iterable<AllocationRequest | PoolError>,
-  ): AsyncGenerator<Outcome[]> {
+    requests: Iterable<RequestedAllocation | PoolError>,
+  ): AsyncGenerator<AllocationOutcome[]> {
     const slicer = new TimeSlicer();
     const results = await allocations.allocateAll(
       scope,
@@ -117,7 +124,7 @@ export function allocationHandlers(
       const wait = waitOf(ctx.res, body.wait);
       if (select) {
         refuseJoinSecret(scope, 'select a network');
-        const request = selectedRequestOf(body, keyOf(ctx));
+        const request = selectedRequestOf(body, requestKeyOf(ctx));
         const allocate = () => networkPicker.allocate(scope, select, request);
         const result = await waitQueue.allocate(scope, [request], select, wait, allocate);
         new SameMacs(log).add([result]).report(ctx);
@@ -125,7 +132,7 @@ export function allocationHandlers(
         respondJson(ctx, statusOf([result]), view.allocation(result));
         return;
       }
-      const requests = requestsOf(body, keyOf(ctx));
+      const requests = allocationRequestsOf(body, requestKeyOf(ctx));
       if (requests.length > 1) refuseJoinSecret(scope, 'ask for several addresses');
       const allocate = () => allocateTogether(scope, requests);
       const results = await waitQueue.allocate(scope, requests, undefined, wait, allocate);
@@ -137,13 +144,13 @@ export function allocationHandlers(
     },
 
     'POST /api/v1/allocations/bulk': async (ctx, { body: { requests: items, atomic } }) => {
-      const key = keyOf(ctx);
+      const key = requestKeyOf(ctx);
       const scope = scopeOf(ctx);
       const keyAt = (index: number) => (key === undefined ? undefined : `${key} /${index}`);
       const requests = convertAll(items, (item, index) => bulkRequestOf(item, keyAt(index)));
       const response = new BulkBody(view, scope.requestId);
       const sameMacs = new SameMacs(log);
-      const add = (outcomes: readonly Outcome[]) => {
+      const add = (outcomes: readonly AllocationOutcome[]) => {
         response.add(outcomes);
         sameMacs.add(outcomes);
         warnOfStrangers(ctx, strangers, outcomes);
@@ -189,7 +196,7 @@ export function allocationHandlers(
         meta: metadataOf(body),
         hostname: hostname === '' ? null : hostname,
         description: description === '' ? null : description,
-        mac: mac === undefined ? undefined : mac === null || mac === '' ? null : macOf(mac),
+        mac: mac === undefined ? undefined : mac === null || mac === '' ? null : parseMacField(mac),
       };
       const isAdopted = vm_id !== undefined || (nic !== undefined && nic !== null);
       const adoption = { vm_id, nic: nic ?? undefined, attributes, force: force ?? false };
@@ -291,8 +298,8 @@ function statusOf(results: readonly AllocationResult[]): number {
 /** Converts items one at a time, when they are needed. An item that is invalid yields its error. */
 function* convertAll<Item>(
   items: readonly Item[],
-  convert: (item: Item, index: number) => AllocationRequest,
-): Generator<AllocationRequest | PoolError> {
+  convert: (item: Item, index: number) => RequestedAllocation,
+): Generator<RequestedAllocation | PoolError> {
   for (const [index, item] of items.entries()) {
     try {
       yield convert(item, index);
@@ -303,7 +310,7 @@ function* convertAll<Item>(
   }
 }
 
-function orThrow(request: AllocationRequest | PoolError, index: number): AllocationRequest {
+function orThrow(request: RequestedAllocation | PoolError, index: number): RequestedAllocation {
   if (request instanceof PoolError) throw withIndex(request, index);
   return request;
 }

@@ -2,7 +2,7 @@ import type { BACKUP_OPERATIONS } from '../../api/operations/backup.ts';
 import type { Backups } from '../../service/transfer/backups.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
-import { LINES_TYPE } from '../ndjson.ts';
+import { NDJSON_TYPE } from '../ndjson.ts';
 import { respondText } from '../respond.ts';
 import { addWarnings } from '../warning.ts';
 
@@ -15,7 +15,7 @@ export function backupHandlers(backups: Backups, version: string): Handlers<type
     'GET /api/v1/backup': async (ctx, { query: { history = true } }) => {
       const isLost = history && !backups.hasHistory();
       if (isLost) addWarnings(ctx, HISTORY_LOST);
-      respondText(ctx, LINES_TYPE, await backups.backup(scopeOf(ctx), version, history && !isLost));
+      respondText(ctx, NDJSON_TYPE, await backups.backup(scopeOf(ctx), version, history && !isLost));
     },
   };
 }

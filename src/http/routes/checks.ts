@@ -4,7 +4,7 @@ import type { Recommendations } from '../../service/reports/recommendations.ts';
 import type { Verification } from '../../service/reports/verification.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
-import { pageRequestOf, respondList, slicesOf } from '../pagination.ts';
+import { pageRequestOf, respondList, toSlices } from '../pagination.ts';
 import { respondEmpty, respondJson, respondLarge } from '../respond.ts';
 
 interface Services {
@@ -25,7 +25,7 @@ export function checkHandlers({ checks, recommendations, verification }: Service
     },
 
     'GET /api/v1/recommendations': async (ctx) => {
-      const found = slicesOf(recommendations.list(scopeOf(ctx)));
+      const found = toSlices(recommendations.list(scopeOf(ctx)));
       await respondList(
         ctx,
         pageRequestOf(ctx, undefined),

@@ -3,7 +3,7 @@ import type { Handlers } from '../endpoints.ts';
 import { crc32 } from 'node:zlib';
 import { type ClusterStatus } from '../../api/schemas/cluster.ts';
 import { PoolError } from '../../errors.ts';
-import type { Cluster, ClusterState } from '../../service/cluster/cluster.ts';
+import type { Cluster, ClusterOverview } from '../../service/cluster/cluster.ts';
 import type { ClusterLog } from '../../service/cluster/cluster-log.ts';
 import type { Scope } from '../../service/core/scope.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
@@ -36,10 +36,10 @@ export function clusterHandlers(cluster: Cluster, log?: ClusterLog): Handlers<ty
 }
 
 /** Converts the state of a cluster to the body of a response. */
-export function viewCluster({ cluster, node, own, leader, members, nodes = [] }: ClusterState): ClusterStatus {
+export function viewCluster({ cluster, node, own, leader, members, nodes = [] }: ClusterOverview): ClusterStatus {
   const known = members.flatMap(({ state }) => state ?? []);
   const commit = leader?.state?.index ?? Math.max(0, ...known.map(({ index }) => index));
-  const roleOf = (member: ClusterState['members'][number]) =>
+  const roleOf = (member: ClusterOverview['members'][number]) =>
     member.isLearner ? 'learner' : member === leader ? 'leader' : 'follower';
   const names = members.map(({ id, isLearner }) => `${id}${isLearner ? '?' : ''}`).sort();
   return {

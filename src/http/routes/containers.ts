@@ -4,15 +4,15 @@ import { cidrField } from '../../api/fields.ts';
 import type { CONTAINER_OPERATIONS } from '../../api/operations/containers.ts';
 import { PoolError } from '../../errors.ts';
 import { formatCidr, lastAddress } from '../../net/cidr.ts';
-import { isPlaced, rangeOf } from '../../net/placement.ts';
-import type { BlockState, CarveRequest as ServiceRequest, Carving } from '../../service/networks/carving.ts';
+import { cidrRangeOf, isPlaced } from '../../net/placement.ts';
+import type { BlockState, Carving, RequestedCarving } from '../../service/networks/carving.ts';
 import type { Containers } from '../../service/networks/containers.ts';
 import type { Realizations } from '../../service/cloud/realization/realizations.ts';
 import { scopeOf } from '../access.ts';
 import { containerSpecOf } from '../requests/container-spec.ts';
 import type { Handlers } from '../endpoints.ts';
 import { idPartOf } from '../requests/idempotency-key.ts';
-import { only, parseCursor, respondList, pageRequestOf } from '../pagination.ts';
+import { filterSlices, parseCursor, respondList, pageRequestOf } from '../pagination.ts';
 import { realizationFor, realizedViews, refuseRealizing, takeRealizing } from '../realization.ts';
 import { respondJson } from '../respond.ts';
 import type { Templates } from '../requests/templates.ts';
@@ -40,7 +40,7 @@ export function containerHandlers(
   return {
     'GET /api/v1/networks/{network}/children': async (ctx, { params, query }) => {
       const children = containers.children(scopeOf(ctx), params.network, query.vrf);
-      const placed = only(children, ({ block }) => isPlaced(rangeOf(block.cidr), query));
+      const placed = filterSlices(children, ({ block }) => isPlaced(cidrRangeOf(block.cidr), query));
       await respondList(ctx, pageRequestOf(ctx, undefined), placed, (entry) =>
         Object.assign(view.entry(entry), realizationFor(realizations, scopeOf(ctx), entry.block)),
       );
@@ -108,7 +108,7 @@ function viewBlock({ cidr, status, holders }: BlockState): ContainerBlock {
   };
 }
 
-function carveRequestOf(body: CarveRequest, templates: Templates): ServiceRequest {
+function carveRequestOf(body: CarveRequest, templates: Templates): RequestedCarving {
   const { kind = 'network', prefix_length, hosts, cidr, count, name, strategy = 'best', ...rest } = body;
   const { status, drain, cooldown_seconds, sticky_seconds, cooldown_policy, unique_mac, ...others } = rest;
   const choices = withoutNulls({ status, drain, cooldown_seconds, sticky_seconds, cooldown_policy, unique_mac });

@@ -4,11 +4,11 @@ import { timeField } from '../../api/fields.ts';
 import type { DRIFT_OPERATIONS } from '../../api/operations/drift.ts';
 import type { Drift, Drifts } from '../../service/cloud/drift/drifts.ts';
 import type { Remedies } from '../../service/cloud/drift/remedies.ts';
-import type { Links } from '../../service/cloud/drift/links.ts';
+import type { DriftLinks } from '../../service/cloud/drift/links.ts';
 import type { DriftRules } from '../../service/cloud/drift/rules.ts';
 import type { DriftProposals } from '../../service/cloud/realization/drift-proposals.ts';
 import { scopeOf } from '../access.ts';
-import { viewDrift, viewLink, viewMapping, viewProposed } from '../views/drift-view.ts';
+import { viewDrift, viewDriftProposal, viewLink, viewMapping } from '../views/drift-view.ts';
 import type { Handlers } from '../endpoints.ts';
 import { parseCursor, respondAll, respondList, pageRequestOf } from '../pagination.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
@@ -16,7 +16,7 @@ import { respondEmpty, respondJson } from '../respond.ts';
 interface Services {
   readonly drifts: Drifts;
   readonly remedies: Remedies;
-  readonly links: Links;
+  readonly links: DriftLinks;
   readonly driftRules: DriftRules;
   readonly driftProposals: DriftProposals;
 }
@@ -80,7 +80,7 @@ export function driftHandlers({
     'POST /api/v1/drift/proposals': async (ctx, { query: filter, body: { dry_run = true, ...body } }) => {
       const request = { ...body, filter, isDryRun: dry_run, limit: PROPOSAL_LIMIT };
       const { results, ...counts } = await driftProposals.propose(scopeOf(ctx), request);
-      respondJson(ctx, 200, { dry_run, ...counts, results: results.map((each) => viewProposed(each, dry_run)) });
+      respondJson(ctx, 200, { dry_run, ...counts, results: results.map((each) => viewDriftProposal(each, dry_run)) });
     },
 
     'GET /api/v1/drift/links': async (ctx) => {

@@ -14,7 +14,7 @@ import { EventViews } from '../views/event-view.ts';
 import { ENDLESS } from '../limits/load.ts';
 import type { RateLimits } from '../limits/rate-limits.ts';
 import { OpenStreams } from '../streams/open-streams.ts';
-import { parseCursor, respondList, pageRequestOf, slicesOf } from '../pagination.ts';
+import { parseCursor, respondList, pageRequestOf, toSlices } from '../pagination.ts';
 
 interface Services {
   readonly events: Events;
@@ -59,7 +59,7 @@ export function eventHandlers(
       }
       const page = parseCursor(cursor, (text) => callerIds.read(scope, text));
       const selects = published(events.selects(scope, wanted));
-      const found = slicesOf(events.list(selects, { after: page ?? after, since, where }, scope.isAbandoned));
+      const found = toSlices(events.list(selects, { after: page ?? after, since, where }, scope.isAbandoned));
       const show = ({ id, event }: Recorded) => view({ id: callerIds.show(scope, id), event });
       await respondList(ctx, pageRequestOf(ctx, limit, DEFAULT_LIMIT), found, show, (each) =>
         callerIds.show(scope, each.id),

@@ -1,6 +1,6 @@
-import type { Freeze as FreezeResponse, ProviderLimits as LimitsResponse } from '../../api/schemas/execution.ts';
+import type { Freeze, ProviderLimits } from '../../api/schemas/execution.ts';
 import type { EXECUTION_OPERATIONS } from '../../api/operations/execution.ts';
-import type { Freeze, ProviderLimits, Interventions } from '../../service/cloud/execution/interventions.ts';
+import type { ActiveFreeze, ProviderLimitUse, Interventions } from '../../service/cloud/execution/interventions.ts';
 import type { Reviews } from '../../service/cloud/proposals/reviews.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
@@ -43,7 +43,7 @@ export function executionHandlers({ interventions, reviews }: Services): Handler
   };
 }
 
-function viewFreeze({ provider, reason, actor, at, running }: Freeze): FreezeResponse {
+function viewFreeze({ provider, reason, actor, at, running }: ActiveFreeze): Freeze {
   return {
     provider: provider ?? null,
     reason: reason ?? null,
@@ -53,6 +53,6 @@ function viewFreeze({ provider, reason, actor, at, running }: Freeze): FreezeRes
   };
 }
 
-function viewLimits(limits: ProviderLimits): LimitsResponse {
+function viewLimits(limits: ProviderLimitUse): ProviderLimits {
   return { ...limits, quiet_hours: limits.quiet_hours ?? null };
 }

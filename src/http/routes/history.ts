@@ -10,14 +10,14 @@ import { invalidAddressError } from '../../service/allocations/allocations.ts';
 import { isMove, type Recorded, resourceOf, type HistoryService } from '../../service/history/history.ts';
 import {
   DEFAULT_GRACE_SECONDS,
-  type Missing,
+  type MissingAllocation,
   type Reclaim,
   unlistedHostsWarning,
 } from '../../service/allocations/reclaim.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import { encodeInParts, respondParts } from '../respond.ts';
 import { auditText } from '../../api/audit-text.ts';
-import { parseCursor, respondList, pageRequestOf, slicesOf } from '../pagination.ts';
+import { parseCursor, respondList, pageRequestOf, toSlices } from '../pagination.ts';
 import { isFirstClient } from '../requests/earlier-client.ts';
 import { scopeOf } from '../access.ts';
 import { addWarnings } from '../warning.ts';
@@ -58,7 +58,7 @@ export function historyHandlers(
         const entry = viewEntry({ id: callerIds.show(scope, id), event });
         return isText ? { ...entry, details: auditText(entry) } : entry;
       };
-      await respondList(ctx, selection, slicesOf(entries), view, ({ id }) => callerIds.show(scope, id));
+      await respondList(ctx, selection, toSlices(entries), view, ({ id }) => callerIds.show(scope, id));
     },
 
     'GET /api/v1/history': async (ctx, { query: { ip, vm_id: vmId, limit, ...filter } }) => {
@@ -72,7 +72,7 @@ export function historyHandlers(
         vmId,
         ...filter,
       });
-      await respondList(ctx, pageRequestOf(ctx, limit, DEFAULT_LIMIT), slicesOf(tenures), viewHistory);
+      await respondList(ctx, pageRequestOf(ctx, limit, DEFAULT_LIMIT), toSlices(tenures), viewHistory);
     },
 
     'POST /api/v1/reconcile': async (ctx, { body }) => {
@@ -157,7 +157,7 @@ function viewDetails(details: object): AuditEntry['details'] {
 }
 
 function viewMissing(
-  { network, allocation, missing_since, due, released }: Missing,
+  { network, allocation, missing_since, due, released }: MissingAllocation,
   id: string,
 ): ReconcileResponse['missing'][number] {
   const { offset, vm_id, nic } = allocation;

@@ -8,7 +8,7 @@ import type { HostUseCases } from '../../service/hosts/use-cases.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { respondAll } from '../pagination.ts';
-import { agentOf, epochOf } from '../requests/agent-headers.ts';
+import { agentOf, requestEpochOf } from '../requests/agent-headers.ts';
 import { remoteConnectionOf } from '../requests/remote-connection.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
 import { FeedStreams } from '../streams/feed-streams.ts';
@@ -74,7 +74,7 @@ export function hostHandlers(
         },
         reportsGuests: body.reports_guests,
         connection: remoteConnectionOf(ctx.req.socket),
-        epoch: epochOf(ctx),
+        epoch: requestEpochOf(ctx),
       };
       const { host, bindings, resolversOf, guardedOf, peers } = await hosts.report(
         scopeOf(ctx),
@@ -140,7 +140,7 @@ export function hostHandlers(
         force,
         runningFor: body.running_for,
         nics,
-        epoch: epochOf(ctx),
+        epoch: requestEpochOf(ctx),
       };
       respondJson(ctx, 200, view.vm(await hostVms.declare(scopeOf(ctx), agentOf(ctx, params.host), request)));
     },
@@ -149,7 +149,7 @@ export function hostHandlers(
       for (const [index, { ip }] of hold?.entries() ?? []) addressField(`hold[${index}].ip`, ip);
       const change = {
         vmId: params.vm_id,
-        epoch: epochOf(ctx),
+        epoch: requestEpochOf(ctx),
         hostname: hostname === '' ? undefined : hostname,
         migration,
         renew,
@@ -163,7 +163,7 @@ export function hostHandlers(
 
     'DELETE /api/v1/hosts/{host}/vms/{vm_id}': async (ctx, { params, query }) => {
       const mac = query.mac === undefined ? undefined : macField('mac', query.mac);
-      const release = { vmId: params.vm_id, epoch: epochOf(ctx), mac };
+      const release = { vmId: params.vm_id, epoch: requestEpochOf(ctx), mac };
       respondJson(ctx, 200, view.vm(await hostVms.release(scopeOf(ctx), agentOf(ctx, params.host), release)));
     },
   };

@@ -16,7 +16,7 @@ import type { Accounts } from '../../service/access/accounts.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import { respondJson, respondText } from '../respond.ts';
 import { importRowOf } from '../requests/allocation-body.ts';
-import type { Log } from '../error-handler.ts';
+import type { HttpLog } from '../error-handler.ts';
 import { handlingOf, type IgnoredNames } from '../ignored-names.ts';
 import { acceptExported, findSpellingTwins } from '../requests/earlier-export.ts';
 import { readRowStepwise } from '../requests/import-row.ts';
@@ -42,7 +42,7 @@ const checkAllocation = rowChecker('allocation row', AllocationRow, NetworkAlloc
 export function importHandlers(
   { imports, exports, accounts }: Services,
   ignoredNames: IgnoredNames,
-  log: Log,
+  log: HttpLog,
 ): Handlers<Pick<typeof SERVICE_OPERATIONS, '/api/v1/import' | '/api/v1/export'>> {
   return {
     'GET /api/v1/export': async (ctx, { query }) => {

@@ -6,7 +6,7 @@ import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { type Directions, directUrls } from '../join-directions.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
-import { digestOf, newSecret } from '../secret.ts';
+import { newSecret, secretDigestOf } from '../secret.ts';
 
 /** The handlers with which a machine becomes a node. @param invitations undefined unless this node has its own etcd member and CA */
 export function invitationHandlers(
@@ -21,7 +21,7 @@ export function invitationHandlers(
   return {
     'POST /api/v1/cluster/invitations': async (ctx, { body: { name, ...key } }) => {
       const secret = newSecret();
-      const { token, address } = await required().add(scopeOf(ctx), name, key, digestOf(secret));
+      const { token, address } = await required().add(scopeOf(ctx), name, key, secretDigestOf(secret));
       respondJson(ctx, 201, {
         name,
         secret,
@@ -35,7 +35,7 @@ export function invitationHandlers(
       const sealed_key = await required().claim(
         scopeOf(ctx),
         params.name,
-        digestOf(body.secret),
+        secretDigestOf(body.secret),
         query.dry_run === true,
       );
       if (sealed_key === undefined) respondEmpty(ctx);

@@ -5,7 +5,7 @@ import type { JobStatus, Jobs } from '../../service/reports/jobs.ts';
 import type { NetworkReport, Reports } from '../../service/reports/reports.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
-import { pageRequestOf, respondAll, respondList, slicesOf } from '../pagination.ts';
+import { pageRequestOf, respondAll, respondList, toSlices } from '../pagination.ts';
 import { respondJson } from '../respond.ts';
 
 interface Services {
@@ -26,7 +26,7 @@ export function jobHandlers({ jobs, reports }: Services): Handlers<typeof JOB_OP
 
     'GET /api/v1/report': async (ctx, { query }) => {
       const rows = reports.utilization(scopeOf(ctx), query);
-      await respondList(ctx, pageRequestOf(ctx, undefined), slicesOf(rows), viewReport);
+      await respondList(ctx, pageRequestOf(ctx, undefined), toSlices(rows), viewReport);
     },
   };
 }

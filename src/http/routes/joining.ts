@@ -7,7 +7,7 @@ import type { Handlers } from '../endpoints.ts';
 import { bestUrls, type Directions, nodesFor, trustFor } from '../join-directions.ts';
 import { agentOf } from '../requests/agent-headers.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
-import { digestOf, newIdKey, newSecret } from '../secret.ts';
+import { newIdKey, newSecret, secretDigestOf } from '../secret.ts';
 
 /** The handlers with which a host joins. */
 export function joinHandlers(joins: Joins, directions: Directions): Handlers<typeof JOIN_OPERATIONS> {
@@ -16,7 +16,7 @@ export function joinHandlers(joins: Joins, directions: Directions): Handlers<typ
       const candidates = await nodesFor(ctx, directions, body.urls);
       const trust = trustFor(directions, body.ca);
       const secret = newSecret();
-      const request = { networks: body.networks, digest: digestOf(secret), id_key: newIdKey() };
+      const request = { networks: body.networks, digest: secretDigestOf(secret), id_key: newIdKey() };
       const { token, networks } = await joins.add(scopeOf(ctx), host, request);
       const nodes = candidates.map((urls) => bestUrls(urls, networks));
       respondJson(ctx, 201, {
@@ -45,8 +45,8 @@ export function joinHandlers(joins: Joins, directions: Directions): Handlers<typ
       const candidate = {
         ...agentOf(ctx, params.host),
         isSetUp: body.is_set_up ?? false,
-        hostDigest: digestOf(body.host_secret),
-        setupDigest: digestOf(body.setup_secret),
+        hostDigest: secretDigestOf(body.host_secret),
+        setupDigest: secretDigestOf(body.setup_secret),
         id_key: newIdKey(),
       };
       await (query.dry_run ? joins.check(scopeOf(ctx), candidate) : joins.claim(scopeOf(ctx), candidate));

@@ -2,10 +2,10 @@ import Router from '@koa/router';
 import type { Context } from 'koa';
 import { PoolError } from '../../errors.ts';
 import { CALLBACK } from '../../oidc/callback.ts';
-import type { Attempt, Login } from '../../oidc/login.ts';
+import type { OidcLogin, SignInAttempt } from '../../oidc/login.ts';
 import type { Authenticator } from '../../oidc/authenticator.ts';
 import type { Tokens } from '../../service/access/tokens.ts';
-import { prefixOf } from '../prefix.ts';
+import { pathPrefixOf } from '../prefix.ts';
 import { attemptName, attemptNames, cookieOf, cookieText, sessionCookie } from '../session.ts';
 
 const ATTEMPT_S = 600;
@@ -14,7 +14,7 @@ const MAX_ATTEMPTS = 4;
 
 /** The dependencies of the sign-in pages. */
 export interface BrowserLogin {
-  readonly login: Pick<Login, 'begin' | 'finish' | 'end'>;
+  readonly login: Pick<OidcLogin, 'begin' | 'finish' | 'end'>;
   readonly authenticator: Pick<Authenticator, 'bySession' | 'session'>;
   readonly tokens: Pick<Tokens, 'signOut'>;
 }
@@ -55,12 +55,12 @@ function redirect(ctx: Context, location: string, ...cookies: string[]): void {
  * as other hosts.
  */
 function pathIn(ctx: Context, text: unknown): string {
-  return typeof text === 'string' && /^\/(?![/\\])[\x21-\x7e]{0,255}$/.test(text) ? text : `${prefixOf(ctx)}/`;
+  return typeof text === 'string' && /^\/(?![/\\])[\x21-\x7e]{0,255}$/.test(text) ? text : `${pathPrefixOf(ctx)}/`;
 }
 
-function attemptIn(text: string | undefined): Attempt | undefined {
+function attemptIn(text: string | undefined): SignInAttempt | undefined {
   try {
-    return text === undefined ? undefined : (JSON.parse(Buffer.from(text, 'base64url').toString()) as Attempt);
+    return text === undefined ? undefined : (JSON.parse(Buffer.from(text, 'base64url').toString()) as SignInAttempt);
   } catch {
     return undefined;
   }

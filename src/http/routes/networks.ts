@@ -8,12 +8,12 @@ import { matcherOf } from '../../service/core/network-filter.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import { sortTree } from '../../service/networks/tree-order.ts';
 import { isLimited, type Scope } from '../../service/core/scope.ts';
-import { blocksOf, isScattered, type Networks } from '../../service/networks/networks.ts';
+import { isScattered, type Networks, usedBlocksOf } from '../../service/networks/networks.ts';
 import type { Carving } from '../../service/networks/carving.ts';
 import type { DeletedNetworks } from '../../service/networks/deleted-networks.ts';
-import type { Deletions } from '../../service/networks/deletions.ts';
-import type { Listing } from '../../service/allocations/listing.ts';
-import { ifMatch, respondTagged } from '../etag.ts';
+import type { NetworkDeletions } from '../../service/networks/deletions.ts';
+import type { AllocationListing } from '../../service/allocations/listing.ts';
+import { parseIfMatch, respondTagged } from '../etag.ts';
 import { realizationFor, realizedViews, refuseRealizing, takeRealizing } from '../realization.ts';
 import type { Realized, Realizations } from '../../service/cloud/realization/realizations.ts';
 import { type SpacedEntry, withFreeRanges } from '../views/free-ranges.ts';
@@ -21,8 +21,8 @@ import { respondEmpty, respondJson } from '../respond.ts';
 import { cidrField, invalid } from '../../api/fields.ts';
 import { usageOf } from '../dotmac-names.ts';
 import { newNetworkOf, specOf } from '../requests/network-body.ts';
-import { only, parseCursor, respondList, pageRequestOf, slicesOf } from '../pagination.ts';
-import { prefixOf } from '../prefix.ts';
+import { filterSlices, parseCursor, respondList, pageRequestOf, toSlices } from '../pagination.ts';
+import { pathPrefixOf } from '../prefix.ts';
 import { formatTreePosition, parseTreePosition } from '../../service/networks/tree-position.ts';
 import { scopeOf } from '../access.ts';
 import { containerSpecOf } from '../requests/container-spec.ts';
@@ -36,8 +36,8 @@ interface Services {
   readonly containers: Containers;
   readonly carving: Carving;
   readonly deleted: DeletedNetworks;
-  readonly deletions: Deletions;
-  readonly listing: Listing;
+  readonly deletions: NetworkDeletions;
+  readonly listing: AllocationListing;
   readonly realizations: Realizations;
 }
 
@@ -92,7 +92,7 @@ export function networkHandlers(
         const found = deleted.list(scope, vrf).filter(({ block }) => isWanted(block));
         const start = parseCursor(cursor, parseIndex) ?? 0;
         const next = () => String(start + (limit ?? 0));
-        await respondList(ctx, pageRequestOf(ctx, limit), slicesOf(found.slice(start)), view.deleted, next);
+        await respondList(ctx, pageRequestOf(ctx, limit), toSlices(found.slice(start)), view.deleted, next);
         return;
       }
       const count = stats ? await networks.counter(scope, vrf) : undefined;
@@ -101,7 +101,7 @@ export function networkHandlers(
       const after = () => parseCursor(cursor, (text) => (parseTreePosition(text) ? text : undefined));
       if (!tree && (limit ?? cursor) !== undefined) {
         // Pages are ordered by address, so that a cursor stays valid when networks are added or removed.
-        const listed = only(
+        const listed = filterSlices(
           containers.tree(scope, { vrf, after: after() }),
           ({ block }) => block.kind === 'network' && isWanted(block),
         );
@@ -112,12 +112,15 @@ export function networkHandlers(
       if (!tree) {
         const found = await new TimeSlicer(scope.isAbandoned).filter(await networks.list(scope, vrf), isWanted);
         const toBody = (block: Block) => Object.assign(shown(ctx, block), statsIn(block));
-        await respondList(ctx, pageRequestOf(ctx, undefined), slicesOf(found), toBody);
+        await respondList(ctx, pageRequestOf(ctx, undefined), toSlices(found), toBody);
         return;
       }
       const isExpanded = outsideOf(collapsed?.split(',') ?? []);
       const entries = (after?: string, isNeeded?: (block: Block) => boolean) =>
-        only(containers.tree(scope, { vrf, after, isNeeded }), (entry) => isExpanded(entry) && isWanted(entry.block));
+        filterSlices(
+          containers.tree(scope, { vrf, after, isNeeded }),
+          (entry) => isExpanded(entry) && isWanted(entry.block),
+        );
       const toEntry = (entry: SpacedEntry) =>
         Object.assign(view.entry(entry), statsIn(entry.block), entry.free, realization(ctx, entry.block));
       const selection = pageRequestOf(ctx, limit);
@@ -130,7 +133,7 @@ export function networkHandlers(
       const start = parseCursor(cursor, parseIndex) ?? 0;
       const end = start + (limit ?? Infinity);
       const sorted = await sortTree((isNeeded) => entries(undefined, isNeeded), sort, end + 1, networks.countsIn);
-      await respondList(ctx, selection, slicesOf(sorted.slice(start)), toEntry, () => String(end));
+      await respondList(ctx, selection, toSlices(sorted.slice(start)), toEntry, () => String(end));
     },
 
     'POST /api/v1/networks': async (ctx, { body }) => {
@@ -139,21 +142,21 @@ export function networkHandlers(
       if (spec.kind === 'container') {
         refuseRealizing(realizing);
         const container = await containers.add(scopeOf(ctx), containerSpecOf(spec));
-        ctx.set('Location', `${prefixOf(ctx)}/api/v1/networks/${container.id}`);
+        ctx.set('Location', `${pathPrefixOf(ctx)}/api/v1/networks/${container.id}`);
         respondTagged(ctx, 201, shown(ctx, container));
         return;
       }
       if (realizing.realize) {
         const { terms, request } = realizing;
         const added = await realizations.add(scopeOf(ctx), terms, [request], networks.addition(scopeOf(ctx), spec));
-        if (!added.isDryRun) ctx.set('Location', `${prefixOf(ctx)}/api/v1/networks/${added.result.id}`);
+        if (!added.isDryRun) ctx.set('Location', `${pathPrefixOf(ctx)}/api/v1/networks/${added.result.id}`);
         respondRealized(ctx, 201, added);
         return;
       }
       refuseRealizing(realizing);
       const network = await networks.add(scopeOf(ctx), spec);
-      ctx.set('Location', `${prefixOf(ctx)}/api/v1/networks/${network.id}`);
-      warnOfUse(ctx, blocksOf(network.cidr, network.settings));
+      ctx.set('Location', `${pathPrefixOf(ctx)}/api/v1/networks/${network.id}`);
+      warnOfUse(ctx, usedBlocksOf(network.cidr, network.settings));
       warnOfStrayMacs(ctx, network);
       respondTagged(ctx, 201, shown(ctx, network));
     },
@@ -176,13 +179,13 @@ export function networkHandlers(
           ...specOf(rest),
           cidr: cidr === undefined ? undefined : cidrField('cidr', cidr),
         });
-        const precondition = ifMatch(ctx, view.block);
+        const precondition = parseIfMatch(ctx, view.block);
         const changed = await containers.update(scopeOf(ctx), params.network, spec, vrf, precondition);
         respondTagged(ctx, 200, shown(ctx, changed));
         return;
       }
       const change = { ...(cidr === undefined ? {} : { cidr: cidrField('cidr', cidr) }), ...specOf(rest) };
-      const precondition = ifMatch(ctx, view.network);
+      const precondition = parseIfMatch(ctx, view.network);
       if (realizing.realize !== undefined) {
         const { realize, request, terms } = realizing;
         const choice = { network: params.network, vrf, precondition };
@@ -196,13 +199,13 @@ export function networkHandlers(
       const network = await networks.update(scopeOf(ctx), params.network, change, vrf, precondition);
       if (wasScattered) warnOfClearedRanges(ctx, network);
       warnOfStrayMacs(ctx, network);
-      if (cidr !== undefined) warnOfUse(ctx, blocksOf(network.cidr, network.settings));
+      if (cidr !== undefined) warnOfUse(ctx, usedBlocksOf(network.cidr, network.settings));
       if (cidr !== undefined) warnOfGrowth(ctx, network);
       respondTagged(ctx, 200, shown(ctx, network));
     },
 
     'DELETE /api/v1/networks/{network}': async (ctx, { params, query }) => {
-      await deletions.delete(scopeOf(ctx), { ...query, ...params, precondition: ifMatch(ctx, view.block) });
+      await deletions.delete(scopeOf(ctx), { ...query, ...params, precondition: parseIfMatch(ctx, view.block) });
       respondEmpty(ctx);
     },
 
@@ -213,7 +216,7 @@ export function networkHandlers(
     },
 
     'POST /api/v1/networks/{network}/decommission': async (ctx, { params, query, body = {} }) => {
-      const choice = { network: params.network, vrf: query.vrf, precondition: ifMatch(ctx, view.network) };
+      const choice = { network: params.network, vrf: query.vrf, precondition: parseIfMatch(ctx, view.network) };
       const { dry_run: isDryRun = true, ...cause } = body;
       respondRealized(ctx, 200, await realizations.decommission(scopeOf(ctx), choice, { ...cause, isDryRun }));
     },

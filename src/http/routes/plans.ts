@@ -1,12 +1,12 @@
 import type { Context } from 'koa';
 import type { PLAN_OPERATIONS } from '../../api/operations/plans.ts';
 import { formatPlan, type PlanFormat } from '../../api/plan-text.ts';
-import type { SavedPlan as PlanView, ListedPlan, Plan, PlannedBlock } from '../../api/schemas/plans.ts';
+import type { SavedPlan, ListedPlan, Plan, PlannedBlock } from '../../api/schemas/plans.ts';
 import { mapStepwise } from '../../collections/steps.ts';
 import { PoolError } from '../../errors.ts';
 import { parseCidr } from '../../net/cidr.ts';
 import type { Proposing } from '../../service/cloud/realization/realizations.ts';
-import type { SavedPlan, Planned, Plans } from '../../service/planning/plans.ts';
+import type { StoredPlan, Planned, Plans } from '../../service/planning/plans.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import { scopeOf, untilAbandoned } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
@@ -138,7 +138,7 @@ function viewBlock({
   return { id, ref, parent_ref: parent ?? null, kind, cidr, name, purpose: meta?.purpose ?? '', priority };
 }
 
-function factsOf({ set, created_at, applied }: SavedPlan) {
+function factsOf({ set, created_at, applied }: StoredPlan) {
   const { at, actor } = applied ?? set;
   return {
     id: set.plan,
@@ -150,10 +150,10 @@ function factsOf({ set, created_at, applied }: SavedPlan) {
   };
 }
 
-async function viewSaved(plan: SavedPlan): Promise<PlanView> {
+async function viewSaved(plan: StoredPlan): Promise<SavedPlan> {
   return { ...factsOf(plan), ...(await viewPlan(plan.set, plan.set.name)) };
 }
 
-function listed(plan: SavedPlan): ListedPlan {
+function listed(plan: StoredPlan): ListedPlan {
   return { ...factsOf(plan), ...headOf(plan.set, plan.set.name), block_count: plan.set.blocks.length };
 }

@@ -1,10 +1,10 @@
 import type { Context } from 'koa';
 import type { PROPOSAL_OPERATIONS } from '../../api/operations/proposals.ts';
-import { positionOf, type Proposal } from '../../service/cloud/proposals/reviews.ts';
+import { type Proposal, proposalPositionOf } from '../../service/cloud/proposals/reviews.ts';
 import type { ProposalUseCases } from '../../service/cloud/proposals/use-cases.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
-import { parseCursor, respondAll, respondList, pageRequestOf, slicesOf } from '../pagination.ts';
+import { parseCursor, respondAll, respondList, pageRequestOf, toSlices } from '../pagination.ts';
 import { viewProposal, viewProposed } from '../views/proposal-view.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
 
@@ -24,7 +24,13 @@ export function proposalHandlers({
       const after = parseCursor(cursor, (text) => (/^\d{16} \S+$/.test(text) ? text : undefined));
       const selection = pageRequestOf(ctx, limit, PAGE);
       const all = await reviews.list(scopeOf(ctx), filter, after);
-      await respondList(ctx, selection, slicesOf(all), (each) => viewProposal(reviews, scopeOf(ctx), each), positionOf);
+      await respondList(
+        ctx,
+        selection,
+        toSlices(all),
+        (each) => viewProposal(reviews, scopeOf(ctx), each),
+        proposalPositionOf,
+      );
     },
 
     'POST /api/v1/proposals': async (ctx, { body: { dry_run = true, ...change } }) => {

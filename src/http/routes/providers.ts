@@ -1,7 +1,7 @@
 import { invalid } from '../../api/fields.ts';
 import type { PROVIDER_OPERATIONS } from '../../api/operations/providers.ts';
 import type { ProviderRequest } from '../../api/schemas/providers.ts';
-import { type Discovered, positionOf, type Discovery } from '../../service/cloud/discovery/discovery.ts';
+import { type Discovered, resourcePositionOf, type Discovery } from '../../service/cloud/discovery/discovery.ts';
 import { inOrder, type ProviderSpec, PUSH, type Providers } from '../../service/cloud/discovery/providers.ts';
 import { DEFAULT_GRACE_SECONDS } from '../../service/allocations/reclaim.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
@@ -105,7 +105,7 @@ function specOf({ name, type, settings, interval_seconds, reclaim }: ProviderReq
 
 /** Encodes a position as UTF-8, because a cursor holds bytes, while a resource ID may contain any character. */
 function formatPosition(resource: Discovered): string {
-  return Buffer.from(positionOf(resource)).toString('latin1');
+  return Buffer.from(resourcePositionOf(resource)).toString('latin1');
 }
 
 function parsePosition(text: string): string | undefined {

@@ -1,7 +1,7 @@
 import { timeField } from '../../api/fields.ts';
 import type { RENUMBERING_OPERATIONS } from '../../api/operations/renumberings.ts';
 import type { RenumberedAddress, Renumbering } from '../../api/schemas/renumberings.ts';
-import type { Progress, Renumberings } from '../../service/planning/renumberings.ts';
+import type { RenumberingProgress, Renumberings } from '../../service/planning/renumberings.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { respondAll, respondList, pageRequestOf } from '../pagination.ts';
@@ -64,7 +64,7 @@ function dateOf(text: string | null | undefined): number | null | undefined {
   return typeof text === 'string' ? timeField('release_at', text) : text;
 }
 
-function view({ renumbering, source, target, stages }: Progress): Renumbering {
+function view({ renumbering, source, target, stages }: RenumberingProgress): Renumbering {
   const { status, moved, problem = null, release_at, created_at, at } = renumbering;
   return {
     network_id: source.id,

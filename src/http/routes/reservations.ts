@@ -2,9 +2,9 @@ import type { RESERVATION_OPERATIONS } from '../../api/operations/reservations.t
 import { isPlaced } from '../../net/placement.ts';
 import type { Reservations } from '../../service/allocations/reservations.ts';
 import type { Handlers } from '../endpoints.ts';
-import { ifMatch, respondTagged } from '../etag.ts';
+import { parseIfMatch, respondTagged } from '../etag.ts';
 import { respondAll } from '../pagination.ts';
-import { reservationOf } from '../requests/reservation-body.ts';
+import { reservationRequestOf } from '../requests/reservation-body.ts';
 import { respondEmpty } from '../respond.ts';
 import { scopeOf } from '../access.ts';
 import { Views } from '../views/view.ts';
@@ -27,7 +27,7 @@ export function reservationHandlers({ reservations }: Services): Handlers<typeof
     },
 
     'POST /api/v1/networks/{network}/reservations': async (ctx, { params, query, body }) => {
-      const added = await reservations.add(scopeOf(ctx), params.network, reservationOf(body), query.vrf);
+      const added = await reservations.add(scopeOf(ctx), params.network, reservationRequestOf(body), query.vrf);
       respondTagged(ctx, 201, view.reservation(added));
     },
 
@@ -38,7 +38,7 @@ export function reservationHandlers({ reservations }: Services): Handlers<typeof
 
     'DELETE /api/v1/networks/{network}/reservations/{reservation}': async (ctx, { params, query }) => {
       const { network, reservation } = params;
-      await reservations.remove(scopeOf(ctx), network, reservation, query.vrf, ifMatch(ctx, view.reservation));
+      await reservations.remove(scopeOf(ctx), network, reservation, query.vrf, parseIfMatch(ctx, view.reservation));
       respondEmpty(ctx);
     },
   };

@@ -6,11 +6,11 @@ import type { ReshapedNetworks, ReshapeOptions, Reshaping } from '../../service/
 import type { Scope } from '../../service/core/scope.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
-import { ifMatch } from '../etag.ts';
+import { parseIfMatch } from '../etag.ts';
 import { respondJson } from '../respond.ts';
 import { warnOfUse } from '../use-warning.ts';
 import { type Serializable, Views } from '../views/view.ts';
-import { gatewayOf } from '../requests/network-body.ts';
+import { parseGatewayField } from '../requests/network-body.ts';
 
 interface Services {
   readonly reshaping: Reshaping;
@@ -28,7 +28,7 @@ export function reshapingHandlers({ reshaping }: Services): Handlers<typeof RESH
     { dry_run: isDryRun = false }: { readonly dry_run?: boolean },
     reshape: (scope: Scope, options: ReshapeOptions) => Promise<ReshapedNetworks>,
   ) => {
-    const options = { vrf, isDryRun, precondition: ifMatch(ctx, views.network) };
+    const options = { vrf, isDryRun, precondition: parseIfMatch(ctx, views.network) };
     const { before, after, growth } = await reshape(scopeOf(ctx), options);
     respondJson(ctx, 200, {
       dry_run: isDryRun,
@@ -71,4 +71,4 @@ export function reshapingHandlers({ reshaping }: Services): Handlers<typeof RESH
 }
 
 /** Parses a gateway. Undefined keeps the current gateway, and null removes it. */
-const toGateway = (text: string | null | undefined) => (typeof text === 'string' ? gatewayOf(text) : text);
+const toGateway = (text: string | null | undefined) => (typeof text === 'string' ? parseGatewayField(text) : text);

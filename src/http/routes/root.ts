@@ -1,5 +1,5 @@
 import type { Context, Next } from 'koa';
-import { prefixOf } from '../prefix.ts';
+import { pathPrefixOf } from '../prefix.ts';
 import { respondJson } from '../respond.ts';
 
 /** Responds to `GET /` with links to the API, unless later middleware, such as the console, has served a page. */
@@ -11,7 +11,7 @@ export function rootLinks(ctx: Context, next: Next): Promise<unknown> {
 function respondLinks(ctx: Context): void {
   const isAnswered = ctx.status !== 404 || ctx.body !== undefined || ctx.respond === false;
   if (isAnswered) return;
-  const api = `${prefixOf(ctx)}/api/v1`;
+  const api = `${pathPrefixOf(ctx)}/api/v1`;
   ctx.vary('Accept');
   respondJson(ctx, 200, {
     name: 'ippool',

@@ -4,8 +4,8 @@ import { PoolError } from '../../errors.ts';
 import type { SightingUseCases } from '../../service/cloud/sightings/use-cases.ts';
 import type { Scope } from '../../service/core/scope.ts';
 import { formatSortKey, parseSortKey } from '../../service/core/sorted-list.ts';
-import { type AddressList, isKeyOfRun } from '../../service/search/address-list.ts';
-import type { AddressReport, SearchService } from '../../service/search/search.ts';
+import { type AddressLister, isKeyOfRun } from '../../service/search/address-list.ts';
+import type { AddressDetails, SearchService } from '../../service/search/search.ts';
 import type { HistoryService } from '../../service/history/history.ts';
 import { canCall, scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
@@ -18,7 +18,7 @@ import { Views } from '../views/view.ts';
 
 interface Services extends Pick<SightingUseCases, 'sightings'> {
   readonly search: SearchService;
-  readonly addressList: AddressList;
+  readonly addressList: AddressLister;
   readonly history: HistoryService;
 }
 
@@ -35,7 +35,7 @@ export function searchHandlers({
 }: Services): Handlers<typeof SEARCH_OPERATIONS> {
   const view = new Views(sightings);
 
-  const ownersOf = async (scope: Scope, { ip, network: { vrf } }: AddressReport) => {
+  const ownersOf = async (scope: Scope, { ip, network: { vrf } }: AddressDetails) => {
     const owners = [];
     for await (const tenure of history.tenures(scope, { ip, vrf })) {
       if (owners.push(viewHistory(tenure)) >= OWNERS) break;

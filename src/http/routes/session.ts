@@ -6,7 +6,7 @@ import { isLimited, type Scope } from '../../service/core/scope.ts';
 import type { UseCases } from '../../service/use-cases.ts';
 import { HOUR_SECONDS } from '../../time-units.ts';
 import type { Identify } from '../access.ts';
-import { prefixOf } from '../prefix.ts';
+import { pathPrefixOf } from '../prefix.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
 import { csrfTokenOf, sessionCookie, sessionOf } from '../session.ts';
 import type { BrowserLogin } from './login.ts';
@@ -69,7 +69,7 @@ export function sessionRouter(identify: Identify, site: Site, provider?: Browser
       await provider.tokens.signOut({ ...person, requestId: ctx.state.requestId as string }, digest, expires);
     }
     const location = session && (await provider?.login.end().catch(() => undefined));
-    respondJson(ctx, 200, { location: location ?? `${prefixOf(ctx)}/` });
+    respondJson(ctx, 200, { location: location ?? `${pathPrefixOf(ctx)}/` });
   });
 
   return router;

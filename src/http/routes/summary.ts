@@ -16,7 +16,7 @@ import type { Health } from '../../service/core/health.ts';
 import type { CapacityForecasts } from '../../service/reports/capacity-forecasts.ts';
 import type { Reservations } from '../../service/allocations/reservations.ts';
 import type { SearchService } from '../../service/search/search.ts';
-import { type Drifts, problemOf } from '../../service/cloud/drift/drifts.ts';
+import { describeDrift, type Drifts } from '../../service/cloud/drift/drifts.ts';
 import type { Reviews } from '../../service/cloud/proposals/reviews.ts';
 import type { Containers } from '../../service/networks/containers.ts';
 import type { Realizations } from '../../service/cloud/realization/realizations.ts';
@@ -104,7 +104,7 @@ export function summaryHandlers(
       const where = { vrf: selection.vrf, account: selection.account };
       const address_conflicts = (await drifts.lastConflicts(scope, where))
         .slice(0, MAX_CONFLICTS)
-        .map((drift) => ({ drift: drift.id, problem: problemOf(drift) }));
+        .map((drift) => ({ drift: drift.id, problem: describeDrift(drift) }));
       respondJson(ctx, 200, {
         ...health.summary,
         cluster_mode: health.isCluster,

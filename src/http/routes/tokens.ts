@@ -7,7 +7,7 @@ import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { respondAll } from '../pagination.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
-import { digestOf, newIdKey, newSecret } from '../secret.ts';
+import { newIdKey, newSecret, secretDigestOf } from '../secret.ts';
 
 interface Services {
   readonly tokens: Tokens;
@@ -25,7 +25,7 @@ export function tokenHandlers({ tokens }: Services): Handlers<typeof TOKEN_OPERA
       const secret = body.secret ?? newSecret();
       const token = await tokens.add(scopeOf(ctx), {
         name,
-        digest: digestOf(secret),
+        digest: secretDigestOf(secret),
         role,
         networks: networks ?? undefined,
         tenant: tenant ?? undefined,
@@ -68,7 +68,7 @@ export function tokenHandlers({ tokens }: Services): Handlers<typeof TOKEN_OPERA
     'POST /api/v1/tokens/{token}/rotate': async (ctx, { params, body }) => {
       const secret = newSecret();
       const graceMs = (body?.grace_seconds ?? 0) * 1000;
-      const token = await tokens.rotate(scopeOf(ctx), params.token, digestOf(secret), graceMs);
+      const token = await tokens.rotate(scopeOf(ctx), params.token, secretDigestOf(secret), graceMs);
       respondJson(ctx, 200, { ...viewToken(token), secret });
     },
   };

@@ -5,7 +5,7 @@ import type { GroupOfUse, UseOfStep, Usage } from '../../service/reports/usage.t
 import { scopeOf } from '../access.ts';
 import { viewForecast } from '../views/forecast-view.ts';
 import type { Handlers } from '../endpoints.ts';
-import { pageRequestOf, respondList, slicesOf } from '../pagination.ts';
+import { pageRequestOf, respondList, toSlices } from '../pagination.ts';
 import { respondJson } from '../respond.ts';
 
 interface Services {
@@ -35,7 +35,7 @@ export function usageHandlers({ usage }: Services): Handlers<typeof USAGE_OPERAT
 
     'GET /api/v1/usage': async (ctx, { query: { by = 'network', ...period } }) => {
       const groups = await usage.by(scopeOf(ctx), by, period);
-      await respondList(ctx, pageRequestOf(ctx, undefined), slicesOf(groups), viewGroup);
+      await respondList(ctx, pageRequestOf(ctx, undefined), toSlices(groups), viewGroup);
     },
   };
 }

@@ -8,7 +8,7 @@ import type { UseCases } from '../../service/use-cases.ts';
 import { keptMacWarnings } from '../../service/vms/replacer.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
-import type { Log } from '../error-handler.ts';
+import type { HttpLog } from '../error-handler.ts';
 import { pageRequestOf, parseCursor, respondList } from '../pagination.ts';
 import { declarationOf } from '../requests/vm-body.ts';
 import { respondJson } from '../respond.ts';
@@ -36,7 +36,7 @@ export function vmHandlers(
     chains,
     hosts,
   }: UseCases,
-  log: Log,
+  log: HttpLog,
 ): Handlers<typeof VM_OPERATIONS> {
   const view = new VmViews();
 

@@ -2,7 +2,7 @@ import { randomBytes, randomUUID } from 'node:crypto';
 import type { WEBHOOK_OPERATIONS } from '../../api/operations/webhooks.ts';
 import { isEventType } from '../../api/schemas/events.ts';
 import type { Webhook as WebhookResponse } from '../../api/schemas/webhooks.ts';
-import { urlOf } from '../../webhooks/target.ts';
+import { parseWebhookUrl } from '../../webhooks/target.ts';
 import type { Events } from '../../service/history/events.ts';
 import type { Webhook, Webhooks } from '../../service/history/webhooks.ts';
 import { scopeOf } from '../access.ts';
@@ -54,7 +54,11 @@ export function webhookHandlers(
 
     'POST /api/v1/webhooks': async (ctx, { body: { url, secret: requested, types } }) => {
       const secret = requested ?? `whsec_${randomBytes(SECRET_BYTES).toString('base64')}`;
-      const webhook = await webhooks.add(scopeOf(ctx), { url: urlOf(url), secret, types: types ?? undefined });
+      const webhook = await webhooks.add(scopeOf(ctx), {
+        url: parseWebhookUrl(url),
+        secret,
+        types: types ?? undefined,
+      });
       respondJson(ctx, 201, { ...view(webhook), secret });
     },
 

@@ -7,7 +7,7 @@ export const MAX_CONNECTIONS = 16_384;
 const SPARE = 4096;
 
 /** Tracks the open connections of a server that are ready for HTTP, and limits their number. */
-export class Connections {
+export class OpenConnections {
   readonly #open = new Set<Socket>();
 
   /**

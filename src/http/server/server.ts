@@ -2,12 +2,12 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { AddressInfo, Socket } from 'node:net';
 import { PoolError } from '../../errors.ts';
 import { browserHeaders } from '../browser.ts';
-import { Connections, isWaitingForServer, MAX_CONNECTIONS, pendingResponse } from './connections.ts';
+import { isWaitingForServer, MAX_CONNECTIONS, OpenConnections, pendingResponse } from './connections.ts';
 import { errorBody } from '../errors.ts';
 import { oneAtATime } from './pipelining.ts';
 import { REQUEST_ID_HEADER, RequestIds } from '../request-id.ts';
 import { plainSocket, requireCertificate, type SecureOptions, secureServer } from './secure.ts';
-import { refusal } from '../send.ts';
+import { createRefuser } from '../send.ts';
 import { bindSocket } from './socket.ts';
 
 /** Limits that disconnect slow clients, so that they can neither occupy connections nor delay a shutdown. Milliseconds. */
@@ -74,21 +74,21 @@ type Handler = (request: IncomingMessage, response: ServerResponse) => unknown;
 function serverOf(
   handler: Handler,
   { stalledMs = STALLED_MS, mostConnections = MAX_CONNECTIONS, tls }: ListenOptions,
-): { server: Server; connections: Connections } {
+): { server: Server; connections: OpenConnections } {
   // The app refuses a missing Host and ignores Expect, so that all errors have the same format.
   const options = { ...LIMITS, requireHostHeader: false };
   const ids = new RequestIds();
   const secure = tls && secureServer(options, tls);
   const server = secure ?? createServer(options);
   const isPublic = tls?.certificate.current.ca === undefined;
-  const admitted = !secure || isPublic ? handler : requireCertificate(secure, handler, refusal(ids));
+  const admitted = !secure || isPublic ? handler : requireCertificate(secure, handler, createRefuser(ids));
   const respond = oneAtATime(admitted);
   server.on('request', respond);
   server.on('checkExpectation', respond);
   server.on('connect', (_request, socket: Socket) =>
     refuse(socket, ids.next(), 405, 'Method Not Allowed', noProxyError()),
   );
-  const connections = new Connections(server, secure ? 'secureConnection' : 'connection', mostConnections);
+  const connections = new OpenConnections(server, secure ? 'secureConnection' : 'connection', mostConnections);
   server.setTimeout(stalledMs, (socket) => {
     if (!isWaitingForServer(socket)) socket.destroy();
   });
@@ -98,7 +98,7 @@ function serverOf(
 
 type ParseError = Error & { readonly code?: string };
 
-function drain(server: Server, connections: Connections): Promise<void> {
+function drain(server: Server, connections: OpenConnections): Promise<void> {
   return new Promise((resolve) => {
     const timeout = setTimeout(() => {
       server.closeAllConnections();

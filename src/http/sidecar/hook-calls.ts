@@ -4,7 +4,7 @@ import { parseAddress } from '../../net/address.ts';
 import { parseMac } from '../../net/mac.ts';
 import type { Scope } from '../../service/core/scope.ts';
 import type { AllocationResult, Allocations, ReleaseConditions } from '../../service/allocations/allocations.ts';
-import type { Listing } from '../../service/allocations/listing.ts';
+import type { AllocationListing } from '../../service/allocations/listing.ts';
 import type { Wishes } from '../../service/allocations/request-types.ts';
 import type { VmAddresses } from '../../service/allocations/vm-addresses.ts';
 import type { Wait, AllocationWaitQueue } from '../../service/allocations/wait-queue.ts';
@@ -14,7 +14,7 @@ import { Views, type Serializable } from '../views/view.ts';
 export interface HookServices {
   readonly allocations: Allocations;
   readonly waitQueue: AllocationWaitQueue;
-  readonly listing: Listing;
+  readonly listing: AllocationListing;
   readonly vms: VmAddresses;
 }
 
@@ -34,7 +34,7 @@ interface ReleaseOptions extends ReleaseConditions {
 }
 
 /** The most frequent calls, those of lifecycle hooks. They are independent of Koa: the routes and the hot path share them. */
-export class HookCalls {
+export class SidecarCalls {
   readonly #services: HookServices;
   readonly #view = new Views().sidecar;
 

@@ -15,7 +15,7 @@ import { browserHeaders } from '../browser.ts';
 import { Caller } from '../caller.ts';
 import { logFailure, traced } from '../error-handler.ts';
 import { errorBody, errorHead, toPoolError } from '../errors.ts';
-import { HookCalls, type Reply } from './hook-calls.ts';
+import { type Reply, SidecarCalls } from './hook-calls.ts';
 import { withWarnings } from './ignored-fields.ts';
 import { takeVrf } from '../requests/body-vrf.ts';
 import { type Body, checkedBody } from '../requests/json.ts';
@@ -68,7 +68,7 @@ export function hotPath(options: AppOptions, regular: Handler): Handler {
   if (logRequests) return regular;
   const ids = new RequestIds();
   const always = browserHeaders();
-  const calls = new HookCalls(useCases);
+  const calls = new SidecarCalls(useCases);
   const checkAllocate = checker(AllocateRequest);
   const ignoredIn = memberRule('POST /api/v1/ip/allocate', IP_OPERATIONS['/api/v1/ip/allocate'].post);
   const isAdmitted = admissionTest(options);

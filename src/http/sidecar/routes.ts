@@ -7,7 +7,7 @@ import { invalidAddressError } from '../../service/allocations/allocations.ts';
 import { formatListPosition, parseListPosition } from '../../service/allocations/list-position.ts';
 import { DEFAULT_NETWORK_ID, type Networks } from '../../service/networks/networks.ts';
 import { respondJson } from '../respond.ts';
-import { ALL_NETWORKS, HookCalls, type HookServices, viewReleased } from './hook-calls.ts';
+import { ALL_NETWORKS, type HookServices, SidecarCalls, viewReleased } from './hook-calls.ts';
 import { withWarnings } from './ignored-fields.ts';
 import { parseCursor, respondList, pageRequestOf } from '../pagination.ts';
 import { scopeOf } from '../access.ts';
@@ -26,7 +26,7 @@ interface Services extends HookServices {
 export function ipHandlers(services: Services): Handlers<typeof IP_OPERATIONS> {
   const { allocations, listing, networks } = services;
   const { sidecar: view } = new Views();
-  const calls = new HookCalls(services);
+  const calls = new SidecarCalls(services);
 
   return {
     'POST /api/v1/ip/allocate': async (ctx, { query, body, ignored }) => {

@@ -2,14 +2,14 @@ import type { OperationId } from '../../api/endpoints.ts';
 import type { Activity } from '../../api/schemas/activity.ts';
 import { EVENT_TYPES } from '../../api/schemas/events.ts';
 import type { Events } from '../../service/history/events.ts';
-import type { Subscription } from '../../service/core/feed.ts';
+import type { FeedSubscription } from '../../service/core/feed.ts';
 import { hasSameRights, type Scope } from '../../service/core/scope.ts';
 import { canCall } from '../access.ts';
 import type { CallerIds } from '../caller-ids.ts';
 import type { EventStream } from './event-stream.ts';
 import { EventViews } from '../views/event-view.ts';
 import { type OpenStreams, RETRY_MS } from './open-streams.ts';
-import { Tally } from './tally.ts';
+import { EventTally } from './tally.ts';
 
 /** The minimum time between two messages, in milliseconds. */
 const EVERY_MS = 500;
@@ -38,8 +38,8 @@ const SHOWN_BY: readonly (readonly [types: RegExp, OperationId])[] = [
 interface Audience {
   readonly scope: Scope;
   readonly streams: Set<EventStream>;
-  readonly subscription: Subscription;
-  tally: Tally;
+  readonly subscription: FeedSubscription;
+  tally: EventTally;
   timer?: NodeJS.Timeout | undefined;
   /** When the last message was sent, by `performance.now()`. */
   sent: number;
@@ -93,14 +93,14 @@ export class ActivityStreams {
         for (const stream of audience.streams) stream.end();
       },
     });
-    const audience: Audience = { scope, streams: new Set(), subscription, tally: new Tally(), sent: -Infinity };
+    const audience: Audience = { scope, streams: new Set(), subscription, tally: new EventTally(), sent: -Infinity };
     this.#audiences.add(audience);
     return audience;
   }
 
   #send(audience: Audience): void {
     const { scope, streams, tally } = audience;
-    [audience.tally, audience.timer, audience.sent] = [new Tally(), undefined, performance.now()];
+    [audience.tally, audience.timer, audience.sent] = [new EventTally(), undefined, performance.now()];
     const activity: Activity = { count: tally.count, changes: tally.changes, has_more: tally.hasMore };
     if (canCall(scope, 'GET /api/v1/events')) {
       activity.latest = tally.latest.map(({ id, event }) =>

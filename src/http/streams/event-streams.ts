@@ -1,9 +1,9 @@
 import { isEventType } from '../../api/schemas/events.ts';
-import type { EventFilter, Events, EventStart, Selects } from '../../service/history/events.ts';
-import type { Subscription } from '../../service/core/feed.ts';
+import type { EventCriteria, Events, EventStart, Selects } from '../../service/history/events.ts';
+import type { FeedSubscription } from '../../service/core/feed.ts';
 import type { Recorded } from '../../service/history/history.ts';
 import { hasSameLimits, isLimited, type Scope } from '../../service/core/scope.ts';
-import { isBehind } from '../../service/history/events.ts';
+import { isNewerRecord } from '../../service/history/events.ts';
 import type { CallerIds } from '../caller-ids.ts';
 import type { EventStream } from './event-stream.ts';
 import { EventViews } from '../views/event-view.ts';
@@ -37,7 +37,7 @@ export class EventStreams {
   readonly #all = new Set<EventStream>();
   #groups: Group[] = [];
   #pending: Recorded[] = [];
-  #subscription: Subscription | undefined;
+  #subscription: FeedSubscription | undefined;
   #timer: NodeJS.Timeout | undefined;
   #flushed = 0;
 
@@ -55,7 +55,12 @@ export class EventStreams {
    * @param caller the key for the limit on streams per caller; if undefined, only the node's limit applies
    * @throws PoolError `position_gone`, `overloaded`, `rate_limited`
    */
-  async open(scope: Scope, filter: EventFilter, start: EventStart | undefined, caller?: string): Promise<EventStream> {
+  async open(
+    scope: Scope,
+    filter: EventCriteria,
+    start: EventStart | undefined,
+    caller?: string,
+  ): Promise<EventStream> {
     const selects = published(this.#events.selects(scope, filter));
     const from = start && (await this.#events.begin(start));
     const stream = this.#add(caller);
@@ -118,7 +123,7 @@ export class EventStreams {
     for (const group of this.#groups) {
       let text = '';
       for (const [index, recorded] of events.entries()) {
-        if (group.after !== undefined && !isBehind(recorded.id, group.after)) continue;
+        if (group.after !== undefined && !isNewerRecord(recorded.id, group.after)) continue;
         group.after = undefined;
         if (!group.selects(recorded.event)) continue;
         if (isLimited(group.scope)) text += this.#encode(group.scope, recorded);
@@ -174,6 +179,6 @@ function isSame(a: Group, b: Group): boolean {
 }
 
 /** Serializes a filter, so that filters can be compared as strings. */
-function textOf(filter: EventFilter): string {
+function textOf(filter: EventCriteria): string {
   return JSON.stringify(filter, (_, value: unknown) => (typeof value === 'bigint' ? String(value) : value));
 }

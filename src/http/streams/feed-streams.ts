@@ -4,7 +4,7 @@ import type { FeedRequest, HostFeeds } from '../../service/hosts/feed/host-feeds
 import type { FeedMessage } from '../../service/hosts/feed/message.ts';
 import { scopeOf } from '../access.ts';
 import { ENDLESS } from '../limits/load.ts';
-import { LINES_TYPE } from '../ndjson.ts';
+import { NDJSON_TYPE } from '../ndjson.ts';
 import { HostVmViews } from '../views/host-view.ts';
 import { EventStream } from './event-stream.ts';
 
@@ -37,7 +37,7 @@ export class FeedStreams {
     );
     // Close the feed at once during a shutdown. The shutdown ends only the feeds that were open when it began, and would wait for this one.
     if (this.#health.phase === 'draining') closed.abort();
-    ctx.type = LINES_TYPE;
+    ctx.type = NDJSON_TYPE;
     ctx.set('X-Accel-Buffering', 'no'); // nginx would collect 8 KiB first
     ctx.body = stream;
     ctx.res.emit(ENDLESS);

@@ -2,7 +2,7 @@ import { type Change, MAX_CHANGES, MAX_LATEST } from '../../api/schemas/activity
 import type { Recorded } from '../../service/history/history.ts';
 
 /** Counts events by network and type. Its memory is bounded, however many events it counts. */
-export class Tally {
+export class EventTally {
   count = 0;
   readonly changes: Change[] = [];
   /** Whether `changes` is full, so that some events are included only in `count`. */

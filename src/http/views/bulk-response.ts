@@ -1,5 +1,5 @@
 import type { BulkResponse } from '../../api/schemas/allocations.ts';
-import type { Outcome } from '../../service/allocations/allocations.ts';
+import type { AllocationOutcome } from '../../service/allocations/allocations.ts';
 import type { PoolError } from '../../errors.ts';
 import { errorBody, STATUS } from '../errors.ts';
 import type { Serializable, Views } from './view.ts';
@@ -25,7 +25,7 @@ export class BulkBody {
     this.#requestId = requestId;
   }
 
-  add(outcomes: readonly Outcome[]): void {
+  add(outcomes: readonly AllocationOutcome[]): void {
     if (outcomes.length === 0) return;
     let text = '';
     for (const outcome of outcomes) text += `,${this.#encode(outcome)}`;
@@ -43,7 +43,7 @@ export class BulkBody {
     return [Buffer.from(head), ...this.#results, Buffer.from(']}')];
   }
 
-  #encode(outcome: Outcome): string {
+  #encode(outcome: AllocationOutcome): string {
     if ('error' in outcome) {
       const { error } = outcome;
       this.#failed++;

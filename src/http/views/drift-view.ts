@@ -1,13 +1,7 @@
-import type {
-  Drift as DriftBody,
-  DriftProposalResult as ResultBody,
-  Link,
-  Mapping as MappingBody,
-  ObservedSide,
-} from '../../api/schemas/drift.ts';
-import { type Drift, type Drifts, type Observation, problemOf } from '../../service/cloud/drift/drifts.ts';
-import type { LocatedLink, Mapping } from '../../service/cloud/drift/links.ts';
-import type { DriftProposalResult, Prospects } from '../../service/cloud/realization/drift-proposals.ts';
+import type { Drift as DriftBody, DriftProposalResult, Link, Mapping, ObservedSide } from '../../api/schemas/drift.ts';
+import { describeDrift, type Drift, type Drifts, type Observation } from '../../service/cloud/drift/drifts.ts';
+import type { LocatedLink, VrfMapping } from '../../service/cloud/drift/links.ts';
+import type { DriftProposalOutcome, Prospects } from '../../service/cloud/realization/drift-proposals.ts';
 import { confirmationOf } from '../realization.ts';
 
 const time = (at: number) => new Date(at).toISOString();
@@ -19,7 +13,7 @@ export function viewDrift(drifts: Drifts, prospects: Prospects, drift: Drift): D
   const ignored = drifts.findIgnored(drift);
   return {
     ...{ id, kind, severity, vrf, subject },
-    problem: problemOf(drift),
+    problem: describeDrift(drift),
     observed: observation ? viewObserved(drifts, observation) : null,
     desired: viewDesired(drift),
     overlaps: other ? viewObserved(drifts, other.observation) : null,
@@ -56,7 +50,7 @@ function viewDesired({ block, allocation }: Drift): DriftBody['desired'] {
   };
 }
 
-export function viewProposed(result: DriftProposalResult, isDryRun: boolean): ResultBody {
+export function viewDriftProposal(result: DriftProposalOutcome, isDryRun: boolean): DriftProposalResult {
   const { id, subject = null, outcome, proposal, warning, error } = result;
   return {
     ...{ id, subject, outcome },
@@ -73,7 +67,7 @@ export function viewLink({ block, link }: LocatedLink): Link {
   return { network_id: block.id, vrf: block.vrf, cidr: block.cidrText, ...facts, linked_at: time(at) };
 }
 
-export function viewMapping({ network, provider, account, region, id, vrf, mappedBy }: Mapping): MappingBody {
+export function viewMapping({ network, provider, account, region, id, vrf, mappedBy }: VrfMapping): Mapping {
   const { name = null } = network.resource;
   return { observation: network.key, provider, account, region, id, name, vrf, mapped_by: mappedBy };
 }

@@ -2,7 +2,7 @@ import type { Since } from '../../access/events.ts';
 import type { Event, EventType } from '../../api/schemas/events.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { AllocationIds } from '../../pool/allocation/allocation-id.ts';
-import { statusOf } from '../../service/networks/networks.ts';
+import { networkStatusOf } from '../../service/networks/networks.ts';
 import type { NetworkPart } from '../../service/planning/reshaping.ts';
 import { type IpUpdated, isMove, isReshape, type Recorded, resourceOf } from '../../service/history/history.ts';
 import { TimeFormatter } from './time-formatter.ts';
@@ -160,7 +160,7 @@ function viewBefore({ before = {}, meta = {} }: IpUpdated): object {
 function viewPart(part: NetworkPart): object {
   const facts = part as unknown as Readonly<Record<string, unknown>>;
   const settings = SETTINGS.flatMap((name) => (facts[name] === undefined ? [] : [[name, facts[name]] as const]));
-  return { network_id: part.network, ...Object.fromEntries(settings), status: statusOf(part), ...part.meta };
+  return { network_id: part.network, ...Object.fromEntries(settings), status: networkStatusOf(part), ...part.meta };
 }
 
 /** Converts stored events to the public format that streams and webhooks send. */
@@ -179,7 +179,7 @@ export class EventViews {
       else
         data[name] = event.type === 'tenant_set' && Array.isArray(value) ? (value as Since[]).map(([id]) => id) : value;
     }
-    if (WITH_STATUS.has(event.type)) data.status = statusOf(event as Parameters<typeof statusOf>[0]);
+    if (WITH_STATUS.has(event.type)) data.status = networkStatusOf(event as Parameters<typeof networkStatusOf>[0]);
     if (isReshape(event)) data.parts = event.parts.map(viewPart);
     if (isMove(event)) data.from_vrf = event.vrf ?? DEFAULT_VRF;
     if (isUpdate(event) && event.before) data.before = viewBefore(event);

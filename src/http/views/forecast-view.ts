@@ -1,6 +1,6 @@
-import type { NetworkForecast as Body } from '../../api/schemas/forecast.ts';
+import type { NetworkForecast } from '../../api/schemas/forecast.ts';
 import { roundedCounts } from '../../net/count.ts';
-import { MIN_DAYS, type NetworkForecast } from '../../service/reports/usage.ts';
+import { MIN_DAYS, type UsageForecast } from '../../service/reports/usage.ts';
 import { DAY_MS } from '../../time-units.ts';
 
 const PERCENTS = [80, 95, 100] as const;
@@ -10,7 +10,7 @@ const HORIZONS = [30, 90, 180, 365] as const;
 const MAX_USED = 0.8;
 
 /** The response that describes a forecast. */
-export function viewForecast({ network, capacity, levels, now, forecast }: NetworkForecast): Body {
+export function viewForecast({ network, capacity, levels, now, forecast }: UsageForecast): NetworkForecast {
   const days = levels.length;
   const dateIn = (later: number) => new Date(now + later * DAY_MS).toISOString().slice(0, 10);
   const dayIn = (later: number) => (Number.isFinite(later) ? dateIn(later) : null);

@@ -1,6 +1,6 @@
 import { MAX_FREE_BLOCKS } from '../../api/limits.ts';
 import { PoolError } from '../../errors.ts';
-import { rangeOf } from '../../net/placement.ts';
+import { cidrRangeOf } from '../../net/placement.ts';
 import { formatRange, type Range } from '../../net/range.ts';
 import type { Block, TreeEntry, Containers } from '../../service/networks/containers.ts';
 import { isLimited, type Scope } from '../../service/core/scope.ts';
@@ -29,7 +29,7 @@ export async function* withFreeRanges(
     for await (const blocks of carving.blocks(scope, id, { status: 'free' })) {
       if ((count += blocks.length) > MAX_FREE_BLOCKS) return undefined;
       for (const { cidr } of blocks) {
-        const [range, before] = [rangeOf(cidr), ranges.at(-1)];
+        const [range, before] = [cidrRangeOf(cidr), ranges.at(-1)];
         if (before?.last === range.first - 1n) ranges[ranges.length - 1] = { ...before, last: range.last };
         else ranges.push(range);
       }
@@ -39,9 +39,9 @@ export async function* withFreeRanges(
   /** Computes the gaps between the children that a limited caller may see, so that it reveals nothing about hidden networks. */
   const findGaps = async ({ id, cidr }: Block) => {
     const ranges: Range[] = [];
-    let rest = rangeOf(cidr);
+    let rest = cidrRangeOf(cidr);
     for await (const children of containers.children(scope, id)) {
-      for (const { first, last } of children.map(({ block }) => rangeOf(block.cidr))) {
+      for (const { first, last } of children.map(({ block }) => cidrRangeOf(block.cidr))) {
         if (first > rest.first) ranges.push({ ...rest, last: first - 1n });
         rest = { ...rest, first: last + 1n };
       }

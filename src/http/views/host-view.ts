@@ -2,7 +2,7 @@ import type { Host, HostFeedMessage, HostVm, ServedNetwork } from '../../api/sch
 import { rangesOf } from '../../pool/network/ranges.ts';
 import type { ResolvedBinding } from '../../service/hosts/bindings.ts';
 import type { FeedMessage } from '../../service/hosts/feed/message.ts';
-import type { LocalVm } from '../../service/hosts/local-vm.ts';
+import type { VmOnHost } from '../../service/hosts/local-vm.ts';
 import type { HostStatus } from '../../service/hosts/status.ts';
 import { guestMetadataOf } from '../../service/networks/networks.ts';
 import { VmViews } from './vm-view.ts';
@@ -77,7 +77,7 @@ export function viewBinding(
 export class HostVmViews {
   readonly #vms = new VmViews();
 
-  readonly vm = ({ vm, dhcp, held, epoch, awaited, filter, isExempt }: LocalVm): HostVm => ({
+  readonly vm = ({ vm, dhcp, held, epoch, awaited, filter, isExempt }: VmOnHost): HostVm => ({
     vm: this.#vms.vm(vm),
     dhcp: dhcp.map(({ network, allocation, ip, mac, name, isTemporary, isGuarded, renewAt }) => ({
       vrf: network.vrf,

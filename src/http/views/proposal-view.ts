@@ -1,6 +1,6 @@
 import type { Proposal as ProposalResponse, Proposed } from '../../api/schemas/proposals.ts';
 import type { ProposalResult } from '../../service/cloud/proposals/proposals.ts';
-import { endOf, eventsOf, type Proposal, type Reviews } from '../../service/cloud/proposals/reviews.ts';
+import { type Proposal, proposalEndOf, proposalEventsOf, type Reviews } from '../../service/cloud/proposals/reviews.ts';
 import type { Scope } from '../../service/core/scope.ts';
 import { canCall } from '../access.ts';
 
@@ -11,7 +11,7 @@ const signatureOf = ({ actor, at }: { readonly actor: string; readonly at: numbe
 export function viewProposal(reviews: Reviews, scope: Scope, proposal: Proposal): ProposalResponse {
   const { made } = proposal;
   const { kind, ...action } = made.action;
-  const end = endOf(proposal);
+  const end = proposalEndOf(proposal);
   return {
     id: made.proposal,
     status: reviews.statusOf(proposal),
@@ -28,10 +28,13 @@ export function viewProposal(reviews: Reviews, scope: Scope, proposal: Proposal)
     expires_at: time(made.expires_at),
     required: made.required,
     policy: made.policy ?? null,
-    approvals: eventsOf(proposal, 'proposal_approved').map(signatureOf),
+    approvals: proposalEventsOf(proposal, 'proposal_approved').map(signatureOf),
     cannot_approve: findLackOfRole(scope) ?? reviews.findHindrance(scope, proposal) ?? null,
     waiting: reviews.findWait(proposal) ?? null,
-    comments: eventsOf(proposal, 'proposal_commented').map((each) => ({ ...signatureOf(each), text: each.text })),
+    comments: proposalEventsOf(proposal, 'proposal_commented').map((each) => ({
+      ...signatureOf(each),
+      text: each.text,
+    })),
     sent: viewCalls(proposal),
     ended: end ? { ...signatureOf(end), reason: end.reason ?? null, subnet: end.subnet ?? null } : null,
   };
@@ -50,8 +53,8 @@ function findLackOfRole(scope: Scope): string | undefined {
 }
 
 function viewCalls(proposal: Proposal): ProposalResponse['sent'] {
-  const ends = new Map(eventsOf(proposal, 'call_ended').map((each) => [each.call, each]));
-  return eventsOf(proposal, 'call_begun').map(({ call, operation, at }) => {
+  const ends = new Map(proposalEventsOf(proposal, 'call_ended').map((each) => [each.call, each]));
+  return proposalEventsOf(proposal, 'call_begun').map(({ call, operation, at }) => {
     const { outcome = null, provider_request_id = null, reason = null } = ends.get(call) ?? {};
     return { call, operation, at: time(at), outcome, provider_request_id, reason };
   });

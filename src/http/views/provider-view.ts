@@ -5,14 +5,14 @@ import {
   type KnownListing,
   lastSuccess,
   nextSyncAt,
-  type Source,
+  type ProviderSource,
   type SyncEvent,
 } from '../../service/cloud/discovery/providers.ts';
 
 const timeOf = (ms: number): string => new Date(ms).toISOString();
 const timeOrNull = (ms: number | undefined): string | null => (ms === undefined ? null : timeOf(ms));
 
-export function viewProvider(source: Source): Provider {
+export function viewProvider(source: ProviderSource): Provider {
   const { provider: name, provider_type: type, settings, interval_seconds = 0, reclaim, at, actor } = source.spec;
   const listings = [...source.listings.values()];
   const last = source.syncs.at(-1);

@@ -1,9 +1,9 @@
-import type { NetworkStats as StatsResponse } from '../../api/schemas/networks.ts';
+import type { NetworkStats } from '../../api/schemas/networks.ts';
 import { countOf } from '../../net/count.ts';
-import type { NetworkStats } from '../../service/networks/network-stats.ts';
+import type { NetworkCounts } from '../../service/networks/network-stats.ts';
 
 /** Converts a network's address counts to the body of a response. */
-export function viewStats(stats: NetworkStats): StatsResponse {
+export function viewStats(stats: NetworkCounts): NetworkStats {
   const { network, total, allocated, available, reserved, cooling, used, capacity } = stats;
   const floats =
     total > Number.MAX_SAFE_INTEGER
@@ -32,7 +32,7 @@ export function viewStats(stats: NetworkStats): StatsResponse {
   };
 }
 
-function viewPoolStats({ name, total, allocated, available, cooling }: NetworkStats['pools'][number]) {
+function viewPoolStats({ name, total, allocated, available, cooling }: NetworkCounts['pools'][number]) {
   const counts = { total_ips: countOf(total), allocated_ips: countOf(allocated), available_ips: countOf(available) };
   return { name, ...counts, cooling_ips: countOf(cooling) };
 }

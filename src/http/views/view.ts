@@ -13,16 +13,16 @@ import type { LocatedAllocation } from '../../pool/allocation/located-allocation
 import type { AllocationResult } from '../../service/allocations/allocations.ts';
 import type { Sightings } from '../../service/cloud/sightings/sightings.ts';
 import type { PastAllocation } from '../../service/history/history.ts';
-import { endOf } from '../../service/history/tenure.ts';
+import { releaseTimeOf } from '../../service/history/tenure.ts';
 import type { Block, TreeEntry } from '../../service/networks/containers.ts';
 import type { DeletedBlock } from '../../service/networks/deleted-networks.ts';
 import {
-  blocksOf,
   fixedMacAt,
   guestMetadataOf,
   guestPrefixLength,
   type Network,
-  statusOf,
+  networkStatusOf,
+  usedBlocksOf,
 } from '../../service/networks/networks.ts';
 import type { LocatedReservation } from '../../service/allocations/reservations.ts';
 import { TimeFormatter } from './time-formatter.ts';
@@ -182,7 +182,7 @@ export class Views {
       allocated_at: this.#times.format(allocated_at),
       expires_at: expires_at === undefined ? null : this.#times.format(expires_at),
       limited_ttl: undefined,
-      released_at: this.#times.format(endOf(event)),
+      released_at: this.#times.format(releaseTimeOf(event)),
     };
   };
 
@@ -203,13 +203,13 @@ export class Views {
       cooldown_seconds: settings.cooldown_seconds ?? 0,
       sticky_seconds: settings.sticky_seconds ?? 0,
       cooldown_policy: settings.cooldown_policy ?? 'refuse',
-      status: statusOf(settings),
+      status: networkStatusOf(settings),
       drain: settings.drain ?? false,
       ...(settings.expires_at !== undefined && { expires_at: this.#times.format(settings.expires_at) }),
       unique_mac: settings.unique_mac ?? false,
       max_addresses: settings.max_addresses ?? null,
       max_prefixes: settings.max_prefixes ?? null,
-      ...(blocksOf(network.cidr, settings).some((block) => findSpecialUse(block)?.isUnreachable)
+      ...(usedBlocksOf(network.cidr, settings).some((block) => findSpecialUse(block)?.isUnreachable)
         ? { special: true }
         : {}),
       ranges: [...(settings.ranges ?? [])],
@@ -239,7 +239,7 @@ export class Views {
       cooldown_seconds: 0,
       sticky_seconds: 0,
       cooldown_policy: 'refuse',
-      status: statusOf(settings),
+      status: networkStatusOf(settings),
       drain: settings.drain ?? false,
       unique_mac: false,
       max_addresses: null,

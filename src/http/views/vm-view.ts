@@ -1,6 +1,6 @@
 import type { DeclaredVm, Vm as VmResponse } from '../../api/schemas/vms.ts';
 import { AllocationIds } from '../../pool/allocation/allocation-id.ts';
-import type { Released } from '../../service/vms/replacer.ts';
+import type { GivenUpAddress } from '../../service/vms/replacer.ts';
 import { guestMetadataOf, guestPrefixLength } from '../../service/networks/networks.ts';
 import { primaryIndexOf } from '../../service/vms/primary.ts';
 import type { Vm, VmAddress } from '../../service/vms/vm.ts';
@@ -29,7 +29,12 @@ export class VmViews {
     })),
   });
 
-  readonly released = ({ network, allocation, replacedBy, reservation }: Released): DeclaredVm['released'][number] => ({
+  readonly released = ({
+    network,
+    allocation,
+    replacedBy,
+    reservation,
+  }: GivenUpAddress): DeclaredVm['released'][number] => ({
     nic: allocation.nic,
     ip: network.ipAt(allocation.offset),
     network_id: network.id,

@@ -3,21 +3,21 @@ import { lineError } from '../file-error.ts';
 import { DEPTH_LIMIT } from '../limits.ts';
 
 /** `WORDS;` or `WORDS { STATEMENTS }`. */
-export interface Statement {
+export interface DhcpdStatement {
   readonly line: number;
   /** A string keeps its quotes; see {@link stringOf}. */
   readonly words: string[];
-  readonly body: Statement[];
+  readonly body: DhcpdStatement[];
 }
 
 const TOKEN = /\n|#.*|"[^"\\\n]*(?:\\.[^"\\\n]*)*"?|[{};]|[^\s{};#",]+/;
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', b: '\b' };
 
 /** @throws PoolError `import_refused` that names the line */
-export function parseStatements(text: string, file: string): Statement[] {
-  const all: Statement[] = [];
-  const open: Statement[] = [];
-  let current: Statement | undefined;
+export function parseStatements(text: string, file: string): DhcpdStatement[] {
+  const all: DhcpdStatement[] = [];
+  const open: DhcpdStatement[] = [];
+  let current: DhcpdStatement | undefined;
   let line = 1;
   for (const [token] of text.matchAll(new RegExp(TOKEN, 'g'))) {
     if (token === '\n') line++;
@@ -41,7 +41,10 @@ export function parseStatements(text: string, file: string): Statement[] {
 }
 
 /** Finds the first statement that begins with `keywords`, such as `hardware ethernet`, and returns its other words. Ignores case. */
-export function valuesOf(statements: readonly Statement[], ...keywords: readonly string[]): string[] | undefined {
+export function statementValuesOf(
+  statements: readonly DhcpdStatement[],
+  ...keywords: readonly string[]
+): string[] | undefined {
   return statements
     .find(({ words }) => keywords.every((keyword, index) => words[index]?.toLowerCase() === keyword))
     ?.words.slice(keywords.length);

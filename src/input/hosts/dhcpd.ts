@@ -1,32 +1,32 @@
 // dhcpd.conf(5)
-import { lineError, quoted } from '../file-error.ts';
+import { lineError, quotedExcerpt } from '../file-error.ts';
 import { networkIn } from '../spelling.ts';
-import { type Statement, stringOf, valuesOf } from './dhcpd-syntax.ts';
-import { dynamicRange, gatewayOf, noHosts, otherFile, type StaticHosts, withoutAddress } from './static-hosts.ts';
+import { type DhcpdStatement, statementValuesOf, stringOf } from './dhcpd-syntax.ts';
+import { dynamicRange, noHosts, otherFile, routerInside, type StaticHosts, withoutAddress } from './static-hosts.ts';
 
 /**
  * Reads the hosts and subnets of ISC DHCP, in whatever groups they are. A lease file has hosts too, if they were added through OMAPI.
  *
  * @throws PoolError `import_refused` that names the line
  */
-export function readDhcpd(statements: readonly Statement[], file: string): StaticHosts {
+export function readDhcpd(statements: readonly DhcpdStatement[], file: string): StaticHosts {
   const found = noHosts();
-  const hosts = new Map<string | Statement, Statement>();
-  const visit = (statement: Statement, inherited: readonly string[]) => {
+  const hosts = new Map<string | DhcpdStatement, DhcpdStatement>();
+  const visit = (statement: DhcpdStatement, inherited: readonly string[]) => {
     const { line, words, body } = statement;
-    const routers = [...(valuesOf(body, 'option', 'routers') ?? []), ...inherited];
+    const routers = [...(statementValuesOf(body, 'option', 'routers') ?? []), ...inherited];
     const [keyword, ...values] = words;
     switch (keyword?.toLowerCase()) {
       case 'host':
         // In a lease file, a later entry replaces an earlier one.
-        hosts.set(valuesOf(body, 'dynamic') ? values.join(' ') : statement, statement);
+        hosts.set(statementValuesOf(body, 'dynamic') ? values.join(' ') : statement, statement);
         return;
       case 'subnet':
       case 'subnet6': {
         if (values.at(-1) === '0.0.0.0') break; // this subnet only lets dhcpd listen on any interface
         const cidr = networkIn(values.filter((word) => word.toLowerCase() !== 'netmask').join(' '));
-        if (!cidr) throw lineError(file, line, `has the invalid subnet ${quoted(values.join(' '))}`);
-        found.networks.push({ line, cidr, gateway: gatewayOf(cidr, [...routersIn(body), ...inherited]) });
+        if (!cidr) throw lineError(file, line, `has the invalid subnet ${quotedExcerpt(values.join(' '))}`);
+        found.networks.push({ line, cidr, gateway: routerInside(cidr, [...routersIn(body), ...inherited]) });
         break;
       }
       case 'range':
@@ -41,21 +41,21 @@ export function readDhcpd(statements: readonly Statement[], file: string): Stati
     for (const inner of body) visit(inner, routers);
   };
   visit({ line: 1, words: [], body: [...statements] }, []);
-  for (const host of hosts.values()) if (!valuesOf(host.body, 'deleted')) readHost(found, host, file);
+  for (const host of hosts.values()) if (!statementValuesOf(host.body, 'deleted')) readHost(found, host, file);
   return found;
 }
 
 /** The routers of a block, followed by those of the pools, groups, and hosts in it. */
-function routersIn(body: readonly Statement[]): string[] {
-  return [...(valuesOf(body, 'option', 'routers') ?? []), ...body.flatMap((inner) => routersIn(inner.body))];
+function routersIn(body: readonly DhcpdStatement[]): string[] {
+  return [...(statementValuesOf(body, 'option', 'routers') ?? []), ...body.flatMap((inner) => routersIn(inner.body))];
 }
 
-function readHost({ hosts, skipped }: StaticHosts, { line, words, body }: Statement, file: string): void {
+function readHost({ hosts, skipped }: StaticHosts, { line, words, body }: DhcpdStatement, file: string): void {
   const joined = body.find((each) => each.words.slice(1).some((word) => /^(?:fixed-address6?|hardware)$/i.test(word)));
   if (joined) throw lineError(file, joined.line, 'lacks the ; at its end');
   const name = stringOf(words[1]);
-  const mac = valuesOf(body, 'hardware')?.[1];
-  const hostname = stringOf(valuesOf(body, 'option', 'host-name')?.[0]);
+  const mac = statementValuesOf(body, 'hardware')?.[1];
+  const hostname = stringOf(statementValuesOf(body, 'option', 'host-name')?.[0]);
   const addresses = body.flatMap(({ words: [keyword = '', ...values] }) =>
     /^fixed-(?:address6?|prefix6)$/i.test(keyword) ? values : [],
   );

@@ -1,6 +1,6 @@
 // dnsmasq(8): --dhcp-host, --dhcp-hostsfile, --host-record, and --dhcp-range
-import { addressIn, macIn, networkIn } from '../spelling.ts';
-import { dynamicRange, gatewayOf, noHosts, otherFile, type StaticHosts, withoutAddress } from './static-hosts.ts';
+import { addressIn, networkIn, parseLooseMac } from '../spelling.ts';
+import { dynamicRange, noHosts, otherFile, routerInside, type StaticHosts, withoutAddress } from './static-hosts.ts';
 
 const INCLUDES = /^(?:conf-(?:file|dir)|dhcp-hosts(?:file|dir)|addn-hosts|hostsdir)$/;
 /** Values of a host that are neither an address nor a name: client IDs, tags, and the lease time. */
@@ -38,7 +38,7 @@ export function readDnsmasq(text: string): StaticHosts {
     else found.skipped.push({ line: record.line, reason: `${record.ip} has its name from another line` });
     taken.add(record.ip);
   }
-  const networks = found.networks.map((network) => ({ ...network, gateway: gatewayOf(network.cidr, routers) }));
+  const networks = found.networks.map((network) => ({ ...network, gateway: routerInside(network.cidr, routers) }));
   return { ...found, networks };
 }
 
@@ -47,7 +47,8 @@ function readHost({ hosts, skipped }: StaticHosts, line: number, values: readonl
   for (const value of values) {
     if (IPV4.test(value) || value.startsWith('[') || addressIn(value) !== undefined)
       addresses.push(value.replaceAll(/^\[|\]$/g, ''));
-    else if (HARDWARE.test(value) && (value.includes(':') || macIn(value))) macs.push(macIn(value) ?? value);
+    else if (HARDWARE.test(value) && (value.includes(':') || parseLooseMac(value)))
+      macs.push(parseLooseMac(value) ?? value);
     else if (!OTHER_VALUE.test(value)) names.push(value);
   }
   const [[mac, ...otherMacs], [name, ...otherNames]] = [macs, names];

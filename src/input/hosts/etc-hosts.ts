@@ -1,5 +1,5 @@
 // hosts(5)
-import { addressIn, macIn } from '../spelling.ts';
+import { addressIn, parseLooseMac } from '../spelling.ts';
 import { noHosts, type StaticHosts } from './static-hosts.ts';
 
 /** Loopback, unspecified, broadcast, link-local, and multicast addresses, which systems put into every hosts file. */
@@ -21,7 +21,7 @@ export function readEtcHosts(text: string): StaticHosts {
     else {
       lines.set(address, line);
       // Handwritten lists in this format may also have MACs, netmasks, and remarks.
-      const mac = words.find((word) => word.split(/[:-]/).length === 6 && macIn(word) !== undefined);
+      const mac = words.find((word) => word.split(/[:-]/).length === 6 && parseLooseMac(word) !== undefined);
       const isName = (word: string) => word !== mac && NAME.test(word) && addressIn(word) === undefined;
       const name = words.find(isName);
       const rest = words.filter((word) => word !== mac && word !== name);

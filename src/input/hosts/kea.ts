@@ -1,8 +1,8 @@
 // The configuration of Kea's DHCPv4 and DHCPv6 servers.
-import { lineError, quoted } from '../file-error.ts';
+import { lineError, quotedExcerpt } from '../file-error.ts';
 import { isObject, readJson } from '../json.ts';
 import { networkIn } from '../spelling.ts';
-import { dynamicRange, gatewayOf, noHosts, otherFile, type StaticHosts, withoutAddress } from './static-hosts.ts';
+import { dynamicRange, noHosts, otherFile, routerInside, type StaticHosts, withoutAddress } from './static-hosts.ts';
 
 type Entry = Readonly<Record<string, unknown>>;
 
@@ -45,11 +45,11 @@ function readSubnet(
 ): void {
   const [line, text = ''] = [lineOf(subnet), textOf(subnet.subnet)];
   const cidr = networkIn(text);
-  if (!cidr) throw lineError(file, line, `has the invalid subnet ${quoted(text)}`);
+  if (!cidr) throw lineError(file, line, `has the invalid subnet ${quotedExcerpt(text)}`);
   const pools = entriesOf(subnet.pools);
   const own = [subnet, ...pools].flatMap(routersOf);
   // If the subnet's own router lies outside the subnet, pass it on anyway, so that the import reports it.
-  networks.push({ line, cidr, gateway: gatewayOf(cidr, own) ?? own[0] ?? gatewayOf(cidr, inherited) });
+  networks.push({ line, cidr, gateway: routerInside(cidr, own) ?? own[0] ?? routerInside(cidr, inherited) });
   for (const pool of pools) skipped.push(dynamicRange(lineOf(pool), textOf(pool.pool) ?? ''));
 }
 

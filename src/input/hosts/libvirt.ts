@@ -1,6 +1,6 @@
 // https://libvirt.org/formatnetwork.html
 import { parseXml, XmlElement } from '@rgrove/parse-xml';
-import { fileError, lineError, quoted } from '../file-error.ts';
+import { fileError, lineError, quotedExcerpt } from '../file-error.ts';
 import { DEPTH_LIMIT } from '../limits.ts';
 import { xmlProblemOf } from '../other-kinds.ts';
 import { networkIn } from '../spelling.ts';
@@ -19,7 +19,7 @@ export function readLibvirt(text: string, file: string): StaticHosts {
   for (const element of childrenOf(root).filter(({ name }) => name === 'ip')) {
     const { address = '', netmask, prefix } = element.attributes;
     const cidr = networkIn(`${address}/${prefix ?? netmask ?? usualLengthOf(address)}`);
-    if (!cidr) throw lineError(file, lineOf(element), `has the invalid address or netmask ${quoted(address)}`);
+    if (!cidr) throw lineError(file, lineOf(element), `has the invalid address or netmask ${quotedExcerpt(address)}`);
     found.networks.push({ line: lineOf(element), cidr, gateway: address });
     const dhcp = childrenOf(element).filter(({ name }) => name === 'dhcp');
     for (const entry of dhcp.flatMap(childrenOf)) {

@@ -41,7 +41,7 @@ export function noHosts(): StaticHosts {
 }
 
 /** Routers may be set for several networks at once, but only one that lies inside a network can be its gateway. */
-export function gatewayOf({ base, prefixLength }: Cidr, routers: readonly string[]): string | undefined {
+export function routerInside({ base, prefixLength }: Cidr, routers: readonly string[]): string | undefined {
   return routers.find((router) => networkIn(`${router}/${prefixLength}`)?.base === base);
 }
 

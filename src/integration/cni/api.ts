@@ -7,12 +7,12 @@ import type { Attachments } from '../../service/vms/attachments.ts';
 import { guestNicOf } from '../../service/vms/guest-settings.ts';
 import { setJson } from '../json.ts';
 import type { Server } from '../server.ts';
-import { Call } from './call.ts';
+import { CniCall } from './call.ts';
 import {
+  attachedNetworksOf,
   checkConfig,
   checkConfigOfDel,
-  type Config,
-  networksOf,
+  type CniConfig,
   requireValidRoutes,
   requireVersion,
 } from './config.ts';
@@ -34,13 +34,13 @@ export function cniApi(attachments: Attachments, server: Server) {
   const command = (
     name: string,
     operation: OperationId,
-    run: (scope: Scope, call: Call, ctx: Context) => Promise<unknown>,
+    run: (scope: Scope, call: CniCall, ctx: Context) => Promise<unknown>,
   ) =>
     router.post(`${PREFIX}/${name}`, async (ctx) => {
       const scope = await server.admit(ctx, operation);
       if (scope.host !== undefined)
         throw new PoolError('forbidden', 'CNI needs a token that was created without --own');
-      const config = await server.readBody<Config>(ctx, name === 'DEL' ? checkConfigOfDel : checkConfig);
+      const config = await server.readBody<CniConfig>(ctx, name === 'DEL' ? checkConfigOfDel : checkConfig);
       const result = await run(scope, callOf(ctx, config), ctx);
       if (result === undefined) ctx.status = 204;
       else setJson(ctx, result);
@@ -56,12 +56,13 @@ export function cniApi(attachments: Attachments, server: Server) {
     requireSameResult(call.config, await attachments.addresses(scope, call.reference()));
   });
   command('STATUS', 'GET /api/v1/vms', async (scope, { config }) => {
-    await attachments.requireRoom(scope, networksOf(config));
+    await attachments.requireRoom(scope, attachedNetworksOf(config));
   });
   command('GC', 'DELETE /api/v1/vms/{vm_id}', async (scope, call, ctx) => {
     const isStale = call.staleness();
     // Stop if the plugin has disconnected: its runtime then goes on to start containers that are not in the list.
-    if (isStale) await attachments.collect(scope, networksOf(call.config), (key) => isStale(key) && ctx.writable);
+    if (isStale)
+      await attachments.collect(scope, attachedNetworksOf(call.config), (key) => isStale(key) && ctx.writable);
   });
   router.all(`${PREFIX}/{*rest}`, ({ method, path }) => {
     throw new PoolError('route_not_found', `No route ${method} ${path.slice(0, 128)}`);
@@ -69,9 +70,9 @@ export function cniApi(attachments: Attachments, server: Server) {
   return { prefix: PREFIX, errorHandler: errors(server), routes: router.routes() as Middleware };
 }
 
-function callOf(ctx: Context, config: Config): Call {
+function callOf(ctx: Context, config: CniConfig): CniCall {
   requireVersion(config);
-  return new Call(config, {
+  return new CniCall(config, {
     host: ctx.get('CNI-Host'),
     containerId: ctx.get('CNI-ContainerID'),
     // Node decodes headers as Latin-1, but the name must match its UTF-8 form in the list of a GC request.

@@ -3,7 +3,7 @@ import { invalid, isVmId, vmIdField } from '../../api/fields.ts';
 import { parseMac } from '../../net/mac.ts';
 import type { Attachment, AttachmentReference } from '../../pool/allocation/attachment.ts';
 import type { DeclaredNic } from '../../service/vms/declaration.ts';
-import { type Config, networksOf } from './config.ts';
+import { attachedNetworksOf, type CniConfig } from './config.ts';
 
 /** The environment variables that the plugin's script forwards. A variable that is not set is empty. */
 export interface Environment {
@@ -22,13 +22,13 @@ const IFNAME = /^(?!\.\.?$)[^/:\p{White_Space}\p{Cc}\uFFFD]+$/u;
 const NIC_NAME = /^[A-Za-z0-9](?:[\w.@-]{0,13}[A-Za-z0-9])?$/;
 
 /** One call of the plugin. Its methods throw PoolError `invalid_request`. */
-export class Call {
-  readonly config: Config;
+export class CniCall {
+  readonly config: CniConfig;
   readonly #environment: Environment;
   readonly #host: string;
   readonly #args: ReadonlyMap<string, string>;
 
-  constructor(config: Config, environment: Environment) {
+  constructor(config: CniConfig, environment: Environment) {
     this.config = config;
     this.#environment = environment;
     this.#host = config.ipam.host ?? environment.host;
@@ -71,7 +71,7 @@ export class Call {
     const requests = [runtimeConfig?.ips, args?.cni?.ips, this.#args.get('IP')?.split(',').filter(Boolean)];
     const guest = this.#kubeVirtGuest();
     return {
-      ...networksOf(this.config),
+      ...attachedNetworksOf(this.config),
       // A KubeVirt guest's NIC gets a fixed name, because the successive pods of one guest may name the interface differently.
       name: guest ? 'eth0' : nicNameOf(this.#environment.ifname),
       mac: guest?.mac,

@@ -28,13 +28,13 @@ const ValidAttachments = Type.Optional(
   ),
 );
 
-const Route = Type.Object({
+const CniRoute = Type.Object({
   dst: text('a CIDR'),
   gw: Type.Optional(text('an address')),
   table: Type.Optional(Type.Unknown()),
   priority: Type.Optional(Type.Unknown()),
 });
-export type Route = Type.Static<typeof Route>;
+export type CniRoute = Type.Static<typeof CniRoute>;
 
 const Ipam = Type.Object(
   {
@@ -53,7 +53,7 @@ const Ipam = Type.Object(
     pool: Type.Optional(text('the name of a pool')),
     host: Type.Optional(text('a name that no other host has')),
     routes: Type.Optional(
-      Type.Array(Route, {
+      Type.Array(CniRoute, {
         description: 'a list such as [{"dst":"0.0.0.0/0"}]',
       }),
     ),
@@ -61,7 +61,7 @@ const Ipam = Type.Object(
   { description: 'an object such as {"type":"ippool","server":"http://127.0.0.1:8080","network":"default"}' },
 );
 
-const Config = Type.Object(
+const CniConfig = Type.Object(
   {
     cniVersion: Version,
     name: Name,
@@ -84,9 +84,9 @@ const Config = Type.Object(
   },
   { description: 'a CNI network configuration' },
 );
-export type Config = Type.Static<typeof Config>;
+export type CniConfig = Type.Static<typeof CniConfig>;
 
-export const checkConfig = checker(Config);
+export const checkConfig = checker(CniConfig);
 
 /** Validates only the fields that identify an attachment, so that a mistake that made ADD fail does not make DEL fail too. */
 export const checkConfigOfDel = checker(
@@ -97,7 +97,7 @@ export const checkConfigOfDel = checker(
 );
 
 /** @throws PoolError `invalid_request` */
-export function requireVersion({ cniVersion }: Config): void {
+export function requireVersion({ cniVersion }: CniConfig): void {
   if (!VERSIONS.includes(cniVersion)) throw invalid('cniVersion', `it must be one of ${VERSIONS.join(', ')}`);
 }
 
@@ -106,7 +106,7 @@ export function requireVersion({ cniVersion }: Config): void {
  *
  * @throws PoolError `invalid_request`
  */
-export function requireValidRoutes({ ipam: { routes = [] } }: Config): void {
+export function requireValidRoutes({ ipam: { routes = [] } }: CniConfig): void {
   for (const [index, { dst, gw }] of routes.entries()) {
     const field = `ipam.routes[${index}]`;
     const { family } = cidrField(`${field}.dst`, dst);
@@ -126,7 +126,7 @@ const HOST_LOCAL_REMEDIES: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** @throws PoolError `invalid_request` for an unknown setting, because a misspelled `network` would select the wrong one */
-export function networksOf({ ipam }: Config): AttachedNetworks {
+export function attachedNetworksOf({ ipam }: CniConfig): AttachedNetworks {
   const known = Object.keys(Ipam.properties);
   const unknown = Object.keys(ipam).find((name) => !known.includes(name));
   if (unknown === undefined) return { networks: [ipam.network ?? 'default'].flat(), vrf: ipam.vrf, pool: ipam.pool };

@@ -1,7 +1,7 @@
 import { type ErrorCode, PoolError } from '../../errors.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { VmAddress } from '../../service/vms/vm.ts';
-import type { Config } from './config.ts';
+import type { CniConfig } from './config.ts';
 
 /** The error codes of the CNI specification. Those from 100 on are left to plugins. */
 const CODE = {
@@ -33,7 +33,7 @@ const CODE_OF: Readonly<Partial<Record<ErrorCode, number>>> = {
  *
  * @throws PoolError `address_mismatch`
  */
-export function requireSameResult({ prevResult }: Config, addresses: readonly VmAddress[]): void {
+export function requireSameResult({ prevResult }: CniConfig, addresses: readonly VmAddress[]): void {
   if (!prevResult) return;
   const ips = (prevResult.ips ?? []).map(({ address }) => address.replace(/\/\d+$/, ''));
   const used = addresses.filter(({ network, allocation }) =>

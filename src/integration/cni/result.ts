@@ -4,22 +4,22 @@ import {
   defaultRoutesOf,
   familyOf,
   foreignRoutesOf,
-  gatewayOf,
+  type GuestNic,
   hasFamily,
   type InterfaceSettings,
+  interfaceSettingsOf,
   isDefault,
   isPrimary,
   linkRouteTo,
   listsDefault,
   needsOnLink,
-  type Nic,
-  settingsOf,
-  type Warn,
+  nicGatewayOf,
+  type WarnAboutGuest,
   withPrefix,
 } from '../../guest/settings.ts';
 import { formatAddress, parseAddress } from '../../net/address.ts';
 import { enclosingNetwork, formatCidr, parseCidr } from '../../net/cidr.ts';
-import type { Config, Route } from './config.ts';
+import type { CniConfig, CniRoute } from './config.ts';
 
 /** `RT_SCOPE_LINK` of Linux. */
 const LINK_SCOPE = 253;
@@ -31,13 +31,13 @@ const LINK_SCOPE = 253;
  * @param nic the attached interface
  * @param nics all NICs of its VM
  */
-export function resultView(config: Config, nic: Nic, nics: readonly Nic[]): object {
+export function resultView(config: CniConfig, nic: GuestNic, nics: readonly GuestNic[]): object {
   const { addresses } = nic;
-  const settings = settingsOf(nic);
+  const settings = interfaceSettingsOf(nic);
   const { dnsServers, domains, ntpServers, mtu } = settings;
   const domain = addresses.find((address) => address.domain !== undefined)?.domain;
   const warnings = [...conflictsOf(nic), ...foreignRoutesOf(nic, 'the interface')];
-  const warn: Warn = (text) => warnings.push(text);
+  const warn: WarnAboutGuest = (text) => warnings.push(text);
   if (mtu !== undefined && mtu !== config.mtu)
     warn(`An IPAM plugin cannot set the MTU: set mtu to ${mtu} in the CNI configuration`);
   if (ntpServers.length > 0) warn('CNI cannot pass on NTP servers: set them in the guest');
@@ -64,15 +64,20 @@ export function resultView(config: Config, nic: Nic, nics: readonly Nic[]): obje
  * Returns the configured routes, followed by the networks' routes. It keeps only the first route to a destination, and only if the
  * interface has an address of that family, because `bridge` and `ptp` fail if they cannot add a route.
  */
-function routesOf(configured: readonly Route[], nic: Nic, settings: InterfaceSettings, warn: Warn): Route[] {
+function routesOf(
+  configured: readonly CniRoute[],
+  nic: GuestNic,
+  settings: InterfaceSettings,
+  warn: WarnAboutGuest,
+): CniRoute[] {
   // In CNI, a gateway alone makes no default route.
   const defaults = defaultRoutesOf(settings).filter(({ to }) => listsDefault(nic, familyOf(to)));
   const announced = [...settings.routes, ...defaults].map(({ to, via }) => ({ dst: to, gw: via }));
   const own = nic.addresses.flatMap((address) => enclosingNetwork(withPrefix(address)) ?? []).map(formatCidr);
   for (const { dst } of announced.filter((route) => own.includes(route.dst)))
     warn(`The route to ${dst} is left out, because CNI reaches the interface's own prefix directly`);
-  const listed: Route[] = [...configured, ...announced];
-  const routes: Route[] = [];
+  const listed: CniRoute[] = [...configured, ...announced];
+  const routes: CniRoute[] = [];
   for (const route of listed) {
     const cidr = parseCidr(route.dst);
     if (!cidr || !hasFamily(nic, cidr.family)) continue;
@@ -91,19 +96,19 @@ function routesOf(configured: readonly Route[], nic: Nic, settings: InterfaceSet
 }
 
 /** Whether a route is a default route of the main table, while a user has chosen another NIC as the primary one. */
-function yieldsToPrimary({ dst, table }: Route, nic: Nic, nics: readonly Nic[]): boolean {
+function yieldsToPrimary({ dst, table }: CniRoute, nic: GuestNic, nics: readonly GuestNic[]): boolean {
   const chosen = defaultNicOf(nics, familyOf(dst));
   return isDefault({ to: dst }) && table === undefined && chosen !== undefined && isPrimary(chosen) && !isPrimary(nic);
 }
 
 /** Adds a direct route to each gateway and next hop outside the interface's prefixes. `linked` lists the hops that got such a route. */
 function withLinkRoutes(
-  wanted: readonly Route[],
-  nic: Nic,
-  config: Config,
-  warn: Warn,
-): { routes: Route[]; linked: string[] } {
-  const hops = new Set([gatewayOf(nic, 4), gatewayOf(nic, 6), ...wanted.map(({ gw }) => gw)]);
+  wanted: readonly CniRoute[],
+  nic: GuestNic,
+  config: CniConfig,
+  warn: WarnAboutGuest,
+): { routes: CniRoute[]; linked: string[] } {
+  const hops = new Set([nicGatewayOf(nic, 4), nicGatewayOf(nic, 6), ...wanted.map(({ gw }) => gw)]);
   const outside = [...hops].filter((hop) => hop !== undefined).filter((hop) => needsOnLink(nic, hop));
   const linked: string[] = [];
   for (const hop of outside) {
@@ -123,13 +128,13 @@ function withLinkRoutes(
   return { routes: [...direct, ...others], linked };
 }
 
-function withGateway(route: Route, nic: Nic): Route {
-  const gw = route.gw ?? gatewayOf(nic, familyOf(route.dst));
+function withGateway(route: CniRoute, nic: GuestNic): CniRoute {
+  const gw = route.gw ?? nicGatewayOf(nic, familyOf(route.dst));
   return gw === undefined ? route : { ...route, gw };
 }
 
 /** Returns the change that a configuration needs before its result can have a direct route to a next hop, or undefined if none. */
-function remedyFor(hop: string, { cniVersion, isGateway, isDefaultGateway }: Config): string | undefined {
+function remedyFor(hop: string, { cniVersion, isGateway, isDefaultGateway }: CniConfig): string | undefined {
   // A direct IPv4 route needs the `scope` field, which requires version 1.1.0.
   if (familyOf(hop) === 4) return cniVersion < '1.1.0' ? 'set cniVersion to 1.1.0' : undefined;
   // For a result without a gateway, `bridge` would choose one and give it to the host, although a guest may have that address.

@@ -47,6 +47,6 @@ export function gatewayAddresses(network: Network): IpAddress[] {
   return gatewaysOf(network).map((offset) => gatewayAddress(network, offset));
 }
 
-export function idOf({ network, offset, since }: IpAddress): number {
+export function netboxIdOf({ network, offset, since }: IpAddress): number {
   return addressId(network, offset, since);
 }

@@ -3,18 +3,18 @@ import { PoolError } from '../../errors.ts';
 import { formatAddress } from '../../net/address.ts';
 import { AllocationIds } from '../../pool/allocation/allocation-id.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
-import type { AllocationRequest } from '../../service/allocations/allocations.ts';
+import type { RequestedAllocation } from '../../service/allocations/allocations.ts';
 import type { Scope } from '../../service/core/scope.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
-import { type Network, statusOf } from '../../service/networks/networks.ts';
+import { type Network, networkStatusOf } from '../../service/networks/networks.ts';
 import type { UseCases } from '../../service/use-cases.ts';
-import { allocatedAddress, gatewayAddresses, idOf, type IpAddress } from './address.ts';
-import { only } from './errors.ts';
+import { allocatedAddress, gatewayAddresses, type IpAddress, netboxIdOf } from './address.ts';
+import { onlyMatch } from './errors.ts';
 import type { AddressQuery } from './filters.ts';
 import { nextOffsetFor } from './ids.ts';
-import type { Page } from './page.ts';
+import type { NetboxPage } from './page.ts';
 import { impliedOf, type IpRange, isPosted, type Prefixes, refuseOtherVrf } from './prefixes.ts';
-import { type AddressBody, hasLengthOf, type Host, hostField, vrfIdOf } from './requests.ts';
+import { type AddressBody, hasLengthOf, hostField, type NetboxHostAddress, vrfIdOf } from './requests.ts';
 
 /** The prefix of the VM IDs that this API generates. */
 const VM_PREFIX = 'netbox:';
@@ -22,17 +22,17 @@ const VM_PREFIX = 'netbox:';
 const [VISIT, READ] = [16, 32] as const;
 
 /** Where addresses are allocated from: a range, or the part of a prefix outside its ranges. */
-export type Source = Pick<IpRange, 'network'> & Partial<IpRange>;
+export type NetboxAddressSource = Pick<IpRange, 'network'> & Partial<IpRange>;
 
 /** A requested address in its network. */
-interface Placed extends Source {
+interface Placed extends NetboxAddressSource {
   readonly body: AddressBody;
   /** The requested address. If undefined, any free address will do. */
-  readonly host?: Host;
+  readonly host?: NetboxHostAddress;
 }
 
 /** NetBox's IP addresses, as allocations. */
-export class Addresses {
+export class NetboxAddresses {
   readonly #cases: Pick<UseCases, 'allocations' | 'listing'>;
   readonly #prefixes: Prefixes;
 
@@ -51,21 +51,22 @@ export class Addresses {
     const slicer = new TimeSlicer(scope.isAbandoned);
     for (const network of await this.#prefixes.where(scope, (each) => firstIn(each) <= each.assignable.space.last)) {
       const { last } = network.assignable.space;
-      found.push(...gatewayAddresses(network).filter((gateway) => idOf(gateway) === id));
+      found.push(...gatewayAddresses(network).filter((gateway) => netboxIdOf(gateway) === id));
       for (let first = firstIn(network); first <= last;) {
         if (slicer.isDue(READ)) await slicer.pause();
         const allocation = network.within({ first, last });
         if (!allocation) break;
         const address = allocatedAddress({ network, allocation });
-        if (nextOffsetFor(id, network, address.offset) === address.offset && idOf(address) === id) found.push(address);
+        if (nextOffsetFor(id, network, address.offset) === address.offset && netboxIdOf(address) === id)
+          found.push(address);
         first = nextOffsetFor(id, network, allocation.last + 1n);
       }
     }
-    return only(found);
+    return onlyMatch(found);
   }
 
   /** Fills a page. If all addresses of a network match, it reads only as many as the page needs, and just counts the rest. */
-  async list(scope: Scope, { matchIn, hints, isExact }: AddressQuery, page: Page<IpAddress>): Promise<void> {
+  async list(scope: Scope, { matchIn, hints, isExact }: AddressQuery, page: NetboxPage<IpAddress>): Promise<void> {
     const networks = await this.#prefixes.where(scope, (network) => matchIn(network) !== false);
     const slicer = new TimeSlicer(scope.isAbandoned);
     for (const network of isExact && networks.some(isPosted) ? [impliedOf(networks)] : networks) {
@@ -87,7 +88,10 @@ export class Addresses {
   }
 
   /** Finds the network of each address. */
-  async place(scope: Scope, bodies: readonly AddressBody[]): Promise<(Placed & { readonly host: Host })[]> {
+  async place(
+    scope: Scope,
+    bodies: readonly AddressBody[],
+  ): Promise<(Placed & { readonly host: NetboxHostAddress })[]> {
     const placed = [];
     const slicer = new TimeSlicer(scope.isAbandoned);
     for (const body of bodies) {
@@ -120,12 +124,12 @@ export class Addresses {
       if (host.value !== network.origin + offset || !hasLengthOf(network, host))
         throw invalid('address', 'it cannot be changed: add the new address, and delete this one');
     }
-    const mac = macOf(body);
+    const mac = macInDescription(body);
     const losesMac =
       mac === undefined && body.description !== undefined && allocation.vm_id === vmIdOf(allocation.attributes.mac);
     const attributes = { ...attributesOf(body), mac: losesMac ? null : mac };
     // The VM ID of an allocation cannot be cleared, but it must change so that the old MAC does not find this address again.
-    const vm_id = losesMac ? `${VM_PREFIX}${idOf(address)}` : (vmIdOf(mac) ?? (allocation.vm_id || null));
+    const vm_id = losesMac ? `${VM_PREFIX}${netboxIdOf(address)}` : (vmIdOf(mac) ?? (allocation.vm_id || null));
     const request = { vm_id, nic: undefined, attributes, force: true, precondition };
     return allocatedAddress(await this.#cases.allocations.adopt(scope, id, request));
   }
@@ -137,7 +141,11 @@ export class Addresses {
 }
 
 /** Returns the first free offsets of a source, skipping addresses that an unknown device uses. */
-export function freeIn({ network, pool }: Source, limit: number, strangers: UseCases['strangers']): bigint[] {
+export function freeIn(
+  { network, pool }: NetboxAddressSource,
+  limit: number,
+  strangers: UseCases['strangers'],
+): bigint[] {
   const free: bigint[] = [];
   const offsets = network.freeFor(pool);
   for (const { first, last } of (pool ?? network.pools?.usual)?.spans ?? [network.assignable.space]) {
@@ -151,7 +159,7 @@ export function freeIn({ network, pool }: Source, limit: number, strangers: UseC
 }
 
 /** The MAC in a description of Proxmox, such as `mac:BC:24:11:00:00:01`. */
-export function macOf({ description }: AddressBody): string | undefined {
+export function macInDescription({ description }: AddressBody): string | undefined {
   const [, text] = /^mac:((?:[\da-f]{2}:){5}[\da-f]{2})$/i.exec(description ?? '') ?? [];
   return text === undefined ? undefined : macField('description', text);
 }
@@ -160,12 +168,12 @@ function vmIdOf(mac: string | undefined): string | undefined {
   return mac === undefined ? undefined : VM_PREFIX + mac;
 }
 
-function requestOf({ network, pool, body, host }: Placed): AllocationRequest {
+function requestOf({ network, pool, body, host }: Placed): RequestedAllocation {
   refuseOtherVrf(network, body);
   if (!host && body.address !== undefined)
     throw invalid('address', 'ippool chooses it: omit it, or post it to ip-addresses');
   // A network that is being renumbered would forward the request, and the client would get an address of another prefix.
-  const status = statusOf(network.settings);
+  const status = networkStatusOf(network.settings);
   if (!host && status !== 'active')
     throw new PoolError('network_draining', `The prefix ${network.cidrText} is ${status}: use another one`);
   const region = pool ?? (host ? network.pools?.at(host.value - network.origin) : network.pools?.usual);
@@ -175,7 +183,7 @@ function requestOf({ network, pool, body, host }: Placed): AllocationRequest {
       'body',
       `addresses of the pool ${String(name)} expire, and NetBox clients cannot renew them: use another range`,
     );
-  const mac = macOf(body);
+  const mac = macInDescription(body);
   return {
     network: network.id,
     pool: pool?.settings.name,

@@ -1,7 +1,7 @@
 /*
  * This folder presents the pool as NetBox objects. A prefix is a network or a container, and an IP range is a pool (prefixes.ts); an IP
  * address is an allocation or a gateway (addresses.ts). Their integer IDs are computed, not stored (ids.ts). This file has the routes:
- * each validates its body (requests.ts) or query (filters.ts), calls `Prefixes` or `Addresses`, and renders the result (views.ts,
+ * each validates its body (requests.ts) or query (filters.ts), calls `Prefixes` or `NetboxAddresses`, and renders the result (views.ts,
  * page.ts). A network is called posted if a NetBox client has created it, or has adopted it by posting its CIDR.
  */
 
@@ -17,15 +17,15 @@ import { TimeSlicer } from '../../time-slicer.ts';
 import { setJson } from '../json.ts';
 import type { Server } from '../server.ts';
 import { GATEWAY, gatewayAddress, type IpAddress } from './address.ts';
-import { Addresses, freeIn, macOf, type Source } from './addresses.ts';
+import { freeIn, macInDescription, NetboxAddresses, type NetboxAddressSource } from './addresses.ts';
 import { carveFrom, freeBlocksIn } from './available-prefixes.ts';
-import { errors, only } from './errors.ts';
-import { type Select, selectionOf } from './fields.ts';
+import { errors, onlyMatch } from './errors.ts';
+import { type FieldSelector, selectionOf } from './fields.ts';
 import { addressQuery, asksForContainers, prefixTest, rangeTest, refuseFilters, vrfTest } from './filters.ts';
 import { vrfId } from './ids.ts';
 import { ADDRESS_KEYS, PREFIX_KEYS, RANGE_KEYS, VRF_KEYS } from './ordering.ts';
-import { limitOf, Page, showAll, wholeField } from './page.ts';
-import { isPosted, Prefixes, rangesOf, refuseMove } from './prefixes.ts';
+import { limitOf, NetboxPage, showAll, wholeField } from './page.ts';
+import { isPosted, netboxRangesOf, Prefixes, refuseMove } from './prefixes.ts';
 import {
   checkAddress,
   checkAddresses,
@@ -33,9 +33,9 @@ import {
   checkPrefix,
   checkPrefixChange,
   checkRange,
+  NETBOX_ROLES,
+  NETBOX_STATUSES,
   PREFIX_STATUSES,
-  ROLES,
-  STATUSES,
 } from './requests.ts';
 import {
   addressView,
@@ -81,14 +81,14 @@ interface Call {
   readonly root: string;
   /** The ID in the path; 0 without one. */
   readonly id: number;
-  readonly select: Select;
+  readonly select: FieldSelector;
   readonly slicer: TimeSlicer;
 }
 
 /** The part of NetBox's REST API that Proxmox SDN, pynetbox, Ansible, and Terraform use to get addresses. */
 export function netboxApi({ cases, tenants, store }: NetboxOptions, server: Server) {
   const prefixes = new Prefixes(cases, tenants);
-  const addresses = new Addresses(cases, prefixes);
+  const addresses = new NetboxAddresses(cases, prefixes);
   const router = new Router({ sensitive: true });
   /** Registers a route. @param run returns the response body, if any; a string must already be JSON */
   const route = (method: string, path: string, operation: OperationId, run: (call: Call) => unknown) =>
@@ -122,15 +122,15 @@ export function netboxApi({ cases, tenants, store }: NetboxOptions, server: Serv
   route('GET', '/status', AS.readNetworks, () => ({ 'netbox-version': VERSION.full, plugins: {} }));
   route('GET', '/ipam/aggregates', AS.readNetworks, (call) => {
     refuseFilters(call.url.searchParams);
-    return new Page<object>(call).view((row) => row);
+    return new NetboxPage<object>(call).view((row) => row);
   });
 
   route('GET', '/ipam/vrfs', AS.readNetworks, async (call) => {
     const names = (await prefixes.vrfs(call.scope)).filter(vrfTest(call.url.searchParams));
-    return (await new Page(call, VRF_KEYS).add(names)).view((name) => vrfView(call.root, name));
+    return (await new NetboxPage(call, VRF_KEYS).add(names)).view((name) => vrfView(call.root, name));
   });
   route('GET', '/ipam/vrfs/:id', AS.readNetworks, async ({ scope, root, id }) =>
-    vrfView(root, only((await prefixes.vrfs(scope)).filter((name) => vrfId(name) === id))),
+    vrfView(root, onlyMatch((await prefixes.vrfs(scope)).filter((name) => vrfId(name) === id))),
   );
 
   route('OPTIONS', '/ipam/prefixes', AS.readNetworks, () => optionsView({ status: PREFIX_STATUSES }));
@@ -140,7 +140,7 @@ export function netboxApi({ cases, tenants, store }: NetboxOptions, server: Serv
     const found = asksForContainers(url.searchParams)
       ? await prefixes.withContainers(scope, test)
       : await prefixes.where(scope, test);
-    return (await new Page(call, PREFIX_KEYS).add(found)).view((prefix) => prefixView(root, prefix));
+    return (await new NetboxPage(call, PREFIX_KEYS).add(found)).view((prefix) => prefixView(root, prefix));
   });
   route('POST', '/ipam/prefixes', AS.addNetwork, async ({ ctx, scope, root }) =>
     prefixView(root, await prefixes.add(scope, await server.readBody(ctx, checkPrefix))),
@@ -170,10 +170,12 @@ export function netboxApi({ cases, tenants, store }: NetboxOptions, server: Serv
     return prefixView(root, await carveFrom(cases.carving, scope, await prefixes.get(scope, id), body));
   });
 
-  route('OPTIONS', '/ipam/ip-ranges', AS.readNetworks, () => optionsView({ status: { active: STATUSES.active } }));
+  route('OPTIONS', '/ipam/ip-ranges', AS.readNetworks, () =>
+    optionsView({ status: { active: NETBOX_STATUSES.active } }),
+  );
   route('GET', '/ipam/ip-ranges', AS.readNetworks, async (call) => {
     const ranges = await prefixes.ranges(call.scope, rangeTest(call.url.searchParams));
-    return (await new Page(call, RANGE_KEYS).add(ranges)).view((range) => rangeView(call.root, range));
+    return (await new NetboxPage(call, RANGE_KEYS).add(ranges)).view((range) => rangeView(call.root, range));
   });
   route('POST', '/ipam/ip-ranges', AS.changeNetwork, async ({ ctx, scope, root }) =>
     rangeView(root, await prefixes.addRange(scope, await server.readBody(ctx, checkRange))),
@@ -186,8 +188,10 @@ export function netboxApi({ cases, tenants, store }: NetboxOptions, server: Serv
   );
 
   const sources = {
-    prefixes: async ({ scope, id }: Call): Promise<Source> => ({ network: await prefixes.network(scope, id) }),
-    'ip-ranges': ({ scope, id }: Call): Promise<Source> => prefixes.range(scope, id),
+    prefixes: async ({ scope, id }: Call): Promise<NetboxAddressSource> => ({
+      network: await prefixes.network(scope, id),
+    }),
+    'ip-ranges': ({ scope, id }: Call): Promise<NetboxAddressSource> => prefixes.range(scope, id),
   };
   for (const [kind, sourceOf] of Object.entries(sources)) {
     route('GET', `/ipam/${kind}/:id/available-ips`, AS.readAddresses, async (call) => {
@@ -207,11 +211,11 @@ export function netboxApi({ cases, tenants, store }: NetboxOptions, server: Serv
       } catch (error) {
         // An error ends Proxmox's search, but after an empty response it tries its next range.
         const isFull = error instanceof PoolError && error.code === 'pool_exhausted';
-        const isProxmox = !isList && source.pool !== undefined && items.some(macOf);
+        const isProxmox = !isList && source.pool !== undefined && items.some(macInDescription);
         if (
           isFull &&
           isProxmox &&
-          rangesOf(source.network).some((range) => freeIn(range, 1, cases.strangers).length > 0)
+          netboxRangesOf(source.network).some((range) => freeIn(range, 1, cases.strangers).length > 0)
         )
           return undefined;
         throw error;
@@ -219,10 +223,12 @@ export function netboxApi({ cases, tenants, store }: NetboxOptions, server: Serv
     });
   }
 
-  route('OPTIONS', '/ipam/ip-addresses', AS.readAddresses, () => optionsView({ status: STATUSES, role: ROLES }));
+  route('OPTIONS', '/ipam/ip-addresses', AS.readAddresses, () =>
+    optionsView({ status: NETBOX_STATUSES, role: NETBOX_ROLES }),
+  );
   route('GET', '/ipam/ip-addresses', AS.readAddresses, async (call) => {
     const { scope, url, root } = call;
-    const page = new Page(call, ADDRESS_KEYS);
+    const page = new NetboxPage(call, ADDRESS_KEYS);
     await addresses.list(scope, addressQuery(url.searchParams), page);
     return page.view((address) => addressView(root, address));
   });

@@ -54,7 +54,7 @@ function textOf({ code, message, details }: PoolError): string {
 }
 
 /** Returns the only object that matches an ID. @throws PoolError `route_not_found` if there is none; `conflict` if there are two */
-export function only<T>([first, second]: readonly T[]): T {
+export function onlyMatch<T>([first, second]: readonly T[]): T {
   if (first === undefined) throw new PoolError('route_not_found', 'Not found.');
   if (second === undefined) return first;
   throw new PoolError('conflict', "Two objects have this ID: use ippool's own API for them");

@@ -19,14 +19,14 @@ const BRIEF: readonly string[] = [
 ];
 
 /** Removes the fields of an object that the client does not want. */
-export type Select = (view: object) => object;
+export type FieldSelector = (view: object) => object;
 
 /** As in NetBox, only the first of `fields`, `omit`, and `brief` counts, and unknown names are ignored. @throws PoolError `invalid_request` */
-export function selectionOf(method: string, query: URLSearchParams): Select {
+export function selectionOf(method: string, query: URLSearchParams): FieldSelector {
   if (!['', 'json', 'api'].includes(query.get('format') ?? '')) throw invalid('format', 'it must be json');
-  const [fields, omitted] = [namesIn(query, 'fields'), namesIn(query, 'omit')];
+  const [fields, omitted] = [namesInParameter(query, 'fields'), namesInParameter(query, 'omit')];
   const keeping =
-    (isKept: (name: string) => boolean): Select =>
+    (isKept: (name: string) => boolean): FieldSelector =>
     (view) =>
       Object.fromEntries(Object.entries(view).filter(([name]) => isKept(name)));
   if (fields.size > 0) return keeping((name) => fields.has(name));
@@ -35,7 +35,7 @@ export function selectionOf(method: string, query: URLSearchParams): Select {
 }
 
 /** The names in a parameter such as `fields=id,address`. */
-export function namesIn(query: URLSearchParams, parameter: string): ReadonlySet<string> {
+export function namesInParameter(query: URLSearchParams, parameter: string): ReadonlySet<string> {
   const names = query.getAll(parameter).flatMap((text) => text.split(','));
   return new Set(names.map((name) => name.trim()).filter((name) => name !== ''));
 }

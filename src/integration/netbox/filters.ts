@@ -5,12 +5,19 @@ import { type Cidr, contains, enclosingNetwork, formatCidr, overlaps } from '../
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { ListFilter } from '../../service/allocations/listing.ts';
 import type { Network } from '../../service/networks/networks.ts';
-import { idOf, type IpAddress } from './address.ts';
+import { type IpAddress, netboxIdOf } from './address.ts';
 import { PRESENTATION } from './fields.ts';
 import { prefixId, rangeId, vrfId } from './ids.ts';
 import { wholeField } from './page.ts';
-import { type IpRange, isPosted, type Prefix, prefixStatusOf } from './prefixes.ts';
-import { hasLengthOf, type Host, hostField, PREFIX_STATUSES, ROLES, STATUSES } from './requests.ts';
+import { type IpRange, isPosted, type NetboxPrefix, prefixStatusOf } from './prefixes.ts';
+import {
+  hasLengthOf,
+  hostField,
+  NETBOX_ROLES,
+  NETBOX_STATUSES,
+  type NetboxHostAddress,
+  PREFIX_STATUSES,
+} from './requests.ts';
 
 // The filters of lists. As in NetBox, a row must match every filter, and one of the values of a filter that is repeated.
 
@@ -44,7 +51,7 @@ const BY_NETWORK = {
     'family',
     ['4', '6'],
     (text) =>
-      ({ cidr }: Prefix) =>
+      ({ cidr }: NetboxPrefix) =>
         cidr.family === Number(text),
   ),
   vrf_id: (text) => {
@@ -55,11 +62,11 @@ const BY_NETWORK = {
       return last.isMatch;
     };
   },
-} as const satisfies Filters<Test<Prefix>>;
+} as const satisfies Filters<Test<NetboxPrefix>>;
 
 const byLength = (text: string) => {
   const length = wholeField('mask_length', text);
-  return ({ cidr }: Prefix) => cidr.prefixLength === length;
+  return ({ cidr }: NetboxPrefix) => cidr.prefixLength === length;
 };
 
 const byId =
@@ -69,9 +76,9 @@ const byId =
     return (row: T) => idOf(row) === id;
   };
 
-const PREFIX_FILTERS: Filters<Test<Prefix>> = {
+const PREFIX_FILTERS: Filters<Test<NetboxPrefix>> = {
   ...BY_NETWORK,
-  id: byId<Prefix>(prefixId),
+  id: byId<NetboxPrefix>(prefixId),
   mask_length: byLength,
   prefix: (text) => {
     const cidr = formatCidr(maskedField('prefix', text));
@@ -90,7 +97,11 @@ const PREFIX_FILTERS: Filters<Test<Prefix>> = {
     return ({ cidr }) => contains(outer, cidr);
   },
   description: (text) => (network) => network.settings.description?.trim() === text,
-  status: oneOf('status', Object.keys(PREFIX_STATUSES), (text) => (prefix: Prefix) => prefixStatusOf(prefix) === text),
+  status: oneOf(
+    'status',
+    Object.keys(PREFIX_STATUSES),
+    (text) => (prefix: NetboxPrefix) => prefixStatusOf(prefix) === text,
+  ),
   q: (text) => {
     const address = parseAddress(text);
     // Proxmox refuses to add a subnet that this search finds, so a network must not be found until it has been posted.
@@ -99,7 +110,7 @@ const PREFIX_FILTERS: Filters<Test<Prefix>> = {
   },
 };
 
-const isAt = (network: Network, offset: bigint, host: Host) =>
+const isAt = (network: Network, offset: bigint, host: NetboxHostAddress) =>
   host.family === network.cidr.family && host.value === network.origin + offset && hasLengthOf(network, host);
 
 const byEnd = (field: string, end: 'first' | 'last') => (text: string) => {
@@ -120,7 +131,7 @@ const RANGE_FILTERS: Filters<Test<IpRange>> = {
 };
 
 const byHost =
-  (host: Host) =>
+  (host: NetboxHostAddress) =>
   (network: Network): Match =>
     contains(network.cidr, host) && (({ offset }) => isAt(network, offset, host));
 
@@ -129,7 +140,7 @@ const byName = (text: string) => () => (row: IpAddress) => row.dnsName === text.
 const ADDRESS_FILTERS: Filters<(network: Network) => Match> = {
   ...BY_NETWORK,
   id: (text) => {
-    const test = byId(idOf)(text);
+    const test = byId(netboxIdOf)(text);
     return () => test;
   },
   mask_length: byLength,
@@ -145,8 +156,8 @@ const ADDRESS_FILTERS: Filters<(network: Network) => Match> = {
   dns_name__ic: (text) => () => (row) => has(row.dnsName, text),
   description: (text) => () => (row) => row.description.trim() === text,
   description__ic: (text) => () => (row) => has(row.description, text),
-  status: oneOf('status', Object.keys(STATUSES), (text) => () => (row: IpAddress) => row.status === text),
-  role: oneOf('role', Object.keys(ROLES), (text) => () => (row: IpAddress) => row.role === text),
+  status: oneOf('status', Object.keys(NETBOX_STATUSES), (text) => () => (row: IpAddress) => row.status === text),
+  role: oneOf('role', Object.keys(NETBOX_ROLES), (text) => () => (row: IpAddress) => row.role === text),
   q: (text) => {
     // Match an address exactly. In NetBox, a search for 10.0.0.10 also finds 10.0.0.100, but Proxmox deletes the first result.
     if (parseAddress(text.split('/')[0] ?? '')) return byHost(hostField('q', text));

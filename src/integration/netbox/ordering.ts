@@ -1,15 +1,15 @@
-import { idOf, type IpAddress } from './address.ts';
+import { type IpAddress, netboxIdOf } from './address.ts';
 import { prefixId, rangeId, vrfId } from './ids.ts';
 import type { Keys } from './page.ts';
-import { type IpRange, type Prefix, prefixStatusOf } from './prefixes.ts';
+import { type IpRange, type NetboxPrefix, prefixStatusOf } from './prefixes.ts';
 
 // The fields by which each list can be ordered.
 
 /** Returns a sort key for an address, with IPv4 before IPv6. */
-const positionOf = ({ cidr }: Prefix, address: bigint) => (BigInt(cidr.family) << 128n) + address;
+const positionOf = ({ cidr }: NetboxPrefix, address: bigint) => (BigInt(cidr.family) << 128n) + address;
 
 export const ADDRESS_KEYS: Keys<IpAddress> = {
-  id: idOf,
+  id: netboxIdOf,
   address: ({ network, offset }) => positionOf(network, network.origin + offset),
   vrf: ({ network }) => network.vrf,
   dns_name: ({ dnsName }) => dnsName,
@@ -20,7 +20,7 @@ export const ADDRESS_KEYS: Keys<IpAddress> = {
   last_updated: ({ since }) => since,
 };
 
-export const PREFIX_KEYS: Keys<Prefix> = {
+export const PREFIX_KEYS: Keys<NetboxPrefix> = {
   id: prefixId,
   prefix: (prefix) => (positionOf(prefix, prefix.cidr.base) << 8n) + BigInt(prefix.cidr.prefixLength),
   vrf: ({ vrf }) => vrf,

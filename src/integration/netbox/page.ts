@@ -1,7 +1,7 @@
 import { invalid } from '../../api/fields.ts';
 import { mapStepwise } from '../../collections/steps.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
-import { namesIn, type Select } from './fields.ts';
+import { type FieldSelector, namesInParameter } from './fields.ts';
 
 /** NetBox's defaults. */
 const PAGE_SIZE = 50;
@@ -20,12 +20,12 @@ export type Keys<T> = Readonly<Record<string, (row: T) => Key>>;
 /** The parts of a request that a page needs. */
 interface Request {
   readonly url: URL;
-  readonly select: Select;
+  readonly select: FieldSelector;
   readonly slicer: TimeSlicer;
 }
 
 /** The part of a list that a request asks for with `limit`, `offset`, and `ordering`, and the length of the whole list. */
-export class Page<T> {
+export class NetboxPage<T> {
   /** The number of rows of the list that have been added so far. */
   count = 0;
   readonly #limit: number;
@@ -41,7 +41,7 @@ export class Page<T> {
     this.#limit = limitOf(query);
     this.#offset = wholeField('offset', query.get('offset') ?? '0');
     this.#request = request;
-    this.#order = [...namesIn(query, 'ordering')].flatMap((term) => {
+    this.#order = [...namesInParameter(query, 'ordering')].flatMap((term) => {
       const name = term.replace(/^-/, '');
       const keyOf = Object.hasOwn(keys, name) ? keys[name] : undefined;
       return keyOf ? [{ keyOf, sign: name === term ? 1 : -1 }] : [];

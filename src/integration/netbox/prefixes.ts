@@ -9,14 +9,14 @@ import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { REASONS } from '../../pool/reservation/reservation-kind.ts';
 import type { Scope } from '../../service/core/scope.ts';
 import type { Block } from '../../service/networks/containers.ts';
-import { innerGateway, type Network, type Networks, statusOf } from '../../service/networks/networks.ts';
+import { innerGateway, type Network, type Networks, networkStatusOf } from '../../service/networks/networks.ts';
 import type { UseCases } from '../../service/use-cases.ts';
-import { only } from './errors.ts';
+import { onlyMatch } from './errors.ts';
 import { prefixId, rangeId, vrfId } from './ids.ts';
 import {
   hasLengthOf,
-  type Host,
   hostField,
+  type NetboxHostAddress,
   type PrefixBody,
   type PrefixChange,
   type RangeBody,
@@ -36,7 +36,7 @@ const MAX_POOLS = 64;
 type NetworkSpec = Parameters<Networks['update']>[2];
 
 /** A prefix is a network, or a container if its status is `container`. */
-export type Prefix = Block;
+export type NetboxPrefix = Block;
 
 /** An IP range is a pool of a network. */
 export interface IpRange {
@@ -55,8 +55,8 @@ export class Prefixes {
   }
 
   /** The visible networks and containers that pass a test, by VRF and address. Other requests are served meanwhile. */
-  async #all(scope: Scope, test: (prefix: Prefix) => boolean): Promise<Prefix[]> {
-    const found: Prefix[] = [];
+  async #all(scope: Scope, test: (prefix: NetboxPrefix) => boolean): Promise<NetboxPrefix[]> {
+    const found: NetboxPrefix[] = [];
     // `tree` yields every container regardless of `isNeeded`, so containers are tested here.
     for await (const slice of this.#cases.containers.tree(scope, { isNeeded: test }))
       for (const { block } of slice) if (block.kind === 'network' || test(block)) found.push(block);
@@ -69,15 +69,15 @@ export class Prefixes {
   }
 
   /** Like {@link where}, but appends containers. A network hides a container with the same CIDR, because clients expect one result. */
-  async withContainers(scope: Scope, test: (prefix: Prefix) => boolean): Promise<Prefix[]> {
+  async withContainers(scope: Scope, test: (prefix: NetboxPrefix) => boolean): Promise<NetboxPrefix[]> {
     const all = await this.#all(scope, test);
     const networks = all.filter(({ kind }) => kind === 'network');
     const cidrs = new Set(networks.map(({ cidrText }) => cidrText));
     return [...networks, ...all.filter(({ kind, cidrText }) => kind === 'container' && !cidrs.has(cidrText))];
   }
 
-  async get(scope: Scope, id: number): Promise<Prefix> {
-    return only(await this.#all(scope, (prefix) => prefixId(prefix) === id));
+  async get(scope: Scope, id: number): Promise<NetboxPrefix> {
+    return onlyMatch(await this.#all(scope, (prefix) => prefixId(prefix) === id));
   }
 
   /** As {@link get}, for a prefix that must provide addresses. */
@@ -88,7 +88,7 @@ export class Prefixes {
   }
 
   /** Returns the network that contains an address from a request body. @throws PoolError `invalid_request`, `ambiguous_vrf` */
-  async around(scope: Scope, field: string, host: Host, vrf: number | undefined): Promise<Network> {
+  async around(scope: Scope, field: string, host: NetboxHostAddress, vrf: number | undefined): Promise<Network> {
     const found = await this.#inVrf(scope, vrf, ({ cidr }) => contains(cidr, host));
     if (found.length === 0)
       throw invalid(field, `no prefix contains ${formatAddress(host.family, host.value)}: add one first`);
@@ -117,7 +117,7 @@ export class Prefixes {
   }
 
   /** Adds a container or a network, or adopts the network that has this CIDR. */
-  async add(scope: Scope, body: PrefixBody): Promise<Prefix> {
+  async add(scope: Scope, body: PrefixBody): Promise<NetboxPrefix> {
     const cidr = cidrField('prefix', body.prefix);
     const [text, id, isContainer] = [formatCidr(cidr), vrfIdOf(body), body.status === 'container'];
     const found = isContainer ? [] : await this.#inVrf(scope, id, ({ cidrText }) => cidrText === text);
@@ -141,7 +141,7 @@ export class Prefixes {
   }
 
   /** Changes the description and the status, if they are present. */
-  async change(scope: Scope, prefix: Prefix, body: PrefixChange): Promise<Prefix> {
+  async change(scope: Scope, prefix: NetboxPrefix, body: PrefixChange): Promise<NetboxPrefix> {
     refuseOtherVrf(prefix, body);
     if (body.prefix !== undefined && formatCidr(cidrField('prefix', body.prefix)) !== prefix.cidrText)
       throw invalid('prefix', 'it cannot be changed here: use ippool network resize');
@@ -151,7 +151,7 @@ export class Prefixes {
   }
 
   /** Deletes a container that a client has created. The prefixes in it stay, as in NetBox. */
-  async removeContainer(scope: Scope, container: Prefix): Promise<void> {
+  async removeContainer(scope: Scope, container: NetboxPrefix): Promise<void> {
     requirePosted(container, 'delete it with ippool network delete');
     await this.#cases.deletions.delete(scope, { network: container.id });
   }
@@ -174,14 +174,14 @@ export class Prefixes {
   }
 
   async ranges(scope: Scope, test: (range: IpRange) => boolean): Promise<IpRange[]> {
-    const matching = (network: Network) => rangesOf(network).filter(test);
+    const matching = (network: Network) => netboxRangesOf(network).filter(test);
     const networks = await this.where(scope, (network) => matching(network).length > 0);
     // Posted networks come first, because Proxmox takes the first result.
     return [...networks.filter(isPosted), ...networks.filter((each) => !isPosted(each))].flatMap(matching);
   }
 
   async range(scope: Scope, id: number): Promise<IpRange> {
-    return only(await this.ranges(scope, ({ network, pool }) => rangeId(network, pool.settings.range) === id));
+    return onlyMatch(await this.ranges(scope, ({ network, pool }) => rangeId(network, pool.settings.range) === id));
   }
 
   /** Adds a pool, unless one with the same start and end exists. Addresses that are already allocated in the range are kept. */
@@ -192,7 +192,7 @@ export class Prefixes {
       throw invalid('end_address', `it must be in ${network.cidrText}, and not before start_address`);
     const range = { family: start.family, first: start.value, last: end.value };
     if (isPosted(network)) refuseUnusable(network, start.value - network.origin, end.value - network.origin);
-    const same = () => rangesOf(network).filter(({ pool }) => pool.settings.range === formatRange(range));
+    const same = () => netboxRangesOf(network).filter(({ pool }) => pool.settings.range === formatRange(range));
     await this.#update(scope, network, () => {
       if (same().length > 0) return {};
       const pools = [
@@ -202,7 +202,7 @@ export class Prefixes {
       if (pools.length <= MAX_POOLS) return { pools };
       throw invalid('start_address', `a prefix can have at most ${MAX_POOLS} ranges`);
     });
-    return only(same());
+    return onlyMatch(same());
   }
 
   /**
@@ -220,7 +220,7 @@ export class Prefixes {
   }
 
   /** Sets a new gateway. Proxmox adds it before deleting the old one, so the old address is reserved in the meantime. */
-  async addGateway(scope: Scope, network: Network, gateway: Host): Promise<void> {
+  async addGateway(scope: Scope, network: Network, gateway: NetboxHostAddress): Promise<void> {
     const { reservations } = this.#cases;
     const { cidr, origin, id } = network;
     const old = innerGateway(network);
@@ -272,9 +272,9 @@ export class Prefixes {
 }
 
 /** Returns a prefix's status in NetBox's terms. NetBox has no `planned` or `blocked`, so these become `reserved`. */
-export function prefixStatusOf({ kind, settings }: Prefix): string {
+export function prefixStatusOf({ kind, settings }: NetboxPrefix): string {
   if (kind === 'container') return kind;
-  const status = statusOf(settings);
+  const status = networkStatusOf(settings);
   return status === 'planned' || status === 'blocked' ? 'reserved' : status;
 }
 
@@ -283,7 +283,7 @@ export function prefixStatusOf({ kind, settings }: Prefix): string {
  *
  * @throws PoolError `invalid_request`
  */
-function newStatusOf(prefix: Prefix, { status }: PrefixChange): NetworkSpec['status'] {
+function newStatusOf(prefix: NetboxPrefix, { status }: PrefixChange): NetworkSpec['status'] {
   if (!status || status === prefixStatusOf(prefix)) return undefined;
   if (prefix.kind === 'network' && status !== 'container') return status as NetworkSpec['status'];
   throw invalid('status', 'it cannot be changed to or from container: delete the prefix, and add it again');
@@ -299,7 +299,7 @@ export function createdSettings({ description, status }: PrefixChange) {
 }
 
 /** @throws PoolError `invalid_request` */
-export function refuseOtherVrf({ vrf, cidrText }: Prefix, body: Pick<PrefixChange, 'vrf'>): void {
+export function refuseOtherVrf({ vrf, cidrText }: NetboxPrefix, body: Pick<PrefixChange, 'vrf'>): void {
   const id = vrfIdOf(body);
   if (id !== undefined && id !== vrfId(vrf)) throw invalid('vrf', `it must be the VRF of ${cidrText}`);
 }
@@ -310,11 +310,11 @@ export function refuseOtherVrf({ vrf, cidrText }: Prefix, body: Pick<PrefixChang
  *
  * @throws PoolError `invalid_request`
  */
-export function refuseMove(method: string, prefix: Prefix, { vrf }: Pick<PrefixChange, 'vrf'>): void {
+export function refuseMove(method: string, prefix: NetboxPrefix, { vrf }: Pick<PrefixChange, 'vrf'>): void {
   if (method === 'PATCH' && vrf === null) refuseOtherVrf(prefix, { vrf: { name: DEFAULT_VRF } });
 }
 
-export function isPosted({ settings }: Prefix): boolean {
+export function isPosted({ settings }: NetboxPrefix): boolean {
   return markOf(settings.meta, 'netboxPosted') !== undefined;
 }
 
@@ -327,7 +327,7 @@ function isGlobal({ vrf }: Network): boolean {
 }
 
 /** @throws PoolError `network_in_use` */
-function requirePosted(network: Prefix, remedy: string): void {
+function requirePosted(network: NetboxPrefix, remedy: string): void {
   if (isPosted(network)) return;
   throw new PoolError('network_in_use', `${network.cidrText} was not added through the NetBox API: ${remedy}`);
 }
@@ -347,7 +347,7 @@ export function impliedOf(networks: readonly Network[]): Network {
   throw new PoolError('ambiguous_vrf', text, { field: 'vrf' });
 }
 
-export function rangesOf(network: Network): IpRange[] {
+export function netboxRangesOf(network: Network): IpRange[] {
   return network.pools?.all.map((pool) => ({ network, pool })) ?? [];
 }
 

@@ -2,14 +2,14 @@ import * as Type from 'typebox';
 import { addressField, invalid } from '../../api/fields.ts';
 import { nullable } from '../../api/schema.ts';
 import { Description } from '../../api/schemas/networks.ts';
-import { type Checked, checker } from '../../api/validate.ts';
+import { checker, type Validated } from '../../api/validate.ts';
 import type { Address } from '../../net/address.ts';
 import { enclosingNetwork } from '../../net/cidr.ts';
 import type { Network } from '../../service/networks/networks.ts';
 import { vrfId } from './ids.ts';
 
 /** The statuses of an address, with their labels. */
-export const STATUSES = {
+export const NETBOX_STATUSES = {
   active: 'Active',
   reserved: 'Reserved',
   deprecated: 'Deprecated',
@@ -22,7 +22,7 @@ export const PREFIX_STATUSES = {
   reserved: 'Reserved',
   deprecated: 'Deprecated',
 } as const;
-export const ROLES = {
+export const NETBOX_ROLES = {
   loopback: 'Loopback',
   secondary: 'Secondary',
   anycast: 'Anycast',
@@ -56,8 +56,8 @@ const AddressBody = Type.Object(
     ...COMMON,
     address: Type.Optional(Ip),
     dns_name: optional(Type.String({ pattern: '^[\\w.*-]{0,255}$', description: 'a DNS name' })),
-    status: optional(oneOf(Object.keys(STATUSES))),
-    role: optional(oneOf(Object.keys(ROLES))),
+    status: optional(oneOf(Object.keys(NETBOX_STATUSES))),
+    role: optional(oneOf(Object.keys(NETBOX_ROLES))),
   },
   { description: 'an object such as {"address":"10.1.0.5/24"}' },
 );
@@ -102,7 +102,7 @@ export const checkChild = strictChecker(ChildBody);
 export const checkRange = strictChecker(RangeBody);
 
 /** NetBox takes one address or a list, and responds in the same form. */
-export function checkAddresses(value: unknown): Checked<{ items: AddressBody[]; isList: boolean }> {
+export function checkAddresses(value: unknown): Validated<{ items: AddressBody[]; isList: boolean }> {
   const isList = Array.isArray(value);
   const values: unknown[] = isList ? value : [value];
   if (values.length > MAX_ITEMS)
@@ -116,7 +116,7 @@ export function checkAddresses(value: unknown): Checked<{ items: AddressBody[]; 
 }
 
 /** Returns a validator that also refuses values for fields that ippool does not store, because they would be lost. */
-function strictChecker<S extends Type.TObject>(schema: S): (value: unknown) => Checked<Type.Static<S>> {
+function strictChecker<S extends Type.TObject>(schema: S): (value: unknown) => Validated<Type.Static<S>> {
   const check = checker(schema);
   const known = Object.keys(schema.properties);
   return (sent) => {
@@ -159,17 +159,20 @@ export function vrfIdOf({ vrf }: Pick<AddressBody, 'vrf'>): number | undefined {
 }
 
 /** An address, with the prefix length that may follow it. */
-export interface Host extends Address {
+export interface NetboxHostAddress extends Address {
   readonly prefixLength: number | undefined;
 }
 
 /** Whether an address's prefix length is absent, or equals the length of the network or of its subnets. */
-export function hasLengthOf({ cidr, subnets }: Network, { prefixLength = cidr.prefixLength }: Host): boolean {
+export function hasLengthOf(
+  { cidr, subnets }: Network,
+  { prefixLength = cidr.prefixLength }: NetboxHostAddress,
+): boolean {
   return prefixLength === cidr.prefixLength || prefixLength === subnets?.length;
 }
 
 /** @throws PoolError `invalid_request` */
-export function hostField(field: string, text = ''): Host {
+export function hostField(field: string, text = ''): NetboxHostAddress {
   const [ip = '', length] = text.split('/');
   const address = addressField(field, ip);
   const prefixLength = enclosingNetwork(text)?.prefixLength;

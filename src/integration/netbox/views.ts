@@ -1,10 +1,10 @@
 import { type Cidr, formatCidr } from '../../net/cidr.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { Network } from '../../service/networks/networks.ts';
-import { idOf, type IpAddress } from './address.ts';
+import { type IpAddress, netboxIdOf } from './address.ts';
 import { prefixId, rangeId, vrfId } from './ids.ts';
-import { type IpRange, type Prefix, prefixStatusOf } from './prefixes.ts';
-import { PREFIX_STATUSES, ROLES, STATUSES } from './requests.ts';
+import { type IpRange, type NetboxPrefix, prefixStatusOf } from './prefixes.ts';
+import { NETBOX_ROLES, NETBOX_STATUSES, PREFIX_STATUSES } from './requests.ts';
 
 // Objects in the shapes of NetBox 4. `root` is the URL of the API, without a slash at its end.
 
@@ -13,7 +13,7 @@ export function vrfView(root: string, name: string) {
   return { id, url: `${root}/ipam/vrfs/${id}/`, display: name, name, rd: null, description: '' };
 }
 
-export function prefixView(root: string, prefix: Prefix): object {
+export function prefixView(root: string, prefix: NetboxPrefix): object {
   const { cidrText, settings, created_at, updated_at } = prefix;
   return {
     ...headOf(root, 'prefixes', prefixId(prefix), cidrText, prefix),
@@ -40,7 +40,7 @@ export function rangeView(root: string, { network, pool }: IpRange): object {
     start_address: withLength(network, pool.first),
     end_address: withLength(network, pool.last),
     size: Math.min(Number(pool.last - pool.first + 1n), Number.MAX_SAFE_INTEGER),
-    status: choiceOf(STATUSES, 'active'),
+    status: choiceOf(NETBOX_STATUSES, 'active'),
     description: purpose,
     role: null,
     mark_populated: false,
@@ -52,10 +52,10 @@ export function rangeView(root: string, { network, pool }: IpRange): object {
 export function addressView(root: string, row: IpAddress): object {
   const address = withLength(row.network, row.offset);
   return {
-    ...headOf(root, 'ip-addresses', idOf(row), address, row.network),
+    ...headOf(root, 'ip-addresses', netboxIdOf(row), address, row.network),
     address,
-    status: choiceOf(STATUSES, row.status) ?? choiceOf(STATUSES, 'active'),
-    role: choiceOf(ROLES, row.role),
+    status: choiceOf(NETBOX_STATUSES, row.status) ?? choiceOf(NETBOX_STATUSES, 'active'),
+    role: choiceOf(NETBOX_ROLES, row.role),
     dns_name: row.dnsName,
     description: row.description,
     assigned_object_type: null,
@@ -71,7 +71,7 @@ export function availableView(root: string, network: Network, offset: bigint): o
   return { family: network.cidr.family, address: withLength(network, offset), vrf: vrfOf(root, network) };
 }
 
-export function availablePrefixView(root: string, parent: Prefix, cidr: Cidr): object {
+export function availablePrefixView(root: string, parent: NetboxPrefix, cidr: Cidr): object {
   return { family: cidr.family, prefix: formatCidr(cidr), vrf: vrfOf(root, parent) };
 }
 
@@ -84,7 +84,7 @@ export function optionsView(fields: Readonly<Record<string, Readonly<Record<stri
   return { actions: { POST: Object.fromEntries(described) } };
 }
 
-function headOf(root: string, kind: string, id: number, display: string, network: Prefix): object {
+function headOf(root: string, kind: string, id: number, display: string, network: NetboxPrefix): object {
   const family = { value: network.cidr.family, label: `IPv${network.cidr.family}` };
   return { id, url: `${root}/ipam/${kind}/${id}/`, display, family, vrf: vrfOf(root, network), tenant: null };
 }
@@ -94,7 +94,7 @@ function tailOf(created: number, updated: number): object {
   return { comments: '', tags: [], custom_fields: {}, ...times };
 }
 
-function vrfOf(root: string, { vrf }: Prefix): object | null {
+function vrfOf(root: string, { vrf }: NetboxPrefix): object | null {
   return vrf === DEFAULT_VRF ? null : vrfView(root, vrf);
 }
 

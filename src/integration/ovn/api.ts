@@ -9,9 +9,9 @@ import type { Server } from '../server.ts';
 import {
   checkAllocation,
   checkRegistration,
+  parseOvnSubnets,
   requireValidCluster,
   toMembership,
-  toSubnets,
   toWorkload,
 } from './requests.ts';
 import { allocationView, pageView, statusView } from './responses.ts';
@@ -47,7 +47,7 @@ export function ovnApi({ registrations, workloads }: OvnUseCases, server: Server
   router.put(MEMBERSHIP, async (ctx) => {
     const { scope, membership } = await admit(ctx, 'POST /api/v1/networks');
     requireValidCluster(membership);
-    await registrations.register(scope, membership, toSubnets(await server.readBody(ctx, checkRegistration)));
+    await registrations.register(scope, membership, parseOvnSubnets(await server.readBody(ctx, checkRegistration)));
     ctx.status = 204;
   });
   router.delete(MEMBERSHIP, async (ctx) => {

@@ -5,7 +5,7 @@ import { checker } from '../../api/validate.ts';
 import type { Address } from '../../net/address.ts';
 import { contains, lastAddress } from '../../net/cidr.ts';
 import type { Range } from '../../net/range.ts';
-import type { Membership, Subnet } from '../../service/ovn/registrations.ts';
+import type { OvnMembership, OvnSubnet } from '../../service/ovn/registrations.ts';
 import type { WorkloadRequest } from '../../service/ovn/workloads.ts';
 
 // The requests of OVN-Kubernetes. Unknown fields are ignored, because its API contract may add fields within a version.
@@ -49,7 +49,7 @@ export const checkRegistration = checker(Registration);
 export const checkAllocation = checker(Allocation);
 
 /** @throws PoolError `invalid_request` */
-export function toMembership({ network = '', cluster = '' }: Readonly<Record<string, string>>): Membership {
+export function toMembership({ network = '', cluster = '' }: Readonly<Record<string, string>>): OvnMembership {
   if (!NETWORK.test(network))
     throw invalid(
       'network',
@@ -65,12 +65,12 @@ function shortened(name: string): string {
 }
 
 /** Only a registration checks the name, so that a cluster that was refused can still clean up. @throws PoolError `invalid_request` */
-export function requireValidCluster({ cluster }: Membership): void {
+export function requireValidCluster({ cluster }: OvnMembership): void {
   if (!CLUSTER.test(cluster)) throw invalid('cluster', 'it must be 1 to 60 letters, digits, and . _ -');
 }
 
 /** Returns the subnets of a registration, IPv4 first. @throws PoolError `invalid_request` */
-export function toSubnets(body: Type.Static<typeof Registration>): Subnet[] {
+export function parseOvnSubnets(body: Type.Static<typeof Registration>): OvnSubnet[] {
   const cidrs = oneOfEach(
     'subnets',
     body.subnets.map((text) => cidrField('subnets', text)),
@@ -94,7 +94,7 @@ export function toSubnets(body: Type.Static<typeof Registration>): Subnet[] {
 }
 
 /** @throws PoolError `invalid_request` */
-export function toWorkload(membership: Membership, body: Type.Static<typeof Allocation>): WorkloadRequest {
+export function toWorkload(membership: OvnMembership, body: Type.Static<typeof Allocation>): WorkloadRequest {
   const { workload_id: workload } = body;
   const reference = `${membership.cluster}/${workload}`;
   const owner = body.owner === '' ? undefined : body.owner;

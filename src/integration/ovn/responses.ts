@@ -2,7 +2,7 @@ import { invalid } from '../../api/fields.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { Network } from '../../service/networks/networks.ts';
 import { ownerIn, referencesOf } from '../../service/ovn/reference.ts';
-import type { Membership } from '../../service/ovn/registrations.ts';
+import type { OvnMembership } from '../../service/ovn/registrations.ts';
 
 const PAGE = 1000;
 
@@ -25,7 +25,7 @@ export function allocationView(name: string, workload: string, located: readonly
  * @throws PoolError `invalid_request`
  */
 export function pageView(
-  { fullName, cluster }: Membership,
+  { fullName, cluster }: OvnMembership,
   workloads: ReadonlyMap<string, readonly LocatedAllocation[]>,
   query: URLSearchParams,
 ) {

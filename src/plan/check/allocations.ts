@@ -6,9 +6,9 @@ import { AllocationIds } from '../../pool/allocation/allocation-id.ts';
 import { innerGateway } from '../../pool/network/network-shape.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { DAY_MS } from '../../time-units.ts';
-import { capacityOf, type Finding, findingOf, MAX_SUBJECTS, type FindingSubject, subjectOf } from './finding.ts';
+import { capacityOf, type CheckFinding, findingOf, MAX_SUBJECTS, type FindingSubject, subjectOf } from './finding.ts';
 import { ownSpanOf } from './name-hashes.ts';
-import { type Lack, LACKS, type Part } from './survey.ts';
+import { type Lack, LACKS, type SurveyPart } from './survey.ts';
 
 /** A network is reported as oversized only after this many days, when its usage shows how much it needs. */
 const GROWN_DAYS = 90;
@@ -25,7 +25,7 @@ export class AllocationCheck {
   }
 
   /** Finds MAC addresses that several VMs share. Yields undefined for each step without a finding. */
-  *macs(): Generator<Finding | undefined, void, void> {
+  *macs(): Generator<CheckFinding | undefined, void, void> {
     for (const mac of [...this.#network.sharedMacs].sort()) yield this.#checkMac(mac);
   }
 
@@ -35,7 +35,7 @@ export class AllocationCheck {
    * @param parts the survey of the network
    * @param now milliseconds since 1970
    */
-  findings(parts: readonly Part[], now: number): Finding[] {
+  findings(parts: readonly SurveyPart[], now: number): CheckFinding[] {
     const network = this.#network;
     const { id, cidrText } = network;
     const found = [this.#checkSize(now)];
@@ -66,7 +66,7 @@ export class AllocationCheck {
     return { kind: 'allocation', id, vrf: network.vrf, at: network.ipAt(allocation.offset) };
   }
 
-  #firstWith(lack: Lack, parts: readonly Part[]): FindingSubject[] {
+  #firstWith(lack: Lack, parts: readonly SurveyPart[]): FindingSubject[] {
     const network = this.#network;
     const subjects: FindingSubject[] = [];
     for (const part of parts) {
@@ -77,19 +77,19 @@ export class AllocationCheck {
     return subjects;
   }
 
-  #checkMac(mac: string): Finding | undefined {
+  #checkMac(mac: string): CheckFinding | undefined {
     const all = this.#network.byMac(mac).filter(({ vm_id }) => vm_id !== '');
     const vms = [...new Set(all.map(({ vm_id }) => vm_id))];
     const [first, ...others] = all.map((allocation) => this.subjectOf(allocation));
     if (!first || vms.length < 2) return undefined;
     const { id } = this.#network;
-    const problem = `${vms.length} VMs have the MAC ${mac}, so that their traffic gets lost: ${someOf(vms)}`;
+    const problem = `${vms.length} VMs have the MAC ${mac}, so that their traffic gets lost: ${abbreviateNames(vms)}`;
     const remedy = ['Give all but one another MAC', `ippool allocation edit ${others[0]?.at ?? ''} --mac MAC`] as const;
     return findingOf('duplicate_mac', [first, ...others], problem, remedy, { key: `${id}:${mac}` });
   }
 
   /** Reports a network that could shrink to half its size or less and still contain all its allocations and reservations. */
-  #checkSize(now: number): Finding | undefined {
+  #checkSize(now: number): CheckFinding | undefined {
     const network = this.#network;
     const { cidr, created_at, allocated, origin, reservations, cidrText, settings, subnets } = network;
     if (settings.meta?.point_to_point) return undefined; // its CIDR only covers the addresses that a provider has assigned
@@ -118,7 +118,7 @@ export class AllocationCheck {
 }
 
 /** Joins the first three names of a list, and counts the rest. */
-export function someOf(names: readonly string[]): string {
+export function abbreviateNames(names: readonly string[]): string {
   const more = names.length - 3;
   return more > 0 ? `${names.slice(0, 3).join(', ')}, and ${more} more` : names.join(', ');
 }

@@ -2,7 +2,7 @@ import { BITS } from '../../net/address.ts';
 import { contains, lastAddress, sizeOf } from '../../net/cidr.ts';
 import type { Container } from '../../pool/tree/container.ts';
 import type { Block } from '../../pool/tree/tree.ts';
-import { type Finding, findingOf, subjectOf } from './finding.ts';
+import { type CheckFinding, findingOf, subjectOf } from './finding.ts';
 
 /**
  * A container counts as fragmented if its free addresses could form a block at least this many times as large as its largest free block.
@@ -28,7 +28,7 @@ interface Opened {
  * @param blocks in the order of {@link ../../pool/tree/network-order.ts}
  * @returns undefined for each step without a finding
  */
-export function* checkContainers(blocks: Iterable<Block>): Generator<Finding | undefined, void, void> {
+export function* checkContainers(blocks: Iterable<Block>): Generator<CheckFinding | undefined, void, void> {
   const open: Opened[] = [];
   for (const block of blocks) {
     for (let top = open.at(-1); top && !isIn(top.container, block); top = open.at(-1)) {
@@ -52,7 +52,7 @@ function isIn({ vrf, cidr }: Container, block: Block): boolean {
   return vrf === block.vrf && contains(cidr, block.cidr);
 }
 
-function judge(opened: Opened): Finding | undefined {
+function judge(opened: Opened): CheckFinding | undefined {
   const { container, children } = opened;
   const { id, cidr, cidrText } = container;
   if (children === 0) {

@@ -3,13 +3,13 @@ import { PoolError } from '../../errors.ts';
 import { type Cidr, formatCidr } from '../../net/cidr.ts';
 import { assertValidNetwork, refuseUnreachable } from '../../pool/decide/network-validation.ts';
 import type { Network } from '../../pool/network/network.ts';
-import { statusOf } from '../../pool/network/network-status.ts';
+import { networkStatusOf } from '../../pool/network/network-status.ts';
 import { countsOf } from '../../pool/space/counts.ts';
 import { statsOutsidePools } from '../../pool/space/pool-stats.ts';
 import { isScattered } from '../../pool/network/scattered.ts';
 import { blockAt } from '../../pool/tree/blocks.ts';
-import { findRoom, growsIntoOccupied, type Surroundings } from '../surroundings.ts';
-import { type Finding, findingOf, type Remedy, subjectOf, subnetFlagOf } from './finding.ts';
+import { findRoom, growsIntoOccupied, type PlanSurroundings } from '../surroundings.ts';
+import { type CheckFinding, type CheckRemedy, findingOf, subjectOf, subnetFlagOf } from './finding.ts';
 
 /** A network counts as nearly full from this percentage of its capacity. */
 const FULL = 90n;
@@ -17,7 +17,7 @@ const FULL = 90n;
 const MIN_CAPACITY = 8n;
 
 /** The part of a network that runs out of addresses. */
-export interface Shortage {
+export interface AddressShortage {
   readonly allocated: bigint;
   readonly capacity: bigint;
   /** Whether only the addresses outside the pools are running out. */
@@ -25,7 +25,7 @@ export interface Shortage {
 }
 
 /** Returns the network's shortage, or undefined if it has enough room, both overall and for requests that name no pool. */
-export function shortageOf(network: Network, occupied: readonly bigint[]): Shortage | undefined {
+export function shortageOf(network: Network, occupied: readonly bigint[]): AddressShortage | undefined {
   const isShort = (allocated: bigint, capacity: bigint) => allocated > 0n && allocated * 100n >= capacity * FULL;
   const counts = countsOf(network, occupied);
   const whole = { allocated: counts.used, capacity: counts.capacity, isOutsidePools: false };
@@ -52,10 +52,10 @@ function outsideRangesAndPools(network: Network): bigint {
  */
 export function undersized(
   network: Network,
-  { allocated, capacity, isOutsidePools }: Shortage,
-  around: Surroundings | undefined,
+  { allocated, capacity, isOutsidePools }: AddressShortage,
+  around: PlanSurroundings | undefined,
   isRealized: boolean,
-): Finding {
+): CheckFinding {
   const { cidr, cidrText } = network;
   const larger = isScattered(cidr, network.settings) ? undefined : blockAt(cidr, cidr.base, cidr.prefixLength - 1);
   const block = larger && around && !isRealized && canGrow(around, network, larger) ? formatCidr(larger) : undefined;
@@ -70,7 +70,7 @@ export function undersized(
 }
 
 /** @param larger the CIDR that the network can grow to, or undefined if it cannot grow */
-function remedyFor(network: Network, larger: string | undefined, around: Surroundings | undefined): Remedy {
+function remedyFor(network: Network, larger: string | undefined, around: PlanSurroundings | undefined): CheckRemedy {
   const { id, vrf, cidr } = network;
   if (!around) return ['Release unused addresses, or ask for a larger network', `ippool list -n ${id}`];
   if (isScattered(cidr, network.settings))
@@ -79,13 +79,13 @@ function remedyFor(network: Network, larger: string | undefined, around: Surroun
     return ['Let it grow, or add another network', `ippool network resize ${id} --cidr ${larger} --dry-run`];
   const remedy = 'It cannot grow: add another network';
   const container = around.pool.tree.parent(network);
-  const isOpen = container !== undefined && statusOf(container.settings) === 'active';
+  const isOpen = container !== undefined && networkStatusOf(container.settings) === 'active';
   return isOpen && findRoom(around, container, cidr.prefixLength)
     ? [remedy, `ippool network carve ${container.id} --length ${cidr.prefixLength}${subnetFlagOf(network)}`]
     : [remedy, `ippool network add CIDR --vrf ${vrf}${subnetFlagOf(network)}`];
 }
 
-function canGrow(around: Surroundings, network: Network, larger: Cidr): boolean {
+function canGrow(around: PlanSurroundings, network: Network, larger: Cidr): boolean {
   try {
     refuseUnreachable(larger, network.settings);
     assertValidNetwork(around.pool, network, network.vrf, larger, network.settings);

@@ -1,5 +1,5 @@
 /*
- * The health checks. Each rule looks at the pool and returns `Finding`s, which describe a problem and a command that helps.
+ * The health checks. Each rule looks at the pool and returns `CheckFinding`s, which describe a problem and a command that helps.
  * service/reports/checks.ts runs the rules. networks.ts, containers.ts, fill.ts, overlaps.ts, and former-addresses.ts check networks and
  * containers; allocations.ts, names.ts, and unknown-hosts.ts check allocations. Reading every allocation is slow, so survey.ts caches counts and name hashes,
  * and rereads only the parts of a network that have changed. switches.ts turns rules on and off.
@@ -9,8 +9,8 @@ import type { Network } from '../../pool/network/network.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 
 /** The most severe first. */
-export const SEVERITIES = ['error', 'warning', 'info'] as const;
-export type Severity = (typeof SEVERITIES)[number];
+export const CHECK_SEVERITIES = ['error', 'warning', 'info'] as const;
+export type CheckSeverity = (typeof CHECK_SEVERITIES)[number];
 
 /** All rules; docs/reference/health-checks.md says what each of them finds. */
 export const RULE_SEVERITIES = {
@@ -32,7 +32,7 @@ export const RULE_SEVERITIES = {
   no_owner: 'info',
   no_lease: 'info',
   old_reservation: 'info',
-} as const satisfies Readonly<Record<string, Severity>>;
+} as const satisfies Readonly<Record<string, CheckSeverity>>;
 export type RuleName = keyof typeof RULE_SEVERITIES;
 export const RULE_NAMES = Object.keys(RULE_SEVERITIES) as readonly RuleName[];
 
@@ -46,11 +46,11 @@ export interface FindingSubject {
 }
 
 /** Something that an operator should look at. */
-export interface Finding {
+export interface CheckFinding {
   /** Stays the same for as long as the problem lasts. */
   readonly id: string;
   readonly rule: RuleName;
-  readonly severity: Severity;
+  readonly severity: CheckSeverity;
   /** The objects involved, at most {@link MAX_SUBJECTS}. The first is the object that has the problem. */
   readonly objects: readonly FindingSubject[];
   readonly problem: string;
@@ -67,20 +67,20 @@ export interface Finding {
 export const MAX_SUBJECTS = 10;
 
 /** What to do: in words, and as a command. */
-export type Remedy = readonly [remedy: string, command: string];
+export type CheckRemedy = readonly [remedy: string, command: string];
 
 /** Builds a finding. The option `key` identifies it and defaults to the ID of the first object; `facts` defaults to the command. */
 export function findingOf(
   rule: RuleName,
   objects: readonly [FindingSubject, ...FindingSubject[]],
   problem: string,
-  [remedy, command]: Remedy,
+  [remedy, command]: CheckRemedy,
   {
     key = objects[0].id,
     facts = command,
     block,
-  }: { readonly key?: string } & Partial<Pick<Finding, 'facts' | 'block'>> = {},
-): Finding {
+  }: { readonly key?: string } & Partial<Pick<CheckFinding, 'facts' | 'block'>> = {},
+): CheckFinding {
   const severity = RULE_SEVERITIES[rule];
   const some = objects.slice(0, MAX_SUBJECTS);
   return { id: `${rule}:${key}`, rule, severity, objects: some, problem, remedy, command, facts, block };

@@ -1,8 +1,8 @@
 import type { Network } from '../../pool/network/network.ts';
-import { type Finding, findingOf } from './finding.ts';
+import { type CheckFinding, findingOf } from './finding.ts';
 
 /** Finds the replaced addresses that are still reserved for VMs which are gone. */
-export function checkFormerAddresses(network: Network, hasAddress: (vmId: string) => boolean): Finding[] {
+export function checkFormerAddresses(network: Network, hasAddress: (vmId: string) => boolean): CheckFinding[] {
   return [...network.reservations.values()].flatMap(({ id, kind, first, owner }) => {
     if (kind !== 'former_address' || !owner || hasAddress(owner.vm_id)) return [];
     const at = network.ipAt(first);

@@ -1,11 +1,11 @@
 import { type HashList, isMostlyKnown, keyAt, RepeatedHashes } from '../../collections/repeated-hashes.ts';
 import type { Span } from '../../collections/span.ts';
 import type { Allocation } from '../../pool/allocation/allocation.ts';
-import { factsOf, type RecordCursor } from '../../pool/table/record-cursor.ts';
+import { factMaskOf, type RecordCursor } from '../../pool/table/record-cursor.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { NUMBER_OF, WIDE } from '../../pool/table/record-format.ts';
 
-const HOSTNAME = factsOf('hostname');
+const HOSTNAME = factMaskOf('hostname');
 const DOT = 0x2e;
 const HAS_DOT = 0x100;
 /** The bit in which lowercase and uppercase ASCII letters differ. */
@@ -26,7 +26,7 @@ export interface NamedSpan extends Span {
 }
 
 /** Returns the fully qualified DNS name of an allocation's VM in lower case, or undefined if it has no VM or no host name. */
-export function nameOf({ settings }: Network, { vm_id, attributes: { hostname } }: Allocation): string | undefined {
+export function dnsNameOf({ settings }: Network, { vm_id, attributes: { hostname } }: Allocation): string | undefined {
   if (hostname === undefined || vm_id === '') return undefined;
   const domain = settings.meta?.domain;
   return (domain === undefined || hostname.includes('.') ? hostname : `${hostname}.${domain}`).toLowerCase();
@@ -110,7 +110,7 @@ export class NameHashes {
   }
 
   /**
-   * Returns a function that hashes a record's VRF and {@link nameOf} into `#hash`, if possible without creating a string. The function
+   * Returns a function that hashes a record's VRF and {@link dnsNameOf} into `#hash`, if possible without creating a string. The function
    * returns false if the record has no name.
    */
   #hasher(network: Network): (cursor: RecordCursor) => boolean {
@@ -130,7 +130,7 @@ export class NameHashes {
       const { facts } = cursor;
       if ((facts & HOSTNAME) === 0 || !cursor.hasVm) return false;
       if ((facts & WIDE) === 0 && cursor.scan(NUMBER_OF.hostname, isAscii) === true) return true;
-      const name = encode(nameOf(network, cursor.read()) ?? '');
+      const name = encode(dnsNameOf(network, cursor.read()) ?? '');
       hash[0] = hash[1] = seed;
       mix(hash, name, 0, name.length);
       return true;

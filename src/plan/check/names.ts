@@ -1,8 +1,8 @@
 import type { Allocation } from '../../pool/allocation/allocation.ts';
 import type { Network } from '../../pool/network/network.ts';
-import { type Finding, findingOf, MAX_SUBJECTS, type FindingSubject } from './finding.ts';
-import { nameOf } from './name-hashes.ts';
-import { someOf } from './allocations.ts';
+import { type CheckFinding, findingOf, MAX_SUBJECTS, type FindingSubject } from './finding.ts';
+import { dnsNameOf } from './name-hashes.ts';
+import { abbreviateNames } from './allocations.ts';
 
 /** The maximum number of names that are compared exactly. Nobody would read more findings than this. */
 const MAX_NAMES = 100_000;
@@ -20,12 +20,12 @@ interface Named {
  * Finds VMs with the same DNS name. The names of a million VMs would take 100 MB, so this class gets only the candidates that {@link
  * ./name-hashes.ts} finds.
  */
-export class NameCheck {
+export class DuplicateNameCheck {
   readonly #names = new Map<string, Named>();
 
   /** Records the name of one allocation. Call it for the allocations in order. */
   compare(network: Network, allocation: Allocation, subjectOf: (allocation: Allocation) => FindingSubject): void {
-    const name = nameOf(network, allocation);
+    const name = dnsNameOf(network, allocation);
     if (name === undefined) return;
     const key = `${network.vrf}:${name}`;
     const known = this.#names.get(key) ?? { network, name, vms: new Set(), objects: [] };
@@ -37,14 +37,14 @@ export class NameCheck {
   }
 
   /** Yields each finding with the network of its first VM, and undefined for each name without a finding. */
-  *findings(): Generator<readonly [Finding, Network] | undefined, void, void> {
+  *findings(): Generator<readonly [CheckFinding, Network] | undefined, void, void> {
     for (const [key, { network, name, vms, objects }] of this.#names) {
       const [first, another] = objects;
       if (!first || !another || vms.size < 2) {
         yield undefined;
         continue;
       }
-      const problem = `Several VMs of the VRF ${network.vrf} have the DNS name ${name}: ${someOf([...vms])}`;
+      const problem = `Several VMs of the VRF ${network.vrf} have the DNS name ${name}: ${abbreviateNames([...vms])}`;
       const remedy = ['Give all but one another name', `ippool allocation edit ${another.at} --hostname NAME`] as const;
       yield [findingOf('duplicate_name', [first, another, ...objects.slice(2)], problem, remedy, { key }), network];
     }

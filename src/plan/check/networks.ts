@@ -4,11 +4,11 @@ import { plural } from '../../plural.ts';
 import { disputesIn } from '../../pool/reservation/disputes.ts';
 import type { Network } from '../../pool/network/network.ts';
 import type { Block } from '../../pool/tree/tree.ts';
-import { statusOf } from '../../pool/network/network-status.ts';
+import { networkStatusOf } from '../../pool/network/network-status.ts';
 import type { Reservation } from '../../pool/reservation/reservation.ts';
-import { blocksOf } from '../../pool/network/scattered.ts';
+import { usedBlocksOf } from '../../pool/network/scattered.ts';
 import { DAY_MS } from '../../time-units.ts';
-import { type Finding, findingOf, type FindingSubject, subjectOf } from './finding.ts';
+import { type CheckFinding, findingOf, type FindingSubject, subjectOf } from './finding.ts';
 
 /** After this many days, a deprecated network should be empty, and a VM should be using the addresses reserved for it. */
 const LONG_DAYS = 30;
@@ -24,14 +24,14 @@ const ASSIGNED = parseCidr('2000::/3');
  * @param names the pattern that every name must match; undefined allows any name
  * @param now milliseconds since 1970
  */
-export function checkBlock(block: Block, names: RegExp | undefined, now: number): Finding[] {
+export function checkBlock(block: Block, names: RegExp | undefined, now: number): CheckFinding[] {
   const found = [checkName(block, names), checkSpace(block)];
   if (block.kind === 'network')
     found.push(checkDrain(block, now), checkReservations(block, now), ...checkDisputes(block));
   return found.flatMap((finding) => finding ?? []);
 }
 
-function checkName(block: Block, names: RegExp | undefined): Finding | undefined {
+function checkName(block: Block, names: RegExp | undefined): CheckFinding | undefined {
   const { name } = block.settings;
   if (name === undefined ? block.id === 'default' : (names?.test(name) ?? true)) return undefined;
   const rule = names ? ` that matches ${names.source}` : '';
@@ -43,9 +43,9 @@ function checkName(block: Block, names: RegExp | undefined): Finding | undefined
   ]);
 }
 
-function checkSpace(block: Block): Finding | undefined {
+function checkSpace(block: Block): CheckFinding | undefined {
   const { cidr, cidrText } = block;
-  const use = blocksOf(cidr, block.settings).map(findRegisteredUse).find(Boolean);
+  const use = usedBlocksOf(cidr, block.settings).map(findRegisteredUse).find(Boolean);
   if (use) {
     const problem = `${cidrText} has addresses of ${use.cidr}, which is for ${use.name}`;
     return findingOf('special_use', [subjectOf(block)], problem, [
@@ -82,7 +82,7 @@ function hasRandomId({ base }: Cidr): boolean {
   return bytes.filter((byte) => byte === 0n).length <= 2;
 }
 
-function checkDisputes(network: Network): Finding[] {
+function checkDisputes(network: Network): CheckFinding[] {
   return disputesIn(network).map(({ id, first, problem, remedy, command }) => {
     const at = network.ipAt(first);
     const subject = { kind: 'reservation', id, vrf: network.vrf, at } as const;
@@ -92,10 +92,10 @@ function checkDisputes(network: Network): Finding[] {
   });
 }
 
-function checkDrain(network: Network, now: number): Finding | undefined {
+function checkDrain(network: Network, now: number): CheckFinding | undefined {
   const { settings, updated_at, count, id, cidrText } = network;
   const days = Math.floor((now - updated_at) / DAY_MS);
-  if (statusOf(settings) !== 'deprecated' || days < LONG_DAYS) return undefined;
+  if (networkStatusOf(settings) !== 'deprecated' || days < LONG_DAYS) return undefined;
   const problem = `${cidrText} has been deprecated for at least ${days} days, and still has ${plural(count, 'allocation')}`;
   const remedy =
     count === 0
@@ -104,7 +104,7 @@ function checkDrain(network: Network, now: number): Finding | undefined {
   return findingOf('long_drain', [subjectOf(network)], problem, remedy);
 }
 
-function checkReservations(network: Network, now: number): Finding | undefined {
+function checkReservations(network: Network, now: number): CheckFinding | undefined {
   const old = [...network.reservations.values()].filter(
     (reservation) => now - reservation.created_at >= LONG_DAYS * DAY_MS && isUnused(network, reservation),
   );

@@ -1,7 +1,7 @@
 import { contains } from '../../net/cidr.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { isScattered } from '../../pool/network/scattered.ts';
-import { type Finding, findingOf, subjectOf } from './finding.ts';
+import { type CheckFinding, findingOf, subjectOf } from './finding.ts';
 
 /**
  * Finds networks that overlap a network of another VRF. Related VRFs may be joined one day, by a VPN, a peering, or a merger, and
@@ -10,7 +10,7 @@ import { type Finding, findingOf, subjectOf } from './finding.ts';
  * @param networks the networks of related VRFs, sorted with {@link byAddress}
  * @returns undefined for each step without a finding
  */
-export function* checkOverlaps(networks: readonly Network[]): Generator<Finding | undefined, void, void> {
+export function* checkOverlaps(networks: readonly Network[]): Generator<CheckFinding | undefined, void, void> {
   /** A stack of nested networks. Each contains the next, so they belong to different VRFs. */
   const around: Network[] = [];
   for (const network of networks) {
@@ -22,7 +22,7 @@ export function* checkOverlaps(networks: readonly Network[]): Generator<Finding 
   }
 }
 
-function overlapOf(network: Network, other: Network): Finding {
+function overlapOf(network: Network, other: Network): CheckFinding {
   const where = ({ cidrText, vrf }: Network) => `${cidrText} in the VRF ${vrf}`;
   const problem = `${where(network)} overlaps ${where(other)}: the VRFs cannot be joined`;
   return findingOf('overlap', [subjectOf(network), subjectOf(other)], problem, [

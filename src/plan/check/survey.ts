@@ -1,5 +1,5 @@
 import type { Span } from '../../collections/span.ts';
-import { factsOf, type RecordCursor } from '../../pool/table/record-cursor.ts';
+import { factMaskOf, type RecordCursor } from '../../pool/table/record-cursor.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { MAX_NOTED, type NamedSpan, type NameHashes, ownSpanOf } from './name-hashes.ts';
 
@@ -10,9 +10,9 @@ const SMALL = PART / 2;
 /** After this many units of work, about a millisecond, a step ends at the next boundary between parts. */
 const STEP = 4000;
 
-const LEASE = factsOf('expires_at');
+const LEASE = factMaskOf('expires_at');
 /** The attributes that identify the user of an address that has no VM. */
-const OWNER = factsOf('hostname', 'description', 'host');
+const OWNER = factMaskOf('hostname', 'description', 'host');
 
 /**
  * Tests for what an allocation lacks. They take the record's attribute bits instead of the cursor, because V8 would otherwise inline the
@@ -25,14 +25,14 @@ export const LACKS = {
 export type Lack = keyof typeof LACKS;
 
 /** The counts and name hashes of the allocations that begin in a span. They do not depend on the time or on the caller. */
-export interface Part extends NamedSpan, Readonly<Record<Lack, number>> {
+export interface SurveyPart extends NamedSpan, Readonly<Record<Lack, number>> {
   readonly count: number;
 }
 
 /** A span of the network, with the cached result of reading it. */
 interface Entry extends Span {
   /** Undefined if the span must be read. */
-  part: Part | undefined;
+  part: SurveyPart | undefined;
   hasChanged: boolean;
 }
 
@@ -55,7 +55,7 @@ export class Surveys {
    * Returns the parts of a network in order. They include every change before the call, and may include later ones. Several callers may
    * interleave, and each may stop at any step. After each step, the generator yields the units of work done.
    */
-  partsOf(network: Network): Generator<number, Part[], void> {
+  partsOf(network: Network): Generator<number, SurveyPart[], void> {
     const known = this.#surveys.get(network);
     const survey = known ?? new Survey(network, this.#hashes);
     // Small networks are not cached: they are quick to read, and a site may have 100,000 of them.
@@ -98,11 +98,11 @@ class Survey {
     if (entry) entry.hasChanged = true;
   }
 
-  *parts(): Generator<number, Part[], void> {
+  *parts(): Generator<number, SurveyPart[], void> {
     // Later changes are left to the next call, so that this one ends however many arrive.
     for (const entry of this.#entries) if (entry.hasChanged) entry.part = undefined;
     for (let at = this.#findUnread(0); at >= 0; at = this.#findUnread(at)) yield this.#readAround(at);
-    return this.#entries.map(({ part }) => part as Part);
+    return this.#entries.map(({ part }) => part as SurveyPart);
   }
 
   /** Returns the index of an entry that must be read, preferably at or after `from`, or -1 if there is none. */
@@ -158,6 +158,6 @@ class Survey {
   }
 }
 
-function entryOf({ first, last }: Span, part?: Part): Entry {
+function entryOf({ first, last }: Span, part?: SurveyPart): Entry {
   return { first, last, part, hasChanged: false };
 }

@@ -1,11 +1,11 @@
 import { hostMeantBy } from '../../net/host-name.ts';
 import type { Network } from '../../pool/network/network.ts';
-import { factsOf } from '../../pool/table/record-cursor.ts';
+import { factMaskOf } from '../../pool/table/record-cursor.ts';
 import { shellWord } from '../../shell-quote.ts';
 import { AllocationCheck } from './allocations.ts';
-import { type Finding, findingOf, type FindingSubject, MAX_SUBJECTS } from './finding.ts';
+import { type CheckFinding, findingOf, type FindingSubject, MAX_SUBJECTS } from './finding.ts';
 
-const HOST = factsOf('host');
+const HOST = factMaskOf('host');
 /** The cost of decoding an allocation, in the units of a scan. */
 const DECODE = 50;
 
@@ -15,7 +15,7 @@ export interface Agents {
 }
 
 /** Finds the hosts that VMs are assigned to, but that have no agent. After each step, it yields the units of work done. */
-export function* checkHosts(networks: readonly Network[], agents: Agents): Generator<number, Finding[], void> {
+export function* checkHosts(networks: readonly Network[], agents: Agents): Generator<number, CheckFinding[], void> {
   const found = new Map<string, [FindingSubject, ...FindingSubject[]]>();
   for (const network of networks) {
     const check = new AllocationCheck(network);

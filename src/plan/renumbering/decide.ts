@@ -3,14 +3,14 @@ import type { Allocation } from '../../pool/allocation/allocation.ts';
 import { decideUpdateNetwork } from '../../pool/decide/network.ts';
 import type { Origin, PoolEvent } from '../../pool/events/events.ts';
 import type { Network } from '../../pool/network/network.ts';
-import { refuseInactive, statusOf } from '../../pool/network/network-status.ts';
+import { networkStatusOf, refuseInactive } from '../../pool/network/network-status.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import { decideReleaseTwin, findTwin } from './addresses.ts';
 import type { Renumbering, RenumberingEvent, RenumberingSet } from './events.ts';
 import type { RenumberingTable } from './table.ts';
 
 /** The events of one commit. */
-export interface Step {
+export interface RenumberingCommit {
   readonly events: readonly PoolEvent[];
   readonly also: readonly RenumberingEvent[];
 }
@@ -29,7 +29,12 @@ interface Start {
  *
  * @throws PoolError `invalid_request`, `renumbering_conflict`; `network_draining` unless the target is active
  */
-export function decideStart(pool: AddressSpace, table: RenumberingTable, start: Start, origin: Origin): Step {
+export function decideStart(
+  pool: AddressSpace,
+  table: RenumberingTable,
+  start: Start,
+  origin: Origin,
+): RenumberingCommit {
   const { source, target, release_at } = start;
   if (source === target || source.cidr.family !== target.cidr.family) {
     const text = `to is invalid: it must be an IPv${source.cidr.family} network other than ${source.cidrText}`;
@@ -66,7 +71,7 @@ export function decideChange(
   change: Partial<Renumbering>,
   origin: Origin,
   events: readonly PoolEvent[] = [],
-): Step {
+): RenumberingCommit {
   const isSame = Object.entries(change).every(([name, value]) => before[name as keyof Renumbering] === value);
   return isSame && events.length === 0 ? NO_STEP : { events, also: [toEvent({ ...before, ...change }, origin)] };
 }
@@ -77,7 +82,7 @@ export function decideMoved(
   renumbering: Renumbering,
   old: readonly Allocation[],
   origin: Origin,
-): Step {
+): RenumberingCommit {
   const [network, target] = [pool.network(renumbering.source), pool.find(renumbering.target)];
   const events = target ? old.flatMap((allocation) => decideReleaseTwin({ network, allocation }, target, origin)) : [];
   const count = events.filter(({ type }) => type === 'ip_released').length;
@@ -91,7 +96,7 @@ export function decideUndo(
   renumbering: Renumbering,
   old: readonly Allocation[],
   origin: Origin,
-): Step {
+): RenumberingCommit {
   const [source, network] = [pool.network(renumbering.source), pool.find(renumbering.target)];
   if (!network) return NO_STEP;
   const twins = old.flatMap((allocation) => findTwin(network, { network: source, allocation }) ?? []);
@@ -100,9 +105,9 @@ export function decideUndo(
 }
 
 /** Finishes an abort. The source network becomes active again, unless an operator has set its status. */
-export function decideAborted(pool: AddressSpace, renumbering: Renumbering, origin: Origin): Step {
+export function decideAborted(pool: AddressSpace, renumbering: Renumbering, origin: Origin): RenumberingCommit {
   const source = pool.network(renumbering.source);
-  const isOurs = renumbering.was_active && statusOf(source.settings) === 'deprecated';
+  const isOurs = renumbering.was_active && networkStatusOf(source.settings) === 'deprecated';
   const events = isOurs ? decideUpdateNetwork(pool, source, { drain: false }, origin) : [];
   return decideChange(renumbering, { status: 'aborted', problem: undefined }, origin, events);
 }

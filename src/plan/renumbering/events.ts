@@ -42,6 +42,6 @@ interface RenumberingRemoved extends Origin {
 export type RenumberingEvent = RenumberingSet | RenumberingRemoved;
 
 /** Whether VMs may hold two addresses because of a renumbering. */
-export function isUnderWay({ status }: Renumbering): boolean {
+export function isRenumberingUnderWay({ status }: Renumbering): boolean {
   return status !== 'aborted' && status !== 'completed';
 }

@@ -1,4 +1,4 @@
-import { isUnderWay, type RenumberingEvent, type RenumberingSet } from './events.ts';
+import { isRenumberingUnderWay, type RenumberingEvent, type RenumberingSet } from './events.ts';
 
 /** All renumberings. Those that have ended stay, because requests for their old networks are still forwarded. */
 export class RenumberingTable {
@@ -17,12 +17,13 @@ export class RenumberingTable {
 
   apply(event: RenumberingEvent): void {
     const before = this.#bySource.get(event.source);
-    if (before && isUnderWay(before)) for (const id of [before.source, before.target]) this.#partners.delete(id);
+    if (before && isRenumberingUnderWay(before))
+      for (const id of [before.source, before.target]) this.#partners.delete(id);
     if (event.type === 'renumbering_removed') {
       this.#bySource.delete(event.source);
       return;
     }
     this.#bySource.set(event.source, event);
-    if (isUnderWay(event)) this.#partners.set(event.source, event.target).set(event.target, event.source);
+    if (isRenumberingUnderWay(event)) this.#partners.set(event.source, event.target).set(event.target, event.source);
   }
 }

@@ -7,9 +7,9 @@ import type { MetadataChange } from '../network/metadata.ts';
 import type { Network } from '../network/network.ts';
 import { isSameVm } from '../owner/normalize.ts';
 import { withFixedMac } from './fixed-macs.ts';
-import { type HostReport, hostChange } from './host.ts';
+import { type VmHostReport, hostChange } from './host.ts';
 import { findConflictingMac, refuseSameMac } from './mac.ts';
-import { placeOf } from './release.ts';
+import { ipFieldsOf } from './release.ts';
 import { type AttributesSpec, decideUpdate, merge } from './update.ts';
 
 /** A request to transfer an existing allocation to a new owner. */
@@ -20,7 +20,7 @@ export interface AdoptionSpec {
   /** Allows taking the allocation from another VM. */
   readonly force: boolean;
   /** The host on which the VM runs, if known. */
-  readonly report?: HostReport | undefined;
+  readonly report?: VmHostReport | undefined;
 }
 
 /**
@@ -127,7 +127,7 @@ function adoptionOf(
     type: 'ip_adopted',
     network: network.id,
     ...network.vrfField,
-    ...placeOf(network, allocation),
+    ...ipFieldsOf(network, allocation),
     ...identityOf(allocation),
     ...owner,
     from: ownerOf(allocation),

@@ -10,7 +10,7 @@
 
 import { BITS } from '../../net/address.ts';
 import { firstHost, lastHost } from '../../net/cidr.ts';
-import { firstAttemptIn, macOf } from '../../net/mac.ts';
+import { deriveMac, firstAttemptIn } from '../../net/mac.ts';
 import { plural } from '../../plural.ts';
 import type { Allocation } from '../allocation/allocation.ts';
 import { allocationTime } from '../allocation/allocation-id.ts';
@@ -22,11 +22,11 @@ import { guestPrefixLength } from '../network/network-shape.ts';
 import { refuseInactive } from '../network/network-status.ts';
 import { type NetworkPool, poolField } from '../space/network-pools.ts';
 import type { AddressSpace } from '../address-space.ts';
-import type { Strategy } from '../space/strategy.ts';
+import type { SearchStrategy } from '../space/strategy.ts';
 import { fixedMacAt, macChoiceIn, refuseUnsuitable, withFixedMac } from './fixed-macs.ts';
-import { hostChange, type HostReport, standsForHost } from './host.ts';
+import { hostChange, standsForHost, type VmHostReport } from './host.ts';
 import { refuseSameMac } from './mac.ts';
-import { findPlace, type Placement } from './place.ts';
+import { type ChosenOffsets, findPlace } from './place.ts';
 import { leaseWithin } from './lease.ts';
 import { refuseOtherThanSubnet } from './subnet-length.ts';
 import { type AttributesSpec, decideUpdate, merge } from './update.ts';
@@ -56,7 +56,7 @@ export interface AllocationSpec {
   /** The pool from which to take a new address. For the default, see {@link ../space/network-pools.ts NetworkPools.usual}. */
   readonly pool?: string | undefined;
   /** The host on which the VM runs. If undefined, the stored host stays unchanged. */
-  readonly report?: HostReport | undefined;
+  readonly report?: VmHostReport | undefined;
   /** Whether the request only records an address that is already in use. Such a request is allowed even if the network is not active. */
   readonly isInUse?: boolean;
   /** Allows `ip` to lie outside the network's ranges, because a guest already uses it; see {@link ../network/ranges.ts}. */
@@ -77,7 +77,7 @@ export function decideAllocate(
   pool: AddressSpace,
   network: Network,
   requested: AllocationSpec,
-  strategy: Strategy,
+  strategy: SearchStrategy,
   origin: Origin,
   strangers: Strangers | undefined,
 ): PoolEvent[] {
@@ -233,7 +233,7 @@ function resolvePool({ id, pools }: Network, name: string): NetworkPool {
  */
 function endedCooling(
   { cooldown }: Network,
-  { offset, last }: Placement,
+  { offset, last }: ChosenOffsets,
 ): Pick<IpAllocated, 'was_cooling_until'> | undefined {
   const cooling = cooldown.cooling === 0n ? undefined : cooldown.at(offset);
   return cooling && cooling.last >= last ? { was_cooling_until: cooling.cooling_until } : undefined;
@@ -300,7 +300,7 @@ export function macFor(
   if (fixed !== undefined) return fixed;
   const { family } = network.cidr;
   for (let attempt = firstAttemptIn(network.vrf); ; attempt++) {
-    const mac = macOf(family, network.origin + offset, attempt);
+    const mac = deriveMac(family, network.origin + offset, attempt);
     if (!pool.hasMac(mac, network.vrf)) return mac;
   }
 }

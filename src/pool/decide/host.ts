@@ -14,7 +14,7 @@ import { type AttributesSpec, decideUpdate } from './update.ts';
  */
 
 /** Where a VM runs, as its hypervisor reports it. */
-export interface HostReport {
+export interface VmHostReport {
   readonly host: string;
   /** True when a migration to this host begins, false when it has ended there, and undefined for an ordinary start. */
   readonly migrating?: boolean | undefined;
@@ -38,7 +38,7 @@ export function standsForHost(name: string, vm_id: string, attributes: Attribute
 }
 
 /** Returns the change of `host` and `migrating_to` that follows from a hypervisor's report. */
-export function hostChange({ host, migrating_to }: Attributes, report: HostReport | undefined): AttributesSpec {
+export function hostChange({ host, migrating_to }: Attributes, report: VmHostReport | undefined): AttributesSpec {
   if (!report) return {};
   if (report.migrating !== false && migrating_to === report.host) return {}; // the VM starts on the target, but still runs on the source
   if (report.migrating && host !== undefined && host !== report.host) return { migrating_to: report.host };

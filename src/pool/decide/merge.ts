@@ -5,7 +5,7 @@ import { formatAddress } from '../../net/address.ts';
 import { formatRange, normalizeRanges, parseRange } from '../../net/range.ts';
 import { blockAt } from '../tree/blocks.ts';
 import type { NetworksReshaped, Origin } from '../events/events.ts';
-import { changeMetadata, type Metadata, type Route } from '../network/metadata.ts';
+import { changeMetadata, type Metadata, type NetworkRoute } from '../network/metadata.ts';
 import type { Network } from '../network/network.ts';
 import type { NetworkSettings } from '../network/network-settings.ts';
 import type { AddressSpace } from '../address-space.ts';
@@ -124,7 +124,7 @@ function neighborsIn(pool: AddressSpace, block: Cidr, vrf: string): Network[] {
 function refuseDifference(network: Network, other: Network): void {
   const { id, cidrText } = other;
   const [a, b] = [network, other].map(({ settings: { meta, ...rest } }): Readonly<Record<string, unknown>> => {
-    const isShared = ({ via }: Route) => !isInside(network.cidr, via) && !isInside(other.cidr, via);
+    const isShared = ({ via }: NetworkRoute) => !isInside(network.cidr, via) && !isInside(other.cidr, via);
     // Ignore the mark that holds the network's name in the DotMac API. Like `name`, it may differ between the networks.
     const stored = Object.entries(changeLabels(meta, { marks: { dotmacName: null } }));
     const marks = Object.fromEntries(stored.filter(([label]) => isMarkLabel(label)));
@@ -147,7 +147,7 @@ function refuseDifference(network: Network, other: Network): void {
 function mergedMetadata(network: Network, others: readonly Network[]): Metadata | undefined {
   const { meta } = network.settings;
   const all = [network, ...others];
-  const isViaGateway = ({ via }: Route) => all.some(({ gatewayText }) => gatewayText === via);
+  const isViaGateway = ({ via }: NetworkRoute) => all.some(({ gatewayText }) => gatewayText === via);
   const routes = [...(meta?.routes ?? [])];
   for (const { id, cidrText, settings } of others) {
     const earlier = [...routes];

@@ -4,7 +4,7 @@ import { findSpecialUse } from '../../net/special-use.ts';
 import type { NetworkSettings } from '../network/network-settings.ts';
 import type { Network } from '../network/network.ts';
 import type { AddressSpace } from '../address-space.ts';
-import { blocksOf, isScattered } from '../network/scattered.ts';
+import { isScattered, usedBlocksOf } from '../network/scattered.ts';
 import type { Block } from '../tree/tree.ts';
 
 /** The shortest and longest prefix length that a network may have, for each address family. */
@@ -81,7 +81,7 @@ export function findNamesake(pool: AddressSpace, own: Block | undefined, vrf: st
 
 /** @throws PoolError `invalid_request` for a network with addresses that no VM can use, such as 127.0.0.0/8 */
 export function refuseUnreachable(cidr: Cidr, settings: NetworkSettings): void {
-  const use = blocksOf(cidr, settings)
+  const use = usedBlocksOf(cidr, settings)
     .map(findSpecialUse)
     .find((each) => each?.isUnreachable);
   if (!use) return;

@@ -7,12 +7,12 @@ import { type AssignableTo, isOnRequest, type Unassignable } from '../space/assi
 import type { CoolingSpan } from '../space/cooling-span.ts';
 import type { Network } from '../network/network.ts';
 import { isSameVm } from '../owner/normalize.ts';
-import { hostOf, type ReservedSpan } from '../reservation/reservation.ts';
-import type { NetworkPool, Region } from '../space/network-pools.ts';
+import { type ReservedSpan, reservingHostOf } from '../reservation/reservation.ts';
+import type { AllocationRegion, NetworkPool } from '../space/network-pools.ts';
 import { type FindObstacle, skipping } from '../space/skipping.ts';
 import type { Strangers } from '../network/strangers.ts';
 import { clipSpans, type Span, spanAt } from '../../collections/span.ts';
-import { lowest, pickOne, pickRun, pickWithin, type Searchable, type Strategy } from '../space/strategy.ts';
+import { lowest, pickOne, pickRun, pickWithin, type Searchable, type SearchStrategy } from '../space/strategy.ts';
 import type { MacChoice } from './fixed-macs.ts';
 import { type Claimant, obstacleOutsideRanges, recordsOutsideRanges } from './outside-ranges.ts';
 
@@ -41,7 +41,7 @@ interface Need extends Claimant {
 }
 
 /** The offsets that were chosen for an allocation. */
-export interface Placement {
+export interface ChosenOffsets {
   readonly offset: bigint;
   readonly last: bigint;
   /** Whether the offsets were chosen by something other than the strategy. The search cursor then stays where it is. */
@@ -55,7 +55,7 @@ export interface Placement {
  * After a user has replaced an owner's address, the old address may stay reserved for the owner, as a `former_address`. It is tried last,
  * because choosing it would undo the replacement.
  */
-export function findPlace(network: Network, need: Need, strategy: Strategy, now: number): Placement {
+export function findPlace(network: Network, need: Need, strategy: SearchStrategy, now: number): ChosenOffsets {
   const { owner, ip, size } = need;
   if (ip !== undefined) return named(network, ip, need);
   const assignable = network.requestable.to(owner);
@@ -134,9 +134,9 @@ function chooseAround(
   strangers: Strangers,
   network: Network,
   need: Need,
-  strategy: Strategy,
-  region: Region | undefined,
-): Placement | undefined {
+  strategy: SearchStrategy,
+  region: AllocationRegion | undefined,
+): ChosenOffsets | undefined {
   return (
     choose(network, need, strategy, region, (span) => strangers.findSuspected(network, span)) ??
     choose(network, need, strategy, region, (span) => strangers.findWithheld(network, span, need.mac ?? undefined))
@@ -146,10 +146,10 @@ function chooseAround(
 function choose(
   network: Network,
   need: Need,
-  strategy: Strategy,
-  region: Region | undefined,
+  strategy: SearchStrategy,
+  region: AllocationRegion | undefined,
   findStranger?: FindObstacle,
-): Placement | undefined {
+): ChosenOffsets | undefined {
   const { size, macChoice } = need;
   const findObstacle = macChoice ? (span: Span) => macChoice.findObstacle(span) ?? findStranger?.(span) : findStranger;
   const { sticky } = network.cooldown;
@@ -172,8 +172,8 @@ function pick(
   network: Network,
   free: Searchable,
   { size, isPrefix }: Pick<Need, 'size' | 'isPrefix'>,
-  strategy: Strategy,
-  region: Region | undefined,
+  strategy: SearchStrategy,
+  region: AllocationRegion | undefined,
 ): bigint | undefined {
   const { requestable: assignable, origin } = network;
   const { space } = assignable;
@@ -192,7 +192,12 @@ function pick(
   return size === 1n ? pickOne(free, space, start) : pickRun(free, space, start, { count: size, aligned: 1n, origin });
 }
 
-function pickIn(region: Region, free: Searchable, strategy: Strategy, fit: Parameters<typeof pickWithin>[3]) {
+function pickIn(
+  region: AllocationRegion,
+  free: Searchable,
+  strategy: SearchStrategy,
+  fit: Parameters<typeof pickWithin>[3],
+) {
   const { spans, cursor } = region;
   const [first, last] = [spans[0]?.first, spans.at(-1)?.last];
   if (first === undefined || last === undefined) return undefined;
@@ -200,13 +205,13 @@ function pickIn(region: Region, free: Searchable, strategy: Strategy, fit: Param
 }
 
 /** Whether the whole span lies in one contiguous part of a region. @param region undefined stands for the whole network */
-function isIn(region: Region | undefined, { first, last }: Span): boolean {
+function isIn(region: AllocationRegion | undefined, { first, last }: Span): boolean {
   if (!region) return true;
   const span = spanAt(region.spans, first);
   return span !== undefined && span.last >= last;
 }
 
-function named(network: Network, ip: string, need: Need): Placement {
+function named(network: Network, ip: string, need: Need): ChosenOffsets {
   const { owner, size, isPrefix, pool, isFloating } = need;
   const first = network.offsetOf(ip);
   if (first === undefined || first + size - 1n > network.assignable.space.last) {
@@ -265,8 +270,10 @@ function heldForVm(network: Network, offset: bigint, { vm_id }: Owner): Reserved
  */
 function ownOfHost(network: Network, offset: bigint, { owner, standsFor }: Need): ReservedSpan | undefined {
   const all = network.reservationIndex.at(offset);
-  const hosts = all.flatMap((each) => hostOf(each) ?? []);
-  const isOpen = all.every((each) => hostOf(each) !== undefined || (each.owner && sameOwner(each.owner, owner)));
+  const hosts = all.flatMap((each) => reservingHostOf(each) ?? []);
+  const isOpen = all.every(
+    (each) => reservingHostOf(each) !== undefined || (each.owner && sameOwner(each.owner, owner)),
+  );
   return isOpen && hosts.some(standsFor) ? network.requestable.reservedAt(offset) : undefined;
 }
 
@@ -381,7 +388,7 @@ function returnableTo(network: Network, { owner, size, isPrefix }: Need, now: nu
 /** If `cooldown_policy` is `oldest`, returns the first assignable address of the span that has been cooling longest. */
 function oldestCooling(
   network: Network,
-  region: Region | undefined,
+  region: AllocationRegion | undefined,
   isClear: (offset: bigint) => boolean,
 ): bigint | undefined {
   if (network.settings.cooldown_policy !== 'oldest') return undefined;
@@ -417,7 +424,7 @@ function exhausted(
   network: Network,
   { owner, size, isPrefix, pool, strangers, macChoice }: Need,
   now: number,
-  region: Region | undefined,
+  region: AllocationRegion | undefined,
 ): PoolError {
   const cooling = network.cooldown.cooling;
   const isHere = ({ offset }: CoolingSpan) => isIn(region, { first: offset, last: offset });

@@ -20,7 +20,7 @@ export function decideRelease(
       type: 'ip_released',
       network: network.id,
       ...network.vrfField,
-      ...placeOf(network, allocation),
+      ...ipFieldsOf(network, allocation),
       ...poolField(network, allocation.offset),
       ...identityOf(allocation),
       ...ownerOf(allocation),
@@ -36,7 +36,7 @@ export function decideRelease(
 }
 
 /** Returns the `ip` and `end_ip` fields of an event. `end_ip` is omitted for a single address. */
-export function placeOf(network: Network, { offset, last }: { readonly offset: bigint; readonly last: bigint }) {
+export function ipFieldsOf(network: Network, { offset, last }: { readonly offset: bigint; readonly last: bigint }) {
   const ip = network.ipAt(offset);
   return offset === last ? { ip } : { ip, end_ip: network.ipAt(last) };
 }

@@ -1,7 +1,7 @@
 import type { Deletion } from '../network/deleted.ts';
 import type { Origin, PoolEvent } from '../events/events.ts';
 import type { AddressSpace } from '../address-space.ts';
-import { stateOf } from '../snapshot/snapshot.ts';
+import { addressSpaceOf } from '../snapshot/snapshot.ts';
 import { decideAddContainer } from './container.ts';
 import { assertValidNetwork, assertUniqueName } from './network-validation.ts';
 
@@ -11,7 +11,7 @@ import { assertValidNetwork, assertUniqueName } from './network-validation.ts';
  * @throws PoolError `network_overlap` or `network_exists` if another network or container now uses its addresses, name, or ID
  */
 export function decideRestoreDeleted(pool: AddressSpace, { network: id, kept }: Deletion, origin: Origin): PoolEvent[] {
-  const { networks, tree } = stateOf(kept.events);
+  const { networks, tree } = addressSpaceOf(kept.events);
   for (const { vrf, cidr, settings } of networks) assertValidNetwork(pool, undefined, vrf, cidr, settings);
   for (const { vrf, cidr, settings } of tree.containers)
     decideAddContainer(pool, id, { vrf, cidr, name: settings.name }, origin);

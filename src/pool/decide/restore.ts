@@ -6,7 +6,7 @@ import { AllocationIds, type DerivedId, isAllocationId } from '../allocation/all
 import { type Allocation, attributesOf, ownerKey, ownerOf } from '../allocation/allocation.ts';
 import type {
   Attributes,
-  InNetwork,
+  EventNetwork,
   IpAllocated,
   IpCooling,
   NetworkAdded,
@@ -14,13 +14,13 @@ import type {
   Owner,
   ReservationAdded,
 } from '../events/events.ts';
-import { kindOf, type ReservationKind, withKind } from '../reservation/reservation-kind.ts';
+import { type ReservationKind, reservationKindOf, withKind } from '../reservation/reservation-kind.ts';
 import type { NetworkSettings } from '../network/network-settings.ts';
 import type { Network } from '../network/network.ts';
-import { settingsOf } from '../network/network-settings.ts';
+import { networkSettingsOf } from '../network/network-settings.ts';
 import { isSameVm } from '../owner/normalize.ts';
 import { withFixedMac } from './fixed-macs.ts';
-import { placeOf } from './release.ts';
+import { ipFieldsOf } from './release.ts';
 
 // Turns the records of an export into events with the same outcome: the same owner, time, and lease expiry. The rules for new requests do
 // not apply, because an export may contain allocations that were valid when they were made but would be refused now. All times are in
@@ -48,7 +48,7 @@ export interface ReservationToRestore {
   readonly id: string;
   readonly range: string;
   readonly reason: string;
-  /** Undefined if the kind can be inferred from the other fields; see `kindOf`. */
+  /** Undefined if the kind can be inferred from the other fields; see `reservationKindOf`. */
   readonly kind?: ReservationKind | undefined;
   readonly responsible?: string | undefined;
   readonly owner: Owner | undefined;
@@ -78,7 +78,11 @@ export interface ReleasedToRestore extends Owner, Place {
 /**
  * Returns the event that adds the network as it was exported. {@link ../rules/invariants.ts} checks it for conflicts with other networks.
  */
-export function restoreNetwork(spec: NetworkToRestore, vrfField: Pick<InNetwork, 'vrf'>, origin: Origin): NetworkAdded {
+export function restoreNetwork(
+  spec: NetworkToRestore,
+  vrfField: Pick<EventNetwork, 'vrf'>,
+  origin: Origin,
+): NetworkAdded {
   const { id, cidr, gateway, created_at, updated_at } = spec;
   return {
     type: 'network_added',
@@ -86,7 +90,7 @@ export function restoreNetwork(spec: NetworkToRestore, vrfField: Pick<InNetwork,
     ...vrfField,
     cidr,
     ...(gateway === undefined ? {} : { gateway }),
-    ...settingsOf(spec),
+    ...networkSettingsOf(spec),
     created_at,
     ...(updated_at === created_at ? {} : { updated_at }),
     ...origin,
@@ -118,8 +122,8 @@ export function restoreReservation(
     created_at,
     ...origin,
   };
-  const kind = stated ?? kindOf(event);
-  if (kind !== kindOf(event) && kind !== 'user')
+  const kind = stated ?? reservationKindOf(event);
+  if (kind !== reservationKindOf(event) && kind !== 'user')
     throw invalid('kind', `only ippool makes reservations of the kind ${kind}. Leave the kind out, or use user`);
   const sameId = network.reservations.get(id);
   for (const other of sameId ? [sameId] : network.reservationIndex.overlapping({ first, last })) {
@@ -177,7 +181,7 @@ export function restoreAllocation(
     const text = `prefix_length ${prefix_length} does not match the range from ${spec.ip} to ${spec.end_ip ?? spec.ip}`;
     throw new PoolError('invalid_request', text, { field: 'prefix_length' });
   }
-  const at = { ...network.vrfField, ...placeOf(network, place) };
+  const at = { ...network.vrfField, ...ipFieldsOf(network, place) };
   const allocated_at = pastTime('allocated_at', spec.allocated_at, origin.at);
   return {
     type: 'ip_allocated',
@@ -232,7 +236,7 @@ export function restoreReleased(network: Network, spec: ReleasedToRestore, origi
     type: 'ip_remembered',
     network: network.id,
     ...network.vrfField,
-    ...placeOf(network, place),
+    ...ipFieldsOf(network, place),
     ...ownerOf(spec),
     ...(cooling_until === undefined ? {} : { cooling_until }),
     ...(sticky_until === undefined ? {} : { sticky_until }),

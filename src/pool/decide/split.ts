@@ -7,7 +7,7 @@ import type { NetworkPart, NetworksReshaped, Origin } from '../events/events.ts'
 import { changeMetadata } from '../network/metadata.ts';
 import type { Network } from '../network/network.ts';
 import type { NetworkSettings } from '../network/network-settings.ts';
-import { misplacedIn, type Part, spanOf } from '../network/reshape.ts';
+import { misplacedIn, offsetSpanOf, type ReshapePart } from '../network/reshape.ts';
 import { isInside, refuseUnusable } from './announced.ts';
 import { refuseInvalidFixedMacs } from './fixed-macs.ts';
 import { inUseError, NAMED } from './in-use.ts';
@@ -54,7 +54,7 @@ export function decideSplit(network: Network, spec: SplitSpec, idOf: () => strin
     throw invalid('gateways', `${formatAddress(gateway.family, gateway.value)} is not in ${cidrText}`);
   }
   refuseDivided(network, size);
-  const parts = cidrs.map((part): Part => ({ cidr: part, gateway: gatewayOf(network, part, spec) }));
+  const parts = cidrs.map((part): ReshapePart => ({ cidr: part, gateway: gatewayOf(network, part, spec) }));
   for (const part of parts) refuseSubnetConflict({ ...part, settings });
   const misplaced = misplacedIn(network, parts, NAMED);
   if (misplaced.length > 0) {
@@ -63,14 +63,14 @@ export function decideSplit(network: Network, spec: SplitSpec, idOf: () => strin
   }
   for (const part of cidrs) refuseUnusable(part, settings.meta);
   const { name: _, flags: __, ...shared } = settings;
-  const partOf = ({ cidr, gateway }: Part, index: number): NetworkPart => ({
+  const partOf = ({ cidr, gateway }: ReshapePart, index: number): NetworkPart => ({
     network: index === 0 ? id : idOf(),
     cidr: formatCidr(cidr),
     ...(gateway === undefined ? {} : { gateway: formatAddress(family, gateway) }),
     ...settingsIn(index === 0 ? settings : shared, cidr),
     ...metadataIn(network, { cidr, gateway }),
     ...movedOf(
-      Number(network.contentsOf(spanOf(network, cidr)).addresses) - (index === 0 ? Number(network.allocated) : 0),
+      Number(network.contentsOf(offsetSpanOf(network, cidr)).addresses) - (index === 0 ? Number(network.allocated) : 0),
     ),
   });
   return [{ type: 'networks_reshaped', network: id, ...vrfField, cidr: cidrText, parts: parts.map(partOf), ...origin }];
@@ -158,7 +158,10 @@ function settingsIn(
  * Returns the metadata of a part. A route stays in the part that contains its next hop, or in all parts with `gateway_on_link`. A route
  * via the network's gateway is changed to use each part's own gateway.
  */
-function metadataIn({ cidr, gatewayText, settings: { meta } }: Network, part: Part): Pick<NetworkSettings, 'meta'> {
+function metadataIn(
+  { cidr, gatewayText, settings: { meta } }: Network,
+  part: ReshapePart,
+): Pick<NetworkSettings, 'meta'> {
   const routes = meta?.routes?.flatMap((route) => {
     if (isInside(part.cidr, route.via) || !isInside(cidr, route.via)) return route;
     if (route.via !== gatewayText) return meta.gateway_on_link ? route : [];

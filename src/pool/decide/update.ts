@@ -4,7 +4,7 @@ import { changeMetadata, type MetadataChange } from '../network/metadata.ts';
 import type { Network } from '../network/network.ts';
 import { withFixedMac } from './fixed-macs.ts';
 import { refuseSameMac } from './mac.ts';
-import { placeOf } from './release.ts';
+import { ipFieldsOf } from './release.ts';
 
 /** A requested change of attributes. An undefined field stays unchanged; null removes it. */
 export type AttributesSpec = {
@@ -32,7 +32,7 @@ export function updateOf(network: Network, allocation: Allocation, after: Attrib
     type: 'ip_updated',
     network: network.id,
     ...network.vrfField,
-    ...placeOf(network, allocation),
+    ...ipFieldsOf(network, allocation),
     ...identityOf(allocation),
     ...ownerOf(allocation),
     ...after,

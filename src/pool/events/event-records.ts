@@ -6,7 +6,7 @@ import type { IpCooling, IpReleased, Owner, PoolEvent, ReservationAdded } from '
 import { heldForOf } from '../reservation/hold.ts';
 import type { Network } from '../network/network.ts';
 import type { Reservation } from '../reservation/reservation.ts';
-import { kindOf } from '../reservation/reservation-kind.ts';
+import { reservationKindOf } from '../reservation/reservation-kind.ts';
 
 // Converts events into the objects that a network stores: allocations, cooling spans, and reservations.
 
@@ -47,7 +47,7 @@ export function reservationOf(network: Pick<Network, 'origin'>, event: Reservati
   const { reservation: id, reason, vm_id, nic = '', expires_at, at, created_at = at } = event;
   return {
     id,
-    kind: kindOf(event),
+    kind: reservationKindOf(event),
     first: (range?.first ?? 0n) - network.origin,
     last: (range?.last ?? 0n) - network.origin,
     reason,
@@ -61,6 +61,6 @@ export function reservationOf(network: Pick<Network, 'origin'>, event: Reservati
   };
 }
 
-export function gatewayOf(text: string | null | undefined): bigint | undefined {
+export function storedGatewayOf(text: string | null | undefined): bigint | undefined {
   return text === undefined || text === null ? undefined : parseAddress(text)?.value;
 }

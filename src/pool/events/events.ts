@@ -23,13 +23,13 @@ export interface Owner {
 }
 
 /** The network of an event, and the VRF of that network. */
-export interface InNetwork {
+export interface EventNetwork {
   readonly network: string;
   /** The VRF, which is omitted if it is `default`. */
   readonly vrf?: string;
 }
 
-export interface NetworkAdded extends Origin, NetworkSettings, InNetwork {
+export interface NetworkAdded extends Origin, NetworkSettings, EventNetwork {
   readonly type: 'network_added';
   readonly cidr: string;
   /** Absent if the network has no gateway. */
@@ -43,7 +43,7 @@ export interface NetworkAdded extends Origin, NetworkSettings, InNetwork {
 }
 
 /** Changes a network. The event carries all settings as they are after the change. */
-export interface NetworkUpdated extends Origin, NetworkSettings, InNetwork {
+export interface NetworkUpdated extends Origin, NetworkSettings, EventNetwork {
   readonly type: 'network_updated';
   /** The names of the settings that an update changes. Absent in events of earlier releases. */
   readonly changed?: readonly string[];
@@ -66,7 +66,7 @@ export interface Restorable {
 }
 
 /** Removes a network. Only a drained network can be removed with allocations, and earlier events release them first. */
-export interface NetworkRemoved extends Origin, InNetwork {
+export interface NetworkRemoved extends Origin, EventNetwork {
   readonly type: 'network_removed';
   readonly cidr: string;
   /**
@@ -90,7 +90,7 @@ export interface NetworkPart extends NetworkSettings {
  * Replaces networks with others, in a split, merge, or move. Allocations, reservations, and cooling addresses keep their addresses and
  * belong to whichever new network contains them, so the event does not list them.
  */
-export interface NetworksReshaped extends Origin, InNetwork {
+export interface NetworksReshaped extends Origin, EventNetwork {
   readonly type: 'networks_reshaped';
   /** The CIDR of `network` before the change. */
   readonly cidr: string;
@@ -105,7 +105,7 @@ export interface NetworksReshaped extends Origin, InNetwork {
 /**
  * Adds or updates a container, and carries all its settings. Containers and networks never share an ID; see {@link ../tree/container.ts}.
  */
-export interface ContainerChanged extends Origin, ContainerSettings, InNetwork {
+export interface ContainerChanged extends Origin, ContainerSettings, EventNetwork {
   readonly type: 'container_added' | 'container_updated';
   /** The names of the settings that an update changes. Absent in events of earlier releases. */
   readonly changed?: readonly string[];
@@ -118,7 +118,7 @@ export interface ContainerChanged extends Origin, ContainerSettings, InNetwork {
 }
 
 /** Removes a container. The networks and containers inside it remain. */
-export interface ContainerRemoved extends Origin, InNetwork {
+export interface ContainerRemoved extends Origin, EventNetwork {
   readonly type: 'container_removed';
   readonly cidr: string;
   /** See {@link NetworkRemoved.kept}. */
@@ -128,12 +128,12 @@ export interface ContainerRemoved extends Origin, InNetwork {
 export type ContainerEvent = ContainerChanged | ContainerRemoved;
 
 /** Reserves addresses for one owner or, without `vm_id`, withholds them from all owners. */
-export interface ReservationAdded extends Origin, InNetwork {
+export interface ReservationAdded extends Origin, EventNetwork {
   readonly type: 'reservation_added';
   readonly reservation: string;
   readonly range: string;
   readonly reason: string;
-  /** Present only if the kind cannot be inferred correctly from `reason` and the other fields. Read it with `kindOf`. */
+  /** Present only if the kind cannot be inferred correctly from `reason` and the other fields. Read it with `reservationKindOf`. */
   readonly kind?: ReservationKind;
   /** The responsible person or team. */
   readonly owner?: string;
@@ -154,7 +154,7 @@ export interface ReservationAdded extends Origin, InNetwork {
   readonly created_at?: number;
 }
 
-export interface ReservationRemoved extends Origin, InNetwork {
+export interface ReservationRemoved extends Origin, EventNetwork {
   readonly type: 'reservation_removed';
   readonly reservation: string;
   readonly range: string;
@@ -162,7 +162,7 @@ export interface ReservationRemoved extends Origin, InNetwork {
 }
 
 /** A single address, or the range from `ip` to `end_ip` inclusive. */
-interface Place extends InNetwork {
+interface Place extends EventNetwork {
   readonly ip: string;
   readonly end_ip?: string;
   /** The pool in which the address was allocated or released. Only the usage history reads this field. */
@@ -240,7 +240,7 @@ export interface IpCooling extends Partial<Origin>, Owner, Place {
 }
 
 /** Written only by snapshots: the address that was allocated last, so that round robin continues after it. */
-export interface CursorMoved extends Partial<Origin>, InNetwork {
+export interface CursorMoved extends Partial<Origin>, EventNetwork {
   readonly type: 'cursor_moved';
   readonly ip: string;
 }

@@ -24,7 +24,7 @@ export interface GuestMetadata {
   readonly dns_servers?: readonly string[];
   readonly domain?: string;
   readonly mtu?: number;
-  readonly routes?: readonly Route[];
+  readonly routes?: readonly NetworkRoute[];
   /** Whether the gateway may lie outside the network's CIDR. */
   readonly gateway_on_link?: boolean;
   /** Guests get a /32 or /128, and reach even their neighbors through the gateway. */
@@ -71,7 +71,7 @@ export interface AllocationMetadata extends Pick<Metadata, 'role' | 'purpose' | 
 
 type AnyMetadata = Metadata & AllocationMetadata;
 
-export interface Route {
+export interface NetworkRoute {
   /** The destination, as a CIDR. */
   readonly to: string;
   /** The address of the next hop. */

@@ -84,7 +84,7 @@ export function isForDhcp({ settings }: { readonly settings: NetworkSettings }):
 }
 
 /** Copies only the network settings from an event. */
-export function settingsOf(event: NetworkSettings): NetworkSettings {
+export function networkSettingsOf(event: NetworkSettings): NetworkSettings {
   const settings: Record<string, unknown> = {};
   for (const name of SETTINGS) if (event[name] !== undefined) settings[name] = event[name];
   return { excluded: event.excluded, strategy: event.strategy, ...settings };

@@ -24,7 +24,7 @@ export interface LifecycleSpec {
   readonly drain?: boolean | undefined;
 }
 
-export function statusOf({ drain, status }: Lifecycle): NetworkStatus {
+export function networkStatusOf({ drain, status }: Lifecycle): NetworkStatus {
   return status ?? (drain ? 'deprecated' : 'active');
 }
 
@@ -50,7 +50,7 @@ export function refuseInactive({
   readonly settings: Lifecycle;
 }): void {
   if (!settings.drain) return;
-  const status = statusOf(settings);
+  const status = networkStatusOf(settings);
   const what = kind === 'network' ? 'allocates no new addresses' : 'provides no new networks';
   const remedy = `use another ${kind}, or make it active (PATCH {"status":"active"}, or ippool network update ${id} --status active)`;
   throw new PoolError('network_draining', `The ${kind} ${id} is ${status} and ${what}: ${remedy}`, {

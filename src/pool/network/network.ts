@@ -4,7 +4,7 @@ import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { Allocation } from '../allocation/allocation.ts';
 import type { RecordPredicate } from '../table/record-cursor.ts';
 import { AllocationTable } from '../table/allocation-table.ts';
-import type { Contents } from '../table/amount.ts';
+import type { SpanContents } from '../table/amount.ts';
 import type { Owner } from '../events/events.ts';
 import type { NetworkSettings, Retired } from './network-settings.ts';
 import { Assignable } from '../space/assignable.ts';
@@ -22,7 +22,7 @@ import { type Span, subtractSpans } from '../../collections/span.ts';
 import type { Steps } from '../../collections/steps.ts';
 import type { Subnets } from '../../net/subnets.ts';
 import { FreeSpace } from '../space/free-space.ts';
-import { type NetworkPool, type NetworkPools, poolsOf } from '../space/network-pools.ts';
+import { buildNetworkPools, type NetworkPool, type NetworkPools } from '../space/network-pools.ts';
 import { isExistingPool, rangesOf } from './ranges.ts';
 import { RetiredAddresses } from '../space/retired.ts';
 
@@ -94,7 +94,7 @@ export class Network {
     this.#allocations = new AllocationTable(records, assignable.space, seed, id);
     this.freeSpace = new FreeSpace(assignable, this.#allocations, () => this.released);
     this.#trackRetired();
-    this.#allocations.pools = poolsOf(this);
+    this.#allocations.pools = buildNetworkPools(this);
   }
 
   get cidr(): Cidr {
@@ -260,7 +260,7 @@ export class Network {
   }
 
   /** Returns the totals of the allocations that begin in a span. */
-  contentsOf(span: Span): Contents {
+  contentsOf(span: Span): SpanContents {
     return this.#allocations.contentsOf(span);
   }
 
@@ -403,7 +403,7 @@ export class Network {
     const cidrText = formatCidr(shape.cidr);
     if (cidrText !== this.cidrText) this.#resize(cidrText);
     else if (!hasSameAssignable(before, shape)) this.freeSpace.setAssignable(this.#makeAssignable());
-    this.#allocations.pools = poolsOf(this);
+    this.#allocations.pools = buildNetworkPools(this);
     // A user who narrows the ranges wants the removed addresses for something else, so they must not return to their previous owners.
     if (assignable !== this.assignable)
       this.released?.forgetWhere((span) => assignable.isInRanges(span) && !this.assignable.isInRanges(span));

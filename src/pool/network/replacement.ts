@@ -12,7 +12,7 @@ import { copyContents, findSharedOwner } from './reshape.ts';
  *     before ──► parts     pool ─┬─╳ before       whichever of the two is not in the pool
  *                                └──► parts
  */
-export class Replacement {
+export class NetworkReplacement {
   readonly before: readonly Network[];
   readonly parts: readonly Network[];
   /** The result of {@link findSharedOwner} for the networks of a merge. */

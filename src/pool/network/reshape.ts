@@ -16,7 +16,7 @@ const READ = 6;
 const COPY = 16;
 
 /** A network that replaces another network, or a part of it. */
-export interface Part {
+export interface ReshapePart {
   readonly cidr: Cidr;
   readonly gateway: bigint | undefined;
 }
@@ -28,7 +28,7 @@ export interface Part {
  * @param parts the new networks, in address order
  * @param limit the maximum number of results
  */
-export function misplacedIn(network: Network, parts: readonly Part[], limit: number): Allocation[] {
+export function misplacedIn(network: Network, parts: readonly ReshapePart[], limit: number): Allocation[] {
   const spaces = parts.map(({ cidr, gateway }) => {
     return new Assignable(
       cidr,
@@ -53,7 +53,7 @@ export function misplacedIn(network: Network, parts: readonly Part[], limit: num
 }
 
 /** Converts a CIDR to a span of offsets in a network. */
-export function spanOf({ origin }: Network, block: Cidr): Span {
+export function offsetSpanOf({ origin }: Network, block: Cidr): Span {
   return { first: block.base - origin, last: lastAddress(block) - origin };
 }
 
@@ -78,7 +78,7 @@ export function* copyContents(from: Network, parts: readonly Network[]): Steps {
   const ids = new AllocationIds();
   const [coolingOnly, returnable] = [from.released?.coolingOnly() ?? [], from.released?.returnable() ?? []];
   for (const to of parts) {
-    const { first, last } = spanOf(from, to.cidr);
+    const { first, last } = offsetSpanOf(from, to.cidr);
     const shift = from.origin - to.origin;
     for (const reservation of from.reservations.values()) {
       if (reservation.first < first || reservation.last > last) continue;
@@ -112,7 +112,7 @@ export function* copyContents(from: Network, parts: readonly Network[]): Steps {
 /** Copies the search cursors of a network to the networks that replace it, so that allocation continues where it left off. */
 export function copyCursors(from: Network, parts: readonly Network[]): void {
   for (const to of parts) {
-    const { first, last } = spanOf(from, to.cidr);
+    const { first, last } = offsetSpanOf(from, to.cidr);
     const shift = from.origin - to.origin;
     for (const { cursor } of regionsOf(from)) {
       if (cursor.last === undefined || cursor.last < first || cursor.last > last) continue;

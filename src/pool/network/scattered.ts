@@ -15,7 +15,7 @@ export function isScattered({ family }: Cidr, { ranges, meta }: Settings): boole
 }
 
 /** The space that a network really uses: its CIDR or, if it is scattered, the smallest block around each range. */
-export function blocksOf(cidr: Cidr, settings: Settings): Cidr[] {
+export function usedBlocksOf(cidr: Cidr, settings: Settings): Cidr[] {
   if (!isScattered(cidr, settings)) return [cidr];
   const ranges = settings.ranges?.flatMap((text) => parseRange(text) ?? []) ?? [];
   return ranges.map(({ first, last }) => {

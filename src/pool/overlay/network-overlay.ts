@@ -4,7 +4,7 @@ import type { Span } from '../../collections/span.ts';
 import { formatAddress } from '../../net/address.ts';
 import { type Cidr, formatCidr } from '../../net/cidr.ts';
 import { type Allocation, ownerKey } from '../allocation/allocation.ts';
-import { gatewayOf } from '../events/event-records.ts';
+import { storedGatewayOf } from '../events/event-records.ts';
 import type { Owner } from '../events/events.ts';
 import { formatGateway, offsetIn } from '../network/network-shape.ts';
 import type { Reservation } from '../reservation/reservation.ts';
@@ -51,7 +51,7 @@ export class NetworkOverlay implements NetworkView {
   get assignable(): NetworkView['assignable'] {
     return (this.#assignable ??= new Assignable(
       this.cidr,
-      gatewayOf(this.gatewayText),
+      storedGatewayOf(this.gatewayText),
       { excluded: [], subnet_length: this.#subnetLength },
       [],
       this.origin,

@@ -4,7 +4,7 @@ import { type Cidr, lastAddress, parseCidr } from '../../net/cidr.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { AddressSpace } from '../address-space.ts';
 import type { Allocation } from '../allocation/allocation.ts';
-import { allocationAt, allocationOf, gatewayOf, reservationOf } from '../events/event-records.ts';
+import { allocationAt, allocationOf, reservationOf, storedGatewayOf } from '../events/event-records.ts';
 import type { NetworkAdded, NetworkUpdated, PoolEvent } from '../events/events.ts';
 import { violation, violationIn } from '../rules/invariants.ts';
 import type { NetworkView, PoolView } from '../rules/pool-view.ts';
@@ -133,7 +133,7 @@ export class PoolOverlay implements PoolView {
     const cidr = parseCidr(text);
     if (!cidr) return;
     const network = new NetworkOverlay({ id, vrf, cidr, origin: cidr.base, gatewayText: undefined });
-    network.reshape(cidr, gatewayOf(gateway), subnet_length);
+    network.reshape(cidr, storedGatewayOf(gateway), subnet_length);
     this.#place(network);
   }
 
@@ -142,7 +142,7 @@ export class PoolOverlay implements PoolView {
     { cidr = network.cidrText, gateway = network.gatewayText, subnet_length }: NetworkUpdated,
   ): void {
     this.#rowOf(network).delete(network);
-    network.reshape(parseCidr(cidr) ?? network.cidr, gatewayOf(gateway), subnet_length);
+    network.reshape(parseCidr(cidr) ?? network.cidr, storedGatewayOf(gateway), subnet_length);
     this.#place(network);
   }
 

@@ -1,7 +1,7 @@
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { AddressSpace } from '../address-space.ts';
 import { type Allocation, attributesOf, identityOf, ownerOf, sameOwner } from '../allocation/allocation.ts';
-import { placeOf } from '../decide/release.ts';
+import { ipFieldsOf } from '../decide/release.ts';
 import { updateOf } from '../decide/update.ts';
 import { disputeFor } from '../reservation/disputes.ts';
 import type {
@@ -111,7 +111,7 @@ export class BrokenPromises {
 function promiseOf(network: Network, allocation: Allocation): Promised {
   const { attributes, allocated_at } = allocation;
   return {
-    ...placeOf(network, allocation),
+    ...ipFieldsOf(network, allocation),
     ...identityOf(allocation),
     ...ownerOf(allocation),
     ...attributes,

@@ -1,5 +1,5 @@
 import { ownerKey } from '../allocation/allocation.ts';
-import type { InNetwork, IpAdopted, IpReleased, IpUpdated, Owner } from '../events/events.ts';
+import type { EventNetwork, IpAdopted, IpReleased, IpUpdated, Owner } from '../events/events.ts';
 
 /**
  * How many releases and takeovers are remembered. Replay must still find the one that made a later event stale, even if a bulk release was
@@ -10,7 +10,7 @@ export const REMEMBERED_LOSSES = 65_536;
 /**
  * A release or takeover, by which an owner lost an address. That owner is `from` for a takeover, and the event's own owner for a release.
  */
-interface Loss extends Owner, InNetwork {
+interface Loss extends Owner, EventNetwork {
   readonly ip: string;
   readonly from?: Owner;
 }

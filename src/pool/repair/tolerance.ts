@@ -1,7 +1,7 @@
 import type { AddressSpace } from '../address-space.ts';
 import { type Allocation, identityOf, ownerOf } from '../allocation/allocation.ts';
 import { BrokenPromises } from './broken-promises.ts';
-import { placeOf } from '../decide/release.ts';
+import { ipFieldsOf } from '../decide/release.ts';
 import type { IpAdopted, IpAllocated, IpReleased, IpUpdated, Origin, PoolEvent } from '../events/events.ts';
 import type { Network } from '../network/network.ts';
 import { RecentLosses } from './recent-losses.ts';
@@ -122,7 +122,7 @@ function renamed(network: Network, allocation: Allocation, origin: Origin): IpAd
     type: 'ip_adopted',
     network: network.id,
     ...network.vrfField,
-    ...placeOf(network, allocation),
+    ...ipFieldsOf(network, allocation),
     ...identityOf(allocation),
     vm_id,
     nic: `duplicate-${number}`,

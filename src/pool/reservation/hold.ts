@@ -1,5 +1,5 @@
 import type { ReservationAdded } from '../events/events.ts';
-import { hostsNamedIn, kindOf, REASONS } from './reservation-kind.ts';
+import { hostsNamedIn, REASONS, reservationKindOf } from './reservation-kind.ts';
 
 /** The fields that make a reservation a hold. */
 export function holdFields(hosts: readonly string[]): Required<Pick<ReservationAdded, 'reason' | 'held_for'>> {
@@ -8,5 +8,5 @@ export function holdFields(hosts: readonly string[]): Required<Pick<ReservationA
 
 /** The hosts for which an event holds an address, or undefined if it adds no hold. Imported and older holds lack `held_for`. */
 export function heldForOf(event: ReservationAdded): readonly string[] | undefined {
-  return kindOf(event) === 'hold' ? (event.held_for ?? hostsNamedIn('hold', event.reason)) : undefined;
+  return reservationKindOf(event) === 'hold' ? (event.held_for ?? hostsNamedIn('hold', event.reason)) : undefined;
 }

@@ -43,7 +43,7 @@ interface StoredReservation {
   readonly expires_at?: unknown;
 }
 
-export function kindOf(stored: StoredReservation): ReservationKind {
+export function reservationKindOf(stored: StoredReservation): ReservationKind {
   const { reservation, kind, range, reason, held_for, vm_id = null, expires_at = null } = stored;
   if (kind !== undefined) return kind;
   if (held_for !== undefined) return 'hold';
@@ -59,9 +59,9 @@ export function kindOf(stored: StoredReservation): ReservationKind {
   return reservation.startsWith(DISPUTE_PREFIX) ? 'dispute' : 'user';
 }
 
-/** Adds the `kind` field to a reservation if {@link kindOf} would otherwise infer a different kind. */
+/** Adds the `kind` field to a reservation if {@link reservationKindOf} would otherwise infer a different kind. */
 export function withKind<Stored extends StoredReservation>(kind: ReservationKind, stored: Stored): Stored {
-  return kindOf(stored) === kind ? stored : { ...stored, kind };
+  return reservationKindOf(stored) === kind ? stored : { ...stored, kind };
 }
 
 /** Parses the host names from the reason of a `hold` or `host` reservation. Host names contain no spaces. */

@@ -32,7 +32,7 @@ export interface ReservedSpan extends Span {
 }
 
 /** For the reservation of a hypervisor's own address, returns the host's name. This kind of reservation may overlap any other. */
-export function hostOf({ kind, reason }: Reservation): string | undefined {
+export function reservingHostOf({ kind, reason }: Reservation): string | undefined {
   return kind === 'host' ? hostsNamedIn(kind, reason)[0] : undefined;
 }
 

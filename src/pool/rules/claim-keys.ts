@@ -1,4 +1,4 @@
-import type { EncodedAddress, Requirement } from '../../claim.ts';
+import type { CommitRequirement, EncodedAddress } from '../../claim.ts';
 import type { Cidr } from '../../net/cidr.ts';
 import { parseIPv4 } from '../../net/ipv4.ts';
 import { parseIPv6 } from '../../net/ipv6.ts';
@@ -13,7 +13,7 @@ export const shapeOf = (network: string) => `shape/${network}`;
 /** Returns the aspect that stands for the fixed MACs of a network. */
 export const fixedMacsOf = (network: string) => `fixed-macs/${network}`;
 /** Returns the aspect that stands for the set of networks and containers in a VRF. */
-export const networksOf = (vrf: string) => `networks/${vrf}`;
+export const networksAspectOf = (vrf: string) => `networks/${vrf}`;
 /** Returns the aspect that stands for the container with this ID. */
 export const containerOf = (id: string) => `container/${id}`;
 
@@ -28,11 +28,11 @@ export type LimitsOf = (allocated: {
 }) => readonly string[];
 
 /** Claims that a span of addresses has exactly the allocations that it has now. */
-export function freezeClaim({ id, cidr }: Network, { first, last }: Span): Requirement {
-  return ['freeze', id, placeOf(cidr, first), placeOf(cidr, last)];
+export function freezeClaim({ id, cidr }: Network, { first, last }: Span): CommitRequirement {
+  return ['freeze', id, encodeClaimAddress(cidr, first), encodeClaimAddress(cidr, last)];
 }
 
-export function spanOf({
+export function claimSpanOf({
   ip,
   end_ip = ip,
 }: {
@@ -48,6 +48,6 @@ function encode(ip: string): EncodedAddress {
   return parseIPv4(ip) ?? parseIPv6(ip)?.toString() ?? 0;
 }
 
-export function placeOf({ family }: Cidr, value: bigint): EncodedAddress {
+export function encodeClaimAddress({ family }: Cidr, value: bigint): EncodedAddress {
   return family === 6 ? value.toString() : Number(value);
 }

@@ -9,7 +9,7 @@ import { storedOwner } from '../owner/normalize.ts';
 export const OWNERS = 'owner/';
 export const MACS = 'mac/';
 export const IDS = 'id';
-export const NETWORKS = 'network';
+export const NETWORKS_KEY = 'network';
 
 /** Answers the queries that are needed to test claims against the address space. */
 export class ClaimedPool implements ClaimedState {
@@ -28,7 +28,7 @@ export class ClaimedPool implements ClaimedState {
   }
 
   isOwned(space: string, key: string): boolean {
-    if (space === NETWORKS) return this.#pool.find(key) !== undefined;
+    if (space === NETWORKS_KEY) return this.#pool.find(key) !== undefined;
     if (space === IDS) return findById(this.#pool, key) !== undefined;
     if (space.startsWith(MACS)) {
       const [mac, vm_id = ''] = key.split('\0');

@@ -1,4 +1,4 @@
-import { type EncodedAddress, INTACT, type Requirement, type Requirements, spanClaim } from '../../claim.ts';
+import { type CommitRequirement, type EncodedAddress, INTACT, type Requirements, spanClaim } from '../../claim.ts';
 import { parseAddress } from '../../net/address.ts';
 import { lastAddress, parseCidr } from '../../net/cidr.ts';
 import { parseRange } from '../../net/range.ts';
@@ -9,19 +9,19 @@ import { AllocationIds } from '../allocation/allocation-id.ts';
 import { Assignable } from '../space/assignable.ts';
 import type { Span } from '../../collections/span.ts';
 import {
+  claimSpanOf,
   containerOf,
+  encodeClaimAddress,
   fixedMacsOf,
   freezeClaim,
   type LimitsOf,
-  networksOf,
-  placeOf,
+  networksAspectOf,
   shapeOf,
-  spanOf,
 } from './claim-keys.ts';
-import { IDS, MACS, NETWORKS, OWNERS } from './claimed-pool.ts';
+import { IDS, MACS, NETWORKS_KEY, OWNERS } from './claimed-pool.ts';
 import { fixedIn, fixedMacAt } from '../decide/fixed-macs.ts';
 import { findSameMac } from '../decide/mac.ts';
-import { placeOf as placeIn } from '../decide/release.ts';
+import { ipFieldsOf } from '../decide/release.ts';
 import type { IpAdopted, IpAllocated, IpReleased, IpUpdated, NetworkUpdated, PoolEvent } from '../events/events.ts';
 import type { Network } from '../network/network.ts';
 import type { AddressSpace } from '../address-space.ts';
@@ -45,10 +45,10 @@ function isDeclared(event: PoolEvent): event is IpAllocated | IpUpdated | IpAdop
 }
 
 /** Returns the addresses that the event's owner has under a different spelling of its UUID, if any. */
-function otherSpellingOf(network: Network, event: IpAllocated | IpAdopted): ReturnType<typeof placeIn> | undefined {
+function otherSpellingOf(network: Network, event: IpAllocated | IpAdopted): ReturnType<typeof ipFieldsOf> | undefined {
   const owner = storedOwner(network, { vm_id: event.vm_id, nic: event.nic });
   const allocation = owner.vm_id === event.vm_id ? undefined : network.byOwner(owner);
-  return allocation && placeIn(network, allocation);
+  return allocation && ipFieldsOf(network, allocation);
 }
 
 function addressesOf([first, last]: readonly [EncodedAddress, EncodedAddress]): Span {
@@ -56,7 +56,7 @@ function addressesOf([first, last]: readonly [EncodedAddress, EncodedAddress]): 
 }
 
 class Draft {
-  readonly claims: Requirement[] = [];
+  readonly claims: CommitRequirement[] = [];
   changes: Set<string> | undefined;
   readonly #pool: AddressSpace;
   readonly #limitsOf: LimitsOf | undefined;
@@ -84,8 +84,8 @@ class Draft {
     }
     if (event.type === 'network_added') {
       (this.#added ??= new Set()).add(network);
-      this.#own(NETWORKS, network);
-      this.#change(networksOf(vrf));
+      this.#own(NETWORKS_KEY, network);
+      this.#change(networksAspectOf(vrf));
       this.#keep(containerOf(network)); // IDs are unique across all VRFs
       (this.changes ??= new Set()).add(shapeOf(network));
       return;
@@ -121,14 +121,14 @@ class Draft {
         this.#requireIntact(event);
         this.#free(OWNERS + network, ownerKey(event));
         this.#free(IDS, new AllocationIds().ofEvent(event));
-        this.#released.push({ network, ...addressesOf(spanOf(event)) });
+        this.#released.push({ network, ...addressesOf(claimSpanOf(event)) });
         return;
       case 'cursor_moved':
         this.#keep(shapeOf(network));
         return;
       case 'ip_remembered':
         this.#keep(shapeOf(network));
-        if (event.cooling_until !== undefined) this.claims.push(['clear', network, ...spanOf(event)]);
+        if (event.cooling_until !== undefined) this.claims.push(['clear', network, ...claimSpanOf(event)]);
         return;
       case 'reservation_added': {
         this.#change(shapeOf(network));
@@ -143,18 +143,23 @@ class Draft {
       case 'network_removed': {
         const cidr = this.#pool.find(network)?.cidr;
         this.#change(shapeOf(network));
-        this.#change(networksOf(vrf));
+        this.#change(networksAspectOf(vrf));
         if (cidr) {
-          this.#free(NETWORKS, network);
-          this.claims.push(['clear', network, placeOf(cidr, cidr.base), placeOf(cidr, lastAddress(cidr))]);
-        } else this.#own(NETWORKS, network); // an import records a network that was deleted elsewhere
+          this.#free(NETWORKS_KEY, network);
+          this.claims.push([
+            'clear',
+            network,
+            encodeClaimAddress(cidr, cidr.base),
+            encodeClaimAddress(cidr, lastAddress(cidr)),
+          ]);
+        } else this.#own(NETWORKS_KEY, network); // an import records a network that was deleted elsewhere
         return;
       }
       case 'network_updated':
         this.#update(event);
         return;
       case 'container_added':
-        this.#own(NETWORKS, network);
+        this.#own(NETWORKS_KEY, network);
         this.#changeContainer(network, vrf);
         return;
       case 'container_updated':
@@ -165,13 +170,13 @@ class Draft {
 
   /** Claims a change of a container. It also changes the VRF's aspect, because containers limit which networks can be added. */
   #changeContainer(id: string, vrf: string): void {
-    this.#change(networksOf(vrf));
+    this.#change(networksAspectOf(vrf));
     this.#change(containerOf(id));
   }
 
   #allocate(event: IpAllocated): void {
     const { network } = event;
-    const span = spanOf(event);
+    const span = claimSpanOf(event);
     const [first, last] = span;
     const stored = this.#pool.find(network);
     const { max_addresses, max_prefixes } = stored?.settings ?? {};
@@ -230,7 +235,7 @@ class Draft {
   }
 
   #requireIntact(event: { readonly network: string; readonly ip: string; readonly end_ip?: string }): void {
-    this.claims.push(spanClaim(INTACT, event.network, spanOf(event)));
+    this.claims.push(spanClaim(INTACT, event.network, claimSpanOf(event)));
   }
 
   #update(event: NetworkUpdated): void {
@@ -249,7 +254,7 @@ class Draft {
     const isReshaped = isMoved || gateway !== network.gatewayText || String(event.ranges) !== String(settings.ranges);
     // Removing an exclusion affects the whole VRF, because the exclusion may protect another network's on-link gateway.
     const losesExclusion = settings.excluded.some((range) => !event.excluded.includes(range));
-    if (isReshaped || losesExclusion || event.name !== settings.name) this.#change(networksOf(vrf));
+    if (isReshaped || losesExclusion || event.name !== settings.name) this.#change(networksAspectOf(vrf));
     if (event.subnet_length !== settings.subnet_length)
       this.#freeze(id, { first: network.cidr.base, last: lastAddress(network.cidr) });
     if (isReshaped) {

@@ -1,9 +1,9 @@
-import type { Requirement, Requirements } from '../../claim.ts';
+import type { CommitRequirement, Requirements } from '../../claim.ts';
 import { lastAddress, parseCidr } from '../../net/cidr.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
-import { containerOf, freezeClaim, type LimitsOf, networksOf, shapeOf } from './claim-keys.ts';
-import { NETWORKS } from './claimed-pool.ts';
-import { gatewayOf } from '../events/event-records.ts';
+import { containerOf, freezeClaim, type LimitsOf, networksAspectOf, shapeOf } from './claim-keys.ts';
+import { NETWORKS_KEY } from './claimed-pool.ts';
+import { storedGatewayOf } from '../events/event-records.ts';
 import type { NetworksReshaped } from '../events/events.ts';
 import type { Network } from '../network/network.ts';
 import { innerGateway } from '../network/network-shape.ts';
@@ -24,13 +24,13 @@ export function reshapeRequirements(pool: AddressSpace, event: NetworksReshaped,
   const before = [id, ...merged].flatMap((each) => pool.find(each) ?? []);
   const limits = to_vrf === vrf ? [] : (limitsOf?.({ id, vrf: to_vrf, actor }) ?? []);
   const vrfs = [...new Set([vrf, to_vrf])];
-  const aspects = [...vrfs.map(networksOf), ...before.map((network) => shapeOf(network.id)), ...limits];
-  const claims: Requirement[] = aspects.map((aspect) => ['same', aspect]);
+  const aspects = [...vrfs.map(networksAspectOf), ...before.map((network) => shapeOf(network.id)), ...limits];
+  const claims: CommitRequirement[] = aspects.map((aspect) => ['same', aspect]);
   const freeze = (network: Network, first: bigint, last: bigint) => claims.push(freezeClaim(network, { first, last }));
   for (const [index, part] of parts.entries()) {
     const cidr = parseCidr(part.cidr);
-    const gateway = cidr && innerGateway({ cidr, gateway: gatewayOf(part.gateway) });
-    if (part.network !== id) claims.push(['own', NETWORKS, part.network], ['same', containerOf(part.network)]);
+    const gateway = cidr && innerGateway({ cidr, gateway: storedGatewayOf(part.gateway) });
+    if (part.network !== id) claims.push(['own', NETWORKS_KEY, part.network], ['same', containerOf(part.network)]);
     if (!isSplit) continue;
     for (const network of before) {
       if (cidr && index > 0) freeze(network, cidr.base - 1n, cidr.base);

@@ -1,10 +1,10 @@
 import { parseCidr } from '../../net/cidr.ts';
 import { DEFAULT_VRF, isVrfName } from '../../net/vrf.ts';
 import type { NetworksReshaped } from '../events/events.ts';
-import { gatewayOf } from '../events/event-records.ts';
+import { storedGatewayOf } from '../events/event-records.ts';
 import type { Network } from '../network/network.ts';
 import { AddressSpace } from '../address-space.ts';
-import { misplacedIn, type Part } from '../network/reshape.ts';
+import { misplacedIn, type ReshapePart } from '../network/reshape.ts';
 import { badShape } from './shape-invariants.ts';
 
 /** Returns the rule that a split, merge, or move breaks, if any; see {@link ./invariants.ts}. */
@@ -18,7 +18,7 @@ export function reshapeViolation(pool: AddressSpace, event: NetworksReshaped): s
     before.set(each, network);
   }
   if (event.parts[0]?.network !== id) return `network ${id} has no part`;
-  const parts: Part[] = [];
+  const parts: ReshapePart[] = [];
   // Add the parts to an empty address space to check them against each other. They also must not overlap any network that they do not
   // replace.
   const others = new AddressSpace();
@@ -34,7 +34,7 @@ export function reshapeViolation(pool: AddressSpace, event: NetworksReshaped): s
       if (!before.has(other.id)) return `network ${part.network} (${part.cidr}) overlaps network ${other.id}`;
     const inner = pool.tree.within(cidr, to_vrf);
     if (inner) return `network ${part.network} (${part.cidr}) includes container ${inner.id} (${inner.cidrText})`;
-    parts.push({ cidr, gateway: gatewayOf(part.gateway) });
+    parts.push({ cidr, gateway: storedGatewayOf(part.gateway) });
   }
   for (const network of before.values()) {
     const [misplaced] = misplacedIn(network, parts, 1);

@@ -2,7 +2,7 @@ import { parseAddress } from '../../net/address.ts';
 import { contains, lastAddress, parseCidr } from '../../net/cidr.ts';
 import { parseRange } from '../../net/range.ts';
 import { findSubnetConflict } from '../decide/subnet-length.ts';
-import { gatewayOf } from '../events/event-records.ts';
+import { storedGatewayOf } from '../events/event-records.ts';
 import type { NetworkSettings } from '../network/network-settings.ts';
 import type { PoolView } from './pool-view.ts';
 import { findPoolConflict } from '../network/pool-settings.ts';
@@ -28,7 +28,7 @@ export function badShape(
     const isValid = gateway?.family === cidr.family && (contains(cidr, gateway) || settings.meta?.gateway_on_link);
     if (!isValid) return `network ${id} has an invalid gateway ${gatewayText}`;
   }
-  const conflict = findSubnetConflict({ cidr, gateway: gatewayOf(gatewayText), settings });
+  const conflict = findSubnetConflict({ cidr, gateway: storedGatewayOf(gatewayText), settings });
   if (conflict) return `network ${id} has a subnet_length that conflicts with its CIDR or settings (${conflict[0]})`;
   if (!STRATEGY_NAMES.includes(settings.strategy)) return `unknown strategy ${settings.strategy}`;
   const bad = settings.excluded.find((text) => !parseRange(text));

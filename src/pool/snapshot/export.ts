@@ -3,15 +3,15 @@ import { attributesOf } from '../allocation/allocation.ts';
 import { AllocationIds } from '../allocation/allocation-id.ts';
 import { capture, captureContainers, type CapturedContainer } from './captured-network.ts';
 import type { Deletion } from '../network/deleted.ts';
-import type { InNetwork, IpAllocated, IpCooling, NetworkAdded, Owner, ReservationAdded } from '../events/events.ts';
+import type { EventNetwork, IpAllocated, IpCooling, NetworkAdded, Owner, ReservationAdded } from '../events/events.ts';
 import { type AddressSpace } from '../address-space.ts';
 import type { Network } from '../network/network.ts';
-import { settingsOf } from '../network/network-settings.ts';
+import { networkSettingsOf } from '../network/network-settings.ts';
 import { withoutCoveredHosts } from '../reservation/reservation.ts';
-import { allocationEventsOf, coolingEventsOf, networkAdded, reservationEventsOf, stateOf } from './snapshot.ts';
+import { addressSpaceOf, allocationEventsOf, coolingEventsOf, networkAdded, reservationEventsOf } from './snapshot.ts';
 
 /** What an export includes; see {@link ../../store/reducers.ts}. */
-export interface ExportFilter {
+export interface PoolExportFilter {
   /** Milliseconds since 1970. */
   readonly now: number;
   readonly includes: (network: string, vrf?: string) => boolean;
@@ -22,7 +22,7 @@ export interface ExportFilter {
  * API's names, have a fixed order, and are omitted when empty. Search cursors are not exported, because each node of a cluster has its
  * own.
  */
-export function exportOf(pool: AddressSpace, { now, includes }: ExportFilter) {
+export function exportOf(pool: AddressSpace, { now, includes }: PoolExportFilter) {
   const networks = pool.ordered();
   const containers = captureContainers(joined(pool.tree.vrfs.map((vrf) => pool.tree.inVrf(vrf))));
   const deleted = pool.deleted.at(now).filter(({ network }) => includes(network));
@@ -75,7 +75,7 @@ function* records<E>(
 
 function networkRecord(event: NetworkAdded): object {
   const { network: id, vrf, cidr, gateway, at, updated_at = at } = event;
-  const { flags: _, meta, expires_at, retired, ...settings } = settingsOf(event); // `flags` is specific to this server
+  const { flags: _, meta, expires_at, retired, ...settings } = networkSettingsOf(event); // `flags` is specific to this server
   return defined({
     id,
     vrf,
@@ -109,7 +109,7 @@ function containerRecord({
 
 /** Exports a deleted network or container, with its reservations, as one record, because an import must handle them together. */
 function deletedRecord({ at, kept: { since = at, until, events } }: Deletion, now: number): object {
-  const state = stateOf(events);
+  const state = addressSpaceOf(events);
   const [networks, containers] = [[...state.networks], [...state.tree.containers]];
   const [record] = [...containers.map(containerRecord), ...networks.map((each) => networkRecord(networkAdded(each)))];
   const reservations = networks.flatMap((network) => [...exportedReservationsOf(network)]);
@@ -181,7 +181,7 @@ function releasedRecord(event: IpCooling, now: number): object | undefined {
   });
 }
 
-function placeOf({ network, vrf }: InNetwork): InNetwork {
+function placeOf({ network, vrf }: EventNetwork): EventNetwork {
   return vrf === undefined ? { network } : { network, vrf };
 }
 

@@ -2,7 +2,7 @@ import { formatAddress } from '../../net/address.ts';
 import { type Allocation, identityOf, ownerKey, ownerOf } from '../allocation/allocation.ts';
 import type {
   ContainerChanged,
-  InNetwork,
+  EventNetwork,
   IpAllocated,
   IpCooling,
   Restorable,
@@ -61,7 +61,7 @@ export function snapshotOf(pool: AddressSpace): Iterable<PoolEvent> {
  * Builds a new address space from these events alone. A request that adds something uses the result for its response, because another node
  * may already have removed the new object from the shared state.
  */
-export function stateOf(events: readonly PoolEvent[]): AddressSpace {
+export function addressSpaceOf(events: readonly PoolEvent[]): AddressSpace {
   const pool = new AddressSpace();
   for (const event of events) pool.apply(event);
   return pool;
@@ -107,7 +107,7 @@ export function restorableFor(block: Block, ms: number, { at }: Origin): { reado
 }
 
 function* coolingEvents(
-  where: InNetwork,
+  where: EventNetwork,
   text: Text,
   coolingOnly: Iterable<CoolingSpan>,
   returnable: Iterable<CoolingSpan>,
@@ -132,7 +132,7 @@ function writer({ origin, cidr: { family } }: NetworkHead): Text {
   return (offset) => formatAddress(family, origin + offset);
 }
 
-function whereOf({ id, vrfField }: NetworkHead): InNetwork {
+function whereOf({ id, vrfField }: NetworkHead): EventNetwork {
   return { network: id, ...vrfField };
 }
 
@@ -168,7 +168,7 @@ function containerAdded(container: CapturedContainer): ContainerChanged {
   };
 }
 
-function reserved(where: InNetwork, text: Text, reservation: Reservation): ReservationAdded {
+function reserved(where: EventNetwork, text: Text, reservation: Reservation): ReservationAdded {
   const { id, first, last, reason, responsible, held_for, held_macs, owner, expires_at, created_at } = reservation;
   return withKind<ReservationAdded>(reservation.kind, {
     type: 'reservation_added',
@@ -188,7 +188,7 @@ function reserved(where: InNetwork, text: Text, reservation: Reservation): Reser
 }
 
 function allocated(
-  where: InNetwork,
+  where: EventNetwork,
   text: Text,
   allocation: Allocation,
   requested: { readonly requested: true } | undefined,
@@ -206,7 +206,7 @@ function allocated(
   };
 }
 
-function coolingEvent(where: InNetwork, text: Text, released: CoolingSpan): IpCooling {
+function coolingEvent(where: EventNetwork, text: Text, released: CoolingSpan): IpCooling {
   const { cooling_until, sticky_until } = released;
   return {
     type: 'ip_remembered',

@@ -3,8 +3,8 @@
  * `FreeSpace` subtracts from it the allocated, cooling, and earmarked addresses. `Cooldown` and `StickySpace` track released addresses,
  * and `NetworkPools` divides a network into its pools.
  *
- * All of them work with offsets from the network's origin, and with spans of offsets. A `Strategy` chooses where the search for a free
- * offset begins, and ../decide/place.ts runs that search.
+ * All of them work with offsets from the network's origin, and with spans of offsets. A `SearchStrategy` chooses where the search for a
+ * free offset begins, and ../decide/place.ts runs that search.
  */
 
 import { type Cidr, firstHost, lastAddress, lastHost } from '../../net/cidr.ts';

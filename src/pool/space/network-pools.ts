@@ -1,7 +1,7 @@
 import { joinSpans, type Span, spanAt, subtractSpans } from '../../collections/span.ts';
 import { parseRange } from '../../net/range.ts';
 import type { Allocation } from '../allocation/allocation.ts';
-import type { Amount, Contents } from '../table/amount.ts';
+import type { Amount, SpanContents } from '../table/amount.ts';
 import { Assignable } from './assignable.ts';
 import type { NetworkShape } from '../network/network-shape.ts';
 import type { PoolSettings } from '../network/pool-settings.ts';
@@ -17,11 +17,11 @@ interface Network extends NetworkShape {
   readonly reservationIndex: { readonly fromGrowth: readonly Span[] };
   /** The network's current pools, or undefined if it has none yet. */
   readonly pools: NetworkPools | undefined;
-  contentsOf(span: Span): Contents;
+  contentsOf(span: Span): SpanContents;
 }
 
 /** An area from which an allocation can get its address: a pool, or the addresses outside all pools. */
-export interface Region {
+export interface AllocationRegion {
   /** The spans in address order. They neither overlap nor touch. */
   readonly spans: readonly Span[];
   readonly cursor: SearchCursor;
@@ -30,7 +30,7 @@ export interface Region {
 }
 
 /** A pool in a network, with the totals of its allocations. */
-export class NetworkPool implements Region, Span {
+export class NetworkPool implements AllocationRegion, Span {
   readonly settings: PoolSettings;
   readonly first: bigint;
   readonly last: bigint;
@@ -79,7 +79,7 @@ export class NetworkPool implements Region, Span {
 export class NetworkPools {
   /** The pools in their configured order. */
   readonly all: readonly NetworkPool[];
-  readonly remainder: Region;
+  readonly remainder: AllocationRegion;
   readonly #network: Network;
   /** The offsets outside all pools that would be assignable if there were no reservations. */
   readonly #usable: readonly Span[];
@@ -109,7 +109,7 @@ export class NetworkPools {
    * Retired addresses do not count as usable. Neither do addresses that a resize has added, while they are still reserved; otherwise no new
    * VM could start until all hosts serve them.
    */
-  get usual(): Region {
+  get usual(): AllocationRegion {
     const { fromGrowth } = this.#network.reservationIndex;
     const { retired } = this.#network.assignable;
     const open =
@@ -129,7 +129,7 @@ export class NetworkPools {
   }
 
   /** Returns the pool that includes an offset, or else the region outside all pools. */
-  regionAt(offset: bigint): Region {
+  regionAt(offset: bigint): AllocationRegion {
     return this.at(offset) ?? this.remainder;
   }
 
@@ -140,13 +140,13 @@ export class NetworkPools {
 }
 
 /** Builds a network's pools from its settings, and keeps the cursors and counts of existing pools. Returns undefined if it has no pools. */
-export function poolsOf(network: Network): NetworkPools | undefined {
+export function buildNetworkPools(network: Network): NetworkPools | undefined {
   const { pools } = network.settings;
   return pools && new NetworkPools(network, pools);
 }
 
 /** Returns the regions that are searched separately: the whole network, or each pool and the addresses outside all pools. */
-export function regionsOf({ pools, cursor, assignable }: Network): readonly Region[] {
+export function regionsOf({ pools, cursor, assignable }: Network): readonly AllocationRegion[] {
   return pools ? [pools.remainder, ...pools.all] : [{ spans: [assignable.space], cursor, strategy: undefined }];
 }
 

@@ -5,7 +5,7 @@ import { clipSpans, type Span } from '../../collections/span.ts';
 export type Searchable = Pick<Offsets, 'next' | 'nextRun'>;
 
 /** Chooses where the search for a free offset begins. Stateless: the cursor belongs to the network, so the strategy may change. */
-export interface Strategy {
+export interface SearchStrategy {
   /**
    * @param space   all offsets of the network
    * @param cursor  the offset that was allocated last; undefined when there is none
@@ -17,12 +17,12 @@ export const STRATEGY_NAMES = ['round-robin', 'lowest', 'random'] as const;
 export type StrategyName = (typeof STRATEGY_NAMES)[number];
 
 /** Chooses the next free offset after the cursor, so that a released address is reused as late as possible. */
-export const roundRobin: Strategy = {
+export const roundRobin: SearchStrategy = {
   start: ({ first, last }, cursor) => (cursor === undefined || cursor >= last ? first : cursor + 1n),
 };
 
 /** Chooses the lowest free offset. */
-export const lowest: Strategy = {
+export const lowest: SearchStrategy = {
   start: ({ first }) => first,
 };
 
@@ -32,14 +32,14 @@ export const lowest: Strategy = {
  *
  * @param random  uniform in [0, 1), like Math.random
  */
-export function randomStrategy(random: () => number): Strategy {
+export function randomStrategy(random: () => number): SearchStrategy {
   return {
     start: ({ first, last }) => first + randomBelow(last - first + 1n, random),
   };
 }
 
 /** Returns the strategy with this name. For `random`, see {@link randomStrategy}. */
-export function strategyNamed(name: StrategyName, random: () => number): Strategy {
+export function strategyNamed(name: StrategyName, random: () => number): SearchStrategy {
   switch (name) {
     case 'round-robin':
       return roundRobin;

@@ -7,20 +7,26 @@ import type { Bounds } from '../../collections/intervals.ts';
 import { byteAt, SlabAllocator } from '../../collections/slab-allocator.ts';
 import { RecordCursor } from './record-cursor.ts';
 import {
-  type Fact,
   FACTS,
   HAS_ID,
   HAS_OWNER_FACTS,
   IS_RANGE,
   NUMBER_OF,
   OFFSET_LENGTH,
+  type RecordFact,
   WIDE,
 } from './record-format.ts';
-import { Tally } from './tally.ts';
+import { AllocationTally } from './tally.ts';
 import type { VmIndex } from './vm-index.ts';
 
-const NUMBERS: readonly string[] = ['expires_at', 'ttl', 'prefix_length', 'missing_since', 'epoch'] satisfies Fact[];
-const JSONS: readonly string[] = ['tags', 'floating', 'meta'] satisfies Fact[];
+const NUMBERS: readonly string[] = [
+  'expires_at',
+  'ttl',
+  'prefix_length',
+  'missing_since',
+  'epoch',
+] satisfies RecordFact[];
+const JSONS: readonly string[] = ['tags', 'floating', 'meta'] satisfies RecordFact[];
 
 /**
  * Stores each allocation as bytes in a slot of a {@link SlabAllocator}; the slot's number is its record number. With a VM ID of 17
@@ -37,7 +43,7 @@ const JSONS: readonly string[] = ['tags', 'floating', 'meta'] satisfies Fact[];
  */
 export class AllocationRecords implements Bounds<number> {
   /** The totals across all networks. The allocation tables maintain them. */
-  readonly tally = new Tally();
+  readonly tally = new AllocationTally();
   /** The index of VMs across networks. It is undefined while there are few networks; once it exists, the tables maintain it. */
   vms: VmIndex | undefined;
   /** Whether any allocation has had a `linked_uuid` since the process started. The tables set this flag. */
@@ -208,7 +214,7 @@ export class AllocationRecords implements Bounds<number> {
     return this.#fact(record, 'prefix_length') !== undefined;
   }
 
-  #write(fact: Fact, text: string): void {
+  #write(fact: RecordFact, text: string): void {
     const number = NUMBER_OF[fact];
     this.#written |= 1 << number;
     this.#writer.byte(number);
@@ -219,7 +225,7 @@ export class AllocationRecords implements Bounds<number> {
     return this.#reader.open(this.#slabs.bytesOf(record), byteAt(record) + 8);
   }
 
-  #fact(record: number, wanted: Fact): string | undefined {
+  #fact(record: number, wanted: RecordFact): string | undefined {
     const reader = this.#open(record);
     reader.skip(reader.byte() & OFFSET_LENGTH);
     reader.skipText();

@@ -7,7 +7,7 @@
  */
 
 import { type Allocation, ownerKey } from '../allocation/allocation.ts';
-import { Amount, type Contents } from './amount.ts';
+import { Amount, type SpanContents } from './amount.ts';
 import type { Owner } from '../events/events.ts';
 import type { NetworkPools } from '../space/network-pools.ts';
 import { SnapshotView } from './snapshot-view.ts';
@@ -152,7 +152,7 @@ export class AllocationTable {
   }
 
   /** Returns the totals of the allocations that begin in a span. It takes only nanoseconds per allocation, because it reads only sizes. */
-  contentsOf({ first, last }: Span): Contents {
+  contentsOf({ first, last }: Span): SpanContents {
     const records = this.#records;
     const mayHavePrefixes = this.#amount.prefixes > 0n;
     const hasOnlySingles = !mayHavePrefixes && this.#addresses === BigInt(this.count);

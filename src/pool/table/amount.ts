@@ -26,7 +26,7 @@ export class Amount {
 }
 
 /** The totals of the allocations that begin in a span. */
-export interface Contents {
+export interface SpanContents {
   /** The number of allocations; a range counts as one. */
   readonly count: number;
   /** The number of addresses, including those in delegated prefixes. */

@@ -1,7 +1,7 @@
 import type { BytePattern } from '../../collections/byte-pattern.ts';
 import { byteAt, type SlabAllocator } from '../../collections/slab-allocator.ts';
 import type { Allocation } from '../allocation/allocation.ts';
-import { type Fact, FACTS, NUMBER_OF, OFFSET_LENGTH, WIDE } from './record-format.ts';
+import { FACTS, NUMBER_OF, OFFSET_LENGTH, type RecordFact, WIDE } from './record-format.ts';
 
 const ZERO = 0x30;
 const UNKNOWN = -1;
@@ -18,7 +18,7 @@ interface Records {
 export type RecordPredicate = (cursor: RecordCursor) => boolean;
 
 /** Returns a bit mask of these facts, to test against {@link RecordCursor.facts}. */
-export function factsOf(...facts: readonly Fact[]): number {
+export function factMaskOf(...facts: readonly RecordFact[]): number {
   return facts.reduce((all, fact) => all | (1 << NUMBER_OF[fact]), 0);
 }
 
@@ -67,7 +67,7 @@ export class RecordCursor {
     return at < records.length ? at : -1;
   }
 
-  /** A bit mask of the facts that are set; test it with {@link factsOf}. */
+  /** A bit mask of the facts that are set; test it with {@link factMaskOf}. */
   get facts(): number {
     return this.#facts === UNKNOWN ? this.#parse() : this.#facts;
   }

@@ -24,10 +24,10 @@ export const FACTS = [
   'linked_uuid',
   'lifetime',
 ] as const;
-export type Fact = (typeof FACTS)[number];
+export type RecordFact = (typeof FACTS)[number];
 
 export const NUMBER_OF = Object.fromEntries(FACTS.map((fact, index) => [fact, index + 1])) as Readonly<
-  Record<Fact, number>
+  Record<RecordFact, number>
 >;
 
 /** In a record's bit mask of facts, this bit means that one of its texts has two bytes per character. */

@@ -2,7 +2,7 @@ import { OverlappingSpans } from '../../collections/overlapping-spans.ts';
 import { SetMap } from '../../collections/set-map.ts';
 import type { Span } from '../../collections/span.ts';
 import { isFromGrowth } from '../reservation/growth.ts';
-import { hostOf, type Reservation } from '../reservation/reservation.ts';
+import { type Reservation, reservingHostOf } from '../reservation/reservation.ts';
 import { foldVm } from '../owner/uuid.ts';
 
 /** Finds reservations without a scan, because a network may have thousands of holds. */
@@ -83,7 +83,7 @@ export class ReservationIndex {
     const { first, owner, held_for, held_macs = [], charged_to } = reservation;
     this.#all[method](reservation);
     if (reservation.expires_at !== undefined) this.#expiring[method](reservation);
-    const host = hostOf(reservation);
+    const host = reservingHostOf(reservation);
     if (host !== undefined) this.#addressesByHost[method](host, reservation);
     if (!held_for || !owner) return;
     this.#holds[method](reservation);

@@ -8,7 +8,7 @@ export type TallyFact = (typeof FACTS)[number];
 const NOTHING: Readonly<Amount> = new Amount();
 
 /** The totals of allocations across all networks: for each VRF, each host, and each token with a quota. */
-export class Tally {
+export class AllocationTally {
   readonly #amounts: Readonly<Record<TallyFact, Map<string, Amount>>> = { host: new Map(), allocated_by: new Map() };
   readonly #vrfs = new Map<string, Amount>();
   readonly all = new Amount();

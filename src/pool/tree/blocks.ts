@@ -31,7 +31,7 @@ const HOLDERS = 10;
  * @param from the address at which to start; no block begins after `to`
  * @yields undefined for a step without a result, so that the caller can pause
  */
-export function* blocksOf(
+export function* containerBlocksOf(
   tree: Tree,
   container: Container,
   { prefixLength, status, occupied = [] }: BlockFilter,

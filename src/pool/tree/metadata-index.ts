@@ -5,7 +5,7 @@ interface Described {
 }
 
 /** The metadata values that a network must have to match. */
-export type MetadataFilter = Pick<Metadata, 'role' | 'site' | 'labels' | 'gateway_on_link'>;
+export type MetadataMatch = Pick<Metadata, 'role' | 'site' | 'labels' | 'gateway_on_link'>;
 
 /** Finds networks by role, site, labels, and `gateway_on_link`. A network without any of these takes no space in the index. */
 export class MetadataIndex<T extends Described> {
@@ -29,7 +29,7 @@ export class MetadataIndex<T extends Described> {
   }
 
   /** Returns the entries that match the whole filter, in no particular order, or undefined if the filter is empty. */
-  matching(filter: MetadataFilter): T[] | undefined {
+  matching(filter: MetadataMatch): T[] | undefined {
     const sets = factsOf(filter).map((fact) => this.#found.get(fact) ?? new Set<T>());
     const [smallest, ...others] = sets.sort((a, b) => a.size - b.size);
     return smallest && [...smallest].filter((value) => others.every((other) => other.has(value)));

@@ -1,7 +1,7 @@
 import { SortedIntervals } from '../../collections/sorted-intervals.ts';
 import type { Address } from '../../net/address.ts';
 import { type Cidr, lastAddress, parseCidr } from '../../net/cidr.ts';
-import { type MetadataFilter, MetadataIndex } from './metadata-index.ts';
+import { MetadataIndex, type MetadataMatch } from './metadata-index.ts';
 import { NameIndex } from './name-index.ts';
 import type { Network } from '../network/network.ts';
 
@@ -99,7 +99,7 @@ export class NetworkIndex {
   }
 
   /** See {@link MetadataIndex.matching}. */
-  matching(filter: MetadataFilter): Network[] | undefined {
+  matching(filter: MetadataMatch): Network[] | undefined {
     return this.#metadata.matching(filter);
   }
 

@@ -1,7 +1,7 @@
 import { ProviderError } from '../error.ts';
 import type { ProviderAccount } from '../provider.ts';
 import { loadEc2, loadOrganizations } from './sdk.ts';
-import type { ClientOptions, Session } from './session.ts';
+import type { AwsClientOptions, AwsSession } from './session.ts';
 import type { AwsSettings } from './settings.ts';
 
 interface Account {
@@ -11,7 +11,7 @@ interface Account {
 
 /** Lists the accounts that the settings select, each with its regions. */
 export async function* listAccounts(
-  session: Session,
+  session: AwsSession,
   settings: AwsSettings,
   signal: AbortSignal,
 ): AsyncGenerator<ProviderAccount> {
@@ -25,7 +25,7 @@ export async function* listAccounts(
   }
 }
 
-async function* members(session: Session, signal: AbortSignal): AsyncGenerator<Account> {
+async function* members(session: AwsSession, signal: AbortSignal): AsyncGenerator<Account> {
   const { OrganizationsClient, ListAccountsCommand } = loadOrganizations();
   const client = new OrganizationsClient(await session.own());
   let NextToken: string | undefined;
@@ -45,9 +45,9 @@ async function* members(session: Session, signal: AbortSignal): AsyncGenerator<A
  * Returns the enabled regions of an account. If the account denies access, it returns all regions that exist, and the account's listings
  * then report the error. That way, one account neither ends the sync of the others nor appears to have lost its regions.
  */
-async function regionsOf(session: Session, account: string, signal: AbortSignal): Promise<string[]> {
+async function regionsOf(session: AwsSession, account: string, signal: AbortSignal): Promise<string[]> {
   const { EC2Client, DescribeRegionsCommand } = loadEc2();
-  const describe = async (client: ClientOptions, AllRegions: boolean) => {
+  const describe = async (client: AwsClientOptions, AllRegions: boolean) => {
     const ec2 = new EC2Client(client);
     const { Regions = [] } = await session.call('ec2:DescribeRegions', `aws:${account}`, signal, (options) =>
       ec2.send(new DescribeRegionsCommand({ AllRegions }), options),

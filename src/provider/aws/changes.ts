@@ -1,6 +1,6 @@
-import { parseJson } from '../json.ts';
+import { tryParseJson } from '../json.ts';
 import { loadSqs } from './sdk.ts';
-import type { Session } from './session.ts';
+import type { AwsSession } from './session.ts';
 import type { AwsSettings } from './settings.ts';
 
 /** The fields of an EventBridge event that ippool reads. */
@@ -14,7 +14,7 @@ interface Event {
  * @returns the keys of the affected accounts
  */
 export async function receiveChanges(
-  session: Session,
+  session: AwsSession,
   { url: QueueUrl, region }: NonNullable<AwsSettings['queue']>,
   signal: AbortSignal,
 ): Promise<string[]> {
@@ -30,7 +30,7 @@ export async function receiveChanges(
     sqs.deleteMessageBatch({ QueueUrl, Entries }, options),
   );
   const accounts = Messages.flatMap(({ Body = '' }) => {
-    const { account } = (parseJson(Body) ?? {}) as Event;
+    const { account } = (tryParseJson(Body) ?? {}) as Event;
     return typeof account === 'string' && /^\d{12}$/.test(account) ? `aws:${account}` : [];
   });
   return [...new Set(accounts)];

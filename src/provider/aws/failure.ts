@@ -1,4 +1,4 @@
-import { type Failure, failureOfStatus, ProviderError } from '../error.ts';
+import { failureOfStatus, ProviderError, type ProviderFailure } from '../error.ts';
 
 /** An error from the SDK: either an AWS error, whose `name` is its code, or a Node.js error. */
 interface SdkError extends NodeJS.ErrnoException {
@@ -29,7 +29,7 @@ const UNTRUSTED = /CERT|UNABLE_TO_VERIFY/;
 export function toProviderError(thrown: unknown, action: string, subject: string): ProviderError {
   const { name, message, code = name, $metadata = {} } = thrown as SdkError;
   const { httpStatusCode: status, clockSkewCorrected, requestId } = $metadata;
-  const failed = (failure: Failure, reason: string) =>
+  const failed = (failure: ProviderFailure, reason: string) =>
     new ProviderError(failure, `${action} for ${subject} failed: ${reason}`, undefined, requestId);
   if (status === undefined || code === 'ECONNRESET') {
     if (UNTRUSTED.test(code)) return failed('denied', `${code}; set AWS_CA_BUNDLE to a file with the CA certificate`);

@@ -1,12 +1,12 @@
 import type { DescribeSubnetsRequest, EC2, NetworkInterface, Subnet, Vpc } from '@aws-sdk/client-ec2';
 import type { ObservedAddress, ObservedNetwork, ObservedSubnet } from '../../drift/resource.ts';
 import { ProviderError } from '../error.ts';
-import type { Listing } from '../provider.ts';
-import type { Step } from '../steps.ts';
-import type { Call } from '../writer.ts';
-import { addressesOfInterface, toElasticAddress, toNetwork, toPool, toSubnet } from './resources.ts';
+import type { ListingRequest } from '../provider.ts';
+import type { ListingStep } from '../steps.ts';
+import type { ProviderCall } from '../writer.ts';
+import { awsInterfaceAddresses, toElasticAddress, toPool, translateAwsSubnet, translateVpc } from './resources.ts';
 import { loadEc2 } from './sdk.ts';
-import { type Session, sendOnce } from './session.ts';
+import { type AwsSession, sendOnce } from './session.ts';
 
 /** The page size. EC2 allows 5 to 1,000, but the SDK parses a page synchronously, which delays allocations. */
 const MaxResults = 200;
@@ -18,36 +18,36 @@ type Query = Pick<DescribeSubnetsRequest, 'Filters' | 'NextToken'>;
  *
  * A shared VPC and its subnets are visible in every account that uses them. Only their owner reports them.
  */
-export class Region {
-  readonly #session: Session;
+export class AwsRegion {
+  readonly #session: AwsSession;
   readonly #ec2: EC2;
-  readonly #listing: Listing;
+  readonly #listing: ListingRequest;
   readonly #account: string;
 
-  private constructor(session: Session, ec2: EC2, listing: Listing, account: string) {
+  private constructor(session: AwsSession, ec2: EC2, listing: ListingRequest, account: string) {
     this.#session = session;
     this.#ec2 = ec2;
     this.#listing = listing;
     this.#account = account;
   }
 
-  static async open(session: Session, listing: Listing): Promise<Region> {
+  static async open(session: AwsSession, listing: ListingRequest): Promise<AwsRegion> {
     const [, account] = /^aws:(\d{12})$/.exec(listing.account) ?? [];
     if (account === undefined) throw new ProviderError('gone', `${listing.account} is not an AWS account`);
     const { EC2 } = loadEc2();
-    return new Region(session, new EC2(await session.in(account, listing.region, listing.signal)), listing, account);
+    return new AwsRegion(session, new EC2(await session.in(account, listing.region, listing.signal)), listing, account);
   }
 
-  vpcs(): Step<ObservedNetwork> {
+  vpcs(): ListingStep<ObservedNetwork> {
     const read = async (NextToken?: string) => {
       const page = await this.#describeVpcs(NextToken);
-      return { resources: this.#owned(page.Vpcs).map(toNetwork), next: page.NextToken };
+      return { resources: this.#owned(page.Vpcs).map(translateVpc), next: page.NextToken };
     };
     return { name: 'vpcs', read };
   }
 
   /** Lists the pools of VPC IPAM. Only the IPAM's home region reports them. */
-  pools(): Step<ObservedNetwork> {
+  pools(): ListingStep<ObservedNetwork> {
     const read = async (NextToken?: string) => {
       const page = await this.#call('DescribeIpamPools', (options) =>
         this.#ec2.describeIpamPools({ MaxResults, NextToken }, options),
@@ -63,10 +63,13 @@ export class Region {
     return { name: 'pools', read };
   }
 
-  subnets(): Step<ObservedSubnet> {
+  subnets(): ListingStep<ObservedSubnet> {
     const read = async (NextToken?: string) => {
       const page = await this.#describeSubnets({ NextToken });
-      return { resources: this.#owned(page.Subnets).flatMap((subnet) => toSubnet(subnet) ?? []), next: page.NextToken };
+      return {
+        resources: this.#owned(page.Subnets).flatMap((subnet) => translateAwsSubnet(subnet) ?? []),
+        next: page.NextToken,
+      };
     };
     return { name: 'subnets', read };
   }
@@ -77,21 +80,21 @@ export class Region {
    *
    * @param isRead whether the provider reads an account
    */
-  interfaces(isRead: (account: string) => boolean): Step<ObservedAddress> {
+  interfaces(isRead: (account: string) => boolean): ListingStep<ObservedAddress> {
     let owners: ReadonlyMap<string | undefined, string> | undefined;
     const read = async (NextToken?: string) => {
       const page = await this.#describeInterfaces({ NextToken });
       const ours = page.NetworkInterfaces.filter(({ OwnerId = '' }) => OwnerId === this.#account || !isRead(OwnerId));
       if (ours.length > 0) owners ??= await this.#ownersOfSharedVpcs();
       return {
-        resources: ours.flatMap((nic) => addressesOfInterface(nic, owners?.get(nic.VpcId))),
+        resources: ours.flatMap((nic) => awsInterfaceAddresses(nic, owners?.get(nic.VpcId))),
         next: page.NextToken,
       };
     };
     return { name: 'interfaces', read };
   }
 
-  elasticAddresses(): Step<ObservedAddress> {
+  elasticAddresses(): ListingStep<ObservedAddress> {
     const read = async () => {
       // This call has no pages.
       const { Addresses } = await this.#call('DescribeAddresses', async (options) =>
@@ -124,7 +127,7 @@ export class Region {
   change(
     operation: string,
     send: (ec2: EC2, options: { abortSignal: AbortSignal }) => Promise<{ $metadata: { requestId?: string } }>,
-  ): Call {
+  ): ProviderCall {
     return {
       operation,
       send: async (_, signal) => {

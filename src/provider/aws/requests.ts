@@ -1,9 +1,9 @@
 // Translates actions into the requests of EC2, and refuses what EC2 would refuse.
 import type { CreateSubnetRequest, Tag } from '@aws-sdk/client-ec2';
 import { type CreateSubnet, MARK_TAG, type ProviderAction } from '../../drift/action.ts';
-import { prefixOf, requireRouter, requireThat } from '../cloud-rules.ts';
+import { actionCidrOf, requireRouter, requireThat } from '../cloud-rules.ts';
 import type { PlannedCall } from '../writer.ts';
-import { type AwsSettings, REGION } from './settings.ts';
+import { AWS_REGION, type AwsSettings } from './settings.ts';
 
 type Tags = Readonly<Record<string, string>>;
 
@@ -12,12 +12,12 @@ const MAX_TAGS = 50;
 const MAX_KEY_LENGTH = 128;
 const MAX_VALUE_LENGTH = 256;
 
-/** See `Writer.callsOf`. */
-export function callsOf(action: ProviderAction, settings: AwsSettings): PlannedCall[] {
+/** See `ProviderWriter.callsOf`. */
+export function awsCallsOf(action: ProviderAction, settings: AwsSettings): PlannedCall[] {
   checkLocation(action, settings);
   if (action.kind === 'create_subnet') {
     checkCreation(action);
-    const { TagSpecifications: [{ Tags = [] } = {}] = [], ...members } = creationOf(action);
+    const { TagSpecifications: [{ Tags = [] } = {}] = [], ...members } = subnetCreationOf(action);
     const words = Object.entries(members).map(([name, value]) => `${name}=${String(value)}`);
     return [{ operation: 'CreateSubnet', detail: `${words.join(' ')} ${formatTags(Tags)}` }];
   }
@@ -40,7 +40,7 @@ export function callsOf(action: ProviderAction, settings: AwsSettings): PlannedC
     ];
   }
   requireThat(
-    prefixOf(action).family === 6,
+    actionCidrOf(action).family === 6,
     'cidr',
     'IPv6: an AWS subnet has exactly one IPv4 block, which cannot be changed',
   );
@@ -53,11 +53,11 @@ export function callsOf(action: ProviderAction, settings: AwsSettings): PlannedC
  * Builds the request that creates a subnet. It includes the mark, so the subnet never exists without it. An IPv6 CIDR makes an IPv6-only
  * subnet.
  */
-export function creationOf(action: CreateSubnet): CreateSubnetRequest {
+export function subnetCreationOf(action: CreateSubnet): CreateSubnetRequest {
   const { parent, cidr, zone, name, mark, tags } = action;
   return {
     VpcId: parent,
-    ...(prefixOf(action).family === 4 ? { CidrBlock: cidr } : { Ipv6CidrBlock: cidr, Ipv6Native: true }),
+    ...(actionCidrOf(action).family === 4 ? { CidrBlock: cidr } : { Ipv6CidrBlock: cidr, Ipv6Native: true }),
     ...(zone !== undefined && { AvailabilityZone: zone }),
     TagSpecifications: [{ ResourceType: 'subnet', Tags: toTags({ ...tags, Name: name, [MARK_TAG]: mark }) }],
   };
@@ -78,7 +78,7 @@ function checkLocation({ account, region }: ProviderAction, { accounts, regions 
   const isRead = id !== undefined && (typeof accounts !== 'object' || accounts.includes(id));
   requireThat(isRead, 'account', 'an account that the provider reads, such as aws:123456789012');
   const rule = `a region that the provider reads, such as ${regions?.[0] ?? 'eu-west-1'}`;
-  requireThat(regions?.includes(region) ?? REGION.test(region), 'region', rule);
+  requireThat(regions?.includes(region) ?? AWS_REGION.test(region), 'region', rule);
 }
 
 function checkCreation(action: CreateSubnet): void {
@@ -95,7 +95,7 @@ function checkCreation(action: CreateSubnet): void {
 
 /** https://docs.aws.amazon.com/vpc/latest/userguide/subnet-sizing.html */
 function checkSize(action: ProviderAction): void {
-  const { family, prefixLength: length } = prefixOf(action);
+  const { family, prefixLength: length } = actionCidrOf(action);
   if (family === 4) requireThat(length >= 16 && length <= 28, 'cidr', `a /16 to a /28 in AWS, not a /${length}`);
   else {
     const isValid = length >= 44 && length <= 64 && length % 4 === 0;

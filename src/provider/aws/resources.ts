@@ -4,14 +4,14 @@ import type { ObservedAddress, ObservedNetwork, ObservedSubnet } from '../../dri
 import { formatAddress } from '../../net/address.ts';
 import { enclosingNetwork } from '../../net/cidr.ts';
 import { parseMac } from '../../net/mac.ts';
-import { canonicalAddress, canonicalCidrs, named } from '../canonical.ts';
-import { fiveReservedIn, routerOf } from '../cloud-rules.ts';
+import { canonicalAddress, canonicalCidrs, resourceFields } from '../canonical.ts';
+import { cloudRouterOf, fiveReservedIn } from '../cloud-rules.ts';
 
 /** Whether a CIDR block is in effect. EC2 keeps listing a block for a while after it has been removed or has failed. */
 export const isAssociated = (state: { State?: string | undefined } | undefined) =>
   !['disassociated', 'failing', 'failed'].includes(state?.State ?? '');
 
-export function toNetwork(vpc: Vpc): ObservedNetwork {
+export function translateVpc(vpc: Vpc): ObservedNetwork {
   const ipv4 = (vpc.CidrBlockAssociationSet ?? []).filter((block) => isAssociated(block.CidrBlockState));
   return {
     kind: 'network',
@@ -34,7 +34,7 @@ export function toPool(pool: IpamPool, cidrs: readonly IpamPoolCidr[]): Observed
 }
 
 /** Translates a subnet. Returns undefined if its creation has failed, or if it has no CIDR block yet. */
-export function toSubnet(subnet: Subnet): ObservedSubnet | undefined {
+export function translateAwsSubnet(subnet: Subnet): ObservedSubnet | undefined {
   const cidrs = canonicalCidrs([subnet.CidrBlock, ...ipv6CidrsOf(subnet)]);
   const blocks = cidrs.flatMap((cidr) => enclosingNetwork(cidr) ?? []).sort((a, b) => a.family - b.family);
   const [first] = blocks;
@@ -44,7 +44,7 @@ export function toSubnet(subnet: Subnet): ObservedSubnet | undefined {
     ...tagged(subnet.SubnetId, subnet.Tags),
     network: subnet.VpcId,
     cidrs,
-    gateway: routerOf(first),
+    gateway: cloudRouterOf(first),
     reserved: blocks.flatMap(fiveReservedIn).sort(),
     ...(subnet.AvailabilityZone && { zone: subnet.AvailabilityZone }),
   };
@@ -55,7 +55,7 @@ export function toSubnet(subnet: Subnet): ObservedSubnet | undefined {
  *
  * @param networkAccount the owner of the interface's VPC, if that is another account
  */
-export function addressesOfInterface(nic: NetworkInterface, networkAccount: string | undefined): ObservedAddress[] {
+export function awsInterfaceAddresses(nic: NetworkInterface, networkAccount: string | undefined): ObservedAddress[] {
   const texts = [
     nic.PrivateIpAddress,
     ...(nic.PrivateIpAddresses ?? []).map(({ PrivateIpAddress }) => PrivateIpAddress),
@@ -105,5 +105,5 @@ function addressesOfPrefix(text: string): string[] {
 /** AWS resources have no names, so the tag `Name` is used as the name, as in AWS's own tools. */
 function tagged(id = '', tags: readonly Tag[] = []) {
   const { Name, ...others } = Object.fromEntries(tags.map(({ Key = '', Value = '' }) => [Key, Value]));
-  return named(id, Name, others);
+  return resourceFields(id, Name, others);
 }

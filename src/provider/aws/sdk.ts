@@ -21,7 +21,7 @@ export const loadOrganizations = () => loadOptional('@aws-sdk/client-organizatio
 export const loadSqs = () => loadOptional('@aws-sdk/client-sqs', PACKAGES) as typeof Sqs;
 
 /** The options that all clients of one provider share. The SDK itself reads `AWS_ENDPOINT_URL` and similar variables. */
-export interface Transport {
+export interface AwsTransport {
   /** Disables the SDK's retries, because {@link ProviderContext.call} retries. */
   readonly maxAttempts: 1;
   /** The provider owns the HTTP agents, so an SDK client leaves no connections of its own behind when its listing ends. */
@@ -33,7 +33,7 @@ export interface Transport {
  *
  * @throws ProviderError `denied` if that file cannot be read
  */
-export async function openTransport(environment: ProviderContext['environment']): Promise<Transport> {
+export async function openTransport(environment: ProviderContext['environment']): Promise<AwsTransport> {
   const { AWS_CA_BUNDLE: bundle } = environment;
   const options = { keepAlive: true, timeout: IDLE_MS };
   const ca = bundle ? await readBundle(bundle) : undefined;

@@ -1,9 +1,9 @@
 import { MINUTE_MS } from '../../time-units.ts';
 import { ProviderError } from '../error.ts';
-import { parseJson } from '../json.ts';
+import { tryParseJson } from '../json.ts';
 import type { ProviderContext } from '../provider.ts';
 import { toProviderError } from './failure.ts';
-import { loadSts, openTransport, type Transport } from './sdk.ts';
+import { type AwsTransport, loadSts, openTransport } from './sdk.ts';
 import type { AwsSettings } from './settings.ts';
 
 interface Credentials {
@@ -13,13 +13,13 @@ interface Credentials {
 }
 
 /** Who the provider's own credentials belong to. */
-export interface Identity {
+export interface AwsIdentity {
   readonly account: string;
   readonly arn: string;
 }
 
 /** The options of a client of any service. */
-export interface ClientOptions extends Transport {
+export interface AwsClientOptions extends AwsTransport {
   readonly region: string;
   readonly credentials: Credentials;
 }
@@ -31,15 +31,15 @@ export interface ClientOptions extends Transport {
 const ROLE_REUSE_MS = 30 * MINUTE_MS;
 
 /** The credentials of one provider, for its own account and for others. It keeps one small entry for each account. */
-export class Session {
+export class AwsSession {
   /** The region for calls that are not specific to one. It also determines the partition, such as AWS China. */
   readonly homeRegion: string;
   readonly #settings: AwsSettings;
   readonly #context: ProviderContext;
   readonly #roles = new Map<string, { readonly credentials: Credentials; readonly until: number }>();
-  #transport: Transport | undefined;
+  #transport: AwsTransport | undefined;
   #chain: (() => Promise<Credentials>) | undefined;
-  #identity: (Identity & { readonly accessKeyId: string }) | undefined;
+  #identity: (AwsIdentity & { readonly accessKeyId: string }) | undefined;
 
   constructor(settings: AwsSettings, context: ProviderContext) {
     const { AWS_REGION, AWS_DEFAULT_REGION } = context.environment;
@@ -66,7 +66,7 @@ export class Session {
   }
 
   /** Returns the options for a client that uses the provider's own credentials. */
-  async own(region = this.homeRegion): Promise<ClientOptions> {
+  async own(region = this.homeRegion): Promise<AwsClientOptions> {
     const transport = (this.#transport ??= await openTransport(this.#context.environment));
     const { credentials: secret } = this.#settings;
     const credentials = await (secret === undefined ? this.#fromChain(transport) : this.#fromSecret(secret));
@@ -74,7 +74,7 @@ export class Session {
   }
 
   /** Returns the options for a client in an account. @throws ProviderError `denied` if the role in another account cannot be assumed */
-  async in(account: string, region: string, signal: AbortSignal): Promise<ClientOptions> {
+  async in(account: string, region: string, signal: AbortSignal): Promise<AwsClientOptions> {
     const own = await this.own(region);
     // If the access key has changed, it may belong to a different account.
     const isKnown = this.#identity?.accessKeyId === own.credentials.accessKeyId;
@@ -86,7 +86,7 @@ export class Session {
   }
 
   /** Asks AWS who the credentials belong to. This call needs no permission. */
-  async identify(signal: AbortSignal): Promise<Identity> {
+  async identify(signal: AbortSignal): Promise<AwsIdentity> {
     const { STSClient, GetCallerIdentityCommand } = loadSts();
     const own = await this.own();
     const sts = new STSClient(own);
@@ -97,7 +97,7 @@ export class Session {
     return this.#identity;
   }
 
-  async #assumeRole(account: string, { arn }: Identity, signal: AbortSignal): Promise<Credentials> {
+  async #assumeRole(account: string, { arn }: AwsIdentity, signal: AbortSignal): Promise<Credentials> {
     const { role, externalId } = this.#settings;
     if (role === undefined) {
       throw new ProviderError(
@@ -120,7 +120,7 @@ export class Session {
     return credentials;
   }
 
-  async #fromChain(transport: Transport): Promise<Credentials> {
+  async #fromChain(transport: AwsTransport): Promise<Credentials> {
     const { STSClient } = loadSts();
     // Every client has the default credential chain, which caches and renews credentials. Reuse one client's chain for all clients.
     this.#chain ??= new STSClient({ ...transport, region: this.homeRegion }).config.credentials;
@@ -132,13 +132,13 @@ export class Session {
   }
 
   async #fromSecret(name: string): Promise<Credentials> {
-    const credentials = toCredentials(parseJson(await this.#context.readSecret(name)));
+    const credentials = toCredentials(tryParseJson(await this.#context.readSecret(name)));
     if (credentials) return credentials;
     throw new ProviderError('denied', `The secret ${name} must be JSON with AccessKeyId and SecretAccessKey`);
   }
 }
 
-/** Makes one attempt of {@link Session.call}. @throws ProviderError, or the signal's reason if it is aborted */
+/** Makes one attempt of {@link AwsSession.call}. @throws ProviderError, or the signal's reason if it is aborted */
 export function sendOnce<T>(
   action: string,
   subject: string,

@@ -2,7 +2,7 @@ import type { ProviderSettings } from '../provider.ts';
 import { secretSetting } from '../secret-setting.ts';
 import { invalidSetting, listSetting, textSetting } from '../setting.ts';
 
-export const SETTINGS = {
+export const AWS_SETTINGS = {
   regions: 'comma-separated regions; default: all that are enabled in each account',
   accounts: 'comma-separated account IDs, or organization; default: the account of the credentials',
   role: 'the name of the role to assume in each other account',
@@ -24,11 +24,11 @@ export interface AwsSettings {
 }
 
 /** A region becomes a part of the host to which requests are sent, so it must not have a dot or a slash. */
-export const REGION = /^[a-z]{2,4}(?:-[a-z]+)+-\d+$/;
+export const AWS_REGION = /^[a-z]{2,4}(?:-[a-z]+)+-\d+$/;
 const QUEUE = /^https:\/\/sqs\.([a-z]{2,4}(?:-[a-z]+)+-\d+)\.amazonaws\.com(?:\.cn)?\/\d{12}\/[\w-]{1,80}$/;
 
 /** @throws PoolError `invalid_request`, which names the setting */
-export function parseSettings(settings: ProviderSettings): AwsSettings {
+export function parseAwsSettings(settings: ProviderSettings): AwsSettings {
   const accounts =
     settings.accounts === 'organization'
       ? 'organization'
@@ -51,7 +51,7 @@ export function parseSettings(settings: ProviderSettings): AwsSettings {
     'a URL such as https://sqs.eu-west-1.amazonaws.com/123456789012/ippool',
   );
   return {
-    regions: listSetting(settings, 'regions', REGION, 'comma-separated regions, such as eu-west-1,us-east-1'),
+    regions: listSetting(settings, 'regions', AWS_REGION, 'comma-separated regions, such as eu-west-1,us-east-1'),
     accounts,
     role,
     externalId,

@@ -1,32 +1,32 @@
 import type { NetworkInterface, Subnet } from '@aws-sdk/client-ec2';
 import { type AddRange, type CreateSubnet, MARK_TAG, type RemoveRange, type TagSubnet } from '../../drift/action.ts';
 import { canonicalCidrs } from '../canonical.ts';
-import { fiveReservedIn, formatUsers, prefixOf, recheck, routerOf } from '../cloud-rules.ts';
+import { actionCidrOf, cloudRouterOf, fiveReservedIn, formatUsers, recheck } from '../cloud-rules.ts';
 import { ProviderError } from '../error.ts';
-import type { Inspection, Writer } from '../writer.ts';
-import { Region } from './region.ts';
-import { callsOf, creationOf, toTags } from './requests.ts';
-import { isAssociated, toSubnet } from './resources.ts';
-import type { Session } from './session.ts';
+import type { ProviderWriter, SubnetInspection } from '../writer.ts';
+import { AwsRegion } from './region.ts';
+import { awsCallsOf, subnetCreationOf, toTags } from './requests.ts';
+import { isAssociated, translateAwsSubnet } from './resources.ts';
+import type { AwsSession } from './session.ts';
 import type { AwsSettings } from './settings.ts';
 
 /** Changes AWS subnets. None of these calls takes an idempotency token, so only the mark shows whether a creation has taken effect. */
-export function awsWriter(session: Session, settings: AwsSettings): Writer {
+export function awsWriter(session: AwsSession, settings: AwsSettings): ProviderWriter {
   return {
     actions: ['create_subnet', 'delete_subnet', 'tag_subnet', 'add_range', 'remove_range'],
-    callsOf: (action) => callsOf(action, settings),
+    callsOf: (action) => awsCallsOf(action, settings),
     reservedIn: (action) => ({
-      gateway: routerOf(prefixOf(action)),
-      reserved: fiveReservedIn(prefixOf(action)).sort(),
+      gateway: cloudRouterOf(actionCidrOf(action)),
+      reserved: fiveReservedIn(actionCidrOf(action)).sort(),
     }),
     async inspect(action, signal) {
-      recheck(() => callsOf(action, settings));
-      const region = await Region.open(session, { account: action.account, region: action.region, signal });
+      recheck(() => awsCallsOf(action, settings));
+      const region = await AwsRegion.open(session, { account: action.account, region: action.region, signal });
       if (action.kind === 'create_subnet') return inspectCreation(region, action);
       const [found] = await region.findSubnets('subnet-id', action.subnet);
       if (!found) return {};
       // Listings omit a subnet whose creation has failed, but such a subnet can still be deleted.
-      const subnet = toSubnet({ ...found, State: undefined });
+      const subnet = translateAwsSubnet({ ...found, State: undefined });
       if (found.State === 'pending') return { subnet, isPending: true };
       if (action.kind === 'delete_subnet') return { subnet, ...(await inspectDeletion(region, action.subnet)) };
       if (action.kind === 'tag_subnet') return { subnet, ...inspectTags(region, action, found) };
@@ -35,23 +35,23 @@ export function awsWriter(session: Session, settings: AwsSettings): Writer {
   };
 }
 
-async function inspectCreation(region: Region, action: CreateSubnet): Promise<Inspection> {
+async function inspectCreation(region: AwsRegion, action: CreateSubnet): Promise<SubnetInspection> {
   const all = await region.findSubnets('vpc-id', action.parent ?? '');
   const ours = all.find((each) => tagOf(each, MARK_TAG) === action.mark);
   if (!ours) {
     return {
-      subnet: all.map(toSubnet).find((each) => each?.cidrs.includes(action.cidr)),
-      next: region.change('CreateSubnet', (ec2, options) => ec2.createSubnet(creationOf(action), options)),
+      subnet: all.map(translateAwsSubnet).find((each) => each?.cidrs.includes(action.cidr)),
+      next: region.change('CreateSubnet', (ec2, options) => ec2.createSubnet(subnetCreationOf(action), options)),
     };
   }
   const { SubnetId = '', State = 'available' } = ours;
   if (State !== 'available' && State !== 'pending') {
     throw new ProviderError('denied', `AWS created ${SubnetId}, but its state is ${State}: delete it in AWS`);
   }
-  return { subnet: toSubnet(ours), ...(State === 'pending' && { isPending: true }) };
+  return { subnet: translateAwsSubnet(ours), ...(State === 'pending' && { isPending: true }) };
 }
 
-async function inspectDeletion(region: Region, SubnetId: string): Promise<Inspection> {
+async function inspectDeletion(region: AwsRegion, SubnetId: string): Promise<SubnetInspection> {
   return {
     usedBy: formatInterfaces(await region.findInterfaces(SubnetId)),
     next: region.change('DeleteSubnet', (ec2, options) => ec2.deleteSubnet({ SubnetId }, options)),
@@ -59,7 +59,11 @@ async function inspectDeletion(region: Region, SubnetId: string): Promise<Inspec
 }
 
 /** Removes tags before adding any, to stay within the limit on the number of tags. */
-function inspectTags(region: Region, { subnet, tags = {}, untags = [] }: TagSubnet, found: Subnet): Inspection {
+function inspectTags(
+  region: AwsRegion,
+  { subnet, tags = {}, untags = [] }: TagSubnet,
+  found: Subnet,
+): SubnetInspection {
   const Resources = [subnet];
   // Never send DeleteTags with an empty list, because that would remove every tag.
   if (untags.some((key) => tagOf(found, key) !== undefined)) {
@@ -71,7 +75,11 @@ function inspectTags(region: Region, { subnet, tags = {}, untags = [] }: TagSubn
   return { next: region.change('CreateTags', (ec2, options) => ec2.createTags({ Resources, Tags }, options)) };
 }
 
-async function inspectRange(region: Region, action: AddRange | RemoveRange, found: Subnet): Promise<Inspection> {
+async function inspectRange(
+  region: AwsRegion,
+  action: AddRange | RemoveRange,
+  found: Subnet,
+): Promise<SubnetInspection> {
   const { subnet: SubnetId, cidr } = action;
   const block = found.Ipv6CidrBlockAssociationSet?.find(
     (each) => isAssociated(each.Ipv6CidrBlockState) && canonicalCidrs([each.Ipv6CidrBlock]).includes(cidr),

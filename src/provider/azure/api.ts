@@ -5,7 +5,7 @@ import { ProviderError } from '../error.ts';
 import { type Explanation, type JsonRequest, type JsonResponse, requestJson } from '../json-request.ts';
 import type { ProviderContext } from '../provider.ts';
 import { withShape } from '../shape.ts';
-import type { Credentials } from './credentials.ts';
+import type { AzureCredentials } from './credentials.ts';
 
 /** The API version of Microsoft.Network. */
 const VERSION = '2024-10-01';
@@ -17,11 +17,11 @@ interface ErrorBody {
 }
 
 /** The Resource Manager of Azure. Each method throws a `ProviderError`, or the reason of its signal. */
-export class Api {
-  readonly #credentials: Credentials;
+export class AzureApi {
+  readonly #credentials: AzureCredentials;
   readonly #context: ProviderContext;
 
-  constructor(credentials: Credentials, context: ProviderContext) {
+  constructor(credentials: AzureCredentials, context: ProviderContext) {
     this.#credentials = credentials;
     this.#context = context;
   }

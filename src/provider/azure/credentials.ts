@@ -3,20 +3,20 @@ import * as Type from 'typebox';
 import { Check } from 'typebox/schema';
 import { MINUTE_MS } from '../../time-units.ts';
 import { ProviderError } from '../error.ts';
-import { parseJson } from '../json.ts';
+import { tryParseJson } from '../json.ts';
 import { type Explanation, requestJson } from '../json-request.ts';
 import type { ProviderContext } from '../provider.ts';
 import { withShape } from '../shape.ts';
 
 export const RESOURCE_MANAGER = 'https://management.azure.com';
-export const Origin = Type.String({ pattern: '^https://[A-Za-z0-9.-]+(?::\\d{1,5})?/?$' });
+export const AzureOriginUrl = Type.String({ pattern: '^https://[A-Za-z0-9.-]+(?::\\d{1,5})?/?$' });
 /** The secret of a service principal. The URLs are in the secret because a setting would let an admin send the secret anywhere. */
 const Principal = Type.Object({
   tenantId: Type.String({ pattern: '^[A-Za-z0-9][A-Za-z0-9.-]*$' }),
   clientId: Type.String(),
   clientSecret: Type.String(),
-  activeDirectoryEndpointUrl: Type.Optional(Origin),
-  resourceManagerEndpointUrl: Type.Optional(Origin),
+  activeDirectoryEndpointUrl: Type.Optional(AzureOriginUrl),
+  resourceManagerEndpointUrl: Type.Optional(AzureOriginUrl),
 });
 const Token = Type.Object({ access_token: Type.String(), expires_in: Type.Number() });
 
@@ -34,7 +34,7 @@ export interface Access {
 }
 
 /** A source of tokens. */
-export interface Credentials {
+export interface AzureCredentials {
   /** @throws ProviderError; the reason of the signal */
   access(signal: AbortSignal): Promise<Access>;
   /** Discards the cached token after Azure has rejected it. */
@@ -42,7 +42,7 @@ export interface Credentials {
 }
 
 /** The service principal of one provider, and its current token. */
-export class ServicePrincipal implements Credentials {
+export class ServicePrincipal implements AzureCredentials {
   readonly #name: string;
   readonly #caName: string | undefined;
   readonly #context: ProviderContext;
@@ -67,7 +67,7 @@ export class ServicePrincipal implements Credentials {
     const now = this.#context.now();
     if (this.#current?.secret === secret && now < this.#current.until) return { ...this.#current, ca };
 
-    const principal = parseJson(secret);
+    const principal = tryParseJson(secret);
     if (!Check(Principal, principal)) {
       const form = 'JSON with tenantId, clientId, and clientSecret, and any URL in it must begin with https://';
       throw new ProviderError('denied', `The secret ${name} must be ${form}`);

@@ -3,7 +3,7 @@ import { Check } from 'typebox/schema';
 import { ProviderError } from '../error.ts';
 import { loadOptional } from '../optional-package.ts';
 import type { ProviderContext } from '../provider.ts';
-import { type Access, type Credentials, Origin, originOf, RESOURCE_MANAGER } from './credentials.ts';
+import { type Access, type AzureCredentials, AzureOriginUrl, originOf, RESOURCE_MANAGER } from './credentials.ts';
 import type { IdentityKind } from './settings.ts';
 
 const REMEDIES: Readonly<Record<IdentityKind, string>> = {
@@ -15,7 +15,7 @@ const REMEDIES: Readonly<Record<IdentityKind, string>> = {
  * The managed or workload identity that Azure gives the server. The library caches and renews the token. The Resource Manager's URL comes
  * from the environment, because a setting would let an admin send the token anywhere.
  */
-export class ServerIdentity implements Credentials {
+export class ServerIdentity implements AzureCredentials {
   readonly #kind: IdentityKind;
   readonly #caName: string | undefined;
   readonly #context: ProviderContext;
@@ -29,7 +29,7 @@ export class ServerIdentity implements Credentials {
 
   async access(signal: AbortSignal): Promise<Access> {
     const { AZURE_CLIENT_ID: clientId, AZURE_RESOURCE_MANAGER_ENDPOINT: endpoint } = this.#context.environment;
-    if (endpoint && !Check(Origin, endpoint))
+    if (endpoint && !Check(AzureOriginUrl, endpoint))
       throw new ProviderError('denied', `AZURE_RESOURCE_MANAGER_ENDPOINT must be a URL such as ${RESOURCE_MANAGER}`);
     const origin = originOf(endpoint || RESOURCE_MANAGER);
     const ca = this.#caName === undefined ? undefined : await this.#context.readSecret(this.#caName);

@@ -3,8 +3,8 @@ import * as Type from 'typebox';
 import { sleep } from '../../retry.ts';
 import { ProviderError } from '../error.ts';
 import { withShape } from '../shape.ts';
-import type { Call } from '../writer.ts';
-import { type Api, REQUEST_ID } from './api.ts';
+import type { ProviderCall } from '../writer.ts';
+import { type AzureApi, REQUEST_ID } from './api.ts';
 
 const Text = Type.Optional(Type.String());
 const Operation = Type.Object({
@@ -18,7 +18,12 @@ const MAX_PAUSE_SECONDS = 30;
 const MAX_MESSAGE_LENGTH = 300;
 
 /** Builds a call that sends a change once and then waits for its asynchronous operation, because only the operation reports errors. */
-export function callOf(api: Api, operation: string, path: string, request: { method: string; body?: object }): Call {
+export function azureCallOf(
+  api: AzureApi,
+  operation: string,
+  path: string,
+  request: { method: string; body?: object },
+): ProviderCall {
   return {
     operation,
     async send(_, signal) {
@@ -36,7 +41,7 @@ export function callOf(api: Api, operation: string, path: string, request: { met
   };
 }
 
-async function waitFor(api: Api, link: string, signal: AbortSignal) {
+async function waitFor(api: AzureApi, link: string, signal: AbortSignal) {
   for (;;) {
     const { headers, body } = await api.send(link, { signal });
     const operation = withShape(Operation, body, 'Azure');

@@ -1,6 +1,6 @@
 import * as Type from 'typebox';
 import { ProviderError } from '../error.ts';
-import type { Api } from './api.ts';
+import type { AzureApi } from './api.ts';
 
 const Region = Type.Object({ name: Type.String() });
 
@@ -11,7 +11,7 @@ const Region = Type.Object({ name: Type.String() });
  * @throws ProviderError `denied` for a region that the subscription does not have
  */
 export async function requireRegions(
-  api: Api,
+  api: AzureApi,
   subscription: string,
   regions: readonly string[],
   signal: AbortSignal,

@@ -6,8 +6,8 @@ import { MARK_TAG } from '../../drift/action.ts';
 import type { ObservedAddress, ObservedNetwork, ObservedSubnet } from '../../drift/resource.ts';
 import { enclosingNetwork } from '../../net/cidr.ts';
 import { parseMac } from '../../net/mac.ts';
-import { canonicalAddresses, canonicalCidrs, named } from '../canonical.ts';
-import { fiveReservedIn, routerOf } from '../cloud-rules.ts';
+import { canonicalAddresses, canonicalCidrs, resourceFields } from '../canonical.ts';
+import { cloudRouterOf, fiveReservedIn } from '../cloud-rules.ts';
 import { present } from '../present.ts';
 
 const Text = Type.Optional(Type.String());
@@ -21,7 +21,7 @@ const TRACKED = {
   tags: Type.Optional(Type.Union([Type.Record(Type.String(), Type.String()), Type.Null()])),
 } as const;
 
-const Subnet = Type.Object({
+const AzureSubnet = Type.Object({
   id: Type.String(),
   name: Type.String(),
   properties: Type.Object({
@@ -39,7 +39,7 @@ export const VirtualNetwork = Type.Object({
   ...TRACKED,
   properties: Type.Object({
     addressSpace: Type.Optional(Type.Object({ addressPrefixes: Texts })),
-    subnets: Type.Optional(Type.Array(Subnet)),
+    subnets: Type.Optional(Type.Array(AzureSubnet)),
   }),
 });
 export const NetworkInterface = Type.Object({
@@ -53,7 +53,7 @@ export const NetworkInterface = Type.Object({
   }),
 });
 
-export type Subnet = Static<typeof Subnet>;
+export type AzureSubnet = Static<typeof AzureSubnet>;
 export type VirtualNetwork = Static<typeof VirtualNetwork>;
 export type NetworkInterface = Static<typeof NetworkInterface>;
 
@@ -67,13 +67,13 @@ const MARKED = new RegExp(`^(.+)${SEPARATOR}([0-9a-f-]{36})$`);
 export const markedName = (name: string, mark: string): string => name + SEPARATOR + mark;
 
 /** Derives an ID from the path /subscriptions/ID/resourceGroups/GROUP/providers/NAMESPACE/TYPE/NAME, optionally followed by /TYPE/NAME. */
-export function idOf(path: string): string {
+export function azureIdOf(path: string): string {
   const segments = path.toLowerCase().split('/');
   return segments.filter((_, index) => index === 4 || (index >= 8 && index % 2 === 0)).join('/');
 }
 
-/** The reverse of {@link idOf}, for a network or a subnet. */
-export function pathOf(subscription: string, id: string): string {
+/** The reverse of {@link azureIdOf}, for a network or a subnet. */
+export function azurePathOf(subscription: string, id: string): string {
   const [group = '', network = '', subnet] = id.split('/').map(encodeURIComponent);
   const path = `/subscriptions/${subscription}/resourceGroups/${group}/providers/Microsoft.Network/virtualNetworks/${network}`;
   return subnet === undefined ? path : `${path}/subnets/${subnet}`;
@@ -82,40 +82,47 @@ export function pathOf(subscription: string, id: string): string {
 /** The id of the network of a subnet. */
 export const parentOf = (id: string): string => id.slice(0, id.lastIndexOf('/'));
 
-export function toNetwork({ id, name, tags, properties }: VirtualNetwork): ObservedNetwork {
+export function translateVirtualNetwork({ id, name, tags, properties }: VirtualNetwork): ObservedNetwork {
   const cidrs = canonicalCidrs(properties.addressSpace?.addressPrefixes ?? []);
-  return { kind: 'network', ...named(idOf(id), name, tags ?? {}), cidrs };
+  return { kind: 'network', ...resourceFields(azureIdOf(id), name, tags ?? {}), cidrs };
 }
 
 /** Translates a subnet. Returns undefined if it has no prefix yet. */
-export function toSubnet({ id: path, name: fullName, properties }: Subnet): ObservedSubnet | undefined {
+export function translateAzureSubnet({
+  id: path,
+  name: fullName,
+  properties,
+}: AzureSubnet): ObservedSubnet | undefined {
   const cidrs = canonicalCidrs([properties.addressPrefix, ...(properties.addressPrefixes ?? [])]);
   if (cidrs.length === 0) return undefined;
   const [, name = fullName, mark] = MARKED.exec(fullName) ?? [];
   const prefixes = cidrs.flatMap((cidr) => enclosingNetwork(cidr) ?? []);
   const ipv4 = prefixes.find(({ family }) => family === 4);
-  const id = idOf(path);
+  const id = azureIdOf(path);
   return {
     kind: 'subnet',
-    ...named(id, name, mark === undefined ? {} : { [MARK_TAG]: mark }),
+    ...resourceFields(id, name, mark === undefined ? {} : { [MARK_TAG]: mark }),
     network: parentOf(id),
     cidrs,
-    ...(ipv4 && { gateway: routerOf(ipv4) }),
+    ...(ipv4 && { gateway: cloudRouterOf(ipv4) }),
     reserved: prefixes.flatMap(fiveReservedIn).sort(),
   };
 }
 
 /** Returns the private addresses of an interface. One IP configuration may contain a whole block. */
-export function addressesOfInterface({ id, name, tags, properties }: NetworkInterface): ObservedAddress[] {
+export function azureInterfaceAddresses({ id, name, tags, properties }: NetworkInterface): ObservedAddress[] {
   const { macAddress = '', virtualMachine, ipConfigurations } = properties;
   return ipConfigurations.flatMap(({ properties: { privateIPAddress, subnet } }) =>
     canonicalAddresses(privateIPAddress).map((ip): ObservedAddress => ({
       kind: 'address',
-      ...named(`${idOf(id)}/${ip}`, name, tags ?? {}),
+      ...resourceFields(`${azureIdOf(id)}/${ip}`, name, tags ?? {}),
       ip,
       source: 'interface',
-      ...(subnet && { network: parentOf(idOf(subnet.id)), subnet: idOf(subnet.id) }),
-      ...present({ mac: parseMac(macAddress.replaceAll('-', ':')), vm: virtualMachine && idOf(virtualMachine.id) }),
+      ...(subnet && { network: parentOf(azureIdOf(subnet.id)), subnet: azureIdOf(subnet.id) }),
+      ...present({
+        mac: parseMac(macAddress.replaceAll('-', ':')),
+        vm: virtualMachine && azureIdOf(virtualMachine.id),
+      }),
     })),
   );
 }

@@ -2,7 +2,7 @@ import type { ProviderSettings } from '../provider.ts';
 import { secretSetting } from '../secret-setting.ts';
 import { invalidSetting, listSetting, textSetting } from '../setting.ts';
 
-export const SETTINGS = {
+export const AZURE_SETTINGS = {
   subscriptions: 'comma-separated subscription IDs',
   regions: 'comma-separated regions, such as westeurope,eastus',
   credentials: 'a secret with a service principal, as az ad sp create-for-rbac --json-auth prints it',
@@ -25,7 +25,7 @@ export interface AzureSettings {
 }
 
 /** @throws PoolError `invalid_request`, which names the setting */
-export function parseSettings(settings: ProviderSettings): AzureSettings {
+export function parseAzureSettings(settings: ProviderSettings): AzureSettings {
   const list = (name: string, form: RegExp, rule: string) => {
     const values = listSetting(settings, name, form, rule);
     if (!values) throw invalidSetting(name, rule);
@@ -33,7 +33,7 @@ export function parseSettings(settings: ProviderSettings): AzureSettings {
   };
   const uuid = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
   const subscriptions = list('subscriptions', uuid, 'comma-separated lowercase UUIDs');
-  const regions = list('regions', /^[a-z][a-z0-9]{0,63}$/, SETTINGS.regions);
+  const regions = list('regions', /^[a-z][a-z0-9]{0,63}$/, AZURE_SETTINGS.regions);
   const hasOutboundAccess =
     textSetting(settings, 'default_outbound_access', /^(true|false)$/, 'true or false') === 'true';
   return { subscriptions, regions, login: loginOf(settings), hasOutboundAccess, ca: secretSetting(settings, 'ca') };

@@ -1,20 +1,26 @@
 /*
- * The provider for Azure. `Api` calls the Resource Manager's REST API, with a token from a service principal (credentials.ts) or from the
- * server's own identity (identity.ts). This file lists the resources, and resources.ts translates them. writer.ts creates and deletes
+ * The provider for Azure. `AzureApi` calls the Resource Manager's REST API, with a token from a service principal (credentials.ts) or from
+ * the server's own identity (identity.ts). This file lists the resources, and resources.ts translates them. writer.ts creates and deletes
  * subnets, and operations.ts waits for these asynchronous changes to finish.
  */
 
 import type { Static } from 'typebox';
 import type { Resource } from '../../drift/resource.ts';
 import { ProviderError } from '../error.ts';
-import type { Listing, Provider, ProviderContext, ProviderType } from '../provider.ts';
+import type { ListingRequest, Provider, ProviderContext, ProviderType } from '../provider.ts';
 import { pagesOf } from '../steps.ts';
-import { Api } from './api.ts';
+import { AzureApi } from './api.ts';
 import { ServicePrincipal } from './credentials.ts';
 import { ServerIdentity } from './identity.ts';
 import { requireRegions } from './regions.ts';
-import { addressesOfInterface, NetworkInterface, toNetwork, toSubnet, VirtualNetwork } from './resources.ts';
-import { type AzureSettings, parseSettings, SETTINGS } from './settings.ts';
+import {
+  azureInterfaceAddresses,
+  NetworkInterface,
+  translateAzureSubnet,
+  translateVirtualNetwork,
+  VirtualNetwork,
+} from './resources.ts';
+import { AZURE_SETTINGS, type AzureSettings, parseAzureSettings } from './settings.ts';
 import { azureWriter } from './writer.ts';
 
 const NETWORKS = { name: 'virtualNetworks', operation: 'VirtualNetworks_ListAll', item: VirtualNetwork } as const;
@@ -27,8 +33,8 @@ const INTERFACES = {
 /** Microsoft Azure: the virtual networks of some subscriptions. */
 export const AZURE: ProviderType = {
   name: 'azure',
-  settings: SETTINGS,
-  create: (settings, context) => azureProvider(parseSettings(settings), context),
+  settings: AZURE_SETTINGS,
+  create: (settings, context) => azureProvider(parseAzureSettings(settings), context),
 };
 
 function azureProvider(settings: AzureSettings, context: ProviderContext): Provider {
@@ -37,12 +43,12 @@ function azureProvider(settings: AzureSettings, context: ProviderContext): Provi
     'secret' in login
       ? new ServicePrincipal(login.secret, ca, context)
       : new ServerIdentity(login.identity, ca, context);
-  const api = new Api(credentials, context);
+  const api = new AzureApi(credentials, context);
   const pathOf = (id: string, name: string) => `/subscriptions/${id}/providers/Microsoft.Network/${name}`;
 
   /** Azure lists a whole subscription at once, so each listing filters the result by its region. */
   async function* list<Collection extends typeof NETWORKS | typeof INTERFACES, R extends Resource>(
-    { account, region, checkpoint, signal }: Listing,
+    { account, region, checkpoint, signal }: ListingRequest,
     { name, operation, item }: Collection,
     translate: (item: Static<Collection['item']>) => R | R[],
   ) {
@@ -72,10 +78,12 @@ function azureProvider(settings: AzureSettings, context: ProviderContext): Provi
     async *accounts() {
       for (const id of subscriptions) yield { key: `azure:${id}`, regions };
     },
-    listNetworks: (listing) => list(listing, NETWORKS, toNetwork),
+    listNetworks: (listing) => list(listing, NETWORKS, translateVirtualNetwork),
     listSubnets: (listing) =>
-      list(listing, NETWORKS, ({ properties: { subnets = [] } }) => subnets.flatMap((each) => toSubnet(each) ?? [])),
-    listAddresses: (listing) => list(listing, INTERFACES, addressesOfInterface),
+      list(listing, NETWORKS, ({ properties: { subnets = [] } }) =>
+        subnets.flatMap((each) => translateAzureSubnet(each) ?? []),
+      ),
+    listAddresses: (listing) => list(listing, INTERFACES, azureInterfaceAddresses),
     writer: azureWriter(api, settings),
   };
 }

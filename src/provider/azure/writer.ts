@@ -1,18 +1,26 @@
 import { type CreateSubnet, type DeleteSubnet, type ProviderAction } from '../../drift/action.ts';
 import {
+  actionCidrOf,
+  cloudRouterOf,
   fiveReservedIn,
   formatUsers,
-  prefixOf,
   recheck,
   requireRouter,
   requireThat,
-  routerOf,
 } from '../cloud-rules.ts';
 import { ProviderError } from '../error.ts';
-import type { Inspection, PlannedCall, Writer } from '../writer.ts';
-import type { Api } from './api.ts';
-import { callOf } from './operations.ts';
-import { idOf, markedName, parentOf, pathOf, type Subnet, toSubnet, VirtualNetwork } from './resources.ts';
+import type { PlannedCall, ProviderWriter, SubnetInspection } from '../writer.ts';
+import type { AzureApi } from './api.ts';
+import { azureCallOf } from './operations.ts';
+import {
+  azureIdOf,
+  azurePathOf,
+  type AzureSubnet,
+  markedName,
+  parentOf,
+  translateAzureSubnet,
+  VirtualNetwork,
+} from './resources.ts';
 import type { AzureSettings } from './settings.ts';
 
 // https://learn.microsoft.com/azure/azure-resource-manager/management/resource-name-rules
@@ -26,13 +34,13 @@ const CREATE = 'Subnets_CreateOrUpdate';
 const DELETE = 'Subnets_Delete';
 
 /** Creates and deletes subnets of Azure. */
-export function azureWriter(api: Api, settings: AzureSettings): Writer {
+export function azureWriter(api: AzureApi, settings: AzureSettings): ProviderWriter {
   return {
     actions: ['create_subnet', 'delete_subnet'],
     callsOf: (action) => callsOf(action, settings),
     reservedIn: (action) => ({
-      gateway: routerOf(prefixOf(action)),
-      reserved: fiveReservedIn(prefixOf(action)).sort(),
+      gateway: cloudRouterOf(actionCidrOf(action)),
+      reserved: fiveReservedIn(actionCidrOf(action)).sort(),
     }),
     async inspect(action, signal) {
       recheck(() => callsOf(action, settings));
@@ -74,7 +82,7 @@ function callsOf(action: ProviderAction, { subscriptions, regions, hasOutboundAc
     'name',
     `other than ${action.name}: Azure needs exactly that name, and ippool would append its mark; create this subnet in Azure, and import it`,
   );
-  const { family, prefixLength: length } = prefixOf(action);
+  const { family, prefixLength: length } = actionCidrOf(action);
   requireThat(family === 4, 'cidr', 'IPv4: every Azure subnet needs an IPv4 prefix');
   requireThat(length >= 2 && length <= 29, 'cidr', `a /2 to a /29 in Azure, not a /${length}`);
   requireRouter(action, 'Azure');
@@ -88,7 +96,12 @@ function callsOf(action: ProviderAction, { subscriptions, regions, hasOutboundAc
 }
 
 /** Reads the subnets of a virtual network. The network's path does not include its region, so the region is checked here. */
-async function readSubnets(api: Api, action: ProviderAction, network: string, signal: AbortSignal): Promise<Subnet[]> {
+async function readSubnets(
+  api: AzureApi,
+  action: ProviderAction,
+  network: string,
+  signal: AbortSignal,
+): Promise<AzureSubnet[]> {
   const { location, properties } = await api.get(
     'VirtualNetworks_Get',
     pathIn(action, network),
@@ -100,30 +113,33 @@ async function readSubnets(api: Api, action: ProviderAction, network: string, si
 }
 
 function inspectCreation(
-  api: Api,
+  api: AzureApi,
   action: CreateSubnet,
   settings: AzureSettings,
-  subnets: readonly Subnet[],
-): Inspection {
+  subnets: readonly AzureSubnet[],
+): SubnetInspection {
   const ours = subnets.find(({ name }) => name.endsWith(markedName('', action.mark)));
   if (!ours) {
     // Without `defaultOutboundAccess`, this version of the API gives VMs implicit internet access.
     const body = { properties: { addressPrefix: action.cidr, defaultOutboundAccess: settings.hasOutboundAccess } };
     return {
-      subnet: subnets.map(toSubnet).find((each) => each?.cidrs.includes(action.cidr)),
-      next: callOf(api, CREATE, pathIn(action, newIdOf(action)), { method: 'PUT', body }),
+      subnet: subnets.map(translateAzureSubnet).find((each) => each?.cidrs.includes(action.cidr)),
+      next: azureCallOf(api, CREATE, pathIn(action, newIdOf(action)), { method: 'PUT', body }),
     };
   }
   if (ours.properties.provisioningState === 'Failed') {
-    throw new ProviderError('denied', `Azure created ${idOf(ours.id)}, but its state is Failed: delete it in Azure`);
+    throw new ProviderError(
+      'denied',
+      `Azure created ${azureIdOf(ours.id)}, but its state is Failed: delete it in Azure`,
+    );
   }
-  return { subnet: toSubnet(ours), ...(isChanging(ours) && { isPending: true }) };
+  return { subnet: translateAzureSubnet(ours), ...(isChanging(ours) && { isPending: true }) };
 }
 
-function inspectDeletion(api: Api, action: DeleteSubnet, subnets: readonly Subnet[]): Inspection {
-  const found = subnets.find(({ id }) => idOf(id) === action.subnet);
+function inspectDeletion(api: AzureApi, action: DeleteSubnet, subnets: readonly AzureSubnet[]): SubnetInspection {
+  const found = subnets.find(({ id }) => azureIdOf(id) === action.subnet);
   if (!found) return {};
-  const subnet = toSubnet(found);
+  const subnet = translateAzureSubnet(found);
   if (isChanging(found)) return { subnet, isPending: true };
   const { ipConfigurations = [], applicationGatewayIPConfigurations = [], ...others } = found.properties;
   const { ipConfigurationProfiles = [], resourceNavigationLinks = [], serviceAssociationLinks = [] } = others;
@@ -135,14 +151,14 @@ function inspectDeletion(api: Api, action: DeleteSubnet, subnets: readonly Subne
       'services',
     ],
   );
-  return { subnet, usedBy, next: callOf(api, DELETE, pathIn(action, action.subnet), { method: 'DELETE' }) };
+  return { subnet, usedBy, next: azureCallOf(api, DELETE, pathIn(action, action.subnet), { method: 'DELETE' }) };
 }
 
-function isChanging({ properties: { provisioningState = 'Succeeded' } }: Subnet): boolean {
+function isChanging({ properties: { provisioningState = 'Succeeded' } }: AzureSubnet): boolean {
   return !['Succeeded', 'Failed', 'Canceled'].includes(provisioningState);
 }
 
 const isId = (id: string, segments: number) =>
   ID.test(id) && id === id.toLowerCase() && id.split('/').length === segments;
 const newIdOf = ({ parent = '', name, mark }: CreateSubnet) => `${parent}/${markedName(name, mark)}`;
-const pathIn = ({ account }: ProviderAction, id: string) => pathOf(account.slice('azure:'.length), id);
+const pathIn = ({ account }: ProviderAction, id: string) => azurePathOf(account.slice('azure:'.length), id);

@@ -1,7 +1,7 @@
 import type { Resource } from '../../drift/resource.ts';
 import { HOUR_MS } from '../../time-units.ts';
 import { ProviderError } from '../error.ts';
-import type { Capability, Listing, Provider, ProviderContext } from '../provider.ts';
+import type { Capability, ListingRequest, Provider, ProviderContext } from '../provider.ts';
 import type { FakeRequest, FakeSite } from './site.ts';
 import { fakeWriter } from './writer.ts';
 
@@ -26,7 +26,7 @@ export function fakeProvider(
       return respond();
     });
 
-  async function* list<R extends Resource>(operation: string, kind: R['kind'], listing: Listing) {
+  async function* list<R extends Resource>(operation: string, kind: R['kind'], listing: ListingRequest) {
     const { account, region, signal } = listing;
     let { checkpoint } = listing;
     do {

@@ -1,7 +1,7 @@
 import type { Location, Resource, ResourceKind } from '../../drift/resource.ts';
 import { MINUTE_MS } from '../../time-units.ts';
-import { type Failure, ProviderError } from '../error.ts';
-import type { Page, ProviderAccount } from '../provider.ts';
+import { ProviderError, type ProviderFailure } from '../error.ts';
+import type { ListingPage, ProviderAccount } from '../provider.ts';
 import { ControlPlane } from './control-plane.ts';
 
 /** The faults to inject into a fake site. Each may be changed at any time. */
@@ -9,7 +9,7 @@ export interface Faults {
   /** Every n-th request is throttled. */
   throttleEvery?: number;
   /** Called for each request, which waits for the result. Returning a failure makes the request fail. */
-  intercept?: (request: FakeRequest) => Failure | undefined | Promise<Failure | undefined>;
+  intercept?: (request: FakeRequest) => ProviderFailure | undefined | Promise<ProviderFailure | undefined>;
   /** Makes pages cycle through empty, full, and half full. Each page that is not empty also repeats the last resource before it. */
   hasRaggedPages?: boolean;
   /** The IDs of resources on a host that is down. Listings omit them, and report that they are partial. */
@@ -104,7 +104,7 @@ export class FakeSite {
    * @param number the number of the page, from 0
    * @throws ProviderError `gone` if there is no such account or region
    */
-  page(location: Location, kind: ResourceKind, number: number, after = ''): Page {
+  page(location: Location, kind: ResourceKind, number: number, after = ''): ListingPage {
     if (!this.accounts.some(({ key, regions }) => key === location.account && regions.includes(location.region))) {
       throw new ProviderError('gone', `${location.account} has no region "${location.region}"`);
     }

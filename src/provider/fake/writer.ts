@@ -5,7 +5,7 @@ import { contains, firstHost, overlaps, parseCidr } from '../../net/cidr.ts';
 import { plural } from '../../plural.ts';
 import { ProviderError } from '../error.ts';
 import { present } from '../present.ts';
-import type { Call, Inspection, Writer } from '../writer.ts';
+import type { ProviderCall, ProviderWriter, SubnetInspection } from '../writer.ts';
 import type { Effect } from './control-plane.ts';
 import type { FakeSite } from './site.ts';
 
@@ -21,12 +21,12 @@ type Operation = 'CreateSubnet' | 'DeleteSubnet' | 'AddTags' | 'RemoveTags' | 'A
 export function fakeWriter(
   site: FakeSite,
   read: (action: ProviderAction, signal: AbortSignal) => Promise<ObservedSubnet[]>,
-): Writer {
-  function inspect(action: ProviderAction, subnets: readonly ObservedSubnet[]): Inspection {
+): ProviderWriter {
+  function inspect(action: ProviderAction, subnets: readonly ObservedSubnet[]): SubnetInspection {
     const subnet = findSubnet(action, subnets);
     const operation = nextOperation(action, subnet);
     const { account, region, cidr } = action;
-    const next: Call | undefined = operation && {
+    const next: ProviderCall | undefined = operation && {
       operation,
       async send(token, signal) {
         signal.throwIfAborted();

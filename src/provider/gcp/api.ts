@@ -1,14 +1,14 @@
 import { ProviderError } from '../error.ts';
 import { type Explanation, requestJson } from '../json-request.ts';
 import type { ProviderContext } from '../provider.ts';
-import type { Credentials } from './credentials.ts';
+import type { GcpCredentials } from './credentials.ts';
 
 /** Listing a collection needs the permission with the same name, such as `compute.networks.list`. */
-export type Collection =
+export type GcpCollection =
   'regions' | 'networks' | 'subnetworks' | 'addresses' | 'globalAddresses' | 'instances' | 'regionOperations';
 
 export interface ListRequest {
-  readonly collection: Collection;
+  readonly collection: GcpCollection;
   /** The path relative to `projects/`, such as `shop/global/networks`. */
   readonly path: string;
   /** The fields to request for each item. Without this list, an instance would include its metadata, which often contains secrets. */
@@ -32,11 +32,11 @@ interface ErrorBody {
  * The REST APIs of Compute Engine and Pub/Sub. Their URLs can be overridden only by gcloud's environment variables, because a setting would
  * let an admin send the server's token anywhere.
  */
-export class Api {
-  readonly #credentials: Credentials;
+export class GcpApi {
+  readonly #credentials: GcpCredentials;
   readonly #context: ProviderContext;
 
-  constructor(credentials: Credentials, context: ProviderContext) {
+  constructor(credentials: GcpCredentials, context: ProviderContext) {
     this.#credentials = credentials;
     this.#context = context;
   }
@@ -75,7 +75,7 @@ export class Api {
   }
 
   /** Reads one resource, or returns undefined if it does not exist. @param path relative to `projects/` */
-  async find(collection: Collection, path: string, signal: AbortSignal): Promise<unknown> {
+  async find(collection: GcpCollection, path: string, signal: AbortSignal): Promise<unknown> {
     try {
       // An empty response must not be mistaken for a missing resource.
       return (

@@ -1,5 +1,5 @@
-import { parseJson } from '../json.ts';
-import type { Api } from './api.ts';
+import { tryParseJson } from '../json.ts';
+import type { GcpApi } from './api.ts';
 
 interface PullResponse {
   readonly receivedMessages?: readonly { readonly ackId: string; readonly message?: { readonly data?: string } }[];
@@ -15,14 +15,14 @@ interface LogEntry {
  *
  * @returns the keys of the projects that they are about
  */
-export async function pullChanges(api: Api, subscription: string, signal: AbortSignal): Promise<string[]> {
+export async function pullChanges(api: GcpApi, subscription: string, signal: AbortSignal): Promise<string[]> {
   const response = await api.subscription(subscription, 'pull', { maxMessages: 100 }, signal);
   const { receivedMessages = [] } = (response ?? {}) as PullResponse;
   if (receivedMessages.length === 0) return [];
   const ackIds = receivedMessages.map(({ ackId }) => ackId);
   await api.subscription(subscription, 'acknowledge', { ackIds }, signal);
   const projects = receivedMessages.flatMap(({ message }) => {
-    const entry = (parseJson(Buffer.from(message?.data ?? '', 'base64').toString()) ?? {}) as LogEntry;
+    const entry = (tryParseJson(Buffer.from(message?.data ?? '', 'base64').toString()) ?? {}) as LogEntry;
     const project = entry.resource?.labels?.project_id;
     return typeof project === 'string' ? `gcp:${project}` : [];
   });

@@ -1,6 +1,6 @@
 import type * as Library from 'google-auth-library';
 import { ProviderError } from '../error.ts';
-import { parseJson } from '../json.ts';
+import { tryParseJson } from '../json.ts';
 import { loadOptional } from '../optional-package.ts';
 import type { ProviderContext } from '../provider.ts';
 import type { GcpSettings } from './settings.ts';
@@ -20,7 +20,7 @@ interface TokenError {
 }
 
 /** The credentials of one provider for some scopes. The library keeps and renews their token. */
-export class Credentials {
+export class GcpCredentials {
   readonly #settings: GcpSettings;
   readonly #context: ProviderContext;
   readonly #scopes: readonly string[];
@@ -77,7 +77,9 @@ export class Credentials {
 }
 
 function keyIn(secret: string, name: string): Record<'client_email' | 'private_key' | 'private_key_id', string> {
-  const { client_email, private_key, private_key_id } = (parseJson(secret) ?? {}) as Readonly<Record<string, unknown>>;
+  const { client_email, private_key, private_key_id } = (tryParseJson(secret) ?? {}) as Readonly<
+    Record<string, unknown>
+  >;
   if (typeof client_email === 'string' && typeof private_key === 'string' && typeof private_key_id === 'string') {
     return { client_email, private_key, private_key_id };
   }

@@ -2,8 +2,8 @@
 // https://cloud.google.com/compute/docs/api/how-tos/api-requests-responses
 import { sleep } from '../../retry.ts';
 import { ProviderError } from '../error.ts';
-import type { Call } from '../writer.ts';
-import type { Api } from './api.ts';
+import type { ProviderCall } from '../writer.ts';
+import type { GcpApi } from './api.ts';
 
 interface Operation {
   readonly name: string;
@@ -14,7 +14,7 @@ interface Operation {
 }
 
 /** A request that changes a subnetwork. */
-export interface Change {
+export interface SubnetworkChange {
   readonly operation: 'subnetworks.insert' | 'subnetworks.delete' | 'subnetworks.patch';
   /** Such as `shop/regions/europe-west1`. */
   readonly region: string;
@@ -32,7 +32,7 @@ const MAX_MESSAGE_LENGTH = 300;
  * Builds a call that sends the change once and then waits for its operation, because only the operation reports errors. If the wait is
  * interrupted, a retry with the same token gets the same operation.
  */
-export function callOf(api: Api, { operation, region, subnetwork, body }: Change): Call {
+export function gcpCallOf(api: GcpApi, { operation, region, subnetwork, body }: SubnetworkChange): ProviderCall {
   const path = `${region}/subnetworks${subnetwork === undefined ? '' : `/${subnetwork}`}`;
   return {
     operation,
@@ -49,7 +49,12 @@ export function callOf(api: Api, { operation, region, subnetwork, body }: Change
 }
 
 /** Whether an operation on a subnetwork is running, no matter who started it. */
-export async function isChanging(api: Api, region: string, subnetwork: string, signal: AbortSignal): Promise<boolean> {
+export async function isChanging(
+  api: GcpApi,
+  region: string,
+  subnetwork: string,
+  signal: AbortSignal,
+): Promise<boolean> {
   const operations = await api.listAll<Operation>({
     collection: 'regionOperations',
     path: `${region}/operations`,
@@ -60,7 +65,7 @@ export async function isChanging(api: Api, region: string, subnetwork: string, s
   return operations.some(({ targetLink }) => targetLink?.endsWith(`/subnetworks/${subnetwork}`));
 }
 
-async function waitFor(api: Api, region: string, begun: Operation, signal: AbortSignal): Promise<Operation> {
+async function waitFor(api: GcpApi, region: string, begun: Operation, signal: AbortSignal): Promise<Operation> {
   let operation = begun;
   try {
     for (let pauseMs = 0; operation.status !== 'DONE'; pauseMs = PAUSE_MS) {

@@ -1,22 +1,22 @@
 import type { ObservedAddress, ObservedNetwork, ObservedSubnet, Resource } from '../../drift/resource.ts';
 import { ProviderError } from '../error.ts';
-import type { Listing } from '../provider.ts';
-import type { Step } from '../steps.ts';
-import type { Api, Collection, ListRequest } from './api.ts';
+import type { ListingRequest } from '../provider.ts';
+import type { ListingStep } from '../steps.ts';
+import type { GcpApi, GcpCollection, ListRequest } from './api.ts';
 import {
-  type Address,
   addressesOfInstance,
-  FIELDS,
+  GCP_FIELDS,
+  type GcpAddress,
+  type GcpNetwork,
   type Instance,
   type Interface,
   nameIn,
-  type Network,
   projectIn,
   type Subnetwork,
-  toNetwork,
   toServiceRange,
   toStaticAddresses,
-  toSubnet,
+  translateGcpNetwork,
+  translateGcpSubnet,
 } from './resources.ts';
 
 /**
@@ -25,14 +25,14 @@ import {
  *
  * It does not use `aggregatedList`, which mixes all regions in its pages, and leaves out those that it cannot reach.
  */
-export class Project {
-  readonly #api: Api;
-  readonly #listing: Listing;
+export class GcpProject {
+  readonly #api: GcpApi;
+  readonly #listing: ListingRequest;
   readonly #id: string;
   /** Caches the link to each subnetwork's network, by project and then by subnetwork name. */
   readonly #networks = new Map<string, ReadonlyMap<string, string>>();
 
-  constructor(api: Api, listing: Listing) {
+  constructor(api: GcpApi, listing: ListingRequest) {
     const [, id] = /^gcp:([a-z0-9][a-z0-9.:-]*)$/.exec(listing.account) ?? [];
     if (id === undefined) throw new ProviderError('gone', `${listing.account} is not a Google Cloud project`);
     this.#api = api;
@@ -40,29 +40,31 @@ export class Project {
     this.#id = id;
   }
 
-  networks(): Step<ObservedNetwork>[] {
+  networks(): ListingStep<ObservedNetwork>[] {
     if (this.#listing.region) return [];
-    const request = this.#request('networks', 'global/networks', FIELDS.network);
-    return [this.#step('networks', request, (items) => (items as Network[]).map(toNetwork))];
+    const request = this.#request('networks', 'global/networks', GCP_FIELDS.network);
+    return [this.#step('networks', request, (items) => (items as GcpNetwork[]).map(translateGcpNetwork))];
   }
 
-  subnets(): Step<ObservedSubnet>[] {
+  subnets(): ListingStep<ObservedSubnet>[] {
     const { region } = this.#listing;
     const ranges = this.#step('ranges', this.#addresses(), (items) =>
-      (items as Address[]).map((range) => toServiceRange(range, region ? `addresses/${range.name}` : range.name)),
+      (items as GcpAddress[]).map((range) => toServiceRange(range, region ? `addresses/${range.name}` : range.name)),
     );
     if (!region) return [ranges];
     return [
-      this.#step('subnetworks', this.#subnetworks(this.#id), (items) => (items as Subnetwork[]).map(toSubnet)),
+      this.#step('subnetworks', this.#subnetworks(this.#id), (items) =>
+        (items as Subnetwork[]).map(translateGcpSubnet),
+      ),
       ranges,
     ];
   }
 
   /** Returns the steps that list the static addresses, and then the addresses of the instances in each zone. */
-  async addresses(): Promise<Step<ObservedAddress>[]> {
+  async addresses(): Promise<ListingStep<ObservedAddress>[]> {
     const reserved = this.#step('addresses', this.#addresses(), async (items) => {
       const addresses: ObservedAddress[] = [];
-      for (const address of items as Address[])
+      for (const address of items as GcpAddress[])
         addresses.push(...toStaticAddresses(await this.#placed(address), this.#id));
       return addresses;
     });
@@ -80,7 +82,7 @@ export class Project {
   }
 
   /** Returns the possible users of a subnetwork in this project and region: the interfaces of instances, and the static addresses. */
-  async listUsers(): Promise<{ interfaces: Interface[]; addresses: Address[] }> {
+  async listUsers(): Promise<{ interfaces: Interface[]; addresses: GcpAddress[] }> {
     const interfaces: Interface[] = [];
     for (const zone of await this.#zones()) {
       const instances = await this.#api.listAll<Instance>(this.#instances(zone));
@@ -102,7 +104,7 @@ export class Project {
   /**
    * Adds the network to an internal address, which names only its subnetwork. The network stays unknown if the host project is unreadable.
    */
-  async #placed(address: Address): Promise<Address> {
+  async #placed(address: GcpAddress): Promise<GcpAddress> {
     if (address.network || !address.subnetwork) return address;
     const host = projectIn(address.subnetwork);
     if (!this.#networks.has(host)) {
@@ -119,19 +121,19 @@ export class Project {
   #addresses(): ListRequest {
     const { region } = this.#listing;
     return region
-      ? this.#request('addresses', `regions/${region}/addresses`, FIELDS.address)
-      : this.#request('globalAddresses', 'global/addresses', FIELDS.address);
+      ? this.#request('addresses', `regions/${region}/addresses`, GCP_FIELDS.address)
+      : this.#request('globalAddresses', 'global/addresses', GCP_FIELDS.address);
   }
 
   #instances(zone: string): ListRequest {
-    return this.#request('instances', `zones/${zone}/instances`, FIELDS.instance);
+    return this.#request('instances', `zones/${zone}/instances`, GCP_FIELDS.instance);
   }
 
   #subnetworks(project: string): ListRequest {
-    return this.#request('subnetworks', `regions/${this.#listing.region}/subnetworks`, FIELDS.subnetwork, project);
+    return this.#request('subnetworks', `regions/${this.#listing.region}/subnetworks`, GCP_FIELDS.subnetwork, project);
   }
 
-  #request(collection: Collection, path: string, fields: readonly string[], project = this.#id): ListRequest {
+  #request(collection: GcpCollection, path: string, fields: readonly string[], project = this.#id): ListRequest {
     return { collection, path: `${project}/${path}`, fields, signal: this.#listing.signal };
   }
 
@@ -140,7 +142,7 @@ export class Project {
     name: string,
     request: ListRequest,
     translate: (items: unknown[]) => (R | undefined)[] | Promise<(R | undefined)[]>,
-  ): Step<R> {
+  ): ListingStep<R> {
     const read = async (token: string | undefined) => {
       const { items, next } = await this.#api.list(request, token);
       return { resources: (await translate(items)).filter((resource) => resource !== undefined), next };

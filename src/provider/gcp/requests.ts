@@ -1,22 +1,22 @@
 // Translates actions into the requests of Compute Engine, and refuses what it would refuse.
 import type { CreateSubnet, ProviderAction } from '../../drift/action.ts';
-import { prefixOf, requireRouter, requireThat } from '../cloud-rules.ts';
+import { actionCidrOf, requireRouter, requireThat } from '../cloud-rules.ts';
 import type { PlannedCall } from '../writer.ts';
 import { describeMark } from './resources.ts';
-import { type GcpSettings, REGION } from './settings.ts';
+import { GCP_REGION, type GcpSettings } from './settings.ts';
 
 /** The format of resource names in Compute Engine, which follows RFC 1035. */
 const NAME = /^[a-z](?:[a-z0-9-]{0,61}[a-z0-9])?$/;
 const NAME_RULE = 'up to 63 lowercase letters, digits, and hyphens that begin with a letter, such as web-1';
 
-/** See `Writer.callsOf`. */
-export function callsOf(action: ProviderAction, { projects, regions }: GcpSettings): PlannedCall[] {
+/** See `ProviderWriter.callsOf`. */
+export function gcpCallsOf(action: ProviderAction, { projects, regions }: GcpSettings): PlannedCall[] {
   const { kind, account, region, cidr } = action;
   // Refuse an action in a project or region that the provider does not read.
   const accounts = projects.map((project) => `gcp:${project}`);
   requireThat(accounts.includes(account), 'account', `a project that the provider reads, such as ${accounts[0] ?? ''}`);
   const rule = `a region that the provider reads, such as ${regions?.[0] ?? 'europe-west1'}`;
-  requireThat(regions?.includes(region) ?? REGION.test(region), 'region', rule);
+  requireThat(regions?.includes(region) ?? GCP_REGION.test(region), 'region', rule);
   requireThat(kind !== 'tag_subnet', 'kind', 'other than tag_subnet: Google Cloud subnetworks have no labels');
   if (kind === 'create_subnet') {
     checkCreation(action);
@@ -32,7 +32,7 @@ export function callsOf(action: ProviderAction, { projects, regions }: GcpSettin
   return [{ operation: 'subnetworks.patch', detail: `${target} secondaryIpRanges${change}` }];
 }
 
-/** The project of an action that {@link callsOf} accepts. */
+/** The project of an action that {@link gcpCallsOf} accepts. */
 export const projectOf = ({ account }: ProviderAction): string => account.slice('gcp:'.length);
 
 /** Builds the request body for a new subnetwork. The mark is the only tag that it stores. */
@@ -55,7 +55,7 @@ function checkCreation(action: CreateSubnet): void {
 
 /** https://cloud.google.com/vpc/docs/subnets#ipv4-range-limitations */
 function checkSize(action: ProviderAction): void {
-  const { family, prefixLength: length } = prefixOf(action);
+  const { family, prefixLength: length } = actionCidrOf(action);
   requireThat(family === 4, 'cidr', 'IPv4: Google Cloud assigns the IPv6 ranges of a subnetwork itself');
   requireThat(length >= 4 && length <= 29, 'cidr', `a /4 to a /29 in Google Cloud, not a /${length}`);
 }

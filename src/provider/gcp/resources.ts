@@ -4,11 +4,11 @@ import { MARK_TAG } from '../../drift/action.ts';
 import type { ObservedAddress, ObservedNetwork, ObservedSubnet } from '../../drift/resource.ts';
 import { formatAddress } from '../../net/address.ts';
 import { type Cidr, enclosingNetwork, lastAddress } from '../../net/cidr.ts';
-import { canonicalAddress, canonicalAddresses, canonicalCidrs, named } from '../canonical.ts';
+import { canonicalAddress, canonicalAddresses, canonicalCidrs, resourceFields } from '../canonical.ts';
 
 type Labels = Readonly<Record<string, string>>;
 
-export interface Network {
+export interface GcpNetwork {
   readonly name: string;
   /** Set only for a legacy network, which has no subnetworks. */
   readonly IPv4Range?: string;
@@ -30,7 +30,7 @@ export interface Subnetwork {
   readonly externalIpv6Prefix?: string;
 }
 
-export interface Address {
+export interface GcpAddress {
   readonly name: string;
   readonly labels?: Labels;
   /** Absent while it is being reserved. */
@@ -59,8 +59,8 @@ export interface Instance {
 export type Interface = NonNullable<Instance['networkInterfaces']>[number];
 
 /** The fields to request for each type of resource. */
-export const FIELDS = {
-  network: ['name', 'IPv4Range', 'internalIpv6Range', 'autoCreateSubnetworks'] satisfies (keyof Network)[],
+export const GCP_FIELDS = {
+  network: ['name', 'IPv4Range', 'internalIpv6Range', 'autoCreateSubnetworks'] satisfies (keyof GcpNetwork)[],
   subnetwork: [
     'name',
     'network',
@@ -72,7 +72,7 @@ export const FIELDS = {
     'internalIpv6Prefix',
     'externalIpv6Prefix',
   ] satisfies (keyof Subnetwork)[],
-  address: ['name', 'labels', 'address', 'prefixLength', 'network', 'subnetwork'] satisfies (keyof Address)[],
+  address: ['name', 'labels', 'address', 'prefixLength', 'network', 'subnetwork'] satisfies (keyof GcpAddress)[],
   instance: ['id', 'name', 'labels', 'hostname', 'networkInterfaces'] satisfies (keyof Instance)[],
 } as const;
 
@@ -80,10 +80,15 @@ export const FIELDS = {
 export const nameIn = (link: string): string => link.slice(link.lastIndexOf('/') + 1);
 export const projectIn = (link: string): string => /projects\/([^/]+)/.exec(link)?.[1] ?? '';
 
-export function toNetwork({ name, IPv4Range, internalIpv6Range, autoCreateSubnetworks }: Network): ObservedNetwork {
+export function translateGcpNetwork({
+  name,
+  IPv4Range,
+  internalIpv6Range,
+  autoCreateSubnetworks,
+}: GcpNetwork): ObservedNetwork {
   return {
     kind: 'network',
-    ...named(name, name),
+    ...resourceFields(name, name),
     cidrs: canonicalCidrs([IPv4Range, internalIpv6Range]),
     ...(name === 'default' && autoCreateSubnetworks && { is_default: true }),
   };
@@ -93,7 +98,7 @@ export function toNetwork({ name, IPv4Range, internalIpv6Range, autoCreateSubnet
  * Google keeps the first two and the last two addresses of the primary range, and none of a secondary one.
  * https://cloud.google.com/vpc/docs/subnets#unusable-ip-addresses-in-every-subnet
  */
-export function reservedIn(primary: Cidr): string[] {
+export function reservedByGoogle(primary: Cidr): string[] {
   const [first, last] = [primary.base, lastAddress(primary)];
   return [first, first + 1n, last - 1n, last].map((value) => formatAddress(4, value)).sort();
 }
@@ -110,7 +115,7 @@ function tagsIn(description = ''): Labels {
 const PURPOSES_FOR_VMS: readonly string[] = ['PRIVATE', 'PRIVATE_RFC_1918'];
 
 /** Translates a subnetwork. Returns undefined if it has no range yet. */
-export function toSubnet(subnetwork: Subnetwork): ObservedSubnet | undefined {
+export function translateGcpSubnet(subnetwork: Subnetwork): ObservedSubnet | undefined {
   const { name, ipCidrRange, secondaryIpRanges = [], internalIpv6Prefix, externalIpv6Prefix } = subnetwork;
   const secondary = secondaryIpRanges.map((range) => range.ipCidrRange);
   const cidrs = canonicalCidrs([ipCidrRange, ...secondary, internalIpv6Prefix, externalIpv6Prefix]);
@@ -119,17 +124,17 @@ export function toSubnet(subnetwork: Subnetwork): ObservedSubnet | undefined {
   const gateway = canonicalAddress(subnetwork.gatewayAddress);
   return {
     kind: 'subnet',
-    ...named(name, name, tagsIn(subnetwork.description)),
+    ...resourceFields(name, name, tagsIn(subnetwork.description)),
     network: nameIn(subnetwork.network),
     cidrs,
     ...(gateway && { gateway }),
-    ...(primary && { reserved: reservedIn(primary) }),
+    ...(primary && { reserved: reservedByGoogle(primary) }),
     ...(!PURPOSES_FOR_VMS.includes(subnetwork.purpose ?? 'PRIVATE') && { is_reserved: true }),
   };
 }
 
 /** Whether an address is a range outside the subnetworks that is reserved for a service, such as Cloud SQL or an encrypted Interconnect. */
-function isServiceRange({ prefixLength, network, subnetwork }: Address): boolean {
+function isServiceRange({ prefixLength, network, subnetwork }: GcpAddress): boolean {
   return Boolean(prefixLength && network && !subnetwork);
 }
 
@@ -138,24 +143,24 @@ function isServiceRange({ prefixLength, network, subnetwork }: Address): boolean
  *
  * @param id the ID to use, because a subnetwork in the same region may have the same name as the range
  */
-export function toServiceRange(range: Address, id: string): ObservedSubnet | undefined {
+export function toServiceRange(range: GcpAddress, id: string): ObservedSubnet | undefined {
   const { name, labels, address = '', prefixLength = 0, network = '' } = range;
   const cidrs = canonicalCidrs([`${address}/${prefixLength}`]);
   if (!isServiceRange(range) || cidrs.length === 0) return undefined;
-  return { kind: 'subnet', ...named(id, name, labels), network: nameIn(network), cidrs, is_reserved: true };
+  return { kind: 'subnet', ...resourceFields(id, name, labels), network: nameIn(network), cidrs, is_reserved: true };
 }
 
 /**
  * Translates a static address. A block in a subnetwork, such as Cloud Run reserves, gives several addresses. Returns an empty list for a
  * service range, or if no address is assigned yet.
  */
-export function toStaticAddresses(address: Address, project: string): ObservedAddress[] {
+export function toStaticAddresses(address: GcpAddress, project: string): ObservedAddress[] {
   if (isServiceRange(address)) return [];
   const { name, labels, address: first = '', prefixLength } = address;
   const ips = canonicalAddresses(prefixLength ? `${first}/${prefixLength}` : first);
   return ips.map((ip) => ({
     kind: 'address',
-    ...named(ips.length > 1 ? `${name}/${ip}` : name, name, labels),
+    ...resourceFields(ips.length > 1 ? `${name}/${ip}` : name, name, labels),
     ip,
     source: 'static',
     ...placeOf(address, project),
@@ -181,7 +186,7 @@ export function addressesOfInstance(instance: Instance, project: string): Observ
       .flatMap((text) => canonicalAddresses(text))
       .map((ip) => ({
         kind: 'address',
-        ...named(`${id}/${nic.name}/${ip}`, name, labels),
+        ...resourceFields(`${id}/${nic.name}/${ip}`, name, labels),
         ip,
         source: 'interface',
         ...placeOf(nic, project),
@@ -192,7 +197,7 @@ export function addressesOfInstance(instance: Instance, project: string): Observ
 }
 
 /** Returns the network and subnet of an address. With a shared VPC, these belong to the host project, which becomes `network_account`. */
-function placeOf({ network, subnetwork }: Pick<Address, 'network' | 'subnetwork'>, project: string) {
+function placeOf({ network, subnetwork }: Pick<GcpAddress, 'network' | 'subnetwork'>, project: string) {
   const host = projectIn(network ?? subnetwork ?? '');
   return {
     ...(network && { network: nameIn(network) }),

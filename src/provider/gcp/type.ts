@@ -1,37 +1,37 @@
 /*
- * The provider for Google Cloud. `Api` calls the REST APIs with a token from credentials.ts. A `Project` lists the resources of one project
- * and region, and resources.ts translates them. writer.ts changes subnetworks with the requests from requests.ts, and operations.ts waits
- * for each change to finish. changes.ts receives change events from Pub/Sub.
+ * The provider for Google Cloud. `GcpApi` calls the REST APIs with a token from credentials.ts. A `GcpProject` lists the resources of one
+ * project and region, and resources.ts translates them. writer.ts changes subnetworks with the requests from requests.ts, and operations.ts
+ * waits for each change to finish. changes.ts receives change events from Pub/Sub.
  */
 
 import type { Resource } from '../../drift/resource.ts';
 import { ProviderError } from '../error.ts';
-import type { Listing, Provider, ProviderContext, ProviderType } from '../provider.ts';
-import { pagesOf, type Step } from '../steps.ts';
-import { Api } from './api.ts';
+import type { ListingRequest, Provider, ProviderContext, ProviderType } from '../provider.ts';
+import { type ListingStep, pagesOf } from '../steps.ts';
+import { GcpApi } from './api.ts';
 import { pullChanges } from './changes.ts';
-import { Credentials, SCOPES } from './credentials.ts';
-import { Project } from './project.ts';
-import { type GcpSettings, parseSettings, SETTINGS } from './settings.ts';
+import { GcpCredentials, SCOPES } from './credentials.ts';
+import { GcpProject } from './project.ts';
+import { GCP_SETTINGS, type GcpSettings, parseGcpSettings } from './settings.ts';
 import { gcpWriter } from './writer.ts';
 
 /** Google Cloud: the VPC networks of some projects. */
 export const GCP: ProviderType = {
   name: 'gcp',
-  settings: SETTINGS,
-  create: (settings, context) => gcpProvider(parseSettings(settings), context),
+  settings: GCP_SETTINGS,
+  create: (settings, context) => gcpProvider(parseGcpSettings(settings), context),
 };
 
 function gcpProvider(settings: GcpSettings, context: ProviderContext): Provider {
   const { projects, subscription } = settings;
-  const credentials = new Credentials(settings, context, SCOPES.read);
-  const api = new Api(credentials, context);
+  const credentials = new GcpCredentials(settings, context, SCOPES.read);
+  const api = new GcpApi(credentials, context);
 
   async function* list<R extends Resource>(
-    listing: Listing,
-    stepsOf: (project: Project) => Step<R>[] | Promise<Step<R>[]>,
+    listing: ListingRequest,
+    stepsOf: (project: GcpProject) => ListingStep<R>[] | Promise<ListingStep<R>[]>,
   ) {
-    yield* pagesOf(await stepsOf(new Project(api, listing)), listing.checkpoint);
+    yield* pagesOf(await stepsOf(new GcpProject(api, listing)), listing.checkpoint);
   }
 
   return {
@@ -50,13 +50,17 @@ function gcpProvider(settings: GcpSettings, context: ProviderContext): Provider 
     listNetworks: (listing) => list(listing, (project) => project.networks()),
     listSubnets: (listing) => list(listing, (project) => project.subnets()),
     listAddresses: (listing) => list(listing, (project) => project.addresses()),
-    writer: gcpWriter(api, new Api(new Credentials(settings, context, SCOPES.write), context), settings),
+    writer: gcpWriter(api, new GcpApi(new GcpCredentials(settings, context, SCOPES.write), context), settings),
     ...(subscription && { waitForChanges: (signal) => pullChanges(api, subscription, signal) }),
   };
 }
 
 /** Returns the regions of the first readable project. A project that denies access, or was deleted, must not end the sync of the others. */
-async function listRegions(api: Api, [project, ...others]: readonly string[], signal: AbortSignal): Promise<string[]> {
+async function listRegions(
+  api: GcpApi,
+  [project, ...others]: readonly string[],
+  signal: AbortSignal,
+): Promise<string[]> {
   try {
     const request = { collection: 'regions', path: `${project ?? ''}/regions`, fields: ['name'], signal } as const;
     return (await api.listAll<{ name: string }>(request)).map(({ name }) => name).sort();

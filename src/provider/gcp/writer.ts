@@ -8,47 +8,50 @@ import {
 import { parseAddress } from '../../net/address.ts';
 import { contains } from '../../net/cidr.ts';
 import { canonicalCidrs } from '../canonical.ts';
-import { formatUsers, prefixOf, recheck, routerOf } from '../cloud-rules.ts';
+import { actionCidrOf, cloudRouterOf, formatUsers, recheck } from '../cloud-rules.ts';
 import { ProviderError } from '../error.ts';
-import type { Inspection, Writer } from '../writer.ts';
-import type { Api } from './api.ts';
-import { callOf, type Change, isChanging } from './operations.ts';
-import { Project } from './project.ts';
-import { callsOf, insertionOf, projectOf } from './requests.ts';
-import { nameIn, projectIn, reservedIn, type Subnetwork, toSubnet } from './resources.ts';
+import type { ProviderWriter, SubnetInspection } from '../writer.ts';
+import type { GcpApi } from './api.ts';
+import { gcpCallOf, isChanging, type SubnetworkChange } from './operations.ts';
+import { GcpProject } from './project.ts';
+import { gcpCallsOf, insertionOf, projectOf } from './requests.ts';
+import { nameIn, projectIn, reservedByGoogle, type Subnetwork, translateGcpSubnet } from './resources.ts';
 import type { GcpSettings } from './settings.ts';
 
 /** The progress of an action, and the change that is still needed. */
-interface Progress extends Pick<Inspection, 'subnet' | 'usedBy'> {
-  readonly change?: Omit<Change, 'region'>;
+interface Progress extends Pick<SubnetInspection, 'subnet' | 'usedBy'> {
+  readonly change?: Omit<SubnetworkChange, 'region'>;
 }
 
 /** Changes subnetworks of Google Cloud. The clients `reading` and `writing` differ in the scopes of their tokens. */
-export function gcpWriter(reading: Api, writing: Api, settings: GcpSettings): Writer {
+export function gcpWriter(reading: GcpApi, writing: GcpApi, settings: GcpSettings): ProviderWriter {
   return {
     actions: ['create_subnet', 'delete_subnet', 'add_range', 'remove_range'],
-    callsOf: (action) => callsOf(action, settings),
-    reservedIn: (action) => ({ gateway: routerOf(prefixOf(action)), reserved: reservedIn(prefixOf(action)) }),
+    callsOf: (action) => gcpCallsOf(action, settings),
+    reservedIn: (action) => ({
+      gateway: cloudRouterOf(actionCidrOf(action)),
+      reserved: reservedByGoogle(actionCidrOf(action)),
+    }),
     async inspect(action, signal) {
-      recheck(() => callsOf(action, settings));
+      recheck(() => gcpCallsOf(action, settings));
       const region = regionOf(action);
       const name = action.kind === 'create_subnet' ? action.name : action.subnet;
       // Check for operations first. In the other order, an operation that ends between the two reads would be missed by both.
       const isPending = await isChanging(reading, region, name, signal);
       const { change, ...found } = await new Inspector(reading, settings, signal).inspect(action);
       if (isPending) return { ...found, isPending };
-      return { ...found, next: change && callOf(writing, { ...change, region }) };
+      return { ...found, next: change && gcpCallOf(writing, { ...change, region }) };
     },
   };
 }
 
 /** Reads what one inspection needs. */
 class Inspector {
-  readonly #api: Api;
+  readonly #api: GcpApi;
   readonly #settings: GcpSettings;
   readonly #signal: AbortSignal;
 
-  constructor(api: Api, settings: GcpSettings, signal: AbortSignal) {
+  constructor(api: GcpApi, settings: GcpSettings, signal: AbortSignal) {
     this.#api = api;
     this.#settings = settings;
     this.#signal = signal;
@@ -59,7 +62,7 @@ class Inspector {
     const { subnet: subnetwork, cidr } = action;
     const found = await this.#find(action, subnetwork);
     if (!found) return {};
-    const subnet = toSubnet(found);
+    const subnet = translateGcpSubnet(found);
     if (action.kind === 'delete_subnet') {
       return { subnet, usedBy: await this.#usersOf(action), change: { operation: 'subnetworks.delete', subnetwork } };
     }
@@ -82,9 +85,9 @@ class Inspector {
 
   async #creation(action: CreateSubnet): Promise<Progress> {
     const named = await this.#find(action, action.name);
-    const ours = named && toSubnet(named);
+    const ours = named && translateGcpSubnet(named);
     if (ours?.tags?.[MARK_TAG] === action.mark) return { subnet: ours };
-    const all = (await this.#project(action.account, action.region).listSubnetworks()).map(toSubnet);
+    const all = (await this.#project(action.account, action.region).listSubnetworks()).map(translateGcpSubnet);
     const subnet = all.find((each) => each?.network === action.parent && each?.cidrs.includes(action.cidr));
     // Our subnet may have appeared between the two reads.
     if (subnet?.tags?.[MARK_TAG] === action.mark) return { subnet };
@@ -116,8 +119,8 @@ class Inspector {
     throw new ProviderError('transient', `The response for ${path} is not a subnetwork`);
   }
 
-  #project(account: string, region: string): Project {
-    return new Project(this.#api, { account, region, signal: this.#signal });
+  #project(account: string, region: string): GcpProject {
+    return new GcpProject(this.#api, { account, region, signal: this.#signal });
   }
 }
 
@@ -125,5 +128,5 @@ const regionOf = (action: ProviderAction) => `${projectOf(action)}/regions/${act
 
 function isIn(action: ProviderAction, text = ''): boolean {
   const address = parseAddress(text);
-  return address !== undefined && contains(prefixOf(action), address);
+  return address !== undefined && contains(actionCidrOf(action), address);
 }

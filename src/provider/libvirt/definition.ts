@@ -5,7 +5,7 @@ import type { Cidr } from '../../net/cidr.ts';
 import { parseMac } from '../../net/mac.ts';
 import { canonicalAddress, canonicalCidrs } from '../canonical.ts';
 import { ProviderError } from '../error.ts';
-import type { Tags } from '../tags.ts';
+import type { ProviderTags } from '../tags.ts';
 
 export interface NetworkDefinition {
   readonly uuid: string;
@@ -14,14 +14,14 @@ export interface NetworkDefinition {
   /** The prefixes, in the order of the definition. `gateway` is the host's own address. */
   readonly prefixes: readonly { readonly cidr: string; readonly gateway: string }[];
   /** The static hosts of DHCP. */
-  readonly hosts: readonly Host[];
+  readonly hosts: readonly LibvirtDhcpHost[];
   readonly hasDhcp: boolean;
   /** The tags of the network's first prefix. Undefined unless ippool defined the network. */
-  readonly tags: Tags | undefined;
+  readonly tags: ProviderTags | undefined;
 }
 
 /** A DHCP client and its address, from a static entry or a lease. */
-export interface Host {
+export interface LibvirtDhcpHost {
   readonly ip: string;
   readonly mac: string | undefined;
   readonly hostname: string | undefined;
@@ -52,14 +52,14 @@ export interface NewNetwork {
   readonly forward: string;
   readonly cidr: Cidr;
   readonly gateway: string;
-  readonly tags: Tags;
+  readonly tags: ProviderTags;
 }
 
 /** The XML namespace of the `<metadata>` element that holds the tags. Existing networks store it, so it must never change. */
 const NAMESPACE = 'urn:ippool:tags:1';
 
 /** Parses the output of `virsh net-dumpxml`. @throws ProviderError */
-export function parseNetwork(xml: string): NetworkDefinition {
+export function parseNetworkXml(xml: string): NetworkDefinition {
   const root = rootOf(xml);
   const prefixes = below(root, 'ip').flatMap(prefixesOf);
   const hosts = below(root, 'ip', 'dhcp', 'host').flatMap(({ attributes }) => {
@@ -94,7 +94,7 @@ export function formatNetwork({ uuid, name, forward, cidr, gateway, tags }: NewN
 }
 
 /** Replaces the tags in a definition, and leaves every other byte unchanged. A definition without a tags element is returned as it is. */
-export function withTags(xml: string, tags: Tags): string {
+export function withTags(xml: string, tags: ProviderTags): string {
   const element = findTags(rootOf(xml));
   return element ? xml.slice(0, element.start) + formatTags(tags) + xml.slice(element.end) : xml;
 }
@@ -103,7 +103,7 @@ function findTags(root: XmlElement): XmlElement | undefined {
   return below(root, 'metadata', 'tags').find(({ attributes }) => attributes.xmlns === NAMESPACE);
 }
 
-function formatTags(tags: Tags): string {
+function formatTags(tags: ProviderTags): string {
   const elements = Object.entries(tags).map(([key, value]) => `<tag key="${escape(key)}" value="${escape(value)}"/>`);
   return `<tags xmlns="${NAMESPACE}">${elements.join('')}</tags>`;
 }
@@ -169,7 +169,7 @@ function taggingOf([vlan]: readonly XmlElement[]): { readonly isTagged?: true } 
 }
 
 /** Parses the table of `virsh net-dhcp-leases`: expiry, MAC, protocol, address, hostname, and client id. */
-export function parseLeases(table: string): Host[] {
+export function parseVirshLeases(table: string): LibvirtDhcpHost[] {
   return [...table.matchAll(/(\S+) +ipv[46] +(\S+)\/\d+ +(\S+)/g)].flatMap(([, mac = '', address, hostname]) => {
     const ip = canonicalAddress(address);
     return ip ? [{ ip, mac: parseMac(mac), hostname: hostname === '-' ? undefined : hostname }] : [];

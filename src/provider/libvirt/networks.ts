@@ -1,4 +1,4 @@
-import { type NetworkDefinition, parseNetwork } from './definition.ts';
+import { type NetworkDefinition, parseNetworkXml } from './definition.ts';
 import type { Virsh } from './virsh.ts';
 
 export interface TaggedNetwork extends NetworkDefinition {
@@ -15,12 +15,12 @@ export async function readTaggedNetworks(
   signal: AbortSignal,
 ): Promise<{ networks: TaggedNetwork[]; isPartial: boolean }> {
   const running = await virsh.each('net-dumpxml', await virsh.uuids('net-list', signal), signal);
-  const definitions = [...running.outputs.values()].filter((xml) => xml !== '').map(parseNetwork);
+  const definitions = [...running.outputs.values()].filter((xml) => xml !== '').map(parseNetworkXml);
   const tagged = definitions.filter(({ tags }) => tags).map(({ uuid }) => uuid);
   const { outputs, isPartial } = await virsh.each('net-dumpxml --inactive', tagged, signal);
   const networks = definitions.map((network) => {
     const stored = outputs.get(network.uuid) || undefined;
-    return { ...network, stored, tags: stored === undefined ? network.tags : parseNetwork(stored).tags };
+    return { ...network, stored, tags: stored === undefined ? network.tags : parseNetworkXml(stored).tags };
   });
   return { networks, isPartial: running.isPartial || isPartial };
 }

@@ -6,9 +6,9 @@
 
 import { ownAccount } from '../own-account.ts';
 import type { Provider, ProviderContext } from '../provider.ts';
-import { parseDomain, parseLeases, parseNetwork } from './definition.ts';
+import { parseDomain, parseNetworkXml, parseVirshLeases } from './definition.ts';
 import { readTaggedNetworks } from './networks.ts';
-import { toAddresses, toNetwork, toSubnets } from './resources.ts';
+import { translateLibvirtAddresses, translateLibvirtNetwork, translateLibvirtSubnets } from './resources.ts';
 import { Virsh } from './virsh.ts';
 import { libvirtWriter } from './writer.ts';
 
@@ -19,7 +19,7 @@ export function libvirtProvider(uri: string, forward: string, context: ProviderC
     const { outputs, isPartial } = await virsh.each(dump, await virsh.uuids(list, signal), signal);
     return { definitions: [...outputs.values()].filter((xml) => xml !== '').map(parse), isPartial };
   };
-  const readNetworks = (signal: AbortSignal) => read('net-list', 'net-dumpxml', parseNetwork, signal);
+  const readNetworks = (signal: AbortSignal) => read('net-list', 'net-dumpxml', parseNetworkXml, signal);
   const readDomains = (signal: AbortSignal) => read('list', 'dumpxml', parseDomain, signal);
 
   return {
@@ -33,20 +33,20 @@ export function libvirtProvider(uri: string, forward: string, context: ProviderC
     accounts: () => ownAccount(context),
     async *listNetworks({ signal }) {
       const { definitions, isPartial } = await readNetworks(signal);
-      yield { resources: definitions.map(toNetwork), isPartial };
+      yield { resources: definitions.map(translateLibvirtNetwork), isPartial };
     },
     async *listSubnets({ signal }) {
       const { networks, isPartial } = await readTaggedNetworks(virsh, signal);
-      yield { resources: networks.flatMap(toSubnets), isPartial };
+      yield { resources: networks.flatMap(translateLibvirtSubnets), isPartial };
     },
     async *listAddresses({ signal }) {
       const networks = await readNetworks(signal);
       const domains = await readDomains(signal);
       const serving = networks.definitions.filter(({ hasDhcp }) => hasDhcp).map(({ uuid }) => uuid);
       const tables = await virsh.each('net-dhcp-leases', serving, signal);
-      const leases = new Map([...tables.outputs].map(([uuid, table]) => [uuid, parseLeases(table)]));
+      const leases = new Map([...tables.outputs].map(([uuid, table]) => [uuid, parseVirshLeases(table)]));
       yield {
-        resources: toAddresses(networks.definitions, leases, domains.definitions),
+        resources: translateLibvirtAddresses(networks.definitions, leases, domains.definitions),
         isPartial: networks.isPartial || domains.isPartial || tables.isPartial,
       };
     },

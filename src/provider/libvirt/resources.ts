@@ -1,21 +1,21 @@
 import type { ObservedAddress, ObservedNetwork, ObservedSubnet } from '../../drift/resource.ts';
-import { canonicalCidrs, named } from '../canonical.ts';
+import { canonicalCidrs, resourceFields } from '../canonical.ts';
 import { present } from '../present.ts';
-import type { DomainDefinition, Host, NetworkDefinition } from './definition.ts';
+import type { DomainDefinition, LibvirtDhcpHost, NetworkDefinition } from './definition.ts';
 
 /** libvirt installs the network `default` on every host, with the same prefix. */
-export function toNetwork({ uuid, name }: NetworkDefinition): ObservedNetwork {
+export function translateLibvirtNetwork({ uuid, name }: NetworkDefinition): ObservedNetwork {
   return { kind: 'network', id: uuid, name, cidrs: [], ...(name === 'default' && { is_default: true }) };
 }
 
 /** libvirt has no IDs for prefixes, so the ID uses the prefix's position within its address family, which survives a renumbering. */
-export function toSubnets({ uuid, name, prefixes, tags }: NetworkDefinition): ObservedSubnet[] {
+export function translateLibvirtSubnets({ uuid, name, prefixes, tags }: NetworkDefinition): ObservedSubnet[] {
   const counts = { ipv4: 0, ipv6: 0 };
   return prefixes.map(({ cidr, gateway }, at) => {
     const family = cidr.includes(':') ? 'ipv6' : 'ipv4';
     const position = `${family}-${++counts[family]}`;
     const id = `${uuid}/${position}`;
-    const names = at === 0 ? named(id, name, tags) : named(id, `${name}-${position}`);
+    const names = at === 0 ? resourceFields(id, name, tags) : resourceFields(id, `${name}-${position}`);
     return { kind: 'subnet', ...names, network: uuid, cidrs: [cidr], gateway };
   });
 }
@@ -26,9 +26,9 @@ export function toSubnets({ uuid, name, prefixes, tags }: NetworkDefinition): Ob
  *
  * @param leases the leases by network UUID
  */
-export function toAddresses(
+export function translateLibvirtAddresses(
   networks: readonly NetworkDefinition[],
-  leases: ReadonlyMap<string, readonly Host[]>,
+  leases: ReadonlyMap<string, readonly LibvirtDhcpHost[]>,
   domains: readonly DomainDefinition[],
 ): ObservedAddress[] {
   const addresses = new Map<string, ObservedAddress>();
@@ -52,7 +52,7 @@ export function toAddresses(
     }
   }
   for (const network of networks) {
-    const add = (source: 'lease' | 'static', { ip, mac, hostname }: Host) => {
+    const add = (source: 'lease' | 'static', { ip, mac, hostname }: LibvirtDhcpHost) => {
       const id = `${network.uuid}/${ip}`;
       const known = present({ mac, hostname, vm: vms.get(`${network.uuid}/${mac}`) });
       addresses.set(id, { kind: 'address', id, ip, source, ...placeOf(ip, network), ...known });
@@ -65,6 +65,6 @@ export function toAddresses(
 
 function placeOf(ip: string, network: NetworkDefinition | undefined): Pick<ObservedAddress, 'network' | 'subnet'> {
   const isAround = (cidr: string) => canonicalCidrs([cidr.replace(/^[^/]+/, ip)]).includes(cidr);
-  const subnet = network && toSubnets(network).find(({ cidrs }) => cidrs.some(isAround));
+  const subnet = network && translateLibvirtSubnets(network).find(({ cidrs }) => cidrs.some(isAround));
   return present({ network: network?.uuid, subnet: subnet?.id });
 }

@@ -73,7 +73,7 @@ export class Virsh {
     });
   }
 
-  /** Runs one command that changes a network, once. @throws ProviderError as `Call.send` does */
+  /** Runs one command that changes a network, once. @throws ProviderError as `ProviderCall.send` does */
   async change(command: string, uuid: string, signal: AbortSignal): Promise<void> {
     requireSuccess(command, await this.#spawn([command, '--network', uuid], signal));
   }

@@ -1,12 +1,12 @@
 import { type CreateSubnet, MARK_TAG, type ProviderAction, type TagSubnet } from '../../drift/action.ts';
-import { formatUsers, prefixOf, recheck, requireThat } from '../cloud-rules.ts';
+import { actionCidrOf, formatUsers, recheck, requireThat } from '../cloud-rules.ts';
 import { ProviderError } from '../error.ts';
-import { gatewayOf } from '../gateway.ts';
+import { newSubnetGatewayOf } from '../gateway.ts';
 import { formatTagging, requireTags, retagged } from '../tags.ts';
-import type { Call, Inspection, PlannedCall, Writer } from '../writer.ts';
+import type { PlannedCall, ProviderCall, ProviderWriter, SubnetInspection } from '../writer.ts';
 import { formatNetwork, parseDomain, withTags } from './definition.ts';
 import { readTaggedNetworks, type TaggedNetwork } from './networks.ts';
-import { toSubnets } from './resources.ts';
+import { translateLibvirtSubnets } from './resources.ts';
 import { UUID, type Virsh } from './virsh.ts';
 
 /** Names are restricted because libvirt builds file names from them, and writes those into the configuration of dnsmasq. */
@@ -18,12 +18,12 @@ const NAME = /^[A-Za-z0-9][\w.-]{0,63}$/;
  *
  * @param forward the mode of `<forward>`, or `none`
  */
-export function libvirtWriter(virsh: Virsh, forward: string): Writer {
-  const define = (xml: string): Call => ({
+export function libvirtWriter(virsh: Virsh, forward: string): ProviderWriter {
+  const define = (xml: string): ProviderCall => ({
     operation: 'net-define',
     send: (_, signal) => virsh.define(xml, signal).then(() => ({})),
   });
-  const command = (operation: string, uuid: string): Call => ({
+  const command = (operation: string, uuid: string): ProviderCall => ({
     operation,
     send: (_, signal) => virsh.change(operation, uuid, signal).then(() => ({})),
   });
@@ -32,16 +32,16 @@ export function libvirtWriter(virsh: Virsh, forward: string): Writer {
     action: CreateSubnet,
     networks: readonly TaggedNetwork[],
     signal: AbortSignal,
-  ): Promise<Inspection> {
+  ): Promise<SubnetInspection> {
     const { mark: uuid, name } = action;
     const own = networks.find((each) => each.uuid === uuid && each.tags?.[MARK_TAG] === uuid);
     if (own) {
-      const [subnet] = toSubnets(own);
+      const [subnet] = translateLibvirtSubnets(own);
       const isIn = async (options: string) => (await virsh.uuids('net-list', signal, options)).includes(uuid);
       if (!(await isIn(''))) return { subnet, next: command('net-start', uuid) };
       return { subnet, next: (await isIn('--autostart')) ? undefined : command('net-autostart', uuid) };
     }
-    const subnet = networks.flatMap(toSubnets).find(({ cidrs }) => cidrs.includes(action.cidr));
+    const subnet = networks.flatMap(translateLibvirtSubnets).find(({ cidrs }) => cidrs.includes(action.cidr));
     const rival = networks.find((each) => each.uuid === uuid || (!subnet && each.name === name));
     if (rival) {
       throw new ProviderError(
@@ -50,11 +50,18 @@ export function libvirtWriter(virsh: Virsh, forward: string): Writer {
       );
     }
     const tags = { ...action.tags, [MARK_TAG]: uuid };
-    const xml = formatNetwork({ uuid, name, forward, cidr: prefixOf(action), gateway: gatewayOf(action), tags });
+    const xml = formatNetwork({
+      uuid,
+      name,
+      forward,
+      cidr: actionCidrOf(action),
+      gateway: newSubnetGatewayOf(action),
+      tags,
+    });
     return { subnet, next: define(xml) };
   }
 
-  async function inspectDeletion(network: TaggedNetwork, signal: AbortSignal): Promise<Inspection> {
+  async function inspectDeletion(network: TaggedNetwork, signal: AbortSignal): Promise<SubnetInspection> {
     const isActive = (await virsh.uuids('net-list', signal, '')).includes(network.uuid);
     // Deleting the network would delete its other prefixes, too.
     const usedBy =
@@ -62,7 +69,7 @@ export function libvirtWriter(virsh: Virsh, forward: string): Writer {
     return { usedBy, next: command(isActive ? 'net-destroy' : 'net-undefine', network.uuid) };
   }
 
-  function inspectTagging(action: TagSubnet, { name, tags, stored }: TaggedNetwork): Inspection {
+  function inspectTagging(action: TagSubnet, { name, tags, stored }: TaggedNetwork): SubnetInspection {
     if (stored === undefined || action.mark === undefined || tags?.[MARK_TAG] !== action.mark) {
       throw new ProviderError(
         'denied',
@@ -77,13 +84,13 @@ export function libvirtWriter(virsh: Virsh, forward: string): Writer {
     actions: ['create_subnet', 'delete_subnet', 'tag_subnet'],
     isParentless: true,
     callsOf: (action) => callsOf(action, forward),
-    reservedIn: (action) => ({ gateway: gatewayOf(action) }),
+    reservedIn: (action) => ({ gateway: newSubnetGatewayOf(action) }),
     async inspect(action, signal) {
       recheck(() => callsOf(action, forward));
       const { networks, isPartial } = await readTaggedNetworks(virsh, signal);
       if (isPartial) throw new ProviderError('transient', 'The libvirt networks changed while they were being read');
       if (action.kind === 'create_subnet') return inspectCreation(action, networks, signal);
-      const subnet = networks.flatMap(toSubnets).find(({ id }) => id === action.subnet);
+      const subnet = networks.flatMap(translateLibvirtSubnets).find(({ id }) => id === action.subnet);
       const network = networks.find(({ uuid }) => uuid === subnet?.network);
       if (!network) return {};
       const rest =
@@ -115,7 +122,7 @@ function callsOf(action: ProviderAction, forward: string): PlannedCall[] {
   }
   requireThat(NAME.test(action.name), 'name', 'at most 64 letters, digits, and . _ -, with a letter or digit first');
   requireThat(action.parent === undefined, 'parent', 'omitted: in libvirt, each subnet gets its own network');
-  const ip = `${gatewayOf(action)}/${prefixOf(action).prefixLength}`;
+  const ip = `${newSubnetGatewayOf(action)}/${actionCidrOf(action).prefixLength}`;
   const detail = `name=${action.name} uuid=${uuid} forward=${forward} ip=${ip} ${tags}`.trimEnd();
   return [{ operation: 'net-define', detail }, ...commands('net-start', 'net-autostart')];
 }

@@ -1,11 +1,19 @@
 import { nextSlice } from '../../time-slicer.ts';
 import { ProviderError } from '../error.ts';
-import { parseJson } from '../json.ts';
+import { tryParseJson } from '../json.ts';
 import { ownAccount } from '../own-account.ts';
 import { runProgram } from '../program.ts';
 import type { Provider, ProviderContext } from '../provider.ts';
 import { withShape } from '../shape.ts';
-import { addressesOf, type Link, Links, Neighbors, neighborsOn, piecesOf, subnetsOf } from './table.ts';
+import {
+  interfaceAddressesOf,
+  interfaceSubnetsOf,
+  type NeighborInterface,
+  NeighborInterfaces,
+  Neighbors,
+  neighborsOn,
+  piecesOf,
+} from './table.ts';
 
 /**
  * Reports this machine's interfaces, and the neighbors that have responded on them. It sends no packets.
@@ -25,10 +33,10 @@ export function neighborProvider(names: readonly string[] | undefined, context: 
       const failure = /not (?:permitted|supported)|denied/.test(stderr) ? 'denied' : 'transient';
       throw new ProviderError(failure, `ip ${object} failed: ${stderr.trim()}`);
     });
-  const isChosen = (link: Link) =>
-    names?.includes(link.ifname) ?? (link.link_type !== 'loopback' && subnetsOf(link).length > 0);
+  const isChosen = (link: NeighborInterface) =>
+    names?.includes(link.ifname) ?? (link.link_type !== 'loopback' && interfaceSubnetsOf(link).length > 0);
   const readLinks = async (signal: AbortSignal) =>
-    withShape(Links, parseJson(await show('address', signal)), 'ip address').filter(isChosen);
+    withShape(NeighborInterfaces, tryParseJson(await show('address', signal)), 'ip address').filter(isChosen);
 
   return {
     name: 'neighbor',
@@ -48,14 +56,14 @@ export function neighborProvider(names: readonly string[] | undefined, context: 
       yield { resources: links.map(({ ifname }) => ({ kind: 'network', id: ifname, name: ifname, cidrs: [] })) };
     },
     async *listSubnets({ signal }) {
-      yield { resources: (await readLinks(signal)).flatMap(subnetsOf) };
+      yield { resources: (await readLinks(signal)).flatMap(interfaceSubnetsOf) };
     },
     async *listAddresses({ signal }) {
       const links = await readLinks(signal);
       const ifnames = new Set(links.map(({ ifname }) => ifname));
-      const resources = links.flatMap(addressesOf);
+      const resources = links.flatMap(interfaceAddressesOf);
       for (const piece of piecesOf(await show('neighbor', signal))) {
-        resources.push(...neighborsOn(ifnames, withShape(Neighbors, parseJson(piece), 'ip neighbor')));
+        resources.push(...neighborsOn(ifnames, withShape(Neighbors, tryParseJson(piece), 'ip neighbor')));
         await nextSlice();
       }
       // The kernel knows only the neighbors that this machine has talked to recently, so a missing address may still be in use.

@@ -10,7 +10,7 @@ import { present } from '../present.ts';
 const Text = Type.Optional(Type.String());
 const Seconds = Type.Optional(Type.Number());
 
-export const Links = Type.Array(
+export const NeighborInterfaces = Type.Array(
   Type.Object({
     ifname: Type.String(),
     address: Text,
@@ -26,7 +26,7 @@ export const Links = Type.Array(
     ),
   }),
 );
-export type Link = Static<typeof Links>[number];
+export type NeighborInterface = Static<typeof NeighborInterfaces>[number];
 
 export const Neighbors = Type.Array(
   Type.Object({
@@ -51,7 +51,7 @@ const PIECE = 16 * 1024;
 const LINK_LOCAL = /^(?:fe[89ab].:|169\.254\.)/;
 
 /** Returns the prefixes of an interface, except for single addresses. For an address with a peer, the peer's prefix is used. */
-export function subnetsOf({ ifname, addr_info }: Link): ObservedSubnet[] {
+export function interfaceSubnetsOf({ ifname, addr_info }: NeighborInterface): ObservedSubnet[] {
   const cidrs = addr_info
     .filter(({ scope, local = '', prefixlen }) => scope === 'global' && prefixlen !== (local.includes(':') ? 128 : 32))
     .map(({ local, address = local, prefixlen }) => `${address}/${prefixlen}`);
@@ -64,7 +64,7 @@ export function subnetsOf({ ifname, addr_info }: Link): ObservedSubnet[] {
 }
 
 /** The addresses of an interface, without the temporary ones of RFC 8981. */
-export function addressesOf({ ifname, address, addr_info }: Link): ObservedAddress[] {
+export function interfaceAddressesOf({ ifname, address, addr_info }: NeighborInterface): ObservedAddress[] {
   const own = addr_info.filter(({ scope, temporary }) => scope === 'global' && temporary !== true);
   return [...new Set(own.map(({ local }) => local))].flatMap((local) => toAddress('interface', ifname, local, address));
 }

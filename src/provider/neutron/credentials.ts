@@ -5,7 +5,7 @@ import type { ProviderContext } from '../provider.ts';
 
 type Variables = ProviderContext['environment'];
 
-export interface Credentials {
+export interface NeutronCredentials {
   /** The URL of Keystone's v3 API, without a trailing slash. */
   readonly url: string;
   /** The member `auth.identity` of a request for a token. */
@@ -25,7 +25,10 @@ export interface Credentials {
  *
  * @throws ProviderError `denied`, which names the variable that is missing
  */
-export async function readCredentials(secret: string | undefined, context: ProviderContext): Promise<Credentials> {
+export async function readCredentials(
+  secret: string | undefined,
+  context: ProviderContext,
+): Promise<NeutronCredentials> {
   const variables = secret === undefined ? context.environment : parseOpenrc(await context.readSecret(secret));
   const find = (name: string) => variables[`OS_${name}`] || undefined;
   const need = (name: string) => {

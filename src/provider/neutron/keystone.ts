@@ -32,12 +32,12 @@ const Projects = Type.Object({
   links: Type.Optional(Type.Object({ next: Type.Optional(Type.Union([Type.String(), Type.Null()])) })),
 });
 
-export type Project = Static<typeof Named>;
+export type NeutronProject = Static<typeof Named>;
 
 /** The user, permissions, and endpoints that come with a token for one project. */
-export interface Session {
+export interface KeystoneSession {
   readonly user: string;
-  readonly project: Project;
+  readonly project: NeutronProject;
   /** Whether the token may read all projects. */
   readonly isAdmin: boolean;
   /** Whether the credentials can get tokens for other projects, which is true of a password. */
@@ -50,7 +50,7 @@ export interface Session {
 }
 
 interface Token {
-  readonly session: Session;
+  readonly session: KeystoneSession;
   readonly request: Pick<JsonRequest, 'headers' | 'ca' | 'environment'>;
   /** When to renew the token, in milliseconds since 1970 by the local clock. */
   readonly renewAt: number;
@@ -65,7 +65,7 @@ export interface Get {
 }
 
 /** A request that changes something. */
-export interface Change extends Omit<Get, 'operation'> {
+export interface NeutronChange extends Omit<Get, 'operation'> {
   readonly method: 'POST' | 'PUT' | 'DELETE';
   readonly body?: object | undefined;
 }
@@ -89,19 +89,19 @@ export class Keystone {
   }
 
   /** Returns the session for the credentials' own project. */
-  async session(signal: AbortSignal): Promise<Session> {
+  async session(signal: AbortSignal): Promise<KeystoneSession> {
     return (await this.#token(undefined, signal)).session;
   }
 
   /** Returns the projects that the credentials may read completely. */
-  async projects(signal: AbortSignal): Promise<readonly Project[]> {
+  async projects(signal: AbortSignal): Promise<readonly NeutronProject[]> {
     const { isAdmin, canRescope, project, keystoneUrl } = await this.session(signal);
     if (!isAdmin && !canRescope) return [project];
     const read = async (path: string) =>
       withShape(Projects, await this.get({ operation: 'projects', url: keystoneUrl + path, signal }), 'Keystone');
     // Keystone issues no token for a disabled project. An administrator needs none, and lists it because its ports keep their addresses.
     if (!isAdmin) return (await read('/auth/projects')).projects.filter(({ enabled }) => enabled !== false);
-    const all: Project[] = [];
+    const all: NeutronProject[] = [];
     // The link itself is not followed: behind a proxy, it often names another host or scheme.
     for (let marker: string | null = ''; marker !== null;) {
       const query: URLSearchParams = new URLSearchParams({ limit: String(PAGE_SIZE), ...(marker && { marker }) });
@@ -137,7 +137,7 @@ export class Keystone {
    * Sends a change to Neutron, without retries. If the token is rejected, it is discarded and the error is `throttled`: the request had no
    * effect, and the next attempt gets a new token.
    */
-  async send({ url, scope, ...change }: Change): Promise<Receipt> {
+  async send({ url, scope, ...change }: NeutronChange): Promise<Receipt> {
     const token = await this.#token(scope, change.signal);
     const explain = (status: number, body: unknown, { headers }: IncomingMessage): Explanation => {
       if (status !== 401)

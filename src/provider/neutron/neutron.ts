@@ -2,11 +2,11 @@ import * as Type from 'typebox';
 import { ProviderError } from '../error.ts';
 import { withShape } from '../shape.ts';
 import type { Receipt } from '../writer.ts';
-import type { Change, Keystone } from './keystone.ts';
-import { type Collection, COLLECTIONS, type Item } from './resources.ts';
+import type { Keystone, NeutronChange } from './keystone.ts';
+import { COLLECTIONS, type Item, type NeutronCollection } from './resources.ts';
 
 /** Maps field names to allowed values. An item matches if each of these fields has one of its values. */
-export type Filter = Readonly<Record<string, readonly string[]>>;
+export type NeutronFilter = Readonly<Record<string, readonly string[]>>;
 
 /** A filter with one page of IDs is 4.8 KB long, and Neutron accepts URLs of up to 8 KB. */
 const PAGE_SIZE = 100;
@@ -51,9 +51,9 @@ export class Neutron {
    *
    * @throws ProviderError `gone` if the item that the marker names has been deleted
    */
-  async page<C extends Collection>(
+  async page<C extends NeutronCollection>(
     collection: C,
-    filter: Filter,
+    filter: NeutronFilter,
     marker?: string,
   ): Promise<{ items: Item<C>[]; next: string | undefined }> {
     // A filter field without values must match nothing, but the query built from it would match everything.
@@ -70,7 +70,7 @@ export class Neutron {
   }
 
   /** The items of all pages. */
-  async all<C extends Collection>(collection: C, filter: Filter): Promise<Item<C>[]> {
+  async all<C extends NeutronCollection>(collection: C, filter: NeutronFilter): Promise<Item<C>[]> {
     const all: Item<C>[] = [];
     let marker: string | undefined;
     do {
@@ -89,7 +89,7 @@ export class Neutron {
   }
 
   /** Sends one write request. It uses the abort signal in `change` instead of this instance's signal. */
-  send(path: string, change: Omit<Change, 'url' | 'scope'>): Promise<Receipt> {
+  send(path: string, change: Omit<NeutronChange, 'url' | 'scope'>): Promise<Receipt> {
     return this.#keystone.send({ ...change, url: `${this.#url}/${path}`, scope: this.#scope });
   }
 

@@ -6,11 +6,11 @@
 
 import type { Location, Resource } from '../../drift/resource.ts';
 import { ProviderError } from '../error.ts';
-import type { Listing, Page, Provider } from '../provider.ts';
-import { pagesOf, type Step } from '../steps.ts';
+import type { ListingPage, ListingRequest, Provider } from '../provider.ts';
+import { type ListingStep, pagesOf } from '../steps.ts';
 import type { Keystone } from './keystone.ts';
 import { Neutron } from './neutron.ts';
-import { ACCOUNT_PREFIX, addressSteps, networkSteps, subnetSteps } from './steps.ts';
+import { ACCOUNT_PREFIX, addressSteps, neutronNetworkSteps, subnetSteps } from './steps.ts';
 import { type Allocator, neutronWriter } from './writer.ts';
 
 export interface NeutronSelection {
@@ -65,9 +65,9 @@ export function neutronProvider(keystone: Keystone, selection: NeutronSelection,
   }
 
   async function* list<R extends Resource>(
-    stepsOf: (neutron: Neutron, project: string) => Step<R>[],
-    listing: Listing,
-  ): AsyncIterable<Page<R>> {
+    stepsOf: (neutron: Neutron, project: string) => ListingStep<R>[],
+    listing: ListingRequest,
+  ): AsyncIterable<ListingPage<R>> {
     const { neutron, project, hasRole } = await connect(listing, listing.signal);
     // Without a role in a project, Neutron silently lists only what that project shares, so the listing is only a sample.
     for await (const page of pagesOf(stepsOf(neutron, project), listing.checkpoint))
@@ -107,7 +107,7 @@ export function neutronProvider(keystone: Keystone, selection: NeutronSelection,
       for (const { id, name } of await readProjects(signal))
         yield { key: ACCOUNT_PREFIX + id, ...(name && { name }), regions };
     },
-    listNetworks: (listing) => list(networkSteps, listing),
+    listNetworks: (listing) => list(neutronNetworkSteps, listing),
     listSubnets: (listing) => list(subnetSteps, listing),
     listAddresses: (listing) =>
       list((neutron, project) => addressSteps(neutron, project, () => readListed(listing.signal)), listing),

@@ -4,7 +4,7 @@ import type { Static } from 'typebox';
 import { MARK_TAG } from '../../drift/action.ts';
 import type { ObservedAddress, ObservedNetwork, ObservedSubnet } from '../../drift/resource.ts';
 import { parseMac } from '../../net/mac.ts';
-import { canonicalAddress, canonicalCidrs, named } from '../canonical.ts';
+import { canonicalAddress, canonicalCidrs, resourceFields } from '../canonical.ts';
 import { present } from '../present.ts';
 
 const Text = Type.Optional(Type.Union([Type.String(), Type.Null()]));
@@ -38,14 +38,14 @@ export const COLLECTIONS = {
   }),
   floatingips: Type.Object({ ...NAMES, floating_network_id: Type.String(), floating_ip_address: Type.String() }),
 } as const;
-export type Collection = keyof typeof COLLECTIONS;
-export type Item<C extends Collection> = Static<(typeof COLLECTIONS)[C]>;
+export type NeutronCollection = keyof typeof COLLECTIONS;
+export type Item<C extends NeutronCollection> = Static<(typeof COLLECTIONS)[C]>;
 
 /** The placeholder CIDR of a subnet that is waiting for a delegated prefix. */
 const PROVISIONAL = '::/64';
 const MARK = new RegExp(String.raw`(?:^|\s)${MARK_TAG}=([0-9a-f-]{36})(?:\s|$)`);
 
-export function toNetwork(network: Item<'networks'>): ObservedNetwork {
+export function translateNeutronNetwork(network: Item<'networks'>): ObservedNetwork {
   return { kind: 'network', ...namesOf(network), cidrs: [] };
 }
 
@@ -53,7 +53,7 @@ export function toNetwork(network: Item<'networks'>): ObservedNetwork {
  * Translates a subnet, or returns an empty list if it has no prefix yet. The mark is stored in the description, because Neutron does not
  * accept tags when a subnet is created.
  */
-export function toSubnets(subnet: Item<'subnets'>): ObservedSubnet[] {
+export function translateNeutronSubnet(subnet: Item<'subnets'>): ObservedSubnet[] {
   const cidrs = canonicalCidrs([subnet.cidr]).filter((cidr) => cidr !== PROVISIONAL);
   const gateway = present({ gateway: canonicalAddress(subnet.gateway_ip ?? '') });
   const mark = present({ [MARK_TAG]: MARK.exec(subnet.description ?? '')?.[1] });
@@ -94,6 +94,6 @@ export function parseTag(tag: string): readonly [key: string, value: string] {
   return [key, value];
 }
 
-function namesOf({ id, name, tags = [] }: Item<'networks'>, more = {}): ReturnType<typeof named> {
-  return named(id, name ?? undefined, { ...Object.fromEntries(tags.toSorted().map(parseTag)), ...more });
+function namesOf({ id, name, tags = [] }: Item<'networks'>, more = {}): ReturnType<typeof resourceFields> {
+  return resourceFields(id, name ?? undefined, { ...Object.fromEntries(tags.toSorted().map(parseTag)), ...more });
 }

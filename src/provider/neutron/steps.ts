@@ -1,26 +1,33 @@
 // The requests that make up each listing of a project.
 import type { ObservedAddress, ObservedNetwork, ObservedSubnet } from '../../drift/resource.ts';
-import type { Step } from '../steps.ts';
+import type { ListingStep } from '../steps.ts';
 import type { Neutron } from './neutron.ts';
-import { floatingAddresses, isFloating, type Item, portAddresses, toNetwork, toSubnets } from './resources.ts';
+import {
+  floatingAddresses,
+  isFloating,
+  type Item,
+  portAddresses,
+  translateNeutronNetwork,
+  translateNeutronSubnet,
+} from './resources.ts';
 
 /** The prefix that turns a project ID into an account key. */
 export const ACCOUNT_PREFIX = 'openstack:';
 
-export function networkSteps(neutron: Neutron, project: string): Step<ObservedNetwork>[] {
+export function neutronNetworkSteps(neutron: Neutron, project: string): ListingStep<ObservedNetwork>[] {
   const read = async (marker: string | undefined) => {
     const { items, next } = await neutron.page('networks', { project_id: [project] }, marker);
-    return { resources: items.map(toNetwork), next };
+    return { resources: items.map(translateNeutronNetwork), next };
   };
   return [{ name: 'networks', read }];
 }
 
 /** Lists the subnets of a project's networks, including subnets that an administrator has created for another project. */
-export function subnetSteps(neutron: Neutron, project: string): Step<ObservedSubnet>[] {
+export function subnetSteps(neutron: Neutron, project: string): ListingStep<ObservedSubnet>[] {
   const read = async (marker: string | undefined) => {
     const { items, next } = await neutron.page('networks', { project_id: [project] }, marker);
     const subnets = await neutron.all('subnets', { network_id: items.map(({ id }) => id) });
-    return { resources: subnets.flatMap(toSubnets), next };
+    return { resources: subnets.flatMap(translateNeutronSubnet), next };
   };
   return [{ name: 'networks', read }];
 }
@@ -35,7 +42,7 @@ export function addressSteps(
   neutron: Neutron,
   project: string,
   readListed: () => Promise<readonly string[]>,
-): Step<ObservedAddress>[] {
+): ListingStep<ObservedAddress>[] {
   const own = { project_id: [project] };
   const withAccounts = async (addresses: readonly ObservedAddress[]) => {
     const networks = await neutron.all('networks', {

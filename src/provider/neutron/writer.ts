@@ -1,14 +1,14 @@
 // https://docs.openstack.org/api-ref/network/v2/#subnets
 import { type CreateSubnet, MARK_TAG, type ProviderAction } from '../../drift/action.ts';
 import type { Location } from '../../drift/resource.ts';
-import { formatUsers, prefixOf, recheck, requireThat } from '../cloud-rules.ts';
+import { actionCidrOf, formatUsers, recheck, requireThat } from '../cloud-rules.ts';
 import { ProviderError } from '../error.ts';
-import { gatewayOf } from '../gateway.ts';
+import { newSubnetGatewayOf } from '../gateway.ts';
 import { formatTagging, requireTags, retagged, type Tagging } from '../tags.ts';
-import type { Call, Inspection, PlannedCall, Writer } from '../writer.ts';
-import type { Change } from './keystone.ts';
+import type { PlannedCall, ProviderCall, ProviderWriter, SubnetInspection } from '../writer.ts';
+import type { NeutronChange } from './keystone.ts';
 import type { Neutron } from './neutron.ts';
-import { type Item, parseTag, toSubnets } from './resources.ts';
+import { type Item, parseTag, translateNeutronSubnet } from './resources.ts';
 import { ACCOUNT_PREFIX } from './steps.ts';
 
 /** The system that picks the addresses of ports in a new subnet. If both did, they would eventually pick the same address. */
@@ -28,11 +28,11 @@ const OWN_PORTS: readonly string[] = ['network:dhcp', 'network:distributed'];
 export function neutronWriter(
   connect: (at: Location, signal: AbortSignal) => Promise<Connection>,
   allocator: Allocator,
-): Writer {
+): ProviderWriter {
   return {
     actions: ['create_subnet', 'delete_subnet', 'tag_subnet'],
     callsOf: (action) => callsOf(action, allocator),
-    reservedIn: (action) => ({ gateway: gatewayOf(action) }),
+    reservedIn: (action) => ({ gateway: newSubnetGatewayOf(action) }),
     async inspect(action, signal) {
       recheck(() => callsOf(action, allocator));
       const connection = await connect(action, signal);
@@ -41,7 +41,7 @@ export function neutronWriter(
       const [item] = await neutron.all('subnets', { id: [action.subnet] });
       if (!item) return {};
       await requireNetwork(connection, item.network_id);
-      const [subnet] = toSubnets(item);
+      const [subnet] = translateNeutronSubnet(item);
       if (action.kind === 'tag_subnet') return { subnet, next: tagging(neutron, item, action) };
       const ports = await neutron.all('ports', { fixed_ips: [`subnet_id=${item.id}`] });
       const { length } = ports.filter(({ device_owner }) => !OWN_PORTS.includes(device_owner ?? ''));
@@ -80,8 +80,8 @@ function membersOf(action: CreateSubnet, allocator: Allocator) {
     network_id: action.parent ?? '',
     name: action.name,
     cidr: action.cidr,
-    ip_version: prefixOf(action).family,
-    gateway_ip: gatewayOf(action),
+    ip_version: actionCidrOf(action).family,
+    gateway_ip: newSubnetGatewayOf(action),
     enable_dhcp: allocator === 'neutron',
     description: `${MARK_TAG}=${action.mark}`,
   };
@@ -91,17 +91,17 @@ async function inspectCreation(
   connection: Connection,
   action: CreateSubnet,
   allocator: Allocator,
-): Promise<Inspection> {
+): Promise<SubnetInspection> {
   const { neutron } = connection;
   const members = membersOf(action, allocator);
   await requireNetwork(connection, members.network_id);
   const items = await neutron.all('subnets', { network_id: [members.network_id] });
-  const own = items.find((item) => toSubnets(item)[0]?.tags?.[MARK_TAG] === action.mark);
+  const own = items.find((item) => translateNeutronSubnet(item)[0]?.tags?.[MARK_TAG] === action.mark);
   if (!own) {
-    const subnet = items.flatMap(toSubnets).find(({ cidrs }) => cidrs.includes(action.cidr));
+    const subnet = items.flatMap(translateNeutronSubnet).find(({ cidrs }) => cidrs.includes(action.cidr));
     return { subnet, next: call(neutron, 'create_subnet', 'POST', 'subnets', { subnet: members }) };
   }
-  const [subnet] = toSubnets(own);
+  const [subnet] = translateNeutronSubnet(own);
   if (allocator === 'neutron' || !own.allocation_pools?.length) return { subnet, next: tagging(neutron, own, action) };
   // The pools are cleared in a second call, because on creation Neutron takes an empty list to mean the whole subnet.
   return {
@@ -120,7 +120,11 @@ async function requireNetwork({ neutron, project }: Connection, id: string): Pro
 }
 
 /** Builds the call that replaces all tags at once. Tags that the action does not name keep their exact text. */
-function tagging(neutron: Neutron, { id, tags: texts = [] }: Item<'subnets'>, action: Tagging): Call | undefined {
+function tagging(
+  neutron: Neutron,
+  { id, tags: texts = [] }: Item<'subnets'>,
+  action: Tagging,
+): ProviderCall | undefined {
   if (!retagged(Object.fromEntries(texts.toSorted().map(parseTag)), action)) return undefined;
   const { tags: added = {}, untags = [] } = action;
   const named = new Set([...Object.keys(added), ...untags]);
@@ -133,6 +137,12 @@ function tagging(neutron: Neutron, { id, tags: texts = [] }: Item<'subnets'>, ac
   return call(neutron, 'update_subnet_tags', 'PUT', `subnets/${id}/tags`, { tags });
 }
 
-function call(neutron: Neutron, operation: string, method: Change['method'], path: string, body?: object): Call {
+function call(
+  neutron: Neutron,
+  operation: string,
+  method: NeutronChange['method'],
+  path: string,
+  body?: object,
+): ProviderCall {
   return { operation, send: (_, signal) => neutron.send(path, { method, body, signal }) };
 }

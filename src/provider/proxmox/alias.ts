@@ -1,13 +1,13 @@
 // A vnet's alias is the only free text in SDN. For a vnet that ippool creates, it stores the name, CIDR, and tags of the subnet: `web
 // (10.1.0.0/24 ippool=MARK team=shop)`. Existing vnets store this format, so it must never change.
 import { MARK_TAG } from '../../drift/action.ts';
-import type { Tags } from '../tags.ts';
+import type { ProviderTags } from '../tags.ts';
 
 export interface Alias {
   readonly name: string;
   /** The CIDR of the subnet that the tags belong to. Any other subnet that somebody adds to the vnet is not ours. */
   readonly cidr?: string;
-  readonly tags?: Tags;
+  readonly tags?: ProviderTags;
 }
 
 /** The maximum length of an alias, in characters. */

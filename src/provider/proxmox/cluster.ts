@@ -18,7 +18,7 @@ export interface ClusterSettings {
 }
 
 /** A request that changes something. */
-export interface Change {
+export interface ProxmoxChange {
   readonly operation: string;
   readonly method: 'POST' | 'PUT' | 'DELETE';
   readonly path: string;
@@ -29,9 +29,9 @@ const Text = Type.Optional(Type.String());
 const TextOrNull = Type.Optional(Type.Union([Type.String(), Type.Null()]));
 const Permissions = Type.Record(Type.String(), Type.Record(Type.String(), Type.Unknown()));
 const Vnet = Type.Object({ vnet: Type.String(), alias: Text, zone: Text });
-const Subnet = Type.Object({ subnet: Type.String(), cidr: Type.String(), gateway: Text, zone: Text });
+const ProxmoxSubnet = Type.Object({ subnet: Type.String(), cidr: Type.String(), gateway: Text, zone: Text });
 const Node = Type.Object({ node: Type.String(), status: Type.String() });
-const Guest = Type.Object({
+const ProxmoxGuestEntry = Type.Object({
   type: Type.String(),
   vmid: Type.Integer(),
   node: Type.String(),
@@ -39,7 +39,7 @@ const Guest = Type.Object({
   tags: Text,
   template: Type.Optional(Type.Unknown()),
 });
-const GuestConfig = Type.Record(Type.String(), Type.Unknown());
+const ProxmoxGuestConfig = Type.Record(Type.String(), Type.Unknown());
 const IpamEntry = Type.Object({
   ...{ ip: Type.String(), vnet: Type.String(), mac: TextOrNull, hostname: TextOrNull },
   ...{
@@ -50,10 +50,10 @@ const IpamEntry = Type.Object({
 const Refusal = Type.Object({ message: Text, errors: Type.Optional(Type.Record(Type.String(), Type.String())) });
 
 export type Vnet = Static<typeof Vnet>;
-export type Subnet = Static<typeof Subnet>;
+export type ProxmoxSubnet = Static<typeof ProxmoxSubnet>;
 export type IpamEntry = Static<typeof IpamEntry>;
-export type Guest = Static<typeof Guest>;
-export type GuestConfig = Static<typeof GuestConfig>;
+export type ProxmoxGuestEntry = Static<typeof ProxmoxGuestEntry>;
+export type ProxmoxGuestConfig = Static<typeof ProxmoxGuestConfig>;
 
 /**
  * Matches USER@REALM!NAME=UUID. Only a secret in this form is sent, so that the settings cannot leak another kind of secret to their URL.
@@ -63,7 +63,7 @@ const TOKEN = /^(?:PVEAPIToken=)?(([^\s:/]+@[\w.-]+![\w.-]+)=[0-9a-f-]{36})$/i;
 const PRIVILEGES = { '/sdn': 'SDN.Audit', '/vms': 'VM.Audit' } as const;
 
 /** The calls of Proxmox VE that ippool uses. Each throws a `ProviderError`, or the reason of its signal. */
-export class Cluster {
+export class ProxmoxApi {
   readonly #settings: ClusterSettings;
   readonly #context: ProviderContext;
 
@@ -93,8 +93,8 @@ export class Cluster {
   }
 
   /** Returns the applied subnets of a vnet, or undefined if the vnet is being deleted. */
-  subnets({ vnet }: Vnet, signal: AbortSignal): Promise<Subnet[] | undefined> {
-    return unlessGone(this.get('subnets', `${subnetsPath(vnet)}?running=1`, Type.Array(Subnet), signal));
+  subnets({ vnet }: Vnet, signal: AbortSignal): Promise<ProxmoxSubnet[] | undefined> {
+    return unlessGone(this.get('subnets', `${subnetsPath(vnet)}?running=1`, Type.Array(ProxmoxSubnet), signal));
   }
 
   /** The addresses that the built-in IPAM holds in zones with DHCP; none before Proxmox VE 8.1. */
@@ -107,10 +107,10 @@ export class Cluster {
   }
 
   /** Returns the guests on online nodes, sorted by ID. `isPartial` is set if a node is down or the token may not see all guests. */
-  async guests(signal: AbortSignal): Promise<{ guests: Guest[]; isPartial: boolean }> {
+  async guests(signal: AbortSignal): Promise<{ guests: ProxmoxGuestEntry[]; isPartial: boolean }> {
     const canSeeAll = await this.canSeeAll('/vms', signal);
     const nodes = await this.nodes(signal);
-    const guests = await this.get('resources', '/cluster/resources?type=vm', Type.Array(Guest), signal);
+    const guests = await this.get('resources', '/cluster/resources?type=vm', Type.Array(ProxmoxGuestEntry), signal);
     const down = new Set(nodes.filter(({ status }) => status !== 'online').map(({ node }) => node));
     return {
       guests: guests.filter(({ node }) => !down.has(node)).sort((a, b) => a.vmid - b.vmid),
@@ -119,14 +119,14 @@ export class Cluster {
   }
 
   /** Returns a guest's configuration without pending changes, or undefined if the guest has just been deleted or has migrated. */
-  config(guest: Guest, signal: AbortSignal): Promise<GuestConfig | undefined> {
-    return unlessGone(this.get('config', `${configPath(guest)}?current=1`, GuestConfig, signal));
+  config(guest: ProxmoxGuestEntry, signal: AbortSignal): Promise<ProxmoxGuestConfig | undefined> {
+    return unlessGone(this.get('config', `${configPath(guest)}?current=1`, ProxmoxGuestConfig, signal));
   }
 
   /** Like {@link config}, but returns two configurations: without and with the pending changes. */
-  async configs(guest: Guest, signal: AbortSignal): Promise<GuestConfig[] | undefined> {
+  async configs(guest: ProxmoxGuestEntry, signal: AbortSignal): Promise<ProxmoxGuestConfig[] | undefined> {
     const current = await this.config(guest, signal);
-    const next = await unlessGone(this.get('config', configPath(guest), GuestConfig, signal));
+    const next = await unlessGone(this.get('config', configPath(guest), ProxmoxGuestConfig, signal));
     return current && next && [current, next];
   }
 
@@ -145,7 +145,7 @@ export class Cluster {
   }
 
   /** Sends a change, without retries. The receipt has an ID, the UPID, only if the change starts a task. */
-  async send({ method, path, form }: Change, signal: AbortSignal): Promise<Receipt> {
+  async send({ method, path, form }: ProxmoxChange, signal: AbortSignal): Promise<Receipt> {
     const { url, ...access } = await this.#accessTo(path);
     const request = { ...access, method, body: form && new URLSearchParams(form), explain: explainChange, signal };
     const data = dataOf((await requestJson(url, request)).body);
@@ -168,7 +168,7 @@ export function subnetsPath(vnet: string): string {
   return `/cluster/sdn/vnets/${encodeURIComponent(vnet)}/subnets`;
 }
 
-function configPath({ node, type, vmid }: Guest): string {
+function configPath({ node, type, vmid }: ProxmoxGuestEntry): string {
   return `/nodes/${encodeURIComponent(node)}/${encodeURIComponent(type)}/${vmid}/config`;
 }
 

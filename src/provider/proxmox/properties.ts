@@ -7,6 +7,6 @@ export function parseProperties(text: string): Partial<Record<string, string>> {
 }
 
 /** The MAC in the value of `netN`. Its key is `hwaddr`, `macaddr`, or the model of the device, as in `virtio=BC:24:11:00:00:01`. */
-export function macIn(device: string): string | undefined {
+export function macInDevice(device: string): string | undefined {
   return parseMac(/=((?:[0-9a-f]{2}:){5}[0-9a-f]{2})(?:,|$)/i.exec(device)?.[1] ?? '');
 }

@@ -1,5 +1,5 @@
 /*
- * The provider for Proxmox VE. `Cluster` calls the REST API, this file lists the vnets, subnets, and guests, and resources.ts translates
+ * The provider for Proxmox VE. `ProxmoxApi` calls the REST API, this file lists the vnets, subnets, and guests, and resources.ts translates
  * them. A change to SDN is first staged and then applied: sdn.ts reads the pending changes, and writer.ts chooses the next request from
  * requests.ts. alias.ts stores a subnet's name and tags in the alias of its vnet.
  */
@@ -7,16 +7,16 @@
 import type { ObservedAddress, ObservedSubnet } from '../../drift/resource.ts';
 import { ProviderError } from '../error.ts';
 import { ownAccount } from '../own-account.ts';
-import type { Listing, Page, Provider, ProviderContext } from '../provider.ts';
-import type { Cluster, GuestConfig, Guest } from './cluster.ts';
-import { toAddresses, toLeases, toNetwork, toSubnets, toVm } from './resources.ts';
+import type { ListingPage, ListingRequest, Provider, ProviderContext } from '../provider.ts';
+import type { ProxmoxApi, ProxmoxGuestConfig, ProxmoxGuestEntry } from './cluster.ts';
+import { toLeases, toVm, translateProxmoxAddresses, translateProxmoxSubnet, translateVnet } from './resources.ts';
 import { proxmoxWriter } from './writer.ts';
 
 /** Pages are small because each guest needs a separate request. */
 const GUESTS_PER_PAGE = 50;
 
 /** Reads a Proxmox VE cluster or single node. @param ownIpam the ID of the Proxmox IPAM that gets its addresses from ippool, if any */
-export function proxmoxProvider(cluster: Cluster, context: ProviderContext, ownIpam: string | undefined): Provider {
+export function proxmoxProvider(cluster: ProxmoxApi, context: ProviderContext, ownIpam: string | undefined): Provider {
   return {
     name: 'proxmox',
     capabilities: ['networks', 'subnets', 'addresses', 'vms'],
@@ -31,14 +31,14 @@ export function proxmoxProvider(cluster: Cluster, context: ProviderContext, ownI
     accounts: () => ownAccount(context),
     async *listNetworks({ signal }) {
       const isPartial = !(await cluster.canSeeAll('/sdn', signal));
-      yield { resources: (await cluster.vnets(signal)).map(toNetwork), isPartial };
+      yield { resources: (await cluster.vnets(signal)).map(translateVnet), isPartial };
     },
     async *listSubnets({ signal }) {
       let isPartial = !(await cluster.canSeeAll('/sdn', signal));
       const resources: ObservedSubnet[] = [];
       for (const vnet of await cluster.vnets(signal)) {
         const subnets = await cluster.subnets(vnet, signal);
-        if (subnets) resources.push(...subnets.flatMap((subnet) => toSubnets(vnet, subnet)));
+        if (subnets) resources.push(...subnets.flatMap((subnet) => translateProxmoxSubnet(vnet, subnet)));
         else isPartial = true;
       }
       yield { resources, isPartial };
@@ -53,14 +53,17 @@ export function proxmoxProvider(cluster: Cluster, context: ProviderContext, ownI
 }
 
 /** A checkpoint is the id of the last guest that has been read. The last page also has the entries of the IPAM. */
-async function* listAddresses(cluster: Cluster, { checkpoint, signal }: Listing): AsyncIterable<Page<ObservedAddress>> {
+async function* listAddresses(
+  cluster: ProxmoxApi,
+  { checkpoint, signal }: ListingRequest,
+): AsyncIterable<ListingPage<ObservedAddress>> {
   const { guests, isPartial } = await cluster.guests(signal);
   const vnets = new Set((await cluster.vnets(signal)).map(({ vnet }) => vnet));
   // Skip templates: they never run, so their addresses are not in use.
   const rest = guests.filter(({ vmid, template }) => vmid > Number(checkpoint ?? 0) && Number(template) !== 1);
   // A failed node still counts as online for a while. Skip its other guests, because each would wait through all retries.
   const unreachable = new Set<string>();
-  const readConfig = async (guest: Guest): Promise<GuestConfig | undefined> => {
+  const readConfig = async (guest: ProxmoxGuestEntry): Promise<ProxmoxGuestConfig | undefined> => {
     try {
       return unreachable.has(guest.node) ? undefined : await cluster.config(guest, signal);
     } catch (error) {
@@ -74,7 +77,7 @@ async function* listAddresses(cluster: Cluster, { checkpoint, signal }: Listing)
     const page = { resources: [] as ObservedAddress[], isPartial };
     for (const guest of batch) {
       const config = await readConfig(guest);
-      if (config) page.resources.push(...toAddresses(guest, config, vnets));
+      if (config) page.resources.push(...translateProxmoxAddresses(guest, config, vnets));
       else page.isPartial = true;
     }
     if (rest.length === 0) {

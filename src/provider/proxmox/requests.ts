@@ -1,11 +1,11 @@
 // Builds the requests that change Proxmox SDN, and checks their values against the rules of Proxmox.
 import { type CreateSubnet, MARK_TAG, type ProviderAction } from '../../drift/action.ts';
 import { requireThat } from '../cloud-rules.ts';
-import { gatewayOf } from '../gateway.ts';
+import { newSubnetGatewayOf } from '../gateway.ts';
 import { formatTagging, requireTags } from '../tags.ts';
 import type { PlannedCall } from '../writer.ts';
 import { formatAlias, MAX_ALIAS } from './alias.ts';
-import { type Change, subnetsPath } from './cluster.ts';
+import { type ProxmoxChange, subnetsPath } from './cluster.ts';
 
 /** The id of a zone. */
 const ZONE = /^[a-z][a-z0-9]{1,7}$/i;
@@ -24,39 +24,39 @@ export function subnetIdOf({ zone, cidr }: CreateSubnet): string {
 }
 
 /** A zone of VLANs, QinQ, VXLAN, or EVPN needs a number for each vnet, which comes from the tag `vlan`. */
-export function createVnet(action: CreateSubnet): Change {
+export function createVnet(action: CreateSubnet): ProxmoxChange {
   const { zone = '', mark, tags: { vlan } = {} } = action;
   const form = { vnet: vnetOf(mark), zone, alias: aliasOf(action), ...(vlan && { tag: vlan }) };
   return { operation: 'CreateVnet', method: 'POST', path: '/cluster/sdn/vnets', form };
 }
 
 /** Creates a subnet without a DHCP range. That stops Proxmox from allocating in it only if `refuseAllocatingZone` accepts the zone. */
-export function createSubnet(action: CreateSubnet): Change {
-  const form = { type: 'subnet', subnet: action.cidr, gateway: gatewayOf(action) };
+export function createSubnet(action: CreateSubnet): ProxmoxChange {
+  const form = { type: 'subnet', subnet: action.cidr, gateway: newSubnetGatewayOf(action) };
   return { operation: 'CreateSubnet', method: 'POST', path: subnetsPath(vnetOf(action.mark)), form };
 }
 
-export function updateVnet(vnet: string, alias: string): Change {
+export function updateVnet(vnet: string, alias: string): ProxmoxChange {
   return { operation: 'UpdateVnet', method: 'PUT', path: `/cluster/sdn/vnets/${vnet}`, form: { alias } };
 }
 
-export function deleteSubnet(vnet: string, subnet: string): Change {
+export function deleteSubnet(vnet: string, subnet: string): ProxmoxChange {
   return { operation: 'DeleteSubnet', method: 'DELETE', path: `${subnetsPath(vnet)}/${encodeURIComponent(subnet)}` };
 }
 
-export function deleteVnet(vnet: string): Change {
+export function deleteVnet(vnet: string): ProxmoxChange {
   return { operation: 'DeleteVnet', method: 'DELETE', path: `/cluster/sdn/vnets/${vnet}` };
 }
 
 /** @throws PoolError `invalid_request` */
-export function callsOf(action: ProviderAction): PlannedCall[] {
+export function proxmoxCallsOf(action: ProviderAction): PlannedCall[] {
   return changesOf(action).map(({ operation, method, path, form = {} }) => {
     const words = Object.entries(form).map(([name, value]) => `${name}=${value}`);
     return { operation, detail: [method, decodeURIComponent(path), ...words].join(' ') };
   });
 }
 
-function changesOf(action: ProviderAction): Change[] {
+function changesOf(action: ProviderAction): ProxmoxChange[] {
   const { mark } = action;
   requireThat(
     action.kind !== 'add_range' && action.kind !== 'remove_range',

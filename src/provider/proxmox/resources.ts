@@ -1,29 +1,32 @@
 import type { ObservedAddress, ObservedNetwork, ObservedSubnet, ObservedVm } from '../../drift/resource.ts';
 import { parseMac } from '../../net/mac.ts';
-import { canonicalAddress, canonicalCidrs, named } from '../canonical.ts';
+import { canonicalAddress, canonicalCidrs, resourceFields } from '../canonical.ts';
 import { present } from '../present.ts';
 import { parseAlias } from './alias.ts';
-import type { GuestConfig, Guest, IpamEntry, Subnet, Vnet } from './cluster.ts';
-import { macIn, parseProperties } from './properties.ts';
+import type { ProxmoxGuestConfig, ProxmoxGuestEntry, IpamEntry, ProxmoxSubnet, Vnet } from './cluster.ts';
+import { macInDevice, parseProperties } from './properties.ts';
 
-export function toNetwork({ vnet, alias = '' }: Vnet): ObservedNetwork {
+export function translateVnet({ vnet, alias = '' }: Vnet): ObservedNetwork {
   return { kind: 'network', id: vnet, name: parseAlias(alias).name || vnet, cidrs: [] };
 }
 
 /** Translates a subnet, which takes the name of its vnet. Returns an empty list if the prefix is malformed. */
-export function toSubnets({ vnet, alias = '' }: Vnet, { subnet, cidr, gateway, zone }: Subnet): ObservedSubnet[] {
+export function translateProxmoxSubnet(
+  { vnet, alias = '' }: Vnet,
+  { subnet, cidr, gateway, zone }: ProxmoxSubnet,
+): ObservedSubnet[] {
   const own = parseAlias(alias);
   const known = present({ gateway: canonicalAddress(gateway), zone });
   return canonicalCidrs([cidr]).map((each) => {
-    const names = named(subnet, own.name || vnet, each === own.cidr ? own.tags : {});
+    const names = resourceFields(subnet, own.name || vnet, each === own.cidr ? own.tags : {});
     return { kind: 'subnet', ...names, network: vnet, cidrs: [each], ...known };
   });
 }
 
 /** Translates a guest. A Proxmox tag is a single word, so it becomes a key with an empty value. */
-export function toVm({ vmid, name, tags = '' }: Guest): ObservedVm {
+export function toVm({ vmid, name, tags = '' }: ProxmoxGuestEntry): ObservedVm {
   const words = tags.match(/[^\s;,]+/g) ?? [];
-  return { kind: 'vm', ...named(String(vmid), name, Object.fromEntries(words.map((word) => [word, '']))) };
+  return { kind: 'vm', ...resourceFields(String(vmid), name, Object.fromEntries(words.map((word) => [word, '']))) };
 }
 
 /**
@@ -31,14 +34,18 @@ export function toVm({ vmid, name, tags = '' }: Guest): ObservedVm {
  *
  * @param vnets the IDs of the vnets; an interface on any other bridge belongs to no network
  */
-export function toAddresses({ vmid, type }: Guest, config: GuestConfig, vnets: ReadonlySet<string>): ObservedAddress[] {
+export function translateProxmoxAddresses(
+  { vmid, type }: ProxmoxGuestEntry,
+  config: ProxmoxGuestConfig,
+  vnets: ReadonlySet<string>,
+): ObservedAddress[] {
   const text = (key: string) => (typeof config[key] === 'string' ? config[key] : '');
   return nicsOf(config).flatMap((nic) => {
     const device = parseProperties(text(nic));
     const { ip, ip6 } = type === 'lxc' ? device : parseProperties(text(nic.replace('net', 'ipconfig')));
     const known = present({
       network: vnets.has(device.bridge ?? '') ? device.bridge : undefined,
-      mac: macIn(text(nic)),
+      mac: macInDevice(text(nic)),
       hostname: text(type === 'lxc' ? 'hostname' : 'name'),
     });
     const ips = [ip, ip6].flatMap((each) => canonicalAddress(each?.split('/')[0]) ?? []);
@@ -64,11 +71,11 @@ export function toLeases({ ip: text, vnet: network, mac, vmid, hostname, gateway
 }
 
 /** The bridges and vnets to which the interfaces of a guest are attached. */
-export function bridgesOf(config: GuestConfig): string[] {
+export function bridgesOf(config: ProxmoxGuestConfig): string[] {
   return nicsOf(config).flatMap((nic) => parseProperties(String(config[nic])).bridge ?? []);
 }
 
-function nicsOf(config: GuestConfig): string[] {
+function nicsOf(config: ProxmoxGuestConfig): string[] {
   return Object.keys(config)
     .filter((key) => /^net\d+$/.test(key))
     .sort();

@@ -2,7 +2,7 @@
 import * as Type from 'typebox';
 import type { Static } from 'typebox';
 import { ProviderError } from '../error.ts';
-import { type Cluster, type Subnet, subnetsPath, unlessGone, type Vnet } from './cluster.ts';
+import { type ProxmoxApi, type ProxmoxSubnet, subnetsPath, unlessGone, type Vnet } from './cluster.ts';
 
 /** An SDN object as it will be after the next apply. An object that the apply will delete has its running values. */
 export type Staged<T> = T & {
@@ -14,7 +14,7 @@ export interface StagedVnet extends Staged<Vnet> {
   /** The names of the fields that differ from the running configuration. */
   readonly differences: readonly string[];
   /** Empty if the vnet is being deleted. */
-  readonly subnets: readonly Staged<Subnet>[];
+  readonly subnets: readonly Staged<ProxmoxSubnet>[];
 }
 
 const Text = Type.Optional(Type.String());
@@ -36,7 +36,7 @@ const Task = Type.Object({ upid: Type.String(), type: Text, starttime: Type.Opti
 const Content = Type.Array(Type.Object({ vnet: Type.String(), status: Text }));
 
 /** Reads all vnets with their subnets, which takes one request per vnet. @throws ProviderError `denied` if the token cannot see them all */
-export async function readVnets(cluster: Cluster, signal: AbortSignal): Promise<StagedVnet[]> {
+export async function readVnets(cluster: ProxmoxApi, signal: AbortSignal): Promise<StagedVnet[]> {
   if (!(await cluster.canSeeAll('/sdn', signal))) {
     throw new ProviderError(
       'denied',
@@ -64,7 +64,7 @@ export async function readVnets(cluster: Cluster, signal: AbortSignal): Promise<
  * @throws ProviderError `denied` for such a zone, unless its IPAM is `ownIpam`
  */
 export async function refuseAllocatingZone(
-  cluster: Cluster,
+  cluster: ProxmoxApi,
   zone: string,
   ownIpam: string | undefined,
   signal: AbortSignal,
@@ -80,7 +80,7 @@ export async function refuseAllocatingZone(
 }
 
 /** Lists the pending changes of zones, controllers, and fabrics, such as `zone z1`. Fabrics exist since Proxmox VE 9. */
-export async function readOtherChanges(cluster: Cluster, signal: AbortSignal): Promise<string[]> {
+export async function readOtherChanges(cluster: ProxmoxApi, signal: AbortSignal): Promise<string[]> {
   const read = (name: string) => cluster.get(name, `/cluster/sdn/${name}?pending=1`, Objects, signal);
   const changed = (kind: string, key: 'zone' | 'controller' | 'id' | 'node_id', objects: Static<typeof Objects> = []) =>
     objects.flatMap((each) => (each.state ? `${kind} ${each[key] ?? each.state}` : []));
@@ -97,7 +97,10 @@ export async function readOtherChanges(cluster: Cluster, signal: AbortSignal): P
  * Returns the latest apply task, unless it has succeeded. Proxmox reports the configuration as running even if the task has not succeeded.
  * A task that is still running has no status.
  */
-export async function findOpenApply(cluster: Cluster, signal: AbortSignal): Promise<Static<typeof Task> | undefined> {
+export async function findOpenApply(
+  cluster: ProxmoxApi,
+  signal: AbortSignal,
+): Promise<Static<typeof Task> | undefined> {
   const tasks = await cluster.get('tasks', '/cluster/tasks', Type.Array(Task), signal);
   const applies = tasks.filter(({ type }) => type === 'reloadnetworkall');
   const [latest] = applies.sort((a, b) => (b.starttime ?? 0) - (a.starttime ?? 0));
@@ -106,7 +109,7 @@ export async function findOpenApply(cluster: Cluster, signal: AbortSignal): Prom
 
 /** The nodes that are online and do not run a vnet yet, each with its status. An apply succeeds without waiting for them. */
 export async function readLaggingNodes(
-  cluster: Cluster,
+  cluster: ProxmoxApi,
   zone: string,
   vnet: string,
   signal: AbortSignal,

@@ -1,7 +1,7 @@
 import type { ProviderType } from '../provider.ts';
 import { secretSetting } from '../secret-setting.ts';
 import { invalidSetting, textSetting } from '../setting.ts';
-import { Cluster } from './cluster.ts';
+import { ProxmoxApi } from './cluster.ts';
 import { proxmoxProvider } from './provider.ts';
 
 const NODE_URL = /^(https:\/\/[^\s/@?#\\]+)(?:\/api2\/json)?\/?$/;
@@ -27,6 +27,6 @@ export const PROXMOX: ProviderType = {
       /^(?!pve$)[a-zA-Z][a-zA-Z0-9]+$/,
       'the ID of an IPAM that asks ippool, which pve does not',
     );
-    return proxmoxProvider(new Cluster({ url, token, ca: secretSetting(settings, 'ca') }, context), context, ipam);
+    return proxmoxProvider(new ProxmoxApi({ url, token, ca: secretSetting(settings, 'ca') }, context), context, ipam);
   },
 };

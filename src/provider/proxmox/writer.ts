@@ -1,23 +1,23 @@
 import { type CreateSubnet, type DeleteSubnet, MARK_TAG, type TagSubnet } from '../../drift/action.ts';
 import { formatUsers, recheck } from '../cloud-rules.ts';
 import { ProviderError } from '../error.ts';
-import { gatewayOf } from '../gateway.ts';
+import { newSubnetGatewayOf } from '../gateway.ts';
 import { retagged } from '../tags.ts';
-import type { Inspection, Writer } from '../writer.ts';
+import type { ProviderWriter, SubnetInspection } from '../writer.ts';
 import { formatAlias, MAX_ALIAS, parseAlias } from './alias.ts';
-import type { Change, Cluster } from './cluster.ts';
+import type { ProxmoxApi, ProxmoxChange } from './cluster.ts';
 import {
   APPLY,
-  callsOf,
   createSubnet,
   createVnet,
   deleteSubnet,
   deleteVnet,
+  proxmoxCallsOf,
   subnetIdOf,
   updateVnet,
   vnetOf,
 } from './requests.ts';
-import { bridgesOf, toSubnets } from './resources.ts';
+import { bridgesOf, translateProxmoxSubnet } from './resources.ts';
 import {
   findOpenApply,
   readLaggingNodes,
@@ -35,14 +35,14 @@ interface Own {
 }
 
 /** Creates a separate vnet for each subnet, with an ID derived from the mark. Applies SDN only while nobody else has pending changes. */
-export function proxmoxWriter(cluster: Cluster, ownIpam: string | undefined): Writer {
+export function proxmoxWriter(cluster: ProxmoxApi, ownIpam: string | undefined): ProviderWriter {
   return {
     actions: ['create_subnet', 'delete_subnet', 'tag_subnet'],
     isParentless: true,
-    callsOf,
-    reservedIn: (action) => ({ gateway: gatewayOf(action) }),
+    callsOf: proxmoxCallsOf,
+    reservedIn: (action) => ({ gateway: newSubnetGatewayOf(action) }),
     async inspect(action, signal) {
-      recheck(() => callsOf(action));
+      recheck(() => proxmoxCallsOf(action));
       const sdn = new StagedSdn(cluster, await readVnets(cluster, signal), signal);
       if (action.kind === 'create_subnet') return sdn.inspectCreation(action, ownIpam);
       return action.kind === 'tag_subnet' ? sdn.inspectTagging(action) : sdn.inspectDeletion(action as DeleteSubnet);
@@ -52,23 +52,23 @@ export function proxmoxWriter(cluster: Cluster, ownIpam: string | undefined): Wr
 
 /** Determines the progress of an action from the SDN configuration and its pending changes. Each inspection uses a new instance. */
 class StagedSdn {
-  readonly #cluster: Cluster;
+  readonly #cluster: ProxmoxApi;
   readonly #vnets: readonly StagedVnet[];
   readonly #signal: AbortSignal;
 
-  constructor(cluster: Cluster, vnets: readonly StagedVnet[], signal: AbortSignal) {
+  constructor(cluster: ProxmoxApi, vnets: readonly StagedVnet[], signal: AbortSignal) {
     this.#cluster = cluster;
     this.#vnets = vnets;
     this.#signal = signal;
   }
 
-  async inspectCreation(action: CreateSubnet, ownIpam: string | undefined): Promise<Inspection> {
+  async inspectCreation(action: CreateSubnet, ownIpam: string | undefined): Promise<SubnetInspection> {
     const { zone = '', cidr, mark } = action;
     const own = { vnet: vnetOf(mark), subnet: subnetIdOf(action), state: 'new' } as const;
     const vnet = this.#vnets.find((each) => each.vnet === own.vnet);
     if (!vnet) {
       await refuseAllocatingZone(this.#cluster, zone, ownIpam, this.#signal);
-      const all = this.#vnets.flatMap((each) => each.subnets.flatMap((subnet) => toSubnets(each, subnet)));
+      const all = this.#vnets.flatMap((each) => each.subnets.flatMap((subnet) => translateProxmoxSubnet(each, subnet)));
       const subnet = all.find((each) => each.zone === zone && each.cidrs.includes(cidr));
       return { subnet, ...(await this.#unlessBlocked(createVnet(action), own)) };
     }
@@ -79,7 +79,7 @@ class StagedSdn {
       );
     }
     const staged = vnet.subnets.find((each) => each.subnet === own.subnet);
-    const [subnet] = toSubnets(vnet, staged ?? { subnet: own.subnet, cidr, zone });
+    const [subnet] = translateProxmoxSubnet(vnet, staged ?? { subnet: own.subnet, cidr, zone });
     if (!staged) return { subnet, next: this.#call(createSubnet(action)) };
     if (vnet.state ?? staged.state) return { subnet, ...(await this.#unlessBlocked(APPLY, own)) };
     const applying = await this.#whileApplying();
@@ -89,12 +89,12 @@ class StagedSdn {
   }
 
   /** Changes the alias, and nothing else. */
-  async inspectTagging(action: TagSubnet): Promise<Inspection> {
+  async inspectTagging(action: TagSubnet): Promise<SubnetInspection> {
     const vnet = this.#vnets.find((each) => hasMark(each, action.mark));
     const staged = vnet?.subnets.find((each) => each.subnet === action.subnet);
     if (!vnet || !staged)
       throw new ProviderError('denied', `The subnet ${action.subnet} is not in a vnet with ippool's ownership mark`);
-    const [subnet] = toSubnets(vnet, staged);
+    const [subnet] = translateProxmoxSubnet(vnet, staged);
     const current = parseAlias(vnet.alias ?? '');
     const tags = retagged(current.tags ?? {}, action);
     if (!tags && !vnet.state) return { subnet, ...(await this.#whileApplying()) };
@@ -111,15 +111,18 @@ class StagedSdn {
   }
 
   /** Deletes the subnet, and also its vnet if the vnet has the mark. */
-  async inspectDeletion({ subnet: id, cidr, mark }: DeleteSubnet): Promise<Inspection> {
+  async inspectDeletion({ subnet: id, cidr, mark }: DeleteSubnet): Promise<SubnetInspection> {
     const marked = this.#vnets.find((each) => hasMark(each, mark));
     const vnet = marked ?? this.#vnets.find(({ subnets }) => subnets.some((each) => each.subnet === id));
     if (!vnet) return (await this.#whileApplying()) ?? {};
     const staged = vnet.subnets.find((each) => each.subnet === id);
-    const [subnet] = toSubnets(vnet, staged ?? { subnet: id, cidr, ...(vnet.zone && { zone: vnet.zone }) });
+    const [subnet] = translateProxmoxSubnet(
+      vnet,
+      staged ?? { subnet: id, cidr, ...(vnet.zone && { zone: vnet.zone }) },
+    );
     const hasOthers = marked?.subnets.some((each) => each !== staged);
     const usedBy = hasOthers ? 'other subnets of its vnet' : await this.#readUsers(vnet.vnet);
-    let change: Change = APPLY;
+    let change: ProxmoxChange = APPLY;
     if (staged && staged.state !== 'deleted') change = deleteSubnet(vnet.vnet, id);
     else if (marked && marked.state !== 'deleted') change = deleteVnet(vnet.vnet);
     // Undoing a creation that was never applied needs no apply, so it need not wait for others' pending changes.
@@ -135,7 +138,7 @@ class StagedSdn {
    * Returns the change as the next call, or waits if others have pending changes. Our apply would activate their changes, and their apply
    * would activate half of our action.
    */
-  async #unlessBlocked(change: Change, own: Own): Promise<Inspection> {
+  async #unlessBlocked(change: ProxmoxChange, own: Own): Promise<SubnetInspection> {
     const others = await readOtherChanges(this.#cluster, this.#signal);
     for (const { vnet, state, subnets } of this.#vnets) {
       if (state && !(vnet === own.vnet && state === own.state)) others.push(`vnet ${vnet}`);
@@ -150,7 +153,7 @@ class StagedSdn {
   }
 
   /** Waits while the latest apply is running or has failed. After a failure, only a person can tell whether another apply is safe. */
-  async #whileApplying(): Promise<Inspection | undefined> {
+  async #whileApplying(): Promise<SubnetInspection | undefined> {
     const task = await findOpenApply(this.#cluster, this.#signal);
     if (task?.status === undefined) return task && waitingFor(`the task ${task.upid}`);
     return waitingFor(`an administrator to apply SDN again: ${task.upid} has failed (${task.status.slice(0, 200)})`);
@@ -169,7 +172,7 @@ class StagedSdn {
     return formatUsers([count, 'guest', 'guests']);
   }
 
-  #call(change: Change): Inspection['next'] {
+  #call(change: ProxmoxChange): SubnetInspection['next'] {
     return { operation: change.operation, send: (_, signal) => this.#cluster.send(change, signal) };
   }
 }
@@ -178,6 +181,6 @@ function hasMark({ vnet, alias = '' }: StagedVnet, mark: string | undefined): bo
   return mark !== undefined && vnet === vnetOf(mark) && parseAlias(alias).tags?.[MARK_TAG] === mark;
 }
 
-function waitingFor(waitsFor: string): Inspection {
+function waitingFor(waitsFor: string): SubnetInspection {
   return { isPending: true, waitsFor };
 }

@@ -4,7 +4,7 @@ import {
   decideRemoveAccount,
   decideSetAccount,
 } from '../../system/decide-account.ts';
-import type { AccountSet, Origin } from '../../system/events.ts';
+import type { AccountSet, SystemOrigin } from '../../system/events.ts';
 import { isLimited, requireWholeSite, type Scope } from '../core/scope.ts';
 import type { Core } from '../core/core.ts';
 
@@ -47,7 +47,7 @@ export class Accounts {
     if (specs.length === 0) return 0;
     requireWholeSite(scope, 'accounts');
     const { system, changes } = this.#core;
-    const decide = (origin: Origin) => specs.flatMap((spec) => decideSetAccount(system, spec, origin));
+    const decide = (origin: SystemOrigin) => specs.flatMap((spec) => decideSetAccount(system, spec, origin));
     if (dryRun) return decide({ at: 0, actor: scope.actor, request_id: scope.requestId }).length;
     return (await changes.run(scope, decide)).length;
   }

@@ -30,7 +30,7 @@ class Unapproved extends Error {
 }
 
 /** Makes ippool's own destructive operations wait for approval, where a policy requires it. */
-export class Destructions {
+export class DestructionApprovals {
   readonly #core: Core;
   readonly #table: ProposalTable;
 

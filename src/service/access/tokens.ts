@@ -1,6 +1,6 @@
 import { decideAddToken, decideRevokeToken, decideRotateToken, type TokenSpec } from '../../access/decide.ts';
 import { decideRemoveTenant, decideSetTenant, type TenantSpec } from '../../access/decide-tenant.ts';
-import type { AccessEvent, Origin, TenantSet } from '../../access/events.ts';
+import type { AccessEvent, AccessOrigin, TenantSet } from '../../access/events.ts';
 import type { Token } from '../../access/token-table.ts';
 import { PoolError } from '../../errors.ts';
 import { newId } from '../core/id.ts';
@@ -10,7 +10,7 @@ import type { Core } from '../core/core.ts';
 export type { TenantSet, Token };
 
 /** Like {@link TokenSpec}, but each network may be given by its ID, name, or CIDR. */
-export type TokenRequest = Omit<TokenSpec, 'people'>;
+export type RequestedToken = Omit<TokenSpec, 'people'>;
 
 /** The use cases of tokens and tenants. They handle only the digests of secrets, never the secrets themselves. */
 export class Tokens {
@@ -26,7 +26,7 @@ export class Tokens {
   }
 
   /** @throws PoolError `invalid_request`, `network_not_found`, `ambiguous_vrf`, `token_exists`, `last_admin` */
-  async add(scope: Scope, { networks: names, ...spec }: TokenRequest): Promise<Token> {
+  async add(scope: Scope, { networks: names, ...spec }: RequestedToken): Promise<Token> {
     const { tokens, transactions, visibility, random } = this.#core;
     await transactions.latest();
     const networks = names?.map((name) => visibility.resolveNetwork(scope, name).id);
@@ -99,7 +99,7 @@ export class Tokens {
     );
   }
 
-  #change(scope: Scope, decide: (origin: Origin) => AccessEvent[]): Promise<AccessEvent[]> {
+  #change(scope: Scope, decide: (origin: AccessOrigin) => AccessEvent[]): Promise<AccessEvent[]> {
     return this.#core.changes.run(scope, decide);
   }
 

@@ -1,6 +1,6 @@
 import { type AllocationSpec, decideAllocate, leaseOf, macFor } from '../../pool/decide/allocate.ts';
-import { type HostReport, isOnHost } from '../../pool/decide/host.ts';
-export type { HostReport };
+import { isOnHost, type VmHostReport } from '../../pool/decide/host.ts';
+export type { VmHostReport };
 import { PoolError } from '../../errors.ts';
 import type { Allocation } from '../../pool/allocation/allocation.ts';
 import { decideAdopt } from '../../pool/decide/adopt.ts';
@@ -19,15 +19,15 @@ import { ownerLockKey } from '../core/inflight.ts';
 import { AllocationIds } from '../../pool/allocation/allocation-id.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { Scope } from '../core/scope.ts';
-import type { AllocationRequest, AllocationResult, RequestPart } from './request-types.ts';
+import type { AllocationResult, RequestedAllocation, RequestPart } from './request-types.ts';
 import { decideWishes } from './wishes.ts';
 import type { Core } from '../core/core.ts';
 
 /** The outcome of one request in a bulk allocation: its result, or its error. */
-export type Outcome = AllocationResult | { readonly error: PoolError };
+export type AllocationOutcome = AllocationResult | { readonly error: PoolError };
 
 /** @throws PoolError `network_not_found`, `ambiguous_vrf` */
-export function partOf(forwarding: Forwarding, scope: Scope, request: AllocationRequest, index: number): RequestPart {
+export function partOf(forwarding: Forwarding, scope: Scope, request: RequestedAllocation, index: number): RequestPart {
   const { network, isForwarded } = forwarding.resolve(scope, request);
   const owner = ownerIn(network, request);
   const { host } = scope;
@@ -40,7 +40,7 @@ export function partOf(forwarding: Forwarding, scope: Scope, request: Allocation
  * Resolves the owner of a request. A request that names no address, count, or prefix length may come from a hypervisor's hook, so its owner
  * is looked up with {@link ownerForHook}, unless the address is floating.
  */
-function ownerIn(network: Network, { owner, attributes, ip, count, prefixLength }: AllocationRequest): Owner {
+function ownerIn(network: Network, { owner, attributes, ip, count, prefixLength }: RequestedAllocation): Owner {
   if ((ip ?? count ?? prefixLength) !== undefined || attributes.floating) return linkedOwner(network, owner);
   return ownerForHook(network, owner, attributes.mac === 'auto' ? undefined : (attributes.mac ?? undefined));
 }
@@ -50,7 +50,7 @@ function ownerIn(network: Network, { owner, attributes, ip, count, prefixLength 
  *
  * @throws PoolError `forbidden`
  */
-function reportOf({ report }: AllocationRequest, host: string | undefined): HostReport | undefined {
+function reportOf({ report }: RequestedAllocation, host: string | undefined): VmHostReport | undefined {
   if (host === undefined) return report;
   if (report === undefined) return { host };
   if (report.host === host || report.migrating) return report;
@@ -135,7 +135,7 @@ function decideRequest(
  */
 export function claimedBy(
   network: Network,
-  { claim, attributes, id, ip, owner }: AllocationRequest,
+  { claim, attributes, id, ip, owner }: RequestedAllocation,
 ): Allocation | undefined {
   const { floating } = attributes;
   const isPossible =
@@ -151,7 +151,7 @@ export function claimedBy(
 function decideClaim(
   pool: AddressSpace,
   { network, allocation }: LocatedAllocation,
-  { owner, attributes, report, ...spec }: AllocationRequest,
+  { owner, attributes, report, ...spec }: RequestedAllocation,
   origin: Origin,
 ): Decision<AllocationResult> {
   const { offset } = allocation;

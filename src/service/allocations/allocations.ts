@@ -1,8 +1,8 @@
 /*
  * This folder has the use cases for individual allocations. `Allocations`, in this file, allocates, changes, and releases them, and
- * `Listing` (listing.ts) reads them.
+ * `AllocationListing` (listing.ts) reads them.
  *
- * An `AllocationRequest` is first resolved to a `RequestPart`, which has the network and the lock key. Inside a transaction, `decidePart`
+ * A `RequestedAllocation` is first resolved to a `RequestPart`, which has the network and the lock key. Inside a transaction, `decidePart`
  * then returns the events and an `AllocationResult`. Both steps are in allocation-request.ts, and bulk.ts (many independent requests) and
  * network-picker.ts (the network is chosen by metadata) use them too. wait-queue.ts retries a request until there is room.
  *
@@ -34,13 +34,13 @@ import { otherAddressError, insideRangeError, notFoundError, notReleasableError 
 import type { Committing } from '../core/dry-run.ts';
 import { ALL, ownerLockKey } from '../core/inflight.ts';
 import { allocationAfter, decidePart, partOf } from './allocation-request.ts';
-import type { AllocationRequest, AllocationResult, RequestPart, NetworkReference } from './request-types.ts';
+import type { RequestedAllocation, AllocationResult, RequestPart, NetworkReference } from './request-types.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
-import { isDual, partsOf, lockKeysOf, lockKeysOfPart, withIndex } from './request-parts.ts';
+import { isDual, requestPartsOf, lockKeysOf, lockKeysOfPart, withIndex } from './request-parts.ts';
 import type { Core } from '../core/core.ts';
 
-export type { Outcome } from './allocation-request.ts';
-export type { AllocationRequest, AllocationResult } from './request-types.ts';
+export type { AllocationOutcome } from './allocation-request.ts';
+export type { AllocationResult, RequestedAllocation } from './request-types.ts';
 export { invalidAddressError, notFoundError } from './address-errors.ts';
 
 /** A release takes place only if all of these hold. */
@@ -82,7 +82,7 @@ export class Allocations {
    *
    * @throws PoolError as {@link decideAllocate}, and `network_not_found`, `ambiguous_vrf`, `storage_full`, `store_unavailable`
    */
-  async allocate(scope: Scope, request: AllocationRequest): Promise<AllocationResult> {
+  async allocate(scope: Scope, request: RequestedAllocation): Promise<AllocationResult> {
     const affected = () => {
       const part = partOf(this.#forwarding, scope, request, 0);
       return { networks: [part.network], owners: lockKeysOfPart(part), part };
@@ -107,12 +107,12 @@ export class Allocations {
   /**
    * Allocates for several requests atomically, such as both families of a dual-stack VM, a list of addresses, or an atomic bulk request.
    *
-   * @param field see {@link partsOf}
+   * @param field see {@link requestPartsOf}
    * @throws PoolError as {@link allocate}; `details.index` is the index of the request
    */
   async allocateAll(
     scope: Scope,
-    requests: readonly AllocationRequest[],
+    requests: readonly RequestedAllocation[],
     field = 'count',
   ): Promise<AllocationResult[]> {
     try {
@@ -125,9 +125,9 @@ export class Allocations {
     }
   }
 
-  #commitAll(scope: Scope, requests: readonly AllocationRequest[], field: string): Promise<AllocationResult[]> {
+  #commitAll(scope: Scope, requests: readonly RequestedAllocation[], field: string): Promise<AllocationResult[]> {
     const affected = () => {
-      const all = partsOf(this.#forwarding, scope, requests, field);
+      const all = requestPartsOf(this.#forwarding, scope, requests, field);
       const parts = [...new Set(all)];
       return { networks: [...new Set(parts.map(({ network }) => network))], owners: lockKeysOf(parts), parts, all };
     };

@@ -6,8 +6,8 @@ import type { Scope } from '../core/scope.ts';
 import type { Forwarding } from './forwarding.ts';
 import type { Decide } from '../core/decision.ts';
 import type { LockKey } from '../core/inflight.ts';
-import { decidePart, type Outcome, partOf } from './allocation-request.ts';
-import type { AllocationRequest, AllocationResult, RequestPart } from './request-types.ts';
+import { type AllocationOutcome, decidePart, partOf } from './allocation-request.ts';
+import type { AllocationResult, RequestedAllocation, RequestPart } from './request-types.ts';
 import { lockKeysOf } from './request-parts.ts';
 import type { Core } from '../core/core.ts';
 
@@ -44,7 +44,10 @@ export class Bulk {
    * requests that change the state share a commit where possible, and the rest are handled like single requests. Yields the outcomes of
    * each slice in the order of its requests. The next slice is decided only when the consumer asks for it.
    */
-  async *allocate(scope: Scope, requests: Iterable<AllocationRequest | PoolError>): AsyncGenerator<Outcome[]> {
+  async *allocate(
+    scope: Scope,
+    requests: Iterable<RequestedAllocation | PoolError>,
+  ): AsyncGenerator<AllocationOutcome[]> {
     let outage: PoolError | undefined;
     for (const slice of slicesOf(requests, this.#batch)) {
       if (outage) {
@@ -54,10 +57,10 @@ export class Bulk {
       }
       const together = this.#isTogether ? await this.#allocateTogether(scope, slice) : [];
       this.#allocations.counters.allocated(Object.values(together)); // the array has gaps
-      const outcomes: Outcome[] = together;
+      const outcomes: AllocationOutcome[] = together;
       // The remaining requests run concurrently, so that they can share a disk sync. Requests of the same owner wait for each other in
       // order.
-      const rest: Promise<Outcome>[] = [];
+      const rest: Promise<AllocationOutcome>[] = [];
       for (const [index, request] of slice.entries()) {
         if (outcomes[index]) continue;
         rest.push(this.#allocateAlone(scope, request).then((outcome) => (outcomes[index] = outcome)));
@@ -69,7 +72,7 @@ export class Bulk {
     }
   }
 
-  async #allocateAlone(scope: Scope, request: AllocationRequest | PoolError): Promise<Outcome> {
+  async #allocateAlone(scope: Scope, request: RequestedAllocation | PoolError): Promise<AllocationOutcome> {
     if (request instanceof PoolError) return { error: request };
     return this.#allocations.allocate(scope, request).catch(asOutcome);
   }
@@ -77,7 +80,7 @@ export class Bulk {
   /** Allocates in one commit for all requests that can share it. Each result is at the index of its request, so the array may have gaps. */
   async #allocateTogether(
     scope: Scope,
-    requests: readonly (AllocationRequest | PoolError)[],
+    requests: readonly (RequestedAllocation | PoolError)[],
   ): Promise<AllocationResult[]> {
     let attempts = 0;
     const affected = () => {
@@ -130,7 +133,7 @@ function* slicesOf<T>(values: Iterable<T>, size: number): Generator<T[]> {
 }
 
 /** Returns the store's error if every request of a slice has failed and the store is unavailable, since later slices would fail too. */
-function outageOf(outcomes: readonly Outcome[]): PoolError | undefined {
+function outageOf(outcomes: readonly AllocationOutcome[]): PoolError | undefined {
   let outage: PoolError | undefined;
   for (const outcome of outcomes) {
     if (!('error' in outcome)) return undefined;
@@ -139,7 +142,7 @@ function outageOf(outcomes: readonly Outcome[]): PoolError | undefined {
   return outage;
 }
 
-function asOutcome(error: unknown): Outcome {
+function asOutcome(error: unknown): AllocationOutcome {
   if (error instanceof PoolError) return { error };
   throw error;
 }

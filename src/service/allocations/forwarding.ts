@@ -1,5 +1,5 @@
 import { findTwin } from '../../plan/renumbering/addresses.ts';
-import { isUnderWay } from '../../plan/renumbering/events.ts';
+import { isRenumberingUnderWay } from '../../plan/renumbering/events.ts';
 import type { RenumberingTable } from '../../plan/renumbering/table.ts';
 import { decideRelease } from '../../pool/decide/release.ts';
 import type { Origin, Owner, PoolEvent } from '../../pool/events/events.ts';
@@ -61,7 +61,7 @@ export class Forwarding {
     const own = networks.filter((network) => network.byOwner(linkedOwner(network, owner)));
     const old = own.find(({ id }) => {
       const renumbering = this.#renumberings.all.get(id);
-      return renumbering && isUnderWay(renumbering) && renumbering.target === own[0]?.id;
+      return renumbering && isRenumberingUnderWay(renumbering) && renumbering.target === own[0]?.id;
     });
     return old ?? own[0];
   }
@@ -72,7 +72,7 @@ export class Forwarding {
    */
   decideReleaseNew(scope: Scope, old: LocatedAllocation, origin: Origin): PoolEvent[] {
     const renumbering = this.#renumberings.all.get(old.network.id);
-    const network = renumbering && isUnderWay(renumbering) ? this.#targetOf(scope, old.network) : undefined;
+    const network = renumbering && isRenumberingUnderWay(renumbering) ? this.#targetOf(scope, old.network) : undefined;
     const allocation = network && this.#visibility.visible(scope, findTwin(network, old));
     return network && allocation ? decideRelease(network, allocation, 'released', origin) : [];
   }

@@ -1,7 +1,7 @@
 import { BytePattern } from '../../collections/byte-pattern.ts';
 import type { Attributes, Lifetime } from '../../pool/allocation/attributes.ts';
 import { isOnHost } from '../../pool/decide/host.ts';
-import { factsOf, type RecordPredicate } from '../../pool/table/record-cursor.ts';
+import { factMaskOf, type RecordPredicate } from '../../pool/table/record-cursor.ts';
 import type { MetadataQuery } from '../../pool/network/metadata.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 
@@ -46,11 +46,11 @@ export function predicateOf(scope: Scope, filter: ContentFilter, now: number): R
     patternsOf,
   );
   const facts =
-    (isMissing === true ? factsOf('missing_since') : 0) |
-    (expiresWithin === undefined ? 0 : factsOf('expires_at')) |
-    (tag === undefined ? 0 : factsOf('tags')) |
-    (filter.lifetime === undefined ? 0 : factsOf('lifetime')) |
-    (metadata.every((each) => each === undefined) ? 0 : factsOf('meta'));
+    (isMissing === true ? factMaskOf('missing_since') : 0) |
+    (expiresWithin === undefined ? 0 : factMaskOf('expires_at')) |
+    (tag === undefined ? 0 : factMaskOf('tags')) |
+    (filter.lifetime === undefined ? 0 : factMaskOf('lifetime')) |
+    (metadata.every((each) => each === undefined) ? 0 : factMaskOf('meta'));
   // For a limited caller, do not skip groups of records. Whether a group can be skipped depends on all of its records, including those that
   // the caller must learn nothing about.
   const nearby = isLimited(scope) ? 0 : facts;

@@ -1,18 +1,18 @@
 import type { Span } from '../../collections/span.ts';
 import type { Address } from '../../net/address.ts';
 import type { Cidr } from '../../net/cidr.ts';
-import { isPlaced, type Placement, rangeOf } from '../../net/placement.ts';
+import { type AddressFilter, cidrRangeOf, isPlaced } from '../../net/placement.ts';
 import { compareVrfs } from '../../net/vrf.ts';
 import type { Allocation } from '../../pool/allocation/allocation.ts';
 import type { Network } from '../../pool/network/network.ts';
 import type { ListPosition } from './list-position.ts';
 
 /** Returns the range of offsets that a list must scan in a network, or undefined if the range is empty. */
-export function spanOf(
+export function listSpanOf(
   network: Network,
   after: ListPosition | undefined,
   only: Address | undefined,
-  { cidr, within, containing }: Placement & { readonly cidr?: Cidr | undefined },
+  { cidr, within, containing }: AddressFilter & { readonly cidr?: Cidr | undefined },
 ): Span | undefined {
   const { origin, assignable } = network;
   const { family } = network.cidr;
@@ -30,7 +30,7 @@ export function spanOf(
     if (offset < first || offset > last) return undefined;
     [first, last] = [offset, offset];
   }
-  for (const range of [cidr && rangeOf(cidr), within, containing]) {
+  for (const range of [cidr && cidrRangeOf(cidr), within, containing]) {
     if (!range) continue;
     if (range.family !== family) return undefined;
     if (range.first - origin > first) first = range.first - origin;
@@ -43,14 +43,14 @@ export function spanOf(
 export function isPlacedIn(
   { cidr: { family }, origin }: Network,
   { offset, last }: Allocation,
-  filter: Placement,
+  filter: AddressFilter,
 ): boolean {
   if (!filter.within && !filter.containing) return true;
   return isPlaced({ family, first: origin + offset, last: origin + last }, filter);
 }
 
 /** Whether an allocation begins at or before the cursor, so that the previous page has listed it. A range can extend past the cursor. */
-export function isBehind(network: Network, { offset }: Allocation, after: ListPosition | undefined): boolean {
+export function isAlreadyListed(network: Network, { offset }: Allocation, after: ListPosition | undefined): boolean {
   if (after?.vrf !== network.vrf || after.address.family !== network.cidr.family) return false;
   return network.origin + offset <= after.address.value;
 }

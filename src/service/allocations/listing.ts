@@ -1,7 +1,7 @@
 import type { Span } from '../../collections/span.ts';
 import { type Address, formatAddress, parseAddress } from '../../net/address.ts';
 import type { Cidr } from '../../net/cidr.ts';
-import type { Placement } from '../../net/placement.ts';
+import type { AddressFilter } from '../../net/placement.ts';
 import type { Allocation } from '../../pool/allocation/allocation.ts';
 import type { Owner } from '../../pool/events/events.ts';
 import { isSameHost, isSameVm, spellingsOf } from '../../pool/owner/normalize.ts';
@@ -18,7 +18,7 @@ import { isOfGuest } from '../../pool/owner/link.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import { type ListPosition, listPositionOf, parseListPosition } from './list-position.ts';
 import { type ContentFilter, matchesHostAndLifetime, predicateOf } from './list-predicate.ts';
-import { isBehind, isPlacedIn, spanOf } from './list-span.ts';
+import { isAlreadyListed, isPlacedIn, listSpanOf } from './list-span.ts';
 import { matcherOf, type NetworkFilter } from '../core/network-filter.ts';
 import type { Scope } from '../core/scope.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
@@ -27,7 +27,7 @@ import type { Visibility } from '../core/visibility.ts';
 import type { Core } from '../core/core.ts';
 
 /** The filter of a list: an allocation must match every member. */
-export interface ListFilter extends Placement, ContentFilter {
+export interface ListFilter extends AddressFilter, ContentFilter {
   /** Id, name or CIDR. */
   readonly network?: string | undefined;
   /** If omitted, all VRFs are listed. With `network` or `ip`, it may be omitted only if a single VRF has a match. */
@@ -51,7 +51,7 @@ const [READ, VISIT] = [32, 16] as const;
 const MAX_LEASES = 4000;
 
 /** The use cases that read allocations. */
-export class Listing {
+export class AllocationListing {
   readonly #transactions: Transactions;
   readonly #visibility: Visibility;
   readonly #forwarding: Forwarding;
@@ -142,11 +142,12 @@ export class Listing {
       // If the filter names one network, that network may have moved to another VRF since the cursor was made, so use its current VRF.
       const from = position && filter.network !== undefined ? { ...position, vrf: network.vrf } : position;
       const isSearched = !this.#isGone(scope, network) && isWanted(network) && this.#mayMatch(network, filter);
-      const span = isSearched && spanOf(network, from, only, filter);
+      const span = isSearched && listSpanOf(network, from, only, filter);
       if (span) {
         for (const step of indexed(network, span, filter, now) ?? network.scan(predicate, span)) {
           if (typeof step !== 'number') {
-            const isInSpan = step.offset <= span.last && step.last >= span.first && !isBehind(network, step, from);
+            const isInSpan =
+              step.offset <= span.last && step.last >= span.first && !isAlreadyListed(network, step, from);
             if (isInSpan && isPlacedIn(network, step, filter) && this.#matches(scope, step, filter)) {
               const allocation = this.#visibility.hidesOwner(scope, step) ? listedWithoutOwner(step, filter) : step;
               if (allocation) slice.push((last = { network, allocation }));

@@ -1,11 +1,11 @@
 import { type Span, spanAt } from '../../collections/span.ts';
 import { PoolError } from '../../errors.ts';
 import type { PoolEvent } from '../../pool/events/events.ts';
-import type { MetadataFilter } from '../../pool/tree/metadata-index.ts';
+import type { MetadataMatch } from '../../pool/tree/metadata-index.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { byPosition } from '../../pool/tree/network-order.ts';
 import { decidePart, partOf } from './allocation-request.ts';
-import type { AllocationRequest, AllocationResult, RequestPart } from './request-types.ts';
+import type { AllocationResult, RequestedAllocation, RequestPart } from './request-types.ts';
 import type { AllocationCounters } from './counters.ts';
 import type { Decision } from '../core/decision.ts';
 import { refuseFull } from '../core/quotas.ts';
@@ -15,7 +15,7 @@ import type { Core } from '../core/core.ts';
 import type { Forwarding } from './forwarding.ts';
 
 /** Selects the networks that an address may come from. A network must match every field. */
-export interface NetworkSelector extends MetadataFilter {
+export interface NetworkSelector extends MetadataMatch {
   readonly family?: 4 | 6 | undefined;
 }
 
@@ -41,7 +41,7 @@ export class NetworkPicker {
    * @param request its `network` is not used
    * @throws PoolError `network_not_found` when none matches, and as {@link Allocations.allocate}
    */
-  async allocate(scope: Scope, selector: NetworkSelector, request: AllocationRequest): Promise<AllocationResult> {
+  async allocate(scope: Scope, selector: NetworkSelector, request: RequestedAllocation): Promise<AllocationResult> {
     const { transactions } = this.#core;
     const affected = () => {
       const matching = this.#matching(scope, selector, request);
@@ -72,7 +72,7 @@ export class NetworkPicker {
     }
   }
 
-  #matching(scope: Scope, { family, ...filter }: NetworkSelector, { vrf, pool }: AllocationRequest): Network[] {
+  #matching(scope: Scope, { family, ...filter }: NetworkSelector, { vrf, pool }: RequestedAllocation): Network[] {
     const matching = this.#core.visibility.networks(scope, vrf, filter).filter((network) => {
       return (
         (family ?? network.cidr.family) === network.cidr.family && (pool === undefined || network.pools?.named(pool))

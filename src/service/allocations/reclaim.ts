@@ -1,5 +1,5 @@
 import { mapStepwise } from '../../collections/steps.ts';
-import { digestOf } from '../../drift/digest.ts';
+import { shortDigestOf } from '../../drift/digest.ts';
 import { inflect } from '../../plural.ts';
 import type { Allocation } from '../../pool/allocation/allocation.ts';
 import { decideRelease } from '../../pool/decide/release.ts';
@@ -10,7 +10,7 @@ import type { Network } from '../../pool/network/network.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import { guestIdOf, outlivesDomain } from '../../pool/owner/link.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
-import { describeRelease, type Destructions, type Permit } from '../access/destructions.ts';
+import { describeRelease, type DestructionApprovals, type Permit } from '../access/destructions.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import type { Transactions } from '../core/transactions.ts';
@@ -43,7 +43,7 @@ export interface ReclaimRequest {
 }
 
 /** An allocation whose VM is not in the list of live VMs. */
-export interface Missing extends LocatedAllocation {
+export interface MissingAllocation extends LocatedAllocation {
   /** When a run first found it missing; milliseconds since 1970. */
   readonly missing_since: number;
   /** Whether it may be released: an earlier run found it missing, at least the grace period ago. */
@@ -54,7 +54,7 @@ export interface Missing extends LocatedAllocation {
 export interface ReclaimResult {
   /** The number of allocations that were compared. */
   readonly checked: number;
-  readonly missing: readonly Missing[];
+  readonly missing: readonly MissingAllocation[];
   /** If `hosts` is set, the number of allocations that were skipped because they name no host. It is hidden from a host's token. */
   readonly withoutHost?: number | undefined;
   /** Without `hosts`, the hosts that have missing VMs and no VM in the list. The caller probably did not mean to include them. */
@@ -86,10 +86,10 @@ export class Reclaim {
   readonly #pool: AddressSpace;
   readonly #transactions: Transactions;
   readonly #visibility: Visibility;
-  readonly #destructions: Destructions;
+  readonly #destructions: DestructionApprovals;
   readonly #batch: number;
 
-  constructor({ pool, transactions, visibility, batch }: Core, destructions: Destructions) {
+  constructor({ pool, transactions, visibility, batch }: Core, destructions: DestructionApprovals) {
     this.#destructions = destructions;
     this.#visibility = visibility;
     this.#batch = batch;
@@ -104,7 +104,7 @@ export class Reclaim {
    * Without `force`, a list is considered unsafe if it is empty, or if more than half of the allocations would be missing. Nothing is
    * recorded for an unsafe list, not even in a dry run, so that a broken list does not start the grace period.
    *
-   * @throws PoolError `unsafe_reconcile` for such a list, unless it is a dry run; `forbidden`; as {@link Destructions.run}
+   * @throws PoolError `unsafe_reconcile` for such a list, unless it is a dry run; `forbidden`; as {@link DestructionApprovals.run}
    */
   async run(scope: Scope, requested: ReclaimRequest): Promise<ReclaimResult> {
     const request = { ...requested, hosts: hostsOf(scope, requested) };
@@ -142,7 +142,7 @@ export class Reclaim {
       );
       permit(action, describeRelease('whose VMs no longer exist', ips));
     }
-    const found: Missing[] = [];
+    const found: MissingAllocation[] = [];
     for (let i = 0; i < missing.length; i += this.#batch) {
       const some = missing.slice(i, i + this.#batch);
       const now = this.#transactions.now();
@@ -200,9 +200,9 @@ export class Reclaim {
     };
   }
 
-  #note(scope: Scope, missing: readonly LocatedAllocation[], request: ReclaimRequest): Promise<Missing[]> {
+  #note(scope: Scope, missing: readonly LocatedAllocation[], request: ReclaimRequest): Promise<MissingAllocation[]> {
     return this.#transactions.commit(scope, affectedBy(missing), (origin) => {
-      const result: Missing[] = [];
+      const result: MissingAllocation[] = [];
       const events = missing.flatMap(({ network, allocation: seen }) => {
         const allocation = this.#current(network, seen);
         if (!allocation || !isOnHosts(allocation, request.hosts)) return [];
@@ -267,7 +267,7 @@ async function digestOfAll(all: readonly LocatedAllocation[], slicer: TimeSlicer
     text: `${network.id} ${allocation.offset} ${allocation.allocated_at}`,
   });
   const keys = await slicer.sort(await slicer.run(mapStepwise(all, READ, keyOf)), (a, b) => (a.text < b.text ? -1 : 1));
-  return digestOf(keys.map(({ text }) => text).join());
+  return shortDigestOf(keys.map(({ text }) => text).join());
 }
 
 function isOnHosts({ attributes: { host, migrating_to } }: Allocation, hosts: ReclaimRequest['hosts']): boolean {

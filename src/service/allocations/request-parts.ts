@@ -3,7 +3,7 @@ import { refuseTooMany } from '../../pool/decide/allocate.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { isSameVm } from '../../pool/owner/normalize.ts';
 import { claimedBy, partOf } from './allocation-request.ts';
-import type { AllocationRequest, RequestPart } from './request-types.ts';
+import type { RequestedAllocation, RequestPart } from './request-types.ts';
 import type { Forwarding } from './forwarding.ts';
 import { ownerLockKey, type LockKey } from '../core/inflight.ts';
 import type { Scope } from '../core/scope.ts';
@@ -16,10 +16,10 @@ import type { Scope } from '../core/scope.ts';
  * @param field the field of the request body that sets the count; the error names it if a network could never hold that many addresses
  * @throws PoolError `network_not_found`, `ambiguous_vrf`, `invalid_request`
  */
-export function partsOf(
+export function requestPartsOf(
   forwarding: Forwarding,
   scope: Scope,
-  requests: readonly AllocationRequest[],
+  requests: readonly RequestedAllocation[],
   field: string,
 ): RequestPart[] {
   const parts = requests.map((request, index) => {
@@ -100,7 +100,7 @@ function macKeysOf({ id }: Network, mac: string): LockKey[] {
   return mac === 'auto' ? [] : [`\0mac/${id}/${mac}`];
 }
 
-function claimKeyOf(network: Network, request: AllocationRequest): LockKey | undefined {
+function claimKeyOf(network: Network, request: RequestedAllocation): LockKey | undefined {
   const claimed = claimedBy(network, request);
   return claimed && ownerLockKey(network, claimed, claimed.offset);
 }

@@ -28,7 +28,7 @@ export interface NetworkReference {
 }
 
 /** A request to allocate in a network. */
-export interface AllocationRequest extends AllocationSpec, NetworkReference {
+export interface RequestedAllocation extends AllocationSpec, NetworkReference {
   /** Takes over the allocation at `ip` if no VM has it. */
   readonly claim?: boolean | undefined;
   /** The id of the allocation at `ip`, which identifies it if it has no owner. */
@@ -41,7 +41,7 @@ export interface AllocationRequest extends AllocationSpec, NetworkReference {
 /** One of several requests, with the network that it names. */
 export interface RequestPart {
   readonly network: Network;
-  readonly request: AllocationRequest;
+  readonly request: RequestedAllocation;
   readonly index: number;
   readonly subject: LockKey | undefined;
   /** The host that the caller is limited to; see {@link Scope.host}. */

@@ -9,7 +9,7 @@ import type { ReservationAdded } from '../../pool/events/events.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { reservationOf } from '../../pool/events/event-records.ts';
 import type { Reservation } from '../../pool/reservation/reservation.ts';
-import { kindOf } from '../../pool/reservation/reservation-kind.ts';
+import { reservationKindOf } from '../../pool/reservation/reservation-kind.ts';
 import { supports } from '../../store/formats.ts';
 import { newId } from '../core/id.ts';
 import { decideIf, type Precondition } from '../core/precondition.ts';
@@ -23,7 +23,7 @@ import type { ReadOnlyStore } from '../../store/store.ts';
 export type { Reservation };
 
 /** A new reservation. */
-export interface ReservationRequest extends ReservationSpec {
+export interface NewReservation extends ReservationSpec {
   /** The lifetime in seconds from now, as an alternative to `expires_at`. */
   readonly ttl?: number | undefined;
 }
@@ -75,7 +75,7 @@ export class Reservations {
   }
 
   /** Reserves addresses. @throws PoolError as {@link decideReserve} and {@link forOlderNodes} */
-  add(scope: Scope, text: string, { ttl, ...spec }: ReservationRequest, vrf?: string): Promise<LocatedReservation> {
+  add(scope: Scope, text: string, { ttl, ...spec }: NewReservation, vrf?: string): Promise<LocatedReservation> {
     const id = newId('res', this.#random);
     return this.#transactions.commitExclusive(scope, this.#idOf(scope, text, vrf), (origin) => {
       const expires_at = ttl === undefined ? spec.expires_at : origin.at + ttl * 1000;
@@ -123,6 +123,6 @@ export class Reservations {
  * @throws PoolError `invalid_request`
  */
 function forOlderNodes({ kind: _, ...event }: ReservationAdded): ReservationAdded {
-  if (!['hold', 'added_range', 'former_end'].includes(kindOf(event))) return event;
+  if (!['hold', 'added_range', 'former_end'].includes(reservationKindOf(event))) return event;
   throw invalid('reason', "older nodes of this cluster would mistake it for one of ippool's own. Use other words");
 }

@@ -1,7 +1,7 @@
 import { type ErrorCode, PoolError } from '../../errors.ts';
 import { hasFixedMacs } from '../../pool/decide/fixed-macs.ts';
-import type { AllocationRequest } from './request-types.ts';
-import type { Feed, Subscription } from '../core/feed.ts';
+import type { RequestedAllocation } from './request-types.ts';
+import type { Feed, FeedSubscription } from '../core/feed.ts';
 import type { Scope } from '../core/scope.ts';
 import type { NetworkSelector } from './network-picker.ts';
 import type { Visibility } from '../core/visibility.ts';
@@ -43,7 +43,7 @@ export class AllocationWaitQueue {
   readonly #feed: Feed;
   readonly #visibility: Visibility;
   readonly #queues = new Map<string, Queue>();
-  #subscription: Subscription | undefined;
+  #subscription: FeedSubscription | undefined;
   #timer: NodeJS.Timeout | undefined;
 
   constructor({ feed, visibility }: Core) {
@@ -62,7 +62,7 @@ export class AllocationWaitQueue {
    */
   allocate<T>(
     scope: Scope,
-    requests: readonly AllocationRequest[],
+    requests: readonly RequestedAllocation[],
     select: NetworkSelector | undefined,
     wait: Wait | undefined,
     allocate: () => Promise<T>,
@@ -72,7 +72,7 @@ export class AllocationWaitQueue {
 
   async #allocate<T>(
     scope: Scope,
-    requests: readonly AllocationRequest[],
+    requests: readonly RequestedAllocation[],
     select: NetworkSelector | undefined,
     { signal, isGone, begins }: Wait,
     allocate: () => Promise<T>,
@@ -81,7 +81,7 @@ export class AllocationWaitQueue {
     const networks = select ? undefined : this.#networksOf(scope, requests);
     // In a network with fixed MACs, requests with different MACs wait in separate queues, because a free address may suit a later request
     // although it does not suit the first.
-    const macOf = ({ network, vrf, attributes }: AllocationRequest) => {
+    const macOf = ({ network, vrf, attributes }: RequestedAllocation) => {
       if (!attributes.mac) return undefined;
       const candidates = select
         ? this.#visibility.networks(scope, vrf, select)
@@ -146,7 +146,7 @@ export class AllocationWaitQueue {
   }
 
   /** Returns the IDs of the requested networks, whether the requests name them by ID, name, or CIDR. */
-  #networksOf(scope: Scope, requests: readonly AllocationRequest[]): string[] {
+  #networksOf(scope: Scope, requests: readonly RequestedAllocation[]): string[] {
     return requests.flatMap(({ network, vrf }) => this.#visibility.named(scope, network, vrf).map(({ id }) => id));
   }
 }

@@ -5,14 +5,14 @@ import { findSameMac } from '../../pool/decide/mac.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { isOnRequest } from '../../pool/space/assignable.ts';
 import type { Decision } from '../core/decision.ts';
-import type { AllocationRequest, AllocationResult, RequestPart } from './request-types.ts';
+import type { AllocationResult, RequestedAllocation, RequestPart } from './request-types.ts';
 import type { Strangers } from '../../pool/network/strangers.ts';
 
-type Decide = (request: AllocationRequest) => Decision<AllocationResult>;
+type Decide = (request: RequestedAllocation) => Decision<AllocationResult>;
 
 /** A request, and what was decided for it. */
 interface Attempt {
-  readonly request: AllocationRequest;
+  readonly request: RequestedAllocation;
   readonly decision: Decision<AllocationResult>;
 }
 
@@ -91,7 +91,7 @@ function whyNotChosen(
   strangers: Strangers,
   network: Network,
   offset: bigint,
-  request: AllocationRequest,
+  request: RequestedAllocation,
 ): string | undefined {
   const span = { first: offset, last: offset };
   const mac = request.attributes.mac ?? undefined;
@@ -114,11 +114,11 @@ function whyNotChosen(
   return isOwn || cooldown.sticky.preferred.next(offset) === offset ? undefined : 'is kept for its previous owner';
 }
 
-function isReservedFor({ assignable }: Network, offset: bigint, { owner }: AllocationRequest): boolean {
+function isReservedFor({ assignable }: Network, offset: bigint, { owner }: RequestedAllocation): boolean {
   return spanAt(assignable.reservedFor(owner), offset) !== undefined;
 }
 
-function tryRequest(request: AllocationRequest, decide: Decide): Attempt | PoolError {
+function tryRequest(request: RequestedAllocation, decide: Decide): Attempt | PoolError {
   try {
     return { request, decision: decide(request) };
   } catch (error) {

@@ -2,12 +2,12 @@ import type { Core } from '../core/core.ts';
 import type { Observed } from '../../drift/observed/observed.ts';
 import type { DriftRecords } from '../../drift/records/records.ts';
 import type { ProposalTable } from '../../drift/proposals/table.ts';
-import type { Connections } from './discovery/connections.ts';
+import type { ProviderConnections } from './discovery/connections.ts';
 
 /** The dependencies that the folders of this room share. */
 export interface CloudOptions extends Core {
   readonly observed: Observed;
   readonly records: DriftRecords;
   readonly table: ProposalTable;
-  readonly connections: Connections;
+  readonly connections: ProviderConnections;
 }

@@ -1,4 +1,4 @@
-import { Connections, type ProviderAccess } from './discovery/connections.ts';
+import { type ProviderAccess, ProviderConnections } from './discovery/connections.ts';
 import { type DiscoveryTasks, type DiscoveryUseCases, discoveryUseCases } from './discovery/use-cases.ts';
 import { type DriftTasks, type DriftUseCases, driftUseCases } from './drift/use-cases.ts';
 import { type ExecutionTasks, type ExecutionUseCases, executionUseCases } from './execution/use-cases.ts';
@@ -10,7 +10,7 @@ import type { AllocationCounters } from '../allocations/counters.ts';
 import type { RenumberingTable } from '../../plan/renumbering/table.ts';
 import type { Sightings } from './sightings/sightings.ts';
 import type { RealizationGuard } from './realization/guard.ts';
-import type { Destructions } from '../access/destructions.ts';
+import type { DestructionApprovals } from '../access/destructions.ts';
 import type { Reclaim } from '../allocations/reclaim.ts';
 import type { Occupancy } from '../core/occupied.ts';
 import type { Proposal } from '../../drift/proposals/proposal.ts';
@@ -23,14 +23,14 @@ export interface CloudUseCases
   extends DiscoveryUseCases, DriftUseCases, ExecutionUseCases, ProposalUseCases, RealizationUseCases {}
 
 export interface CloudTasks extends DiscoveryTasks, DriftTasks, ExecutionTasks, ProposalTasks, RealizationTasks {
-  readonly connections: Connections;
+  readonly connections: ProviderConnections;
 }
 
 interface Parts extends Pick<CloudOptions, 'observed' | 'records' | 'table'> {
   readonly renumberings: RenumberingTable;
   readonly sightings: Sightings;
   readonly guard: RealizationGuard;
-  readonly destructions: Destructions;
+  readonly destructions: DestructionApprovals;
   readonly reclaim: Reclaim;
   readonly counters: AllocationCounters;
   readonly access: ProviderAccess;
@@ -40,7 +40,7 @@ interface Parts extends Pick<CloudOptions, 'observed' | 'records' | 'table'> {
 /** Connects discovery, drift, proposals, and their execution. `occupancy` tells other rooms which blocks the providers use. */
 export function cloudUseCases(core: Core, parts: Parts): { cases: CloudUseCases & CloudTasks; occupancy: Occupancy } {
   const { observed, records, table, renumberings, guard, destructions, hasSignIn } = parts;
-  const connections = new Connections(parts.access, core.now, core.random);
+  const connections = new ProviderConnections(parts.access, core.now, core.random);
   const cloud = { ...core, observed, records, table, connections };
   const discovering = discoveryUseCases(cloud, parts.reclaim, parts.counters);
 

@@ -1,6 +1,6 @@
 import { PoolError } from '../../errors.ts';
 import { isNearlyFull, type LiveNode, type Member, type Membership } from '../../store/membership.ts';
-import type { Seen } from '../../system/decide.ts';
+import type { SeenCluster } from '../../system/decide.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import { retry } from '../../retry.ts';
 
@@ -12,13 +12,13 @@ export interface ClusterOptions {
   readonly name: string | undefined;
   /** Whether each node runs its own etcd member. If so, every learner (a member that cannot vote yet) belongs to one of our nodes. */
   readonly ownsMembers: boolean;
-  readonly probe: Probe;
+  readonly probe: ProcessProbe;
   /** How long a change of the members is retried while the members are still connecting to each other, in milliseconds. */
   readonly settleMs: number;
 }
 
 /** Probes the processes directly, because the shared store lists a killed one for up to 15 s. */
-export interface Probe {
+export interface ProcessProbe {
   /** Tests whether a member responds at its address. Undefined if only the store can tell the state of the members. */
   readonly member: ((address: string) => Promise<boolean>) | undefined;
   /** Whether a node responds; true also if that cannot be determined. */
@@ -32,7 +32,7 @@ export interface ProbedMember extends Member {
   readonly isNearlyFull: boolean;
 }
 
-export interface ClusterState {
+export interface ClusterOverview {
   readonly cluster: string;
   readonly node: string;
   /** The member that this node runs, if it runs one. */
@@ -60,7 +60,7 @@ export class Cluster {
   }
 
   /** @throws PoolError `node_not_found` when the scope is limited to networks */
-  async status(scope: Scope): Promise<ClusterState> {
+  async status(scope: Scope): Promise<ClusterOverview> {
     refuseLimited(scope);
     const { node, name } = this.#options;
     const [{ id, members }, nodes] = await Promise.all([this.#members(), this.#nodes().catch(() => undefined)]);
@@ -91,7 +91,7 @@ export class Cluster {
   }
 
   /** Returns the cluster as its database knows it. It probes no process, so all nodes get the same result. */
-  async seen(): Promise<Seen> {
+  async seen(): Promise<SeenCluster> {
     const { membership, node } = this.#options;
     const [{ members }, live] = await Promise.all([membership.cluster(), membership.nodes()]);
     const leader = leaderOf(members.map((member) => ({ ...member, responds: true })));

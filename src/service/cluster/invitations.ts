@@ -1,6 +1,6 @@
 import { resolveToken } from '../../access/decide.ts';
 import { decideAcceptInvitation, decideInvite, invitationName } from '../../access/decide-invitation.ts';
-import type { Origin } from '../../access/events.ts';
+import type { AccessOrigin } from '../../access/events.ts';
 import type { Token, TokenTable } from '../../access/token-table.ts';
 import { PoolError } from '../../errors.ts';
 import { newId } from '../core/id.ts';
@@ -82,7 +82,7 @@ export class Invitations {
     if (join?.host !== node)
       throw new PoolError('forbidden', `Only the secret from ippool cluster invite ${node} permits this request`);
     const sealedKey = await files.read(join.token);
-    const decide = (origin: Origin) => {
+    const decide = (origin: AccessOrigin) => {
       const events = decideAcceptInvitation(tokens, newId('token', random), join.token, digest, origin);
       if (sealedKey === undefined)
         throw new PoolError('conflict', 'Another node has made this invitation: send the request to that node');

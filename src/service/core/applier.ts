@@ -2,7 +2,7 @@ import type { Steps } from '../../collections/steps.ts';
 import type { PoolEvent } from '../../pool/events/events.ts';
 import { isPoolEvent } from '../../pool/reducer.ts';
 import type { Backlog } from '../../store/backlog.ts';
-import type { Deliver, Delivered, Source } from '../../store/delivered.ts';
+import type { Deliver, Delivered, DeliverySource } from '../../store/delivered.ts';
 import type { DomainEvent, Reducers } from '../../store/reducers.ts';
 import type { SearchOrigin } from './search-origin.ts';
 
@@ -76,7 +76,7 @@ export class Applier {
     publish(delivered);
   }
 
-  #applyEvent(event: DomainEvent, source: Source): void {
+  #applyEvent(event: DomainEvent, source: DeliverySource): void {
     const origin = this.#searchOrigin;
     if (isPoolEvent(event)) this.#isEmpty = false;
     this.#reducers.apply(origin && source === 'other' && isPoolEvent(event) ? origin.adopt(event) : event);

@@ -11,7 +11,7 @@ export class LocalConflict extends PoolError {
 }
 
 /** Decides whether a change that has failed is decided again. */
-export class Attempts {
+export class DecisionAttempts {
   #count = 1;
 
   /** A local conflict does not count as an attempt, because the change has only waited for its turn. */
@@ -23,7 +23,7 @@ export class Attempts {
 
 /** Runs a change again after a conflict, up to the limit of {@link Attempts}. `change` must make a new decision each time. */
 export async function retryConflicts<T>(change: () => Promise<T>): Promise<T> {
-  for (const attempts = new Attempts(); ;) {
+  for (const attempts = new DecisionAttempts(); ;) {
     try {
       return await change();
     } catch (error) {

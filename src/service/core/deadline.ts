@@ -19,6 +19,6 @@ function refuseLate(): never {
   throw new PoolError('store_unavailable', UNKNOWN, { retry_after: 1 });
 }
 
-export function unavailable(reason: string): PoolError {
+export function serviceUnavailable(reason: string): PoolError {
   return new PoolError('store_unavailable', `Changes cannot be stored right now: ${reason}`, { retry_after: 1 });
 }

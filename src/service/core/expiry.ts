@@ -6,7 +6,7 @@ import type { Network } from '../../pool/network/network.ts';
 import { retryConflicts } from './attempts.ts';
 import type { DecisionChecks } from './checks.ts';
 import type { Gate } from './gate.ts';
-import { type Affected, allocationsOf, type InFlight, ownerLockKey } from './inflight.ts';
+import { type Affected, type InFlight, lockedAllocationsOf, ownerLockKey } from './inflight.ts';
 import type { Scope } from './scope.ts';
 
 const SWEEPER: Scope = { actor: 'ippool', requestId: 'expiry' };
@@ -52,7 +52,7 @@ export class Expiry {
     for (const network of new Set(networks)) {
       if (!this.hasExpired(network, now)) continue;
       for (const owner of new Set(owners)) {
-        for (const allocation of allocationsOf(network, owner)) {
+        for (const allocation of lockedAllocationsOf(network, owner)) {
           const { expires_at } = allocation.attributes;
           if (expires_at !== undefined && expires_at <= now) expired.push({ network, allocation });
         }

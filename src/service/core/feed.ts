@@ -6,7 +6,7 @@ import { nextSlice } from '../../time-slicer.ts';
 import { THRESHOLDS } from './thresholds.ts';
 
 /** Receives deliveries after they have been applied. */
-export interface Listener {
+export interface FeedListener {
   /** The name of the listener in log messages. */
   readonly name: string;
   /** Selects the events that the listener needs when it catches up from the history. If undefined, it gets all events. */
@@ -26,7 +26,7 @@ export interface Listener {
   ended?(error?: unknown): void;
 }
 
-export interface Subscription {
+export interface FeedSubscription {
   /** The position of the last delivery that the listener has finished with; where to resume later. */
   readonly position: string;
   close(): void;
@@ -101,7 +101,7 @@ export class Feed {
   }
 
   /** Adds a listener, once the store is open. @param after the position after which to begin; undefined: only new deliveries */
-  subscribe(listener: Listener, after?: string): Subscription {
+  subscribe(listener: FeedListener, after?: string): FeedSubscription {
     this.#beginRing();
     const cursor = new Cursor(listener, after ?? this.position, this.#source);
     this.#cursors.add(cursor);
@@ -210,14 +210,14 @@ interface CursorSource {
 }
 
 /** The progress of one listener. */
-class Cursor implements Subscription {
-  readonly #listener: Listener;
+class Cursor implements FeedSubscription {
+  readonly #listener: FeedListener;
   readonly #source: CursorSource;
   position: string;
   #isRunning = false;
   #isOpen = true;
 
-  constructor(listener: Listener, position: string, source: CursorSource) {
+  constructor(listener: FeedListener, position: string, source: CursorSource) {
     this.#listener = listener;
     this.position = position;
     this.#source = source;

@@ -1,7 +1,7 @@
-import type { Progress, StoreHealth } from '../../store/store.ts';
+import type { ReadProgress, StoreHealth } from '../../store/store.ts';
 
 export type Phase = 'loading' | 'ready' | 'draining';
-export type Status = 'healthy' | 'loading' | 'unavailable' | 'draining';
+export type HealthStatus = 'healthy' | 'loading' | 'unavailable' | 'draining';
 
 /** Tracks whether this process can serve requests. Running out of free addresses does not make the process unready. */
 export class Health {
@@ -40,7 +40,7 @@ export class Health {
   }
 
   /** Whether the service can allocate now, and if not, why. */
-  get summary(): { readonly status: Status; readonly reason?: string } {
+  get summary(): { readonly status: HealthStatus; readonly reason?: string } {
     const { checks, phase } = this;
     if (phase === 'loading') return { status: 'loading', reason: checks.loaded };
     if (phase === 'draining') return { status: 'draining', reason: checks.accepting };
@@ -48,7 +48,7 @@ export class Health {
   }
 
   /** How much is loaded; undefined when it is unknown or loading has ended. */
-  get progress(): Progress | undefined {
+  get progress(): ReadProgress | undefined {
     return this.phase === 'loading' ? this.#store.health().progress : undefined;
   }
 

@@ -26,7 +26,7 @@ export function ownerLockKey(network: Network, owner: Owner, offset?: bigint): L
 }
 
 /** Returns the allocations that a lock key refers to in a network. Old data may have several, whose UUIDs differ only in letter case. */
-export function allocationsOf(network: Network, subject: LockKey): Allocation[] {
+export function lockedAllocationsOf(network: Network, subject: LockKey): Allocation[] {
   const [id, vm_id = '', second = '', third] = subject.split('\0');
   if (id !== network.id) return [];
   if (vm_id !== '') return spellingsOf(vm_id).flatMap((vm_id) => network.byOwner({ vm_id, nic: second }) ?? []);

@@ -1,5 +1,5 @@
 // Matches an allocation against names that ippool does not store literally: its full DNS names, and its VM's name in a hypervisor.
-import { dnsName, Domains, isLabel, nearestHostName } from '../../net/host-name.ts';
+import { DnsDomains, dnsName, isLabel, nearestHostName } from '../../net/host-name.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import { isSameHost } from '../../pool/owner/normalize.ts';
 
@@ -7,7 +7,7 @@ import { isSameHost } from '../../pool/owner/normalize.ts';
 export function isKnownAs({ network, allocation }: LocatedAllocation, text: string): boolean {
   const { hostname, meta: { aliases = [], ptr } = {} } = allocation.attributes;
   const space = { domain: network.settings.meta?.domain };
-  const domains = new Domains([space]);
+  const domains = new DnsDomains([space]);
   const served = domains.qualifyAll({ name: hostname, aliases }, space);
   const names = [hostname, ptr, served.name, ...aliases, ...served.aliases];
   const readings = [text, dnsName(text) ?? nearestHostName(text), domains.qualify(text, space)];

@@ -1,7 +1,7 @@
 import { formatCidr } from '../../net/cidr.ts';
-import { isPlaced, type Placement, rangeOf } from '../../net/placement.ts';
+import { type AddressFilter, cidrRangeOf, isPlaced } from '../../net/placement.ts';
 import { hasMetadata, isNarrowing, type Metadata, type MetadataQuery } from '../../pool/network/metadata.ts';
-import { statusOf } from '../../pool/network/network-status.ts';
+import { networkStatusOf } from '../../pool/network/network-status.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import { readCidr } from './search-text.ts';
 
@@ -16,7 +16,7 @@ export interface MetadataFilter extends MetadataQuery {
 }
 
 /** Selects the networks and containers that match every field of the filter. */
-export interface NetworkFilter extends Placement, MetadataFilter {
+export interface NetworkFilter extends AddressFilter, MetadataFilter {
   /** Search words. Each word must occur in the CIDR, the name, the VRF, the description, or a tag. */
   readonly q?: string | undefined;
   readonly kind?: Block['kind'] | undefined;
@@ -30,7 +30,7 @@ export function matcherOf(filter: NetworkFilter): (block: Block) => boolean {
   const { kind, status, within, containing } = filter;
   const tests: ((block: Block) => boolean)[] = [];
   if (kind !== undefined) tests.push((block) => block.kind === kind);
-  if (status !== undefined) tests.push(({ settings }) => statusOf(settings) === status);
+  if (status !== undefined) tests.push(({ settings }) => networkStatusOf(settings) === status);
   for (const word of filter.q?.toLowerCase().split(/\s+/) ?? []) {
     const cidr = readCidr(word)?.cidr;
     const cidrText = cidr && formatCidr(cidr);
@@ -40,7 +40,7 @@ export function matcherOf(filter: NetworkFilter): (block: Block) => boolean {
     const hasWantedMetadata = metadataMatcherOf(filter);
     tests.push(({ settings }) => hasWantedMetadata(settings.meta));
   }
-  if (within ?? containing) tests.push(({ cidr }) => isPlaced(rangeOf(cidr), filter));
+  if (within ?? containing) tests.push(({ cidr }) => isPlaced(cidrRangeOf(cidr), filter));
   return tests.length === 0 ? () => true : (block) => tests.every((test) => test(block));
 }
 

@@ -3,7 +3,7 @@ import { BITS } from '../../net/address.ts';
 import { contains, formatCidr, parseCidr } from '../../net/cidr.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
-import { gatewayOf } from '../../pool/events/event-records.ts';
+import { storedGatewayOf } from '../../pool/events/event-records.ts';
 import type { NetworkPart, NetworkUpdated, PoolEvent } from '../../pool/events/events.ts';
 import { formatGateway, innerGateway, type NetworkShape } from '../../pool/network/network-shape.ts';
 import { Assignable } from '../../pool/space/assignable.ts';
@@ -74,7 +74,7 @@ function changesOf(pool: AddressSpace, events: readonly PoolEvent[]): Map<string
   const changes = new Map<string, Shape | undefined>();
   const set = (settings: NetworkPart | NetworkUpdated, vrf = DEFAULT_VRF, before?: Shape) => {
     const cidr = parseCidr(settings.cidr ?? '') ?? before?.cidr;
-    const gateway = settings.gateway === undefined ? before?.gateway : gatewayOf(settings.gateway);
+    const gateway = settings.gateway === undefined ? before?.gateway : storedGatewayOf(settings.gateway);
     changes.set(settings.network, cidr && { id: settings.network, vrf, cidr, gateway, settings });
   };
   for (const event of events) {

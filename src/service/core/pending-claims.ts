@@ -1,4 +1,4 @@
-import type { EncodedAddress, INTACT, Requirement, Requirements } from '../../claim.ts';
+import type { CommitRequirement, EncodedAddress, INTACT, Requirements } from '../../claim.ts';
 import { shapeOf } from '../../pool/rules/claim-keys.ts';
 import { IDS } from '../../pool/rules/claimed-pool.ts';
 
@@ -8,8 +8,8 @@ export interface PendingCommit extends Requirements {
   readonly ended: Promise<void>;
 }
 
-type SpanClaim = Extract<Requirement, readonly ['take' | typeof INTACT | 'clear' | 'freeze', ...unknown[]]>;
-type KeyClaim = Exclude<Requirement, readonly ['same' | 'count', ...unknown[]]>;
+type SpanClaim = Extract<CommitRequirement, readonly ['take' | typeof INTACT | 'clear' | 'freeze', ...unknown[]]>;
+type KeyClaim = Exclude<CommitRequirement, readonly ['same' | 'count', ...unknown[]]>;
 
 /**
  * Tracks the claims of the commits in flight; see src/claim.ts. A new commit conflicts with a commit in flight if applying the earlier
@@ -82,7 +82,7 @@ export class PendingClaims {
     }
   }
 
-  #conflictOf(claim: Requirement): PendingCommit | undefined {
+  #conflictOf(claim: CommitRequirement): PendingCommit | undefined {
     switch (claim[0]) {
       case 'same':
         return this.#aspects.get(claim[1]);
@@ -117,12 +117,12 @@ export class PendingClaims {
   }
 }
 
-function isRange(claim: Requirement): claim is SpanClaim & { readonly 3: EncodedAddress } {
+function isRange(claim: CommitRequirement): claim is SpanClaim & { readonly 3: EncodedAddress } {
   return claim.length === 4;
 }
 
 /** Whether a claim belongs in the index of keys. A claim on an aspect or a counter reserves nothing that later commits could want. */
-function hasKey(claim: Requirement): claim is KeyClaim {
+function hasKey(claim: CommitRequirement): claim is KeyClaim {
   return claim[0] !== 'same' && claim[0] !== 'count';
 }
 

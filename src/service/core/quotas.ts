@@ -1,6 +1,6 @@
 import type { TenantSet } from '../../access/events.ts';
 import { hasQuota, type Quota } from '../../access/quota.ts';
-import type { InNetwork } from '../../access/tenant-table.ts';
+import type { NetworkLocation } from '../../access/tenant-table.ts';
 import type { Token, TokenTable } from '../../access/token-table.ts';
 import { PoolError } from '../../errors.ts';
 import { parseAddress } from '../../net/address.ts';
@@ -39,7 +39,7 @@ export class Quotas {
    * Returns a lock key for each quota that applies to a change: the quotas of the caller's token, the networks, their pools, and their
    * tenants. Changes under the same quota wait for each other, because each change is checked against the total usage.
    */
-  lockKeysOf(scope: Scope, networks: Iterable<InNetwork>): LockKey[] {
+  lockKeysOf(scope: Scope, networks: Iterable<NetworkLocation>): LockKey[] {
     const token = this.#tokenOf(scope);
     const limited = token ? [this.#ofToken(token)] : [];
     for (const { id, vrf } of networks) limited.push(...this.#limitedIn(id, vrf));
@@ -48,7 +48,7 @@ export class Quotas {
 
   /** As {@link lockKeysOf}, for the networks in which events allocate or release. */
   lockKeysFor(scope: Scope, events: readonly PoolEvent[]): LockKey[] {
-    const networks = new Map<string, InNetwork>();
+    const networks = new Map<string, NetworkLocation>();
     for (const event of events) {
       if ((event.type !== 'ip_allocated' && event.type !== 'ip_released') || networks.has(event.network)) continue;
       networks.set(event.network, { id: event.network, vrf: event.vrf ?? DEFAULT_VRF });

@@ -1,4 +1,4 @@
-import type { Join } from '../../access/events.ts';
+import type { JoinState } from '../../access/events.ts';
 import type { Role } from '../../access/roles.ts';
 import { PoolError } from '../../errors.ts';
 import type { IsAbandoned } from '../../time-slicer.ts';
@@ -25,7 +25,7 @@ export interface Scope {
   /** Limits the caller to seeing, changing, and allocating for the VMs of this host. Undefined if there is no such limit. */
   readonly host?: string | undefined;
   /** Present if the caller has a join token; `token` is its ID. */
-  readonly join?: (Join & { readonly token: string }) | undefined;
+  readonly join?: (JoinState & { readonly token: string }) | undefined;
   /** Tells whether the client has left. It is set only for requests that change nothing, so a change is never stopped halfway. */
   readonly isAbandoned?: IsAbandoned | undefined;
 }

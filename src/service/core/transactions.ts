@@ -15,9 +15,9 @@ import type { AddressSpace } from '../../pool/address-space.ts';
 import type { NetworksReshaped, Origin } from '../../pool/events/events.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { type IsAbandoned, TimeSlicer } from '../../time-slicer.ts';
-import { Attempts, LocalConflict } from './attempts.ts';
+import { DecisionAttempts, LocalConflict } from './attempts.ts';
 import type { DecisionChecks } from './checks.ts';
-import { unavailable, withTimeout } from './deadline.ts';
+import { serviceUnavailable, withTimeout } from './deadline.ts';
 import { type Affected, allEventsOf, type Decide, type DecideExclusive, type Decision, hasEvents } from './decision.ts';
 import { Earmarks } from './earmarks.ts';
 import { Expiry } from './expiry.ts';
@@ -199,7 +199,7 @@ export class Transactions {
     const { timeoutMs } = this.#options;
     return withTimeout(timeoutMs, async (isLate) => {
       const run = { scope, isLate, isFinal, hasConflicted: false };
-      for (const attempts = new Attempts(); !isLate();) {
+      for (const attempts = new DecisionAttempts(); !isLate();) {
         try {
           const decision = await attempt(run);
           if (!decision) continue;
@@ -212,7 +212,7 @@ export class Transactions {
         await store.barrier();
         run.isFinal = true;
       }
-      throw unavailable('the request has timed out'); // The caller already has the error of the timeout.
+      throw serviceUnavailable('the request has timed out'); // The caller already has the error of the timeout.
     });
   }
 
@@ -232,7 +232,7 @@ export class Transactions {
     const now = this.now();
     const expired = this.#expiry.expiredOf(all, now);
     if (expired.length > 0) {
-      if (this.#isAway && !gate.isFull) throw unavailable(this.#state.store.health().reason);
+      if (this.#isAway && !gate.isFull) throw serviceUnavailable(this.#state.store.health().reason);
       return this.#expiry.release(expired, all).then(nothing);
     }
     const origin = this.#origin(run.scope, now);

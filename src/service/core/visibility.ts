@@ -1,4 +1,4 @@
-import { type InNetwork, TenantTable } from '../../access/tenant-table.ts';
+import { type NetworkLocation, TenantTable } from '../../access/tenant-table.ts';
 import { joined } from '../../collections/joined.ts';
 import type { Steps } from '../../collections/steps.ts';
 import { sortStepwise } from '../../collections/stepwise-sort.ts';
@@ -9,7 +9,7 @@ import type { Allocation } from '../../pool/allocation/allocation.ts';
 import type { Attributes, Owner, PoolEvent } from '../../pool/events/events.ts';
 import { storedOwner } from '../../pool/owner/normalize.ts';
 import { hasMetadata } from '../../pool/network/metadata.ts';
-import type { MetadataFilter } from '../../pool/tree/metadata-index.ts';
+import type { MetadataMatch } from '../../pool/tree/metadata-index.ts';
 import type { Network } from '../../pool/network/network.ts';
 import type { Container } from '../../pool/tree/container.ts';
 import type { Deletion } from '../../pool/network/deleted.ts';
@@ -70,13 +70,13 @@ export class Visibility {
   }
 
   /** Whether a scope may see a network, or an event in it. For an event, the network does not have to exist anymore. */
-  canSee({ networks, tenant }: Pick<Scope, 'networks' | 'tenant'>, network: InNetwork): boolean {
+  canSee({ networks, tenant }: Pick<Scope, 'networks' | 'tenant'>, network: NetworkLocation): boolean {
     if (networks !== undefined && !networks.has(network.id)) return false;
     return tenant === undefined || this.#tenants.has(tenant, network);
   }
 
   /** Returns the time from which a scope may see the events of a network, in milliseconds since 1970. */
-  seesSince({ tenant }: Pick<Scope, 'tenant'>, network: InNetwork): number {
+  seesSince({ tenant }: Pick<Scope, 'tenant'>, network: NetworkLocation): number {
     return tenant === undefined ? -Infinity : (this.#tenants.since(tenant, network) ?? Infinity);
   }
 
@@ -157,7 +157,7 @@ export class Visibility {
   }
 
   /** Returns the visible networks in the order in which they were added. For a list that may be long, see {@link listNetworks}. */
-  networks(scope: Scope, vrf?: string, filter?: MetadataFilter): Network[] {
+  networks(scope: Scope, vrf?: string, filter?: MetadataMatch): Network[] {
     if (seesAll(scope)) return this.#visible(scope, filter ? this.#pool.matching(filter) : this.#pool.networks, vrf);
     const own = this.ordered(scope, vrf);
     return (filter ? own.filter(({ settings }) => hasMetadata(settings.meta, filter)) : own).sort(byAge);

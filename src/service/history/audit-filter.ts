@@ -1,4 +1,4 @@
-import type { Placement } from '../../net/placement.ts';
+import type { AddressFilter } from '../../net/placement.ts';
 import { otherNetworksOf } from '../../pool/events/reshape-event.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import type { Recorded } from '../../store/history.ts';
@@ -7,7 +7,7 @@ import { TimeSlicer } from '../../time-slicer.ts';
 import { isPlacedEvent } from './past-filter.ts';
 
 /** The filter of the audit log. */
-export interface AuditQuery extends Placement {
+export interface AuditQuery extends AddressFilter {
   readonly since?: number | undefined;
   readonly until?: number | undefined;
   /** An event type, or `network_created` or `network_deleted`. */

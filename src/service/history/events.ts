@@ -1,18 +1,18 @@
-export { isBehind } from '../../store/history.ts';
+export { isNewerRecord } from '../../store/history.ts';
 import { PoolError } from '../../errors.ts';
-import type { Placement } from '../../net/placement.ts';
+import type { AddressFilter } from '../../net/placement.ts';
 import { isPoolEvent } from '../../pool/reducer.ts';
 import type { Delivered } from '../../store/delivered.ts';
 import type { DomainEvent } from '../../store/reducers.ts';
-import { isBehind, isLocated, type Recorded, type Where } from '../../store/history.ts';
+import { isLocated, isNewerRecord, type Recorded, type Where } from '../../store/history.ts';
 import { type IsAbandoned, TimeSlicer } from '../../time-slicer.ts';
-import type { Subscription } from '../core/feed.ts';
+import type { FeedSubscription } from '../core/feed.ts';
 import { isPlacedEvent } from './past-filter.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Core } from '../core/core.ts';
 
 /** Selects events. An event must match all fields that are set. */
-export interface EventFilter extends Placement {
+export interface EventCriteria extends AddressFilter {
   /** The id of a network; see {@link Events.resolve}. */
   readonly network?: string | undefined;
   readonly vrf?: string | undefined;
@@ -35,7 +35,7 @@ export interface EventStart {
 export type Selects = (event: DomainEvent) => boolean;
 
 /** Receives the events that a caller wants and may see. */
-export interface EventListener {
+export interface EventSubscriber {
   /** The name of the listener in log messages. */
   readonly name: string;
   /** Called for each delivery, even if it has no selected event. A returned promise delays later deliveries, for this listener only. */
@@ -75,13 +75,13 @@ export class Events {
    * @param filter with a network by its id, or by its name or CIDR while it exists
    * @throws PoolError `network_not_found`, `ambiguous_vrf`
    */
-  async resolve(scope: Scope, filter: EventFilter): Promise<EventFilter> {
+  async resolve(scope: Scope, filter: EventCriteria): Promise<EventCriteria> {
     const { network: text, vrf } = filter;
     return text === undefined ? filter : { ...filter, network: await this.#networkOf(scope, text, vrf) };
   }
 
   /** Returns a predicate for the events that match a filter and that the caller may see. */
-  selects(scope: Scope, { network, vrf, tenant, types, ...placement }: EventFilter): Selects {
+  selects(scope: Scope, { network, vrf, tenant, types, ...placement }: EventCriteria): Selects {
     const { visibility } = this.#core;
     const wanted = types && new Set(types);
     const location = { ...(network !== undefined && { network }), ...(vrf !== undefined && { vrf }) };
@@ -95,7 +95,7 @@ export class Events {
   }
 
   /** Returns the part of the history that contains all events that a caller wants and may see, so that nothing else is read. */
-  where(scope: Scope, { network, tenant, types }: EventFilter): Where {
+  where(scope: Scope, { network, tenant, types }: EventCriteria): Where {
     const { visibility } = this.#core;
     const within = visibility.within(scope) ?? visibility.within({ tenant });
     return { ...(network !== undefined && { network }), ...(within && { within }), ...(types && { types }) };
@@ -116,7 +116,7 @@ export class Events {
   }
 
   /** Sends events to a listener until the subscription is closed. @param from if undefined, only new events are sent */
-  subscribe(selects: Selects, from: EventPosition | undefined, listener: EventListener): Subscription {
+  subscribe(selects: Selects, from: EventPosition | undefined, listener: EventSubscriber): FeedSubscription {
     const { feed } = this.#core;
     return feed.subscribe(
       {
@@ -154,7 +154,7 @@ export class Events {
       for await (const delivered of history.after(history.positionBefore(id))) {
         const place = delivered.events.findIndex((_, index) => history.idOf(delivered, index) === id);
         const event = delivered.events[place];
-        if (event || isBehind(history.idOf(delivered, 0), id)) return event && { id, event };
+        if (event || isNewerRecord(history.idOf(delivered, 0), id)) return event && { id, event };
       }
     } catch (error) {
       if (!(error instanceof PoolError) || error.code !== 'position_gone') throw error;
@@ -190,7 +190,7 @@ export class Events {
     const event = delivered.events[place];
     if (!event || !selects(event)) return undefined;
     const id = this.#core.history.idOf(delivered, place);
-    return after === undefined || isBehind(id, after) ? { id, event } : undefined;
+    return after === undefined || isNewerRecord(id, after) ? { id, event } : undefined;
   }
 
   async #networkOf(scope: Scope, text: string, vrf: string | undefined): Promise<string> {

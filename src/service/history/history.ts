@@ -9,7 +9,7 @@
 
 import { formatAddress, parseAddress } from '../../net/address.ts';
 import type { IpReleased, Owner } from '../../pool/events/events.ts';
-import type { History, HistoryQuery, Recorded } from '../../store/history.ts';
+import type { History, HistorySearch, Recorded } from '../../store/history.ts';
 import { stopIfAbandoned } from '../../time-slicer.ts';
 import { isPoolEvent } from '../../pool/reducer.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
@@ -23,7 +23,7 @@ import { isMove } from '../../pool/events/reshape-event.ts';
 import { isSyncDetail } from '../../drift/observed/reducer.ts';
 import { isHousekeeping } from '../../system/reducer.ts';
 import type { Scope } from '../core/scope.ts';
-import type { ListFilter, Listing } from '../allocations/listing.ts';
+import type { AllocationListing, ListFilter } from '../allocations/listing.ts';
 import { isListed, isPlacedRecord, sharesAddress } from './past-filter.ts';
 import { resourceQuery, vrfAt } from './resource.ts';
 import type { Transactions } from '../core/transactions.ts';
@@ -55,12 +55,12 @@ const ALIASES: ReadonlyMap<string, string> = new Map([
 export class HistoryService {
   readonly #pool: AddressSpace;
   readonly #history: History;
-  readonly #listing: Listing;
+  readonly #listing: AllocationListing;
   readonly #transactions: Transactions;
   readonly #visibility: Visibility;
   readonly #ids = new AllocationIds();
 
-  constructor({ pool, history, transactions, visibility }: Core, listing: Listing) {
+  constructor({ pool, history, transactions, visibility }: Core, listing: AllocationListing) {
     this.#pool = pool;
     this.#history = history;
     this.#listing = listing;
@@ -71,7 +71,7 @@ export class HistoryService {
   /** Lists the audit log, which shows who changed what and when, newest first. @throws PoolError `ambiguous_vrf` */
   async *audit(scope: Scope, filter: AuditQuery): AsyncGenerator<Recorded> {
     const { action, resource, vrf, since, until, after, user: actor, request_id } = filter;
-    const query: HistoryQuery = {
+    const query: HistorySearch = {
       ...defined({ since, until, after, actor, request_id }),
       ...(action === undefined ? {} : { types: [ALIASES.get(action) ?? action] }),
       ...(resource === undefined ? defined({ vrf }) : resourceQuery(this.#visibility, scope, resource, vrf)),
@@ -142,7 +142,7 @@ export class HistoryService {
   }
 
   /** Searches the events that a scope may see, leaving out those that the service records only for its own bookkeeping. */
-  async *#search(scope: Scope, query: HistoryQuery): AsyncGenerator<Recorded> {
+  async *#search(scope: Scope, query: HistorySearch): AsyncGenerator<Recorded> {
     const within = this.#visibility.within(scope);
     for await (const recorded of this.#history.search({ ...query, ...(within && { within }) }, scope.isAbandoned)) {
       stopIfAbandoned(scope.isAbandoned);

@@ -1,6 +1,6 @@
 import { parseAddress } from '../../net/address.ts';
 import { lastAddress } from '../../net/cidr.ts';
-import { isPlaced, type Placement } from '../../net/placement.ts';
+import { type AddressFilter, isPlaced } from '../../net/placement.ts';
 import { parseRange, type Range } from '../../net/range.ts';
 import type { IpReleased } from '../../pool/events/events.ts';
 import { hasMetadata } from '../../pool/network/metadata.ts';
@@ -14,14 +14,14 @@ import type { ListFilter } from '../allocations/listing.ts';
 type Named = Readonly<Partial<Record<'ip' | 'end_ip' | 'range' | 'cidr' | 'address', string | undefined>>>;
 
 /** Whether an event or a tenure satisfies `within` and `containing`. A record without an address matches only if neither is set. */
-export function isPlacedRecord(record: Named, placement: Placement): boolean {
+export function isPlacedRecord(record: Named, placement: AddressFilter): boolean {
   if (!placement.within && !placement.containing) return true;
   const named = addressesOf(record);
   return named !== undefined && isPlaced(named, placement);
 }
 
 /** As {@link isPlacedRecord}. For a split, merge, or move, each of the resulting networks counts too. */
-export function isPlacedEvent(event: DomainEvent, placement: Placement): boolean {
+export function isPlacedEvent(event: DomainEvent, placement: AddressFilter): boolean {
   return isPlacedRecord(event, placement) || otherNetworksOf(event).some((other) => isPlacedRecord(other, placement));
 }
 

@@ -1,13 +1,13 @@
 import { formatAddress } from '../../net/address.ts';
 import { formatCidr, parseCidr } from '../../net/cidr.ts';
 import { formatRange, parseRange } from '../../net/range.ts';
-import type { About } from '../../store/history.ts';
+import type { EventSubjectFilter } from '../../store/history.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Visibility } from '../core/visibility.ts';
 
 /** The part of a history query that selects the events of one resource. */
 export interface ResourceQuery {
-  readonly about: About;
+  readonly about: EventSubjectFilter;
   /** If undefined, all VRFs are searched. */
   readonly vrf?: string;
 }

@@ -1,5 +1,5 @@
 import { PoolError } from '../../errors.ts';
-import type { Placement } from '../../net/placement.ts';
+import type { AddressFilter } from '../../net/placement.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { sidesOf } from '../../pool/events/adoption.ts';
 import type { IpAllocated, IpReleased } from '../../pool/events/events.ts';
@@ -28,7 +28,7 @@ export interface Tenure {
 }
 
 /** Selects the tenures of an address or of a VM. */
-export interface HistoryFilter extends Placement {
+export interface HistoryFilter extends AddressFilter {
   readonly ip?: string | undefined;
   readonly vrf?: string | undefined;
   readonly vmId?: string | undefined;
@@ -42,7 +42,7 @@ export interface Current extends LocatedAllocation {
 }
 
 /** When an allocation ended; milliseconds since 1970. A lease ends at its expiry, even if its release is committed later. */
-export function endOf({ at, reason, expires_at = at }: IpReleased): number {
+export function releaseTimeOf({ at, reason, expires_at = at }: IpReleased): number {
   return reason === 'expired' ? Math.min(at, expires_at) : at;
 }
 
@@ -74,7 +74,7 @@ export function tenureOf(began: IpAllocated | undefined, ended: IpReleased | und
     hostname: event.hostname ?? (ended && ended.allocated_at === undefined ? began?.hostname : undefined),
     mac: event.mac,
     from: began?.at ?? ended?.allocated_at ?? 0,
-    until: ended && endOf(ended),
+    until: ended && releaseTimeOf(ended),
     reason: ended && (ended.reason ?? 'released'),
     allocated_by: began?.actor,
     released_by: ended?.actor,

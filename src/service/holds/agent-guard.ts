@@ -5,7 +5,7 @@ import type { Allocation } from '../../pool/allocation/allocation.ts';
 import type { NetworkUpdated, Origin, PoolEvent, ReservationAdded } from '../../pool/events/events.ts';
 import { heldForOf } from '../../pool/reservation/hold.ts';
 import type { Network } from '../../pool/network/network.ts';
-import { hostOf, type Reservation } from '../../pool/reservation/reservation.ts';
+import { type Reservation, reservingHostOf } from '../../pool/reservation/reservation.ts';
 import { supports } from '../../store/formats.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { awaitedError } from './awaited-hosts.ts';
@@ -160,7 +160,7 @@ export class AgentGuard {
    * network.
    */
   #refuseExposure(network: Network, reservation: Reservation | undefined, events: readonly PoolEvent[]): void {
-    const host = reservation && hostOf(reservation);
+    const host = reservation && reservingHostOf(reservation);
     if (!reservation || host === undefined || reservation.expires_at !== undefined) return;
     if (events.some((event) => isResize(network, event))) return;
     const ip = network.ipAt(reservation.first);

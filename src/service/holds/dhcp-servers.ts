@@ -2,7 +2,7 @@
 import { isAddedRange } from '../../pool/reservation/growth.ts';
 import type { Network } from '../../pool/network/network.ts';
 import type { HostReported, SubnetNeed } from '../../system/hosts/events.ts';
-import type { DhcpFault, GuestAddress } from '../../system/hosts/guests.ts';
+import type { GuestAddressState, ReportedDhcpFault } from '../../system/hosts/guests.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 
 /**
@@ -16,9 +16,9 @@ export interface LocalDhcp {
   serves(id: string): boolean;
   /** See {@link DhcpServer.needs}. */
   needsOf(network: Network): readonly SubnetNeed[] | undefined;
-  readonly faults: readonly Omit<DhcpFault, 'vrf'>[];
+  readonly faults: readonly Omit<ReportedDhcpFault, 'vrf'>[];
   /** Returns the problem with the DNS name of an address, if there is one. @param own all addresses of the VM that has `ip` */
-  nameFaultAt(ip: string, own: readonly string[]): GuestAddress['name_fault'];
+  nameFaultAt(ip: string, own: readonly string[]): GuestAddressState['name_fault'];
   /** Reads the lease file. */
   leasedAddresses(): ReadonlySet<string>;
 }
@@ -45,7 +45,7 @@ export function dhcpServersOf({ hosts, localDhcp }: DhcpServersOptions, network:
   return localDhcp?.serves(network.id) ? [...agents, serverOf(SERVER, network, localDhcp.needsOf(network))] : agents;
 }
 
-export function isReady({ needs }: DhcpServer): boolean {
+export function isDhcpReady({ needs }: DhcpServer): boolean {
   return needs?.length === 0;
 }
 

@@ -12,18 +12,18 @@ import type { Network } from '../../pool/network/network.ts';
 import { isSameVm } from '../../pool/owner/normalize.ts';
 import type { Strangers } from '../../pool/network/strangers.ts';
 import { shellWord } from '../../shell-quote.ts';
-import type { DisputedAddress } from '../../system/hosts/events.ts';
+import type { StoredDisputedAddress } from '../../system/hosts/events.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import type { HostAddresses } from './host-addresses.ts';
 
-export interface Dispute extends DisputedAddress {
+export interface Dispute extends StoredDisputedAddress {
   /** The host that has reported it. */
   readonly host: string;
   readonly network: Network;
   readonly offset: bigint;
 }
 
-export function disputesIn(hosts: HostTable, network: Network): Dispute[] {
+export function hostDisputesIn(hosts: HostTable, network: Network): Dispute[] {
   return hosts.namesDisputing(network.id).flatMap((host) =>
     (hosts.all.get(host)?.report.disputed ?? []).flatMap((address) => {
       const offset = address.vrf === network.vrf ? network.offsetOf(address.ip) : undefined;
@@ -53,7 +53,7 @@ export function findDisputeOf(
       (allocation) => allocation && (isOfGuest(allocation, vmId) || macs.includes(allocation.attributes.mac ?? '')),
     );
   const isOwn = ({ host, vm_id }: Dispute) => host === claimant && isSameVm(vm_id, vmId);
-  return networks.flatMap((network) => disputesIn(hosts, network)).find((each) => takesPart(each) && !isOwn(each));
+  return networks.flatMap((network) => hostDisputesIn(hosts, network)).find((each) => takesPart(each) && !isOwn(each));
 }
 
 /**
@@ -68,7 +68,7 @@ export function disputedStartError(dispute: Dispute): PoolError {
 export function refuseDisputed(hosts: HostTable, network: Network, event: IpAllocated | IpAdopted): void {
   if (!hosts.hasDisputes) return;
   const place = event.type === 'ip_allocated' ? allocationOf(network, event) : allocationAt(network, event);
-  const disputes = place ? within(disputesIn(hosts, network), { first: place.offset, last: place.last }) : [];
+  const disputes = place ? within(hostDisputesIn(hosts, network), { first: place.offset, last: place.last }) : [];
   const dispute = disputes.find(({ vm_id }) => !isSameVm(vm_id, event.linked_uuid ?? event.vm_id));
   if (dispute) throw new PoolError('address_reserved', textOf(dispute), { ip: dispute.ip, network: network.id });
 }
@@ -92,7 +92,7 @@ export function avoidingDisputes(strangers: Strangers, hosts: HostTable): Strang
 
 /** Removes the disputed addresses from a host's own addresses, because reserving them would keep a VM from registering them. */
 export function withoutDisputed(hosts: HostTable, network: Network, host: HostAddresses): HostAddresses {
-  const disputed = disputesIn(hosts, network).map(({ ip }) => ip);
+  const disputed = hostDisputesIn(hosts, network).map(({ ip }) => ip);
   return { name: host.name, addresses: host.addresses?.filter((ip) => !disputed.includes(ip)) };
 }
 
@@ -104,7 +104,7 @@ function cachedDisputes(hosts: HostTable): (network: Network) => readonly Disput
   let last: { network: Network; cidr: string; revision: number; disputes: Dispute[] } | undefined;
   return (network) => {
     if (last?.network !== network || last.cidr !== network.cidrText || last.revision !== hosts.revision)
-      last = { network, cidr: network.cidrText, revision: hosts.revision, disputes: disputesIn(hosts, network) };
+      last = { network, cidr: network.cidrText, revision: hosts.revision, disputes: hostDisputesIn(hosts, network) };
     return last.disputes;
   };
 }

@@ -18,7 +18,7 @@ import { isAddedRange } from '../../pool/reservation/growth.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { REASONS } from '../../pool/reservation/reservation-kind.ts';
 import { supports } from '../../store/formats.ts';
-import { dhcpServersOf, isReady } from './dhcp-servers.ts';
+import { dhcpServersOf, isDhcpReady } from './dhcp-servers.ts';
 import { newId, numbersFrom } from '../core/id.ts';
 import type { HoldOptions } from './options.ts';
 
@@ -73,7 +73,7 @@ export class GrowthGuard {
   /** Removes the reservations of the added ranges, once the network no longer waits for any host. */
   decideOpening(network: Network, origin: Origin): PoolEvent[] {
     if (!network.reservationIndex.fromGrowth.some(isAddedRange)) return [];
-    if (!this.#isRestored(network) && !dhcpServersOf(this.#options, network).every(isReady)) return [];
+    if (!this.#isRestored(network) && !dhcpServersOf(this.#options, network).every(isDhcpReady)) return [];
     return decideRemovalOfAdded(network, origin);
   }
 

@@ -13,7 +13,7 @@ import { isOneAddress } from '../../pool/reservation/reservation-kind.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import type { Decision } from '../core/decision.ts';
 import type { Scope } from '../core/scope.ts';
-import { allocationsOf, isHeldElsewhere } from './vm-ownership.ts';
+import { isHeldElsewhere, vmAllocationsOf } from './vm-ownership.ts';
 import type { HoldOptions } from './options.ts';
 
 /**
@@ -75,7 +75,7 @@ function isAdoption(options: HoldOptions, scope: Scope, host: string, event: Poo
     change.vm_id !== '' &&
     change.end_ip === undefined &&
     isHere(change) &&
-    allocationsOf(options, scope, change).every(({ allocation }) => isHere(allocation.attributes)) &&
+    vmAllocationsOf(options, scope, change).every(({ allocation }) => isHere(allocation.attributes)) &&
     !isHeldElsewhere(options.pool, change, host);
 
   if (event.type === 'ip_allocated') return event.requested === true && isOwnVm(event);

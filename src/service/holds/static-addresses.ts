@@ -11,7 +11,7 @@ import type { Attributes, IpAdopted, IpAllocated } from '../../pool/events/event
 import type { Network } from '../../pool/network/network.ts';
 import { isSameVm } from '../../pool/owner/normalize.ts';
 import type { Strangers } from '../../pool/network/strangers.ts';
-import type { ConfiguredGuest, StaticUse } from '../../system/hosts/inventory.ts';
+import type { InventoryGuest, StaticUse } from '../../system/hosts/inventory.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 
 type Holder = Pick<Allocation, 'vm_id'> & Pick<Attributes, 'linked_uuid' | 'mac' | 'hostname'>;
@@ -95,7 +95,7 @@ export function avoidingStatic(strangers: Strangers, hosts: HostTable): Stranger
   };
 }
 
-export function describeGuest({ kind, vmid, name, host }: ConfiguredGuest): string {
+export function describeGuest({ kind, vmid, name, host }: InventoryGuest): string {
   return `${kind} ${vmid} (${name}) on ${host}`;
 }
 

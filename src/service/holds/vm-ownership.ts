@@ -25,7 +25,7 @@ export function refuseForeignVms(options: CoreState, scope: Scope, decision: Dec
   for (const event of decision.events) {
     refuseLinked(options.pool, event);
     if ((event.type !== 'ip_allocated' && event.type !== 'ip_adopted') || event.vm_id === '') continue;
-    const existing = allocationsOf(options, scope, event);
+    const existing = vmAllocationsOf(options, scope, event);
     if (existing.some(({ allocation }) => isOnHost(allocation.attributes, host))) continue;
     if (existing.length === 0 && !isHeldElsewhere(options.pool, event, host)) continue;
     const text =
@@ -55,7 +55,7 @@ export function isHeldElsewhere(pool: AddressSpace, { network: id, vm_id }: VmEv
 }
 
 /** Returns the existing allocations of an event's VM. Networks that the scope cannot see are left out, so that they stay secret. */
-export function allocationsOf({ pool, visibility, tenants }: CoreState, scope: Scope, event: VmEvent) {
+export function vmAllocationsOf({ pool, visibility, tenants }: CoreState, scope: Scope, event: VmEvent) {
   const { network: id, vrf = DEFAULT_VRF, vm_id, at } = event;
   const tenant = tenants.nameOf({ id, vrf });
   return pool.ofVm(vm_id).filter(({ network, allocation }) => {

@@ -1,7 +1,7 @@
 import { PoolError } from '../../errors.ts';
 import type { Host, HostTable } from '../../system/hosts/table.ts';
 import { requireWholeSite, type Scope } from '../core/scope.ts';
-import { type Agent, refuseOtherMachine } from './identity.ts';
+import { type CallingAgent, refuseOtherMachine } from './identity.ts';
 
 /** Only a host's own token or an unlimited token may act for that host. @throws PoolError `forbidden` */
 export function requireAccess(scope: Scope, name: string): void {
@@ -22,7 +22,7 @@ export function requireHost(hosts: HostTable, scope: Scope, name: string): Host 
 }
 
 /** Authorizes an agent's request. @throws PoolError `forbidden`, `host_conflict`; `host_not_found` if the agent must register first */
-export function requireRegistered(hosts: HostTable, scope: Scope, agent: Agent): Host {
+export function requireRegistered(hosts: HostTable, scope: Scope, agent: CallingAgent): Host {
   const { host: name } = agent;
   const host = requireHost(hosts, scope, name);
   refuseOtherMachine(host, agent);

@@ -4,7 +4,7 @@ import type { PoolEvent } from '../../pool/events/events.ts';
 import { foldVm } from '../../pool/owner/uuid.ts';
 import type { History } from '../../store/history.ts';
 import type { Scope } from '../core/scope.ts';
-import type { LocalVm, LocalVms } from './local-vm.ts';
+import type { LocalVms, VmOnHost } from './local-vm.ts';
 
 const TYPES = ['ip_allocated', 'ip_updated', 'ip_adopted', 'ip_released', 'reservation_added'] as const;
 
@@ -21,7 +21,7 @@ export async function hasKeptAllAddresses(
   history: Pick<History, 'search'>,
   scope: Scope,
   { guarded }: LocalVms,
-  { vm, dhcp, held }: LocalVm,
+  { vm, dhcp, held }: VmOnHost,
 ): Promise<boolean> {
   const kept = new Set([
     ...dhcp.filter(({ isGuarded }) => isGuarded).map(({ network, ip }) => `${network.id} ${ip}`),

@@ -3,7 +3,7 @@ import { formatAddress } from '../../net/address.ts';
 import { contains, overlaps, parseCidr } from '../../net/cidr.ts';
 import { dnsName } from '../../net/host-name.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
-import { isUnderWay } from '../../plan/renumbering/events.ts';
+import { isRenumberingUnderWay } from '../../plan/renumbering/events.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { isForDhcp } from '../../pool/network/network-settings.ts';
 import type { Host } from '../../system/hosts/table.ts';
@@ -58,7 +58,7 @@ export function resolveBinding(
     const renumbering = renumberings.all.get(id);
     const target = renumbering && visibility.find(scope, renumbering.target);
     if (target?.vrf === vrf && (renumbering?.status !== 'aborted' || isForDhcp(target))) wanted.add(target);
-    if (renumbering && isUnderWay(renumbering) && !target)
+    if (renumbering && isRenumberingUnderWay(renumbering) && !target)
       problems.push(
         `${cidrText} is being renumbered into a network that this host cannot see: give it a token for both`,
       );
@@ -93,11 +93,11 @@ export function findResized(
 }
 
 /** The networks that the agent of a host has registered, as far as the scope may see them. */
-export function networksOf(visibility: Visibility, scope: Scope, { report }: Host): Network[] {
+export function boundNetworksOf(visibility: Visibility, scope: Scope, { report }: Host): Network[] {
   return report.networks.flatMap((id) => visibility.find(scope, id) ?? []);
 }
 
-/** As {@link networksOf}, with the former networks in which addresses may be held for the host. */
+/** As {@link boundNetworksOf}, with the former networks in which addresses may be held for the host. */
 export function guardedNetworksOf(visibility: Visibility, scope: Scope, { report }: Host): Network[] {
   return [...report.networks, ...(report.former_networks ?? [])].flatMap((id) => visibility.find(scope, id) ?? []);
 }

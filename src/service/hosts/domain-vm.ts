@@ -8,8 +8,8 @@ import { foldVm } from '../../pool/owner/uuid.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Declaration } from '../vms/declaration.ts';
 import { isLinked } from '../vms/vm.ts';
-import { type Domain, networksOfNics } from './domain.ts';
-import { allocationsToLink, type Match, matchesOf, refuseOtherHost } from './linking.ts';
+import { networksOfNics, type ReportedDomain } from './domain.ts';
+import { allocationsToLink, type MacMatch, matchesOf, refuseOtherHost } from './linking.ts';
 import { addressesToClaim, vmIdFor } from './unowned.ts';
 import type { HostOptions } from './options.ts';
 
@@ -21,13 +21,13 @@ export interface DomainVm {
   /** The allocations that this request links to the domain. */
   readonly joining: readonly LocatedAllocation[];
   /** The addresses without an owner that this request gives to the VM. */
-  readonly claims: readonly Match[];
+  readonly claims: readonly MacMatch[];
   /** For a linked VM, all allocations under the ID that the user entered, including those of NICs that the domain has lost. */
   readonly entered: readonly LocatedAllocation[];
 }
 
 /** @throws PoolError `host_mismatch`, `mac_taken` */
-export function vmOf(options: HostOptions, scope: Scope, domain: Domain): DomainVm {
+export function vmOf(options: HostOptions, scope: Scope, domain: ReportedDomain): DomainVm {
   const own = ownAllocationsOf(options, scope, domain);
   const joining = allocationsToLink(options, scope, domain, own);
   const allocations = [...own, ...joining];
@@ -44,7 +44,7 @@ export function vmOf(options: HostOptions, scope: Scope, domain: Domain): Domain
 /** Filters `all` to the allocations that are in the same realm as one of the domain's NICs. */
 export function inRealmsOf(
   { realms }: HostOptions,
-  { nics }: Domain,
+  { nics }: ReportedDomain,
   all: readonly LocatedAllocation[],
 ): LocatedAllocation[] {
   const keys = networksOfNics(nics).map((network) => realms.keyOf(network));
@@ -55,7 +55,7 @@ export function inRealmsOf(
  * Returns the allocations that a domain already has. Allocations with the same ID in another tenant's networks belong to another VM, and
  * are left out unless the host already serves them to this domain.
  */
-function ownAllocationsOf(options: HostOptions, scope: Scope, domain: Domain): LocatedAllocation[] {
+function ownAllocationsOf(options: HostOptions, scope: Scope, domain: ReportedDomain): LocatedAllocation[] {
   const { finder, realms } = options;
   const { id, local, nics } = domain;
   const networks = [...networksOfNics(nics), ...local.allocationsOf(id).map(({ network }) => network)];
@@ -78,7 +78,7 @@ function ownAllocationsOf(options: HostOptions, scope: Scope, domain: Domain): L
  *
  * @throws PoolError `host_mismatch`
  */
-function refuseUserId({ id, local }: Domain, all: readonly LocatedAllocation[]): void {
+function refuseUserId({ id, local }: ReportedDomain, all: readonly LocatedAllocation[]): void {
   const linked = all.find((each) => isLinked(each) && !isOfGuest(each.allocation, id))?.allocation;
   if (!linked) return;
   const text = `${id} is linked to a guest: report the VM under the UUID of that guest`;

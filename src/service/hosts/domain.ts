@@ -43,7 +43,7 @@ export interface LocalRequest {
 }
 
 /** A domain that an agent reports. */
-export interface Domain {
+export interface ReportedDomain {
   readonly id: string;
   readonly local: LocalVms;
   readonly nics: readonly ResolvedNic[];
@@ -68,7 +68,12 @@ export interface DomainPast {
 }
 
 /** @throws PoolError `network_not_found` */
-export function domainOf({ visibility }: HostOptions, scope: Scope, local: LocalVms, request: LocalRequest): Domain {
+export function domainOf(
+  { visibility }: HostOptions,
+  scope: Scope,
+  local: LocalVms,
+  request: LocalRequest,
+): ReportedDomain {
   const nics = request.nics.map((nic) => {
     const vrf = nic.vrf ?? DEFAULT_VRF;
     const current = (text: string) =>

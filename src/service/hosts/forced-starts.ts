@@ -5,9 +5,9 @@ import { foldVm } from '../../pool/owner/uuid.ts';
 import type { StartForced } from '../../system/hosts/forced-start.ts';
 import type { Scope } from '../core/scope.ts';
 import { requireRegistered } from './access.ts';
-import { networksOf } from './bindings.ts';
-import type { Agent } from './identity.ts';
-import { conflictAt } from './lost-holds.ts';
+import { boundNetworksOf } from './bindings.ts';
+import type { CallingAgent } from './identity.ts';
+import { holdConflictAt } from './lost-holds.ts';
 import type { HostOptions } from './options.ts';
 
 /** A guest whose start was forced, as its host knows it. */
@@ -31,15 +31,15 @@ export class ForcedStarts {
     this.#options = options;
   }
 
-  async check(scope: Scope, agent: Agent, guest: ForcedGuest): Promise<Conflicts> {
+  async check(scope: Scope, agent: CallingAgent, guest: ForcedGuest): Promise<Conflicts> {
     const { hosts, transactions, visibility } = this.#options;
     await transactions.latest();
-    const networks = networksOf(visibility, scope, requireRegistered(hosts, scope, agent));
+    const networks = boundNetworksOf(visibility, scope, requireRegistered(hosts, scope, agent));
     const disputed = guest.addresses
       .filter(({ vrf, ip }) =>
         networks.some((network) => {
           const offset = network.vrf === vrf ? network.offsetOf(ip) : undefined;
-          return offset !== undefined && conflictAt({ network, offset }, guest.vm_id) !== undefined;
+          return offset !== undefined && holdConflictAt({ network, offset }, guest.vm_id) !== undefined;
         }),
       )
       .map(({ ip }) => ip);
@@ -55,7 +55,7 @@ export class ForcedStarts {
   }
 
   /** Writes a forced start and its conflicts to the audit log. @param age the seconds since the start */
-  async record(scope: Scope, agent: Agent, guest: ForcedGuest, age: number): Promise<Conflicts> {
+  async record(scope: Scope, agent: CallingAgent, guest: ForcedGuest, age: number): Promise<Conflicts> {
     const { vm_id, hostname, addresses } = guest;
     const conflicts = await this.check(scope, agent, guest);
     await this.#options.changes.runUnordered(scope, (origin): StartForced[] => [

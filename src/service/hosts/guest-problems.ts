@@ -2,7 +2,7 @@
 import type { Allocation } from '../../pool/allocation/allocation.ts';
 import { isOfGuest } from '../../pool/owner/link.ts';
 import type { Network } from '../../pool/network/network.ts';
-import type { ConfiguredGuest, StaticUse } from '../../system/hosts/inventory.ts';
+import type { InventoryGuest, StaticUse } from '../../system/hosts/inventory.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { describeGuest, isSameCluster, standsFor, staticUsesIn } from '../holds/static-addresses.ts';
 
@@ -13,15 +13,19 @@ export function guestProblemsOf(hosts: HostTable, name: string, networks: readon
   const guests = hosts.inventories.get(name)?.guests ?? [];
   // Also include the guests of Proxmox nodes without an agent, because those nodes cannot report their own guests.
   const own = guests.filter(({ host }) => host === name || !hosts.inventories.has(host));
-  return [...new Set(own.flatMap((guest) => problemOf(hosts, guest, networks) ?? []))].slice(0, MAX_PROBLEMS);
+  return [...new Set(own.flatMap((guest) => guestProblemOf(hosts, guest, networks) ?? []))].slice(0, MAX_PROBLEMS);
 }
 
 /** Returns a guest's problem. An address conflict takes precedence, because it is also the reason why the agent could not allocate. */
-export function problemOf(hosts: HostTable, guest: ConfiguredGuest, networks: readonly Network[]): string | undefined {
+export function guestProblemOf(
+  hosts: HostTable,
+  guest: InventoryGuest,
+  networks: readonly Network[],
+): string | undefined {
   for (const { vrf, ip, dormant } of guest.addresses ?? []) {
     for (const network of dormant ? [] : networks) {
       const offset = network.vrf === vrf ? network.offsetOf(ip) : undefined;
-      const conflict = offset === undefined ? undefined : conflictAt(hosts, network, offset);
+      const conflict = offset === undefined ? undefined : guestConflictAt(hosts, network, offset);
       if (conflict !== undefined) return conflict;
     }
   }
@@ -29,7 +33,7 @@ export function problemOf(hosts: HostTable, guest: ConfiguredGuest, networks: re
 }
 
 /** Names the guests that claim one address, if there are several. */
-export function conflictAt(hosts: HostTable, network: Network, offset: bigint): string | undefined {
+export function guestConflictAt(hosts: HostTable, network: Network, offset: bigint): string | undefined {
   const span = { first: offset, last: offset };
   if (staticUsesIn(hosts, network, span).length === 0) return undefined;
   const uses = staticUsesIn(hosts, network, span, latestReporters(hosts, network)).filter(({ dormant }) => !dormant);

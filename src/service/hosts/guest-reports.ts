@@ -2,11 +2,16 @@ import { type ErrorCode, PoolError } from '../../errors.ts';
 import { isOnHost } from '../../pool/decide/host.ts';
 import type { Origin } from '../../pool/events/events.ts';
 import { foldVm } from '../../pool/owner/uuid.ts';
-import type { DhcpFault, GuestAddress, GuestsReported, RefusedStart } from '../../system/hosts/guests.ts';
+import type {
+  GuestAddressState,
+  GuestsReported,
+  ReportedDhcpFault,
+  ReportedRefusal,
+} from '../../system/hosts/guests.ts';
 import type { Scope } from '../core/scope.ts';
 import { requireRegistered } from './access.ts';
 import type { LocalRequest } from './domain.ts';
-import type { Agent } from './identity.ts';
+import type { CallingAgent } from './identity.ts';
 import type { HostOptions } from './options.ts';
 
 /**
@@ -31,10 +36,10 @@ const NOT_FINAL: ReadonlySet<ErrorCode> = new Set([
 ]);
 
 interface Report {
-  readonly addresses?: readonly GuestAddress[];
-  readonly faults?: readonly DhcpFault[];
+  readonly addresses?: readonly GuestAddressState[];
+  readonly faults?: readonly ReportedDhcpFault[];
   /** `age` is in seconds. */
-  readonly refusals?: readonly (Omit<RefusedStart, 'at'> & { readonly age: number })[];
+  readonly refusals?: readonly (Omit<ReportedRefusal, 'at'> & { readonly age: number })[];
 }
 
 /** Stores the state of each host's guests and its refused starts, so that every node can explain a VM. */
@@ -49,12 +54,12 @@ export class GuestReports {
    * Stores only the changes, and ignores addresses that the host has no reason to serve. @throws the errors of {@link
    * requireRegistered}
    */
-  async record(scope: Scope, agent: Agent, report: Report): Promise<void> {
+  async record(scope: Scope, agent: CallingAgent, report: Report): Promise<void> {
     await this.#options.changes.runUnordered(scope, (origin) => this.#decide(scope, agent, report, origin));
   }
 
   /** Logs and stores the error of a request, if it keeps a VM from starting. It never throws. */
-  async noteRefusal(scope: Scope, agent: Agent, request: LocalRequest, error: unknown): Promise<void> {
+  async noteRefusal(scope: Scope, agent: CallingAgent, request: LocalRequest, error: unknown): Promise<void> {
     const { vmId: vm_id, reason, hostname, nics } = request;
     if (!['start', 'migrate'].includes(reason) || !(error instanceof PoolError) || NOT_FINAL.has(error.code)) return;
     const { code, message: text, details } = error;
@@ -70,11 +75,11 @@ export class GuestReports {
     await this.record(scope, agent, { refusals }).catch(() => undefined);
   }
 
-  #decide(scope: Scope, agent: Agent, report: Report, origin: Origin): GuestsReported[] {
+  #decide(scope: Scope, agent: CallingAgent, report: Report, origin: Origin): GuestsReported[] {
     const { hosts, agents } = this.#options;
     const { name } = requireRegistered(hosts, scope, agent).report;
     const known = hosts.guests.get(name);
-    const isServed = (address: GuestAddress) => this.#isServed(scope, name, address);
+    const isServed = (address: GuestAddressState) => this.#isServed(scope, name, address);
     const addresses = (report.addresses ?? [])
       .map((each) => (agents.storesReportDetails ? each : forOlderNodes(each)))
       .filter((each) => !isSame(each, known?.at(each)) && isServed(each));
@@ -96,7 +101,7 @@ export class GuestReports {
     return Object.keys(news).length === 0 ? [] : [{ type: 'guests_reported', name, ...news, ...origin }];
   }
 
-  #isServed(scope: Scope, host: string, { vrf, ip, mac }: GuestAddress): boolean {
+  #isServed(scope: Scope, host: string, { vrf, ip, mac }: GuestAddressState): boolean {
     const { hosts, visibility } = this.#options;
     const [network] = visibility.containing(scope, ip, vrf);
     const offset = network?.offsetOf(ip);
@@ -114,11 +119,11 @@ function windowOf<T>(all: readonly T[], time: number): T[] {
   return all.slice(first, first + SWEEP);
 }
 
-function forOlderNodes({ other_lease, external, ...address }: GuestAddress): GuestAddress {
+function forOlderNodes({ other_lease, external, ...address }: GuestAddressState): GuestAddressState {
   return address;
 }
 
-function isSame(a: GuestAddress, b: GuestAddress | undefined): boolean {
+function isSame(a: GuestAddressState, b: GuestAddressState | undefined): boolean {
   if (a.name_fault?.name !== b?.name_fault?.name || a.name_fault?.kind !== b?.name_fault?.kind) return false;
   if (a.other_lease?.server !== b?.other_lease?.server || a.other_lease?.ip !== b?.other_lease?.ip) return false;
   return (
@@ -126,6 +131,6 @@ function isSame(a: GuestAddress, b: GuestAddress | undefined): boolean {
   );
 }
 
-function contentOf(faults: readonly DhcpFault[]): string {
+function contentOf(faults: readonly ReportedDhcpFault[]): string {
   return JSON.stringify(faults.map(({ vrf, subjects, text }) => [vrf, subjects, text]));
 }

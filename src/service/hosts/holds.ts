@@ -2,7 +2,7 @@ import { isReturned } from '../../pool/allocation/epoch.ts';
 import { isOfGuest } from '../../pool/owner/link.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { isSameVm } from '../../pool/owner/normalize.ts';
-import type { KeptHold } from '../../system/hosts/events.ts';
+import type { StoredKeptHold } from '../../system/hosts/events.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { type HeldAddress, heldOfVm } from '../holds/held-addresses.ts';
 
@@ -19,7 +19,7 @@ export interface LastStart {
  * Returns why a host keeps a hold, according to its last report. Undefined if the hold has changed since that report, because each change
  * gives it a new ID.
  */
-export function keptBy(hosts: HostTable, host: string, { id }: HeldAddress): KeptHold['by'] | undefined {
+export function keptBy(hosts: HostTable, host: string, { id }: HeldAddress): StoredKeptHold['by'] | undefined {
   return hosts.all.get(host)?.report.kept?.find((each) => each.id === id)?.by;
 }
 

@@ -17,13 +17,13 @@ import { hasKeptAllAddresses } from './address-history.ts';
 import { domainOf, type LocalRequest } from './domain.ts';
 import { nextEpoch, staleRequestError } from './epoch.ts';
 import type { GuestReports } from './guest-reports.ts';
-import { type Agent, recordingConflicts } from './identity.ts';
+import { type CallingAgent, recordingConflicts } from './identity.ts';
 import { findLastStart } from './last-start.ts';
 import { readLinkHistory, refuseUnchecked } from './link-history.ts';
 import { declarationFor } from './local-declaration.ts';
-import { type LocalVm, LocalVms, renewalOf } from './local-vm.ts';
+import { LocalVms, renewalTimeOf, type VmOnHost } from './local-vm.ts';
 import { decideLostHolds, type RequestedAddress } from './lost-holds.ts';
-import { Takeovers } from './takeovers.ts';
+import { HostTakeovers } from './takeovers.ts';
 import type { HostOptions } from './options.ts';
 
 /** Names the VM that an agent changes. */
@@ -38,7 +38,7 @@ interface LocalChange extends Subject {
   readonly hostname?: string | undefined;
   /** How a migration to this host has ended. It is ignored if none is pending. */
   readonly migration?: 'completed' | 'aborted' | undefined;
-  /** Whether to renew the leases that are due; see {@link renewalOf}. */
+  /** Whether to renew the leases that are due; see {@link renewalTimeOf}. */
   readonly renew?: boolean | undefined;
   /** See {@link decideLostHolds}. */
   readonly hold?: readonly RequestedAddress[] | undefined;
@@ -53,15 +53,15 @@ interface LocalRelease extends Subject {
 export class HostVms {
   readonly #options: HostOptions;
   readonly #reports: GuestReports;
-  readonly #takeovers: Takeovers;
+  readonly #takeovers: HostTakeovers;
 
   constructor(options: HostOptions, reports: GuestReports) {
     this.#reports = reports;
-    this.#takeovers = new Takeovers(options);
+    this.#takeovers = new HostTakeovers(options);
     this.#options = options;
   }
 
-  get(scope: Scope, agent: Agent, vmId: string): Promise<LocalVm> {
+  get(scope: Scope, agent: CallingAgent, vmId: string): Promise<VmOnHost> {
     return this.#respond(scope, agent, vmId, async () => {
       await this.#options.transactions.latest();
       requireRegistered(this.#options.hosts, scope, agent);
@@ -69,12 +69,12 @@ export class HostVms {
   }
 
   /** Searches the history; see address-history.ts. @param vm from {@link get} */
-  hasKeptAllAddresses(scope: Scope, agent: Agent, vm: LocalVm): Promise<boolean> {
+  hasKeptAllAddresses(scope: Scope, agent: CallingAgent, vm: VmOnHost): Promise<boolean> {
     return hasKeptAllAddresses(this.#options.history, scope, this.#local(scope, agent), vm);
   }
 
   /** Gives the NICs of a VM their addresses, and releases nothing. @throws PoolError as {@link declarationFor} and {@link VmChanges.add} */
-  declare(scope: Scope, agent: Agent, request: LocalRequest): Promise<LocalVm> {
+  declare(scope: Scope, agent: CallingAgent, request: LocalRequest): Promise<VmOnHost> {
     const options = this.#options;
     const domainNow = () => domainOf(options, scope, this.#local(scope, agent), request);
     const prepare = async () => {
@@ -98,7 +98,7 @@ export class HostVms {
   }
 
   /** @throws PoolError `stale_request`, `invalid_request`, and as {@link decideLostHolds} */
-  update(scope: Scope, agent: Agent, change: LocalChange): Promise<LocalVm> {
+  update(scope: Scope, agent: CallingAgent, change: LocalChange): Promise<VmOnHost> {
     const { vmId, migration, hold = [] } = change;
     // The agent guard accepts new holds only if `withdrawnOn` is set. But `withdrawnOn` also makes it skip the holds that the end of a
     // migration needs, so one request cannot contain both `hold` and `migration`.
@@ -123,7 +123,7 @@ export class HostVms {
    *
    * @throws PoolError `stale_request`; `host_mismatch` for a NIC during a migration, and on its target
    */
-  release(scope: Scope, agent: Agent, release: LocalRelease): Promise<LocalVm> {
+  release(scope: Scope, agent: CallingAgent, release: LocalRelease): Promise<VmOnHost> {
     const assurances = release.epoch === undefined ? { withdrawnOn: agent.host } : {};
     return this.#respond(scope, agent, release.vmId, () =>
       this.#change(scope, agent, release, assurances, (all, origin) =>
@@ -148,7 +148,7 @@ export class HostVms {
   }
 
   /** Runs a request, and returns the VM as it is afterwards. */
-  #respond(scope: Scope, agent: Agent, vmId: string, request: () => Promise<unknown>): Promise<LocalVm> {
+  #respond(scope: Scope, agent: CallingAgent, vmId: string, request: () => Promise<unknown>): Promise<VmOnHost> {
     return recordingConflicts(this.#options, scope, agent, async () => {
       await request();
       // Do not check the machine again, because the request has done that. If the host has been replaced since, a refusal would hide a
@@ -159,7 +159,7 @@ export class HostVms {
 
   async #change(
     scope: Scope,
-    agent: Agent,
+    agent: CallingAgent,
     subject: Subject,
     assurances: Assurances,
     decide: (all: readonly LocatedAllocation[], origin: Origin, local: LocalVms) => PoolEvent[],
@@ -177,7 +177,7 @@ export class HostVms {
     });
   }
 
-  #local(scope: Scope, agent: Agent): LocalVms {
+  #local(scope: Scope, agent: CallingAgent): LocalVms {
     return new LocalVms(this.#options, scope, requireRegistered(this.#options.hosts, scope, agent));
   }
 }
@@ -240,6 +240,6 @@ function decideRemoval(
 
 /** Renews a lease only if it is due. Otherwise, an agent whose clock is ahead would renew it again after each renewal. */
 function renewed({ network, allocation }: LocatedAllocation, now: number): AttributesSpec {
-  if (now < (renewalOf({ network, allocation }) ?? Infinity)) return {};
+  if (now < (renewalTimeOf({ network, allocation }) ?? Infinity)) return {};
   return leaseWithin(network, allocation.offset, leaseOf({ ttl: allocation.attributes.ttl }, allocation, now), now);
 }

@@ -2,25 +2,25 @@ import { PoolError } from '../../errors.ts';
 import { decideUpdate } from '../../pool/decide/update.ts';
 import type { Origin, PoolEvent } from '../../pool/events/events.ts';
 import type { Network } from '../../pool/network/network.ts';
-import { factsOf, type RecordPredicate } from '../../pool/table/record-cursor.ts';
+import { factMaskOf, type RecordPredicate } from '../../pool/table/record-cursor.ts';
 import type { HostEvent } from '../../system/hosts/events.ts';
 import type { Host } from '../../system/hosts/table.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
-import { type Dispute, disputesIn, withoutDisputed } from '../holds/disputed-addresses.ts';
+import { type Dispute, hostDisputesIn, withoutDisputed } from '../holds/disputed-addresses.ts';
 import { heldFor, holdOf } from '../holds/held-addresses.ts';
 import { decideHostAddresses, decideLostAddresses, type HostAddresses } from '../holds/host-addresses.ts';
 import { ALL } from '../core/inflight.ts';
 import { requireWholeSite, type Scope } from '../core/scope.ts';
 import { requireAccess, requireHost, requireRegistered } from './access.ts';
-import { guardedNetworksOf, networksOf, resolveBinding, type ResolvedBinding } from './bindings.ts';
+import { boundNetworksOf, guardedNetworksOf, resolveBinding, type ResolvedBinding } from './bindings.ts';
 import type { GuardedRanges } from './filter/guarded-ranges.ts';
 import { HoldTransfers } from './hold-transfers.ts';
-import { type Agent, decideReplacement, recordingConflicts, refuseOtherMachine } from './identity.ts';
+import { type CallingAgent, decideReplacement, recordingConflicts, refuseOtherMachine } from './identity.ts';
 import { decideHoldsAfterDisputes } from './lost-holds.ts';
 import { decideAwaitedHeirs, decideInheritance, peerStatesOf } from './peers.ts';
 import { type AgentReport, decideReport, recoveryAfter, refuseLateReport } from './report.ts';
 import { defaultResolversOf, otherResolversOf } from './resolvers.ts';
-import { type HostStatus, statusOf } from './status.ts';
+import { type HostStatus, hostStatusOf } from './status.ts';
 import type { HostOptions } from './options.ts';
 
 /** The use cases of hosts: the reports of their agents, and what an operator does about a host that is gone. */
@@ -53,7 +53,7 @@ export class Hosts {
    *
    * @throws PoolError `host_conflict`, `stale_request`
    */
-  report(scope: Scope, agent: Agent, report: AgentReport) {
+  report(scope: Scope, agent: CallingAgent, report: AgentReport) {
     const { agents, hosts, changes, transactions, visibility } = this.#options;
     // Ignore the host's own addresses while a node runs an earlier release. Such a node makes no hold for an address that lies in a
     // reservation, and expects that reservations never overlap.
@@ -114,10 +114,10 @@ export class Hosts {
   }
 
   /** The networks about which an agent may report. @throws PoolError as {@link requireRegistered} */
-  async servedBy(scope: Scope, agent: Agent): Promise<Network[]> {
+  async servedBy(scope: Scope, agent: CallingAgent): Promise<Network[]> {
     const { hosts, transactions, visibility } = this.#options;
     await transactions.latest();
-    return networksOf(visibility, scope, requireRegistered(hosts, scope, agent));
+    return boundNetworksOf(visibility, scope, requireRegistered(hosts, scope, agent));
   }
 
   /**
@@ -161,13 +161,13 @@ export class Hosts {
       const transfers = new HoldTransfers(this.#options, name);
       const events = [
         ...held.flatMap((each) => transfers.decideAbandoned(each, origin)),
-        ...networksOf(visibility, scope, host).flatMap((network) => [
+        ...boundNetworksOf(visibility, scope, host).flatMap((network) => [
           ...decideCancel(network, name, origin),
           ...decideInheritance(hosts, name, network, origin),
         ]),
       ];
       const death: HostEvent = { type: 'host_declared_dead', name, ...origin };
-      const awaited = decideAwaitedHeirs(hosts, name, networksOf(visibility, scope, host), origin);
+      const awaited = decideAwaitedHeirs(hosts, name, boundNetworksOf(visibility, scope, host), origin);
       return { events, also: [...awaited, death], assurances: { withdrawnOn: name }, result: undefined };
     };
     await changes.exclusively(() => transactions.commitExclusive(scope, () => ALL, decide));
@@ -215,7 +215,7 @@ export class Hosts {
    * Holds the addresses whose disputes this report ends. Call it before storing the report, so that each address is protected by a dispute
    * or a hold at all times.
    */
-  async #holdAfterDisputes(scope: Scope, agent: Agent, report: AgentReport): Promise<void> {
+  async #holdAfterDisputes(scope: Scope, agent: CallingAgent, report: AgentReport): Promise<void> {
     const { hosts, visibility } = this.#options;
     const host = hosts.all.get(agent.host);
     if (!host?.report.disputed) return;
@@ -225,7 +225,7 @@ export class Hosts {
       dispute.host === agent.host && !remaining.has(`${dispute.vrf} ${dispute.ip}`);
     const ids = guardedNetworksOf(visibility, scope, host).map(({ id }) => id);
     await this.#changeReservations(scope, agent.host, ids, (network, origin) =>
-      decideHoldsAfterDisputes(disputesIn(hosts, network).filter(hasEnded), origin),
+      decideHoldsAfterDisputes(hostDisputesIn(hosts, network).filter(hasEnded), origin),
     );
   }
 
@@ -280,7 +280,7 @@ export class Hosts {
     }
   }
 
-  async #confirm(scope: Scope, agent: Agent, ids: readonly string[]): Promise<void> {
+  async #confirm(scope: Scope, agent: CallingAgent, ids: readonly string[]): Promise<void> {
     const { hosts, pool, transactions, visibility } = this.#options;
     const { host: name } = agent;
     const confirmed = (network: Network) =>
@@ -312,12 +312,12 @@ export class Hosts {
 
   /** Returns a host's status, without checking whether the scope may see the host. */
   statusOf(scope: Scope, host: Host, listHolds?: boolean): HostStatus {
-    return statusOf(this.#options, scope, host, this.#seen.get(host.report.name), listHolds);
+    return hostStatusOf(this.#options, scope, host, this.#seen.get(host.report.name), listHolds);
   }
 }
 
 function decideCancel(network: Network, target: string, origin: Origin): PoolEvent[] {
-  const migrating = factsOf('migrating_to');
+  const migrating = factMaskOf('migrating_to');
   const isMigrating: RecordPredicate = ({ facts }) => (facts & migrating) !== 0;
   return [...network.scan(isMigrating)].flatMap((found) => {
     if (typeof found === 'number' || found.attributes.migrating_to !== target) return [];
@@ -327,7 +327,7 @@ function decideCancel(network: Network, target: string, origin: Origin): PoolEve
 
 /** Clears the host of all allocations that are placed on it. A VM that was migrating away is placed on its migration target instead. */
 async function decideVacate(networks: readonly Network[], host: string, origin: Origin): Promise<PoolEvent[]> {
-  const placed = factsOf('host');
+  const placed = factMaskOf('host');
   const isPlaced: RecordPredicate = ({ facts }) => (facts & placed) !== 0;
   const slicer = new TimeSlicer();
   const events: PoolEvent[] = [];

@@ -19,7 +19,7 @@ const FORGET_MS = STORE_MS + 90_000;
 const REPLACE_MS = HOUR_MS;
 
 /** The agent that sends a request. Older agents and other programs send only the name of the host. */
-export interface Agent {
+export interface CallingAgent {
   readonly host: string;
   readonly version?: string | undefined;
   /** The fingerprints that identify the agent's machine; see {@link isSameMachine}. */
@@ -31,7 +31,7 @@ export interface Agent {
  *
  * @throws PoolError `host_conflict`
  */
-export function refuseOtherMachine(host: Host | undefined, agent: Agent): void {
+export function refuseOtherMachine(host: Host | undefined, agent: CallingAgent): void {
   if (!isOtherMachine(host, agent)) return;
   // Until the registered machine has reported after a restore, its registration comes only from the backup, so the message says so.
   const is_restored = host?.report.restored_at !== undefined && !host.report.disputed;
@@ -46,7 +46,7 @@ export function refuseOtherMachine(host: Host | undefined, agent: Agent): void {
 export async function recordingConflicts<T>(
   { hosts, changes }: HostOptions,
   scope: Scope,
-  agent: Agent,
+  agent: CallingAgent,
   request: () => Promise<T>,
 ): Promise<T> {
   try {
@@ -86,12 +86,12 @@ export function decideReplacement(host: Host, origin: Origin): HostReported {
   return { ...report, machine: refused.machine, seen_at: refused.at, ...origin };
 }
 
-function isOtherMachine(host: Host | undefined, { machine }: Agent): boolean {
+function isOtherMachine(host: Host | undefined, { machine }: CallingAgent): boolean {
   const known = host?.death ? undefined : host?.report.machine;
   return known !== undefined && machine !== undefined && !isSameMachine(known, machine);
 }
 
-function decideRefusal(host: Host | undefined, agent: Agent, origin: Origin): HostReported[] {
+function decideRefusal(host: Host | undefined, agent: CallingAgent, origin: Origin): HostReported[] {
   const { machine } = agent;
   if (!host || !machine || !isOtherMachine(host, agent)) return [];
   const { inventory: _unchanged, ...report } = host.report;

@@ -1,24 +1,24 @@
 import {
-  type Claim,
   decideAddJoinToken,
   decideClaim,
   decideRevokeJoinToken,
+  type JoinClaim,
   joinSecretError,
   joinTokenName,
 } from '../../access/decide-join.ts';
 import { resolveToken } from '../../access/decide.ts';
-import type { Origin, TokenEvent } from '../../access/events.ts';
+import type { AccessOrigin, TokenEvent } from '../../access/events.ts';
 import type { Token } from '../../access/token-table.ts';
 import { isSameMachine } from '../../api/machine.ts';
 import { PoolError } from '../../errors.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { shellWord } from '../../shell-quote.ts';
-import type { HostSettings } from '../../system/hosts/events.ts';
+import type { StoredHostSettings } from '../../system/hosts/events.ts';
 import type { Host } from '../../system/hosts/table.ts';
 import { newId } from '../core/id.ts';
 import { peopleOf, type Scope } from '../core/scope.ts';
 import { guardedNetworksOf } from './bindings.ts';
-import { type Agent, recordingConflicts } from './identity.ts';
+import { type CallingAgent, recordingConflicts } from './identity.ts';
 import type { HostOptions } from './options.ts';
 
 interface JoinTokenRequest {
@@ -28,12 +28,12 @@ interface JoinTokenRequest {
   readonly id_key: string;
 }
 
-interface Candidate extends Agent, Claim {
+interface Candidate extends CallingAgent, JoinClaim {
   /** Whether the machine says that it already has the settings of that host. */
   readonly isSetUp: boolean;
 }
 
-interface OtherHost extends HostSettings {
+interface OtherHost extends StoredHostSettings {
   readonly host: string;
   /** The ID of the network. */
   readonly network: string;
@@ -105,7 +105,7 @@ export class Joins {
     });
   }
 
-  #decideClaim(scope: Scope, candidate: Candidate, origin: Origin): TokenEvent[] {
+  #decideClaim(scope: Scope, candidate: Candidate, origin: AccessOrigin): TokenEvent[] {
     const { tokens, hosts, random } = this.#options;
     this.#requireAccess(scope, candidate.host);
     const events = decideClaim(tokens, newId('token', random), candidate.host, candidate, origin);

@@ -7,7 +7,7 @@ import type { StartForced } from '../../system/hosts/forced-start.ts';
 import type { Scope } from '../core/scope.ts';
 import { heldOfVm } from '../holds/held-addresses.ts';
 import { placedOn } from '../holds/serving-hosts.ts';
-import { type Domain, type LocalRequest, networksOfNics } from './domain.ts';
+import { type LocalRequest, networksOfNics, type ReportedDomain } from './domain.ts';
 import { formerHostsOf, type LastStart } from './holds.ts';
 import type { HostOptions } from './options.ts';
 
@@ -19,7 +19,7 @@ const TYPES: readonly Trace['type'][] = ['ip_allocated', 'ip_updated', 'ip_relea
 export async function findLastStart(
   options: HostOptions,
   scope: Scope,
-  domain: Domain,
+  domain: ReportedDomain,
   { reason, force }: LocalRequest,
 ): Promise<LastStart | undefined> {
   if (force || (reason !== 'start' && reason !== 'attach' && !domain.isRestored)) return undefined;
@@ -36,7 +36,7 @@ export async function findLastStart(
 
 async function searchLastStart(
   { history }: HostOptions,
-  { id, nics }: Domain,
+  { id, nics }: ReportedDomain,
 ): Promise<Omit<LastStart, 'holdIds'> | undefined> {
   const networkIds = networksOfNics(nics).map((network) => network.id);
   const traces: Trace[] = [];

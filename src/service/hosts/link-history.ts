@@ -11,19 +11,23 @@ import { isSameVm } from '../../pool/owner/normalize.ts';
 import { foldVm, isUuid } from '../../pool/owner/uuid.ts';
 import type { Scope } from '../core/scope.ts';
 import { isSameAllocation } from '../vms/vm.ts';
-import type { Domain, DomainPast } from './domain.ts';
-import { hasDomain, linkRefusal, type Match, matchesOf } from './linking.ts';
+import type { DomainPast, ReportedDomain } from './domain.ts';
+import { hasDomain, linkRefusal, type MacMatch, matchesOf } from './linking.ts';
 import { addressesToClaim } from './unowned.ts';
 import type { HostOptions } from './options.ts';
 
 interface LinkHistory {
   /** The allocations that matched the domain's MACs when the history was read. */
-  readonly checked: readonly Match[];
+  readonly checked: readonly MacMatch[];
   readonly past: DomainPast;
 }
 
 /** @throws PoolError `mac_taken` */
-export async function readLinkHistory(options: HostOptions, scope: Scope, domain: Domain): Promise<LinkHistory> {
+export async function readLinkHistory(
+  options: HostOptions,
+  scope: Scope,
+  domain: ReportedDomain,
+): Promise<LinkHistory> {
   const checked = candidatesOf(scope, domain);
   if (!domain.force && !domain.isRestored) for (const match of checked) await refuseReusedMac(options, domain, match);
   const wereLinked = await Promise.all(matchesOf(scope, domain).map((match) => wasLinked(options, domain, match)));
@@ -36,10 +40,10 @@ export async function readLinkHistory(options: HostOptions, scope: Scope, domain
 }
 
 /** @throws PoolError `conflict` if a VM has got a MAC of the domain, or has started, since the history was read */
-export function refuseUnchecked(scope: Scope, domain: Domain, checked: readonly Match[]): void {
-  const stateOf = ({ allocation }: Match) =>
+export function refuseUnchecked(scope: Scope, domain: ReportedDomain, checked: readonly MacMatch[]): void {
+  const stateOf = ({ allocation }: MacMatch) =>
     [allocation.vm_id, guestIdOf(allocation), allocation.attributes.epoch].join();
-  const isChecked = (match: Match) =>
+  const isChecked = (match: MacMatch) =>
     checked.some((each) => isSameAllocation(each, match) && stateOf(each) === stateOf(match));
   if (candidatesOf(scope, domain).every(isChecked)) return;
   throw new PoolError('conflict', 'Another request has just assigned a MAC of this guest: try again', {
@@ -47,7 +51,7 @@ export function refuseUnchecked(scope: Scope, domain: Domain, checked: readonly 
   });
 }
 
-function candidatesOf(scope: Scope, domain: Domain): Match[] {
+function candidatesOf(scope: Scope, domain: ReportedDomain): MacMatch[] {
   return [...matchesOf(scope, domain), ...addressesToClaim(domain)];
 }
 
@@ -56,7 +60,7 @@ function candidatesOf(scope: Scope, domain: Domain): Match[] {
  * VM that gets the address, while the previous VM's domain may still exist with that MAC. Any other MAC was entered by a user, and is taken
  * to mean this domain.
  */
-async function refuseReusedMac({ history }: HostOptions, domain: Domain, match: Match): Promise<void> {
+async function refuseReusedMac({ history }: HostOptions, domain: ReportedDomain, match: MacMatch): Promise<void> {
   const { network, allocation, mac } = match;
   if (!mayBeDerived(mac) && fixedMacAt(network, allocation.offset) !== mac) return;
   const uuid = foldVm(domain.id);
@@ -77,7 +81,7 @@ async function refuseReusedMac({ history }: HostOptions, domain: Domain, match: 
   );
 }
 
-async function wasLinked({ history }: HostOptions, { id }: Domain, match: Match): Promise<boolean> {
+async function wasLinked({ history }: HostOptions, { id }: ReportedDomain, match: MacMatch): Promise<boolean> {
   const { network, allocation } = match;
   if (hasDomain(match) || allocation.attributes.host !== undefined) return false;
   const where = { network: network.id, ip: network.ipAt(allocation.offset), since: allocation.allocated_at };
@@ -95,7 +99,7 @@ async function wasLinked({ history }: HostOptions, { id }: Domain, match: Match)
 async function madeByHosts(
   { finder, history }: HostOptions,
   scope: Scope,
-  { id }: Domain,
+  { id }: ReportedDomain,
 ): Promise<LocatedAllocation[]> {
   if (scope.host === undefined || isUuid(id)) return [];
   const made = [];
@@ -113,7 +117,7 @@ async function madeByHosts(
 
 async function hostsOfPredecessor(
   options: HostOptions,
-  taken: readonly Match[],
+  taken: readonly MacMatch[],
 ): Promise<DomainPast['hostsOfPredecessor']> {
   const lastHosts = await Promise.all(taken.map((match) => lastHostOfDomain(options, match)));
   const names = [...new Set(lastHosts)].filter((name) => name !== undefined);
@@ -137,7 +141,7 @@ async function isDeletedHost({ history, hosts }: HostOptions, name: string): Pro
  */
 async function lastHostOfDomain(
   { history }: HostOptions,
-  { network, allocation, mac }: Match,
+  { network, allocation, mac }: MacMatch,
 ): Promise<string | undefined> {
   const { vm_id, attributes } = allocation;
   const types = ['ip_allocated', 'ip_updated', 'ip_adopted'];

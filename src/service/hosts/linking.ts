@@ -10,11 +10,11 @@ import { heldAt, heldOfVm } from '../holds/held-addresses.ts';
 import type { Scope } from '../core/scope.ts';
 import { livingRivalOf } from '../vms/placement.ts';
 import { isLinked, isSameAllocation } from '../vms/vm.ts';
-import type { Domain } from './domain.ts';
+import type { ReportedDomain } from './domain.ts';
 import type { HostOptions } from './options.ts';
 
 /** An allocation that has one of a domain's MACs, but does not belong to that domain yet. */
-export interface Match extends LocatedAllocation {
+export interface MacMatch extends LocatedAllocation {
   readonly mac: string;
   /**
    * Whether an error message must omit the ID of the allocation's VM. With the ID and a MAC, a host's token could take over a running VM.
@@ -26,7 +26,7 @@ export interface Match extends LocatedAllocation {
  * Finds the allocations of other VM IDs that have one of a domain's MACs. Floating addresses never match, because their MAC belongs to a
  * service.
  */
-export function matchesOf(scope: Scope, { id, local, nics }: Domain): Match[] {
+export function matchesOf(scope: Scope, { id, local, nics }: ReportedDomain): MacMatch[] {
   if (!isUuid(id)) return [];
   return nics
     .flatMap(({ mac, resolved }) =>
@@ -54,7 +54,7 @@ export function matchesOf(scope: Scope, { id, local, nics }: Domain): Match[] {
 export function allocationsToLink(
   options: HostOptions,
   scope: Scope,
-  domain: Domain,
+  domain: ReportedDomain,
   own: readonly LocatedAllocation[],
 ): LocatedAllocation[] {
   const { finder, realms } = options;
@@ -63,7 +63,7 @@ export function allocationsToLink(
   if (!match) return [];
   const vmId = match.allocation.vm_id;
   const tenants = new Set(matches.flatMap(({ network }) => realms.tenantOf(network) ?? []));
-  const isOtherVm = ({ allocation }: Match) =>
+  const isOtherVm = ({ allocation }: MacMatch) =>
     !isSameVm(allocation.vm_id, vmId) && !isOfGuest(allocation, guestIdOf(match.allocation));
   const second = tenants.size > 1 ? matches.at(-1) : matches.find(isOtherVm);
   if (second) throw linkRefusal(match, `but ${describe(second)}: correct the MACs, or enter both addresses for one VM`);
@@ -99,8 +99,8 @@ export function hasDomain(located: LocatedAllocation): boolean {
  * @param own the allocations that the domain has already
  */
 function refuseOtherDomain(
-  match: Match,
-  domain: Domain,
+  match: MacMatch,
+  domain: ReportedDomain,
   own: readonly LocatedAllocation[],
   joining: readonly LocatedAllocation[],
 ): void {
@@ -119,7 +119,7 @@ function refuseOtherDomain(
 /** Whether the VM's former domain was lost with its host, so that a new domain may take its place. */
 function isPredecessorGone(
   { hosts }: HostOptions,
-  { local, force, past }: Domain,
+  { local, force, past }: ReportedDomain,
   joining: readonly LocatedAllocation[],
 ): boolean {
   // A migrating VM does not count as gone, because its guest may have reached the target before the source host died.
@@ -140,8 +140,8 @@ function isPredecessorGone(
 /** @throws PoolError `mac_taken` if the VM is entered for another host, or its MAC was last seen there */
 export function refuseOtherHost(
   { hosts, lastHostOf }: HostOptions,
-  { local: { name }, force }: Domain,
-  matches: readonly Match[],
+  { local: { name }, force }: ReportedDomain,
+  matches: readonly MacMatch[],
   all: readonly LocatedAllocation[],
 ): void {
   const host = livingRivalOf(hosts, all, name);
@@ -167,7 +167,7 @@ export function refuseOtherHost(
  * Refuses a link while a hold names another guest, because a host may still be running that guest. The error's `awaited` field makes the
  * agent retry.
  */
-function refuseHeld(match: Match, { id }: Domain, all: readonly LocatedAllocation[]): void {
+function refuseHeld(match: MacMatch, { id }: ReportedDomain, all: readonly LocatedAllocation[]): void {
   const holds = all.flatMap(({ network, allocation }) => [
     heldAt(network, allocation.offset),
     ...heldOfVm(guestIdOf(allocation), network),
@@ -178,7 +178,7 @@ function refuseHeld(match: Match, { id }: Domain, all: readonly LocatedAllocatio
   throw linkRefusal(match, text, { awaited });
 }
 
-function otherIdError(match: Match, ownId: string): PoolError {
+function otherIdError(match: MacMatch, ownId: string): PoolError {
   const { network, allocation } = match;
   const release = command('release', network.ipAt(allocation.offset), ...vrfFlagOf(network.vrf));
   const remedy = hasDomain(match) ? 'use another MAC' : `use another MAC, or remove the second entry with ${release}`;
@@ -186,7 +186,7 @@ function otherIdError(match: Match, ownId: string): PoolError {
 }
 
 export function linkRefusal(
-  match: Match,
+  match: MacMatch,
   reason: string,
   more: { readonly host?: string; readonly seen_on?: string; readonly awaited?: readonly string[] } = {},
 ): PoolError {
@@ -206,7 +206,7 @@ export function linkRefusal(
   return new PoolError('mac_taken', `${describe(match, host)}, ${reason}`, details);
 }
 
-function describe({ network, allocation, mac, isIdSecret }: Match, host = allocation.attributes.host): string {
+function describe({ network, allocation, mac, isIdSecret }: MacMatch, host = allocation.attributes.host): string {
   const where = host === undefined ? '' : ` on host ${host}`;
   const name =
     isIdSecret || allocation.vm_id === '' ? (allocation.attributes.hostname ?? 'another VM') : allocation.vm_id;

@@ -4,11 +4,11 @@ import type { Scope } from '../core/scope.ts';
 import { isConfiguredFor } from '../holds/static-addresses.ts';
 import type { Declaration } from '../vms/declaration.ts';
 import { notForDhcpError } from './bindings.ts';
-import { type Domain, type LocalRequest, networksOfNics } from './domain.ts';
+import { type LocalRequest, networksOfNics, type ReportedDomain } from './domain.ts';
 import { type DomainVm, vmOf } from './domain-vm.ts';
 import { nameNics } from './nic-names.ts';
 import { termsOfRecovery } from './recovery-terms.ts';
-import { type Situation, situationOf } from './situation.ts';
+import { situationOf, type VmSituation } from './situation.ts';
 import { refuseAwaited, refuseAwaitedClaim, termsOfAttachment, termsOfMigration, termsOfStart } from './start-terms.ts';
 import type { HostOptions } from './options.ts';
 
@@ -24,7 +24,12 @@ const TERMS_BY_REASON = {
  *
  * @throws PoolError `agents_pending`, `host_mismatch`, `stale_request`, `address_reserved`, `invalid_request`, `mac_taken`
  */
-export function declarationFor(options: HostOptions, scope: Scope, domain: Domain, request: LocalRequest): Declaration {
+export function declarationFor(
+  options: HostOptions,
+  scope: Scope,
+  domain: ReportedDomain,
+  request: LocalRequest,
+): Declaration {
   const { hostname, reason } = request;
   const unserved = networksOfNics(domain.nics).find((network) => !isForDhcp(network));
   if (unserved) throw notForDhcpError(unserved);
@@ -42,7 +47,7 @@ export function declarationFor(options: HostOptions, scope: Scope, domain: Domai
  * Whether the addresses that are configured statically in a starting guest replace its current allocations. They do not if a user entered
  * the VM's addresses, because a host must not release those.
  */
-function followsConfiguration({ hosts }: HostOptions, { request, nics, existing, vm }: Situation): boolean {
+function followsConfiguration({ hosts }: HostOptions, { request, nics, existing, vm }: VmSituation): boolean {
   const isEntered = vm.joining.length > 0 || existing.some(({ allocation }) => outlivesDomain(allocation.attributes));
   if (request.reason !== 'start' || isEntered) return false;
   const requested = nics.flatMap(({ ips = [], ...nic }) => ips.map((ip) => ({ ...nic, ip })));
@@ -58,7 +63,7 @@ function followsConfiguration({ hosts }: HostOptions, { request, nics, existing,
  * Returns the declaration that links a stopped domain. The domain is linked only if a user has assigned the VM to this host, because it
  * might otherwise be a forgotten copy of a guest on another host.
  */
-function declarationOfLink({ id, local }: Domain, { subject, joining }: DomainVm): Declaration {
+function declarationOfLink({ id, local }: ReportedDomain, { subject, joining }: DomainVm): Declaration {
   const isEnteredHere = joining.some(({ allocation }) => allocation.attributes.host === local.name);
   return { ...(isEnteredHere ? subject : { vmId: id }), nics: [] };
 }

@@ -8,8 +8,8 @@ import type { Host } from '../../system/hosts/table.ts';
 import { findDisputeOf } from '../holds/disputed-addresses.ts';
 import { type HeldAddress, heldFor, heldOfVm } from '../holds/held-addresses.ts';
 import type { Scope } from '../core/scope.ts';
-import { epochOf, type Vm } from '../vms/vm.ts';
-import { guardedNetworksOf, networksOf } from './bindings.ts';
+import { highestEpochOf, type Vm } from '../vms/vm.ts';
+import { boundNetworksOf, guardedNetworksOf } from './bindings.ts';
 import { exemptIdsOf } from './filter/exemptions.ts';
 import { type Permissions, permissionsOf } from './filter/permissions.ts';
 import { formerHostsOf } from './holds.ts';
@@ -20,7 +20,7 @@ interface LocalAddress extends LocatedAllocation, ServedAddress {
   readonly mac: string;
   /** See {@link AgentGuard.protects}. */
   readonly isGuarded: boolean;
-  /** See {@link renewalOf}. */
+  /** See {@link renewalTimeOf}. */
   readonly renewAt: number | undefined;
 }
 
@@ -28,7 +28,7 @@ interface LocalAddress extends LocatedAllocation, ServedAddress {
 type Awaited = 'this_host' | 'other_hosts';
 
 /** A VM as one host sees it. The VM has no NICs if the pool does not place it on that host. */
-export interface LocalVm {
+export interface VmOnHost {
   readonly vm: Vm;
   /** The addresses that DHCP serves, in order of preference. */
   readonly dhcp: readonly LocalAddress[];
@@ -59,7 +59,7 @@ export class LocalVms {
   readonly #tenants: ReadonlySet<string | undefined>;
 
   constructor(options: HostOptions, scope: Scope, host: Host) {
-    const networks = networksOf(options.visibility, scope, host);
+    const networks = boundNetworksOf(options.visibility, scope, host);
     this.name = host.report.name;
     this.served = new ServedNetworks(networks, options.renumberings);
     this.guarded = guardedNetworksOf(options.visibility, scope, host);
@@ -96,7 +96,7 @@ export class LocalVms {
     return this.#epochAmong(vmId, all, this.#localAmong(vmId, all));
   }
 
-  get(vmId: string): LocalVm {
+  get(vmId: string): VmOnHost {
     const { agents, finder, hosts } = this.#options;
     const all = finder.ofGuest(this.#scope, vmId);
     const allocations = this.#localAmong(vmId, all);
@@ -107,7 +107,7 @@ export class LocalVms {
       // protects such an address.
       const isTemporary = address.isTemporary || allocation.attributes.host === undefined;
       const isGuarded = agents.protects(network, allocation);
-      const renewAt = renewalOf({ network, allocation });
+      const renewAt = renewalTimeOf({ network, allocation });
       return [{ network, allocation, ...address, mac: address.mac, isTemporary, isGuarded, renewAt }];
     });
     // Look for any address that is migrating, because the VM's addresses in a host-local network do not migrate with it.
@@ -140,7 +140,7 @@ export class LocalVms {
     return this.#tenants.size > 1 ? this.#withoutNamesakes(vmId, local) : local;
   }
 
-  /** See {@link epochOf}. */
+  /** See {@link highestEpochOf}. */
   #epochAmong(
     vmId: string,
     all: readonly LocatedAllocation[],
@@ -149,7 +149,7 @@ export class LocalVms {
     const { agents, realms } = this.#options;
     if (!agents.hasEpochs) return undefined;
     const own = realms.of(local.length > 0 ? local : this.#heldOf(vmId));
-    return epochOf(all.filter(({ network }) => own.includes(realms.keyOf(network))));
+    return highestEpochOf(all.filter(({ network }) => own.includes(realms.keyOf(network))));
   }
 
   /**
@@ -216,7 +216,7 @@ export function belongsTo(host: string, all: readonly LocatedAllocation[]): bool
  * imposes on all its addresses, because nobody else would. For any other lease the result is undefined, because the client that requested
  * it is responsible for renewing it.
  */
-export function renewalOf({ network, allocation }: LocatedAllocation): number | undefined {
+export function renewalTimeOf({ network, allocation }: LocatedAllocation): number | undefined {
   const { expires_at, ttl, floating } = allocation.attributes;
   const limits = network.pools?.at(allocation.offset)?.settings;
   if (floating || (limits?.ttl ?? limits?.max_ttl) === undefined) return undefined;

@@ -54,7 +54,7 @@ export function decideLostHolds(
     throw new PoolError('stale_request', text, { field: 'hold', host: local.name });
   }
   return resolvePlaces(local, addresses).flatMap((place) => {
-    const conflict = conflictAt(place, vmId);
+    const conflict = holdConflictAt(place, vmId);
     if (conflict) throw conflict;
     return decideLostHold(place, vmId, local.name, origin);
   });
@@ -68,7 +68,7 @@ export function decideLostHolds(
  * @param ended the disputes of one host in one network
  */
 export function decideHoldsAfterDisputes(ended: readonly Dispute[], origin: Origin): PoolEvent[] {
-  const unprotected = ended.filter((dispute) => !isRegistered(dispute) && !conflictAt(dispute, dispute.vm_id));
+  const unprotected = ended.filter((dispute) => !isRegistered(dispute) && !holdConflictAt(dispute, dispute.vm_id));
   const byOffset = new Map(unprotected.map((dispute) => [dispute.offset, dispute]));
   return [...byOffset.values()].flatMap((dispute) => decideLostHold(dispute, dispute.vm_id, dispute.host, origin));
 }
@@ -83,7 +83,7 @@ function isRegistered({ network, offset, host }: Dispute): boolean {
  * Returns the error that prevents holding an address for a VM, or undefined if there is none. An allocated range always conflicts, because
  * a hold cannot cover part of a range.
  */
-export function conflictAt({ network, offset }: Place, vm_id: string): PoolError | undefined {
+export function holdConflictAt({ network, offset }: Place, vm_id: string): PoolError | undefined {
   const ip = network.ipAt(offset);
   const details = { field: 'hold', ip, network: network.id };
   const allocation = network.within({ first: offset, last: offset });

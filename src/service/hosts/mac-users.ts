@@ -2,7 +2,7 @@ import { SetMap } from '../../collections/set-map.ts';
 import { guestIdOf } from '../../pool/owner/link.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { isUuid } from '../../pool/owner/uuid.ts';
-import type { UnservedNic } from '../../system/hosts/events.ts';
+import type { StoredUnservedNic } from '../../system/hosts/events.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { heldWithMac } from '../holds/held-addresses.ts';
 
@@ -16,7 +16,7 @@ interface MacUser {
 export class MacUsers {
   readonly #hosts: HostTable;
   /** The NICs that hosts have reported as unserved, by MAC. Collected on first use. */
-  #unserved: SetMap<string, UnservedNic & MacUser> | undefined;
+  #unserved: SetMap<string, StoredUnservedNic & MacUser> | undefined;
 
   constructor(hosts: HostTable) {
     this.#hosts = hosts;
@@ -35,8 +35,8 @@ export class MacUsers {
     return all.filter(({ vm_id }) => isUuid(vm_id));
   }
 
-  #collectUnserved(): SetMap<string, UnservedNic & MacUser> {
-    const byMac = new SetMap<string, UnservedNic & MacUser>();
+  #collectUnserved(): SetMap<string, StoredUnservedNic & MacUser> {
+    const byMac = new SetMap<string, StoredUnservedNic & MacUser>();
     for (const [reporter, { report, death }] of this.#hosts.all)
       if (!death) for (const nic of report.unserved ?? []) byMac.add(nic.mac, { ...nic, reporter });
     return byMac;

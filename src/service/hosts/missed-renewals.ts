@@ -5,7 +5,7 @@ import { allocationAt } from '../../pool/events/event-records.ts';
 import type { Origin, PoolEvent } from '../../pool/events/events.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import { ServingHosts } from '../holds/serving-hosts.ts';
-import { renewalOf } from './local-vm.ts';
+import { renewalTimeOf } from './local-vm.ts';
 import type { HoldOptions } from '../holds/options.ts';
 
 /** How long agents have to reconnect and renew their leases after the service has started; milliseconds. */
@@ -42,7 +42,7 @@ export class MissedRenewals {
   }
 
   #decideExtension({ network, allocation }: LocatedAllocation, origin: Origin): PoolEvent[] | undefined {
-    const renewAt = renewalOf({ network, allocation });
+    const renewAt = renewalTimeOf({ network, allocation });
     const names = this.#serving.of(network, allocation);
     if (renewAt === undefined || names.length === 0) return undefined;
     const place = { vrf: network.vrf, ip: network.ipAt(allocation.offset) };

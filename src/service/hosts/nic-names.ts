@@ -6,7 +6,7 @@ import { newNicName, nicNumberOf } from '../../pool/owner/nic-name.ts';
 import { storedOwner } from '../../pool/owner/normalize.ts';
 import { heldOfVm } from '../holds/held-addresses.ts';
 import type { DeclaredNic } from '../vms/declaration.ts';
-import type { Domain, LocalRequest, ResolvedNic } from './domain.ts';
+import type { LocalRequest, ReportedDomain, ResolvedNic } from './domain.ts';
 import type { DomainVm } from './domain-vm.ts';
 
 /** The NIC names under which to look for a VM's sticky addresses, which can only be found by NIC name. An agent reports at most 16 NICs. */
@@ -22,7 +22,7 @@ const USUAL_NAMES: readonly string[] = Array.from({ length: 16 }, (_, number) =>
  * 5. A new name.
  */
 export function nameNics(
-  domain: Domain,
+  domain: ReportedDomain,
   { allocations: all, claims, entered }: DomainVm,
   reason: LocalRequest['reason'],
 ): DeclaredNic[] {
@@ -83,7 +83,7 @@ function heldNameOf({ mac, resolved }: ResolvedNic, vmId: string): string | unde
 }
 
 /** Returns the names of released NICs that a running guest may still have. A new NIC must not get their addresses. */
-function heldNamesOf({ id, local }: Domain): string[] {
+function heldNamesOf({ id, local }: ReportedDomain): string[] {
   const holds = local.served.all.flatMap((network) => heldOfVm(id, network));
   return holds.filter(({ macs }) => macs.length > 0).map(({ owner }) => owner.nic);
 }

@@ -1,7 +1,7 @@
 // Finds the guests that got a wrong address from another DHCP server, and describes the remedy.
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { Network } from '../../pool/network/network.ts';
-import type { GuestAddress, OtherLease } from '../../system/hosts/guests.ts';
+import type { GuestAddressState, OtherLease } from '../../system/hosts/guests.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { command, vrfFlagOf } from '../core/remedy.ts';
 import { describeVm } from '../core/vm-words.ts';
@@ -18,7 +18,8 @@ export interface WrongLease extends OtherLease {
 }
 
 /** Returns the lease that another DHCP server gave a guest, or undefined if the guest has its own address, from whichever server. */
-export function wrongLeaseOf({ ip, mac, answer, other_lease }: Partial<GuestAddress> = {}): OtherLease | undefined {
+export function wrongLeaseOf({ ip, mac, answer, other_lease }: Partial<GuestAddressState> = {}):
+  OtherLease | undefined {
   return other_lease?.ip === ip || answer === mac ? undefined : other_lease;
 }
 
@@ -46,7 +47,7 @@ export function wrongLeasesOn(hosts: HostTable, host: string, networks: readonly
 }
 
 /** Finds the allocation of a reported address, if the report is still current. The address may have been released or moved since. */
-function locate(network: Network, { vrf, ip, mac }: GuestAddress, host: string): LocatedAllocation | undefined {
+function locate(network: Network, { vrf, ip, mac }: GuestAddressState, host: string): LocatedAllocation | undefined {
   const offset = network.vrf === vrf ? network.offsetOf(ip) : undefined;
   const allocation = offset === undefined ? undefined : network.byOffset(offset);
   const isCurrent = allocation?.attributes.mac === mac && (allocation.attributes.host ?? host) === host;

@@ -11,14 +11,14 @@ import type { Scope } from '../core/scope.ts';
 import { heldAt, isReservedByUser } from '../holds/held-addresses.ts';
 import type { ResolvedNic } from './domain.ts';
 import { staleRequestError } from './epoch.ts';
-import type { Situation, Terms } from './situation.ts';
+import type { DeclarationTerms, VmSituation } from './situation.ts';
 import type { HostOptions } from './options.ts';
 
 /**
  * Returns the terms for registering a VM again. A recovery is not a start, so it creates no new epoch, and uses the epoch that the agent
  * remembers. If two hosts have the VM after a restore, the host with the higher epoch wins.
  */
-export function termsOfRecovery({ hosts }: HostOptions, _scope: Scope, situation: Situation): Terms {
+export function termsOfRecovery({ hosts }: HostOptions, _scope: Scope, situation: VmSituation): DeclarationTerms {
   const { local, request, nics, holders, isOrphan, stored } = situation;
   const { vmId, epoch: sent } = request;
   const lead = sent === undefined || stored === undefined ? 0 : sent - stored;
@@ -38,7 +38,7 @@ export function termsOfRecovery({ hosts }: HostOptions, _scope: Scope, situation
 }
 
 /** Returns the host on which a VM started after it ran on this host, if deleting the VM has erased the epoch of that start. */
-function laterHostOfDeleted({ local, request: { epoch, lastStart } }: Situation): string | undefined {
+function laterHostOfDeleted({ local, request: { epoch, lastStart } }: VmSituation): string | undefined {
   if (!epoch || !lastStart || lastStart.epoch <= epoch || lastStart.hosts.includes(local.name)) return undefined;
   return lastStart.hosts[0];
 }
@@ -49,7 +49,7 @@ function laterHostOfDeleted({ local, request: { epoch, lastStart } }: Situation)
  *
  * @param restoredAt milliseconds since 1970
  */
-function refuseRegistered(hosts: HostTable, restoredAt: number, { local: { name }, existing }: Situation): void {
+function refuseRegistered(hosts: HostTable, restoredAt: number, { local: { name }, existing }: VmSituation): void {
   for (const { network, allocation } of existing) {
     const { vm_id, allocated_at, attributes } = allocation;
     const { host } = attributes;

@@ -2,20 +2,20 @@ import { PoolError } from '../../errors.ts';
 import type { Origin } from '../../pool/events/events.ts';
 import type { Network } from '../../pool/network/network.ts';
 import type {
-  DisputedAddress,
   HostConnection,
   HostReported,
-  HostSettings,
-  KeptHold,
-  MissingVm,
   ReportedSubnet,
+  StoredDisputedAddress,
+  StoredHostSettings,
+  StoredKeptHold,
+  StoredMissingVm,
   SubnetNeed,
 } from '../../system/hosts/events.ts';
 import type { FilterTriggered } from '../../system/hosts/filter.ts';
 import type { Host } from '../../system/hosts/table.ts';
 import type { BindingRequest, ResolvedBinding } from './bindings.ts';
 import { decideTriggers, isCredible } from './filter/findings.ts';
-import { type Agent, refusedMachineOf } from './identity.ts';
+import { type CallingAgent, refusedMachineOf } from './identity.ts';
 import { STORE_MS } from './status.ts';
 import type { HostOptions } from './options.ts';
 
@@ -32,8 +32,8 @@ export interface AgentReport {
   readonly confirmed: readonly string[];
   /** Whether the response lists the remaining holds. The default is true. */
   readonly listHolds?: boolean;
-  readonly kept: readonly KeptHold[];
-  readonly missing: readonly MissingVm[];
+  readonly kept: readonly StoredKeptHold[];
+  readonly missing: readonly StoredMissingVm[];
   /** The NICs that the host does not serve, each with the index of its binding. If undefined, the stored list stays unchanged. */
   readonly unserved?: readonly { readonly vm_id: string; readonly mac: string; readonly binding: number }[] | undefined;
   /**
@@ -41,7 +41,7 @@ export interface AgentReport {
    */
   readonly recoveredFrom: number | undefined;
   /** All addresses that the agent could not register after a restore. If undefined, the stored disputes stay unchanged. */
-  readonly disputed?: { readonly restoredAt: number; readonly addresses: readonly DisputedAddress[] } | undefined;
+  readonly disputed?: { readonly restoredAt: number; readonly addresses: readonly StoredDisputedAddress[] } | undefined;
   /** See {@link HostReported.reports_guests}. */
   readonly reportsGuests?: boolean | undefined;
   /** See {@link HostReported.peers}. If empty, the stored peers stay unchanged. */
@@ -51,7 +51,7 @@ export interface AgentReport {
   /** The port filter's findings. Undefined if the port filter is off. */
   readonly filter?: HostReported['filter'] | undefined;
   /** The host's settings for each binding, with the binding's index. Older agents do not report them. */
-  readonly settings?: readonly (HostSettings & { readonly binding: number })[] | undefined;
+  readonly settings?: readonly (StoredHostSettings & { readonly binding: number })[] | undefined;
   /** If undefined, the stored connection stays unchanged. */
   readonly connection?: HostConnection | undefined;
   /** See {@link refuseLateReport}. */
@@ -65,7 +65,7 @@ export interface AgentReport {
  *
  * @throws PoolError `stale_request`
  */
-export function refuseLateReport(host: Host | undefined, agent: Agent, { epoch }: AgentReport): void {
+export function refuseLateReport(host: Host | undefined, agent: CallingAgent, { epoch }: AgentReport): void {
   if (!host?.death || agent.version === undefined || epoch === host.death.at) return;
   const text = `Host ${agent.host} was declared dead. If it is running again, repeat this report with X-Epoch: ${host.death.at}`;
   throw new PoolError('stale_request', text, { host: agent.host, epoch: host.death.at });
@@ -88,7 +88,7 @@ export function recoveryAfter(
 /** Stores a report if anything has changed, or if the last stored report is too old to show that the host is alive. */
 export function decideReport(
   options: HostOptions,
-  { host: name, version, machine: marks }: Agent,
+  { host: name, version, machine: marks }: CallingAgent,
   report: AgentReport,
   bindings: readonly ResolvedBinding[],
   origin: Origin,

@@ -7,14 +7,14 @@ import type { HostTable } from '../../system/hosts/table.ts';
 import { command } from '../core/remedy.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Declaration } from '../vms/declaration.ts';
-import { epochOf, isSameAllocation } from '../vms/vm.ts';
-import type { Domain, LocalRequest, ResolvedNic } from './domain.ts';
+import { highestEpochOf, isSameAllocation } from '../vms/vm.ts';
+import type { LocalRequest, ReportedDomain, ResolvedNic } from './domain.ts';
 import { type DomainVm, inRealmsOf, vmOf } from './domain-vm.ts';
 import { belongsTo, type LocalVms } from './local-vm.ts';
 import type { HostOptions } from './options.ts';
 
 /** A request, and what the pool knows about its VM. */
-export interface Situation {
+export interface VmSituation {
   readonly local: LocalVms;
   readonly request: LocalRequest;
   readonly nics: readonly ResolvedNic[];
@@ -30,10 +30,15 @@ export interface Situation {
 }
 
 /** The fields of a declaration that depend on the request's reason. */
-export type Terms = Pick<Declaration, 'report' | 'source' | 'force' | 'epoch' | 'outsideRanges'>;
+export type DeclarationTerms = Pick<Declaration, 'report' | 'source' | 'force' | 'epoch' | 'outsideRanges'>;
 
 /** @throws PoolError as {@link vmOf} */
-export function situationOf(options: HostOptions, scope: Scope, domain: Domain, request: LocalRequest): Situation {
+export function situationOf(
+  options: HostOptions,
+  scope: Scope,
+  domain: ReportedDomain,
+  request: LocalRequest,
+): VmSituation {
   const { hosts, agents } = options;
   const { id, local, nics } = domain;
   const vm = vmOf(options, scope, domain);
@@ -44,7 +49,7 @@ export function situationOf(options: HostOptions, scope: Scope, domain: Domain, 
   const isOrphan =
     holders.length > 0 && holders.every((holder) => hosts.isDead(holder) || request.vacated?.includes(holder));
   const localEpoch = local.allocationsOf(id).length > 0 ? (local.epochOf(id) ?? 0) : 0;
-  const stored = agents.hasEpochs ? Math.max(epochOf(existing), localEpoch) : undefined;
+  const stored = agents.hasEpochs ? Math.max(highestEpochOf(existing), localEpoch) : undefined;
   const situation = { local, request, nics, vm, existing, holders, isOrphan, stored };
   const isFirstLink = vm.joining.length === vm.allocations.length;
   if (scope.host !== undefined && !isFirstLink) refuseStranger(hosts, domain, situation);
@@ -60,8 +65,8 @@ export function situationOf(options: HostOptions, scope: Scope, domain: Domain, 
  */
 function refuseStranger(
   hosts: HostTable,
-  { id, isRestored, past }: Domain,
-  { local: { name }, nics, existing, holders, stored }: Situation,
+  { id, isRestored, past }: ReportedDomain,
+  { local: { name }, nics, existing, holders, stored }: VmSituation,
 ): void {
   if (existing.length === 0 || (holders.length === 0 && belongsTo(name, existing))) return;
   const knowsMac = existing.some(

@@ -8,13 +8,13 @@ import { awaitedError } from '../holds/awaited-hosts.ts';
 import { disputedStartError, findDisputeOf } from '../holds/disputed-addresses.ts';
 import { placedOn } from '../holds/serving-hosts.ts';
 import { placementOf } from '../vms/placement.ts';
-import { type Domain, networksOfNics } from './domain.ts';
+import { networksOfNics, type ReportedDomain } from './domain.ts';
 import { nextEpoch, staleRequestError } from './epoch.ts';
 import { formerHostsOf, hasUnansweredHold } from './holds.ts';
-import type { Situation, Terms } from './situation.ts';
+import type { DeclarationTerms, VmSituation } from './situation.ts';
 import type { HostOptions } from './options.ts';
 
-export function termsOfStart(options: HostOptions, scope: Scope, situation: Situation): Terms {
+export function termsOfStart(options: HostOptions, scope: Scope, situation: VmSituation): DeclarationTerms {
   if (!situation.request.force) refuseSecondStart(options.hosts, situation);
   return inNextEpoch(options, scope, situation, termsOnHost(situation));
 }
@@ -23,7 +23,7 @@ export function termsOfStart(options: HostOptions, scope: Scope, situation: Situ
  * Returns the terms for attaching a NIC. It is treated as part of a start, or of an incoming migration, because a hypervisor may report
  * their NICs one by one.
  */
-export function termsOfAttachment(options: HostOptions, scope: Scope, situation: Situation): Terms {
+export function termsOfAttachment(options: HostOptions, scope: Scope, situation: VmSituation): DeclarationTerms {
   const { local, existing } = situation;
   const isIncoming = existing.some(({ allocation }) => allocation.attributes.migrating_to === local.name);
   return isIncoming
@@ -31,13 +31,13 @@ export function termsOfAttachment(options: HostOptions, scope: Scope, situation:
     : termsOfStart(options, scope, situation);
 }
 
-export function termsOfMigration(options: HostOptions, scope: Scope, situation: Situation): Terms {
+export function termsOfMigration(options: HostOptions, scope: Scope, situation: VmSituation): DeclarationTerms {
   const source = situation.request.force ? undefined : sourceOfMigration(options.hosts, situation);
   const report = { host: situation.local.name, migrating: true };
   return inNextEpoch(options, scope, situation, { ...termsOnHost(situation), report, source });
 }
 
-function termsOnHost({ local, request, isOrphan }: Situation): Terms {
+function termsOnHost({ local, request, isOrphan }: VmSituation): DeclarationTerms {
   return { report: { host: local.name }, force: request.force || isOrphan };
 }
 
@@ -45,9 +45,9 @@ function termsOnHost({ local, request, isOrphan }: Situation): Terms {
 function inNextEpoch(
   { transactions }: HostOptions,
   scope: Scope,
-  { request, existing, stored }: Situation,
-  terms: Terms,
-): Terms {
+  { request, existing, stored }: VmSituation,
+  terms: DeclarationTerms,
+): DeclarationTerms {
   const { vmId, epoch: sent } = request;
   if (stored === undefined) return terms;
   if (sent !== undefined && sent < stored) {
@@ -62,7 +62,7 @@ function inNextEpoch(
  * Refuses a start while a host has yet to register its VMs after a restore, because that host may be running any VM, whatever the backup
  * says. Once the host has reported, only the VMs in its disputes are refused.
  */
-export function refuseAwaited(hosts: HostTable, { id, local: { name, served }, nics }: Domain): void {
+export function refuseAwaited(hosts: HostTable, { id, local: { name, served }, nics }: ReportedDomain): void {
   const dispute = findDisputeOf(
     hosts,
     served.all,
@@ -83,7 +83,11 @@ export function refuseAwaited(hosts: HostTable, { id, local: { name, served }, n
  * usually dead; takeovers.ts checks that host. It does wait for all other hosts, because they may have got the VM or its address after the
  * backup.
  */
-export function refuseAwaitedClaim(hosts: HostTable, { id, local, nics }: Domain, { holders }: Situation): void {
+export function refuseAwaitedClaim(
+  hosts: HostTable,
+  { id, local, nics }: ReportedDomain,
+  { holders }: VmSituation,
+): void {
   const macs = nics.map(({ mac }) => mac);
   const dispute = findDisputeOf(hosts, local.served.all, id, macs, local.name);
   if (dispute) throw disputedStartError(dispute);
@@ -97,7 +101,7 @@ export function refuseAwaitedClaim(hosts: HostTable, { id, local, nics }: Domain
  * Refuses a start if the guest may be running on a host other than the one on which the pool places it. That host is either the other end
  * of a migration whose outcome has not been reported, or a host for which a released address of the VM is still held.
  */
-function refuseSecondStart(hosts: HostTable, situation: Situation): void {
+function refuseSecondStart(hosts: HostTable, situation: VmSituation): void {
   const { local, request, existing } = situation;
   const migrating = existing.flatMap(({ allocation: { attributes } }) =>
     attributes.migrating_to === undefined ? [] : placedOn(attributes).filter((host) => !hosts.isDead(host)),
@@ -123,7 +127,7 @@ function refuseSecondStart(hosts: HostTable, situation: Situation): void {
  *
  * @returns the source host if only the VM's holds show it; undefined if the VM's addresses already name it
  */
-function sourceOfMigration(hosts: HostTable, situation: Situation): string | undefined {
+function sourceOfMigration(hosts: HostTable, situation: VmSituation): string | undefined {
   const { local, request, existing, stored } = situation;
   const targets = existing.flatMap(({ allocation }) => allocation.attributes.migrating_to ?? []);
   const rivals = targets.length > 0 || stored === undefined ? [] : rivalsOf(hosts, situation);
@@ -134,7 +138,7 @@ function sourceOfMigration(hosts: HostTable, situation: Situation): string | und
 }
 
 /** Returns the other hosts that may be running the VM according to its holds. There are none once the VM has started again. */
-function rivalsOf(hosts: HostTable, { local, request, nics, existing }: Situation): string[] {
+function rivalsOf(hosts: HostTable, { local, request, nics, existing }: VmSituation): string[] {
   if (hasStarted(existing)) return [];
   const networks = networksOfNics(nics);
   return formerHostsOf(hosts, request.vmId, networks, request.lastStart).filter((host) => host !== local.name);

@@ -1,11 +1,11 @@
 import type { Network } from '../../pool/network/network.ts';
-import type { HostSettings, KeptHold, MissingVm } from '../../system/hosts/events.ts';
+import type { StoredHostSettings, StoredKeptHold, StoredMissingVm } from '../../system/hosts/events.ts';
 import type { Host } from '../../system/hosts/table.ts';
 import { growthProblems } from '../holds/dhcp-servers.ts';
 import { type HeldAddress, heldFor } from '../holds/held-addresses.ts';
 import { hostAddressProblems } from '../holds/host-addresses.ts';
 import type { Scope } from '../core/scope.ts';
-import { guardedNetworksOf, networksOf } from './bindings.ts';
+import { boundNetworksOf, guardedNetworksOf } from './bindings.ts';
 import { explain, type ExplainedFinding } from './filter/findings.ts';
 import { guestProblemsOf } from './guest-problems.ts';
 import { conflictProblem, refusedMachineOf } from './identity.ts';
@@ -27,7 +27,7 @@ export interface HostStatus {
   readonly version: string | undefined;
   readonly networks: readonly Network[];
   /** By the ID of a network. */
-  readonly settings: ReadonlyMap<string, HostSettings>;
+  readonly settings: ReadonlyMap<string, StoredHostSettings>;
   readonly problems: readonly string[];
   /** The problems that concern single guests. They name other VMs, so the list is empty for a host's token. */
   readonly guestProblems: readonly string[];
@@ -40,8 +40,8 @@ export interface HostStatus {
   /**
    * The holds that wait for confirmation, each with the agent's reason for keeping it, if reported. Undefined if the caller wants no list.
    */
-  readonly holds: readonly (HeldAddress & { readonly kept: KeptHold | undefined })[] | undefined;
-  readonly missing: readonly MissingVm[];
+  readonly holds: readonly (HeldAddress & { readonly kept: StoredKeptHold | undefined })[] | undefined;
+  readonly missing: readonly StoredMissingVm[];
   /** The guests to which another DHCP server has given a wrong address. Empty for a host's token. */
   readonly wrongLeases: readonly WrongLease[];
   /** The port filter's findings. Undefined if the filter is off, and for a host's token, because they name other VMs. */
@@ -49,7 +49,7 @@ export interface HostStatus {
 }
 
 /** @param heardAt when this node last received a report of the host, stored or not; milliseconds since 1970 */
-export function statusOf(
+export function hostStatusOf(
   { hosts, visibility, transactions, store }: HostOptions,
   scope: Scope,
   host: Host,
@@ -61,7 +61,7 @@ export function statusOf(
   const now = transactions.now();
   const lastSeen = Math.max(seen_at, heardAt);
   const isOnline = now - lastSeen <= SILENCE_MS + (store.isShared ? STORE_MS : 0);
-  const networks = networksOf(visibility, scope, host);
+  const networks = boundNetworksOf(visibility, scope, host);
   // After a restore, a network allocates nothing and reserves nothing until its hosts have registered their VMs.
   const active = death || !report.addresses ? [] : networks.filter((network) => !hosts.awaitsAnyIn([network]));
   const guestProblems = scope.host === undefined ? guestProblemsOf(hosts, name, networks) : [];

@@ -18,10 +18,10 @@ import { decideAddedHold } from '../holds/added-hold.ts';
 import { decideHold, type HeldAddress, heldAt, heldOfVm } from '../holds/held-addresses.ts';
 import { isGuardable } from '../holds/serving-hosts.ts';
 import { placementOf } from '../vms/placement.ts';
-import { type Domain, type LocalRequest, networksOfNics } from './domain.ts';
+import { type LocalRequest, networksOfNics, type ReportedDomain } from './domain.ts';
 import { keptBy, possiblyRunningOn } from './holds.ts';
 import { declarationFor } from './local-declaration.ts';
-import { type Situation, situationOf } from './situation.ts';
+import { situationOf, type VmSituation } from './situation.ts';
 import type { HostOptions } from './options.ts';
 
 /** An agent reports its holds and its guests every 2 s. This is how long to wait for either; milliseconds. */
@@ -30,7 +30,7 @@ const POLL_MS = 100;
 
 type Address = Pick<HeldAddress, 'network' | 'offset'>;
 
-export class Takeovers {
+export class HostTakeovers {
   readonly #options: HostOptions;
 
   constructor(options: HostOptions) {
@@ -42,7 +42,7 @@ export class Takeovers {
    *
    * @throws PoolError `host_mismatch` if the VM is running on a host that was asked; as {@link refuseClaim}; the errors of {@link declarationFor}
    */
-  async clear(scope: Scope, domain: Domain, request: LocalRequest): Promise<LocalRequest> {
+  async clear(scope: Scope, domain: ReportedDomain, request: LocalRequest): Promise<LocalRequest> {
     const options = this.#options;
     const { hosts, transactions } = options;
     const { reason, force, runningFor } = request;
@@ -65,7 +65,12 @@ export class Takeovers {
    * Returns the hosts among `members` that block a request. Throws if the request would be refused anyway, so that the caller does not wait
    * for those hosts in vain.
    */
-  #obstacles(scope: Scope, domain: Domain, { request, existing }: Situation, members: readonly string[]): string[] {
+  #obstacles(
+    scope: Scope,
+    domain: ReportedDomain,
+    { request, existing }: VmSituation,
+    members: readonly string[],
+  ): string[] {
     for (const vacated: string[] = []; ;) {
       try {
         const declaration = declarationFor(this.#options, scope, domain, { ...request, vacated });
@@ -84,7 +89,7 @@ export class Takeovers {
    *
    * @throws PoolError `host_mismatch` if the VM is running there
    */
-  async #isVacated(scope: Scope, host: string, situation: Situation): Promise<boolean> {
+  async #isVacated(scope: Scope, host: string, situation: VmSituation): Promise<boolean> {
     const { hosts, transactions } = this.#options;
     const address = this.#addressOn(host, situation);
     if (!address) return true;
@@ -106,7 +111,7 @@ export class Takeovers {
   }
 
   /** Finds an address that a host serves to the VM, or that is held for the VM on that host. */
-  #addressOn(host: string, { existing, nics, request }: Situation): Address | undefined {
+  #addressOn(host: string, { existing, nics, request }: VmSituation): Address | undefined {
     const { hosts } = this.#options;
     const isServed = ({ network, allocation }: LocatedAllocation) =>
       isOnHost(allocation.attributes, host) && isGuardable(allocation) && hosts.serves(host, network.id);
@@ -149,7 +154,7 @@ export class Takeovers {
  * @param startedAt when the claiming guest started, in milliseconds since 1970
  * @throws PoolError `allocation_not_found` unless another host has the VM; `host_mismatch` if it has started since, or that is unknown
  */
-function refuseClaim({ request: { vmId: vm_id }, holders: [host], stored }: Situation, startedAt: number): void {
+function refuseClaim({ request: { vmId: vm_id }, holders: [host], stored }: VmSituation, startedAt: number): void {
   if (host === undefined) {
     const text = `No other host has addresses of ${vm_id}: omit running_for`;
     throw new PoolError('allocation_not_found', text, { field: 'running_for', vm_id });

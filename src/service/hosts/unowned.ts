@@ -5,12 +5,12 @@ import { type Allocation, ownerKey } from '../../pool/allocation/allocation.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { isUuid } from '../../pool/owner/uuid.ts';
 import type { Scope } from '../core/scope.ts';
-import type { Domain, ResolvedNic } from './domain.ts';
-import type { Match } from './linking.ts';
+import type { ReportedDomain, ResolvedNic } from './domain.ts';
+import type { MacMatch } from './linking.ts';
 import type { HostOptions } from './options.ts';
 
 /** Returns the addresses without a VM that a domain claims by its MACs: at most one for each NIC and network. */
-export function addressesToClaim({ id, local, nics }: Domain): Match[] {
+export function addressesToClaim({ id, local, nics }: ReportedDomain): MacMatch[] {
   if (!isUuid(id)) return [];
   return nics.flatMap((nic) =>
     nic.resolved.flatMap((network) => {
@@ -24,7 +24,7 @@ export function addressesToClaim({ id, local, nics }: Domain): Match[] {
  * Chooses a VM ID for an address that a domain claims. The domain's UUID is not used, because the address that the user entered would then
  * be released together with the domain.
  */
-export function vmIdFor({ finder }: HostOptions, { actor, requestId }: Scope, { allocation, mac }: Match): string {
+export function vmIdFor({ finder }: HostOptions, { actor, requestId }: Scope, { allocation, mac }: MacMatch): string {
   // Search the whole site: a VM that the caller cannot see would otherwise share the ID, and thus the link and a later deletion.
   const site = { actor, requestId };
   const isUsable = (vmId: string) => isVmId(vmId) && !isUuid(vmId) && finder.onAnyHost(site, { vmId }).length === 0;

@@ -1,8 +1,8 @@
 import { finish, mapStepwise, type Steps } from '../../collections/steps.ts';
 import { invalid, PoolError } from '../../errors.ts';
 import { type Cidr, contains, formatCidr, sizeOf } from '../../net/cidr.ts';
-import { countBlocks, isPlaced, type Placement, rangeOf, startsIn } from '../../net/placement.ts';
-import { type BlockFilter, type BlockState, blocksOf } from '../../pool/tree/blocks.ts';
+import { type AddressFilter, cidrRangeOf, countBlocks, isPlaced, startsIn } from '../../net/placement.ts';
+import { type BlockFilter, type BlockState, containerBlocksOf } from '../../pool/tree/blocks.ts';
 import type { Container } from '../../pool/tree/container.ts';
 import {
   type CarveSpec,
@@ -30,7 +30,7 @@ import type { Core } from '../core/core.ts';
 export type { BlockState };
 
 /** Blocks to carve, as requested. */
-export interface CarveRequest extends Omit<CarveSpec, 'prefixLength'> {
+export interface RequestedCarving extends Omit<CarveSpec, 'prefixLength'> {
   /** The size of each block. Either this or `hosts` is required, unless `cidr` is set. */
   readonly prefixLength?: number | undefined;
   /** The minimum number of host addresses in each block. */
@@ -45,7 +45,8 @@ export interface CarveRequest extends Omit<CarveSpec, 'prefixLength'> {
   readonly subnet?: { readonly provider?: string | undefined } | undefined;
 }
 
-type BlockQuery = BlockFilter & Placement & { readonly vrf?: string | undefined; readonly from?: bigint | undefined };
+type BlockQuery = BlockFilter &
+  AddressFilter & { readonly vrf?: string | undefined; readonly from?: bigint | undefined };
 
 export interface CarvingOptions {
   readonly occupancy: Occupancy;
@@ -84,12 +85,12 @@ export class Carving {
    * @throws PoolError `network_not_found`, `ambiguous_vrf`; as {@link decideCarve}; `network_exists` if a different block has one of the
    * names; `forbidden` as for adding a network directly, since seeing the container does not permit carving from it
    */
-  async carve(scope: Scope, text: string, request: CarveRequest, vrf?: string): Promise<Carved> {
+  async carve(scope: Scope, text: string, request: RequestedCarving, vrf?: string): Promise<Carved> {
     return this.#batches.add(scope, await this.#decider(scope, text, request, vrf));
   }
 
   /** Returns the decision function of {@link carve}, for a caller that commits it together with other events. */
-  async carving(scope: Scope, text: string, request: CarveRequest, vrf?: string) {
+  async carving(scope: Scope, text: string, request: RequestedCarving, vrf?: string) {
     const decide = await this.#decider(scope, text, request, vrf);
     return (origin: Origin): Decision<Carved> => {
       const draft = new CarveDraft();
@@ -101,7 +102,7 @@ export class Carving {
     };
   }
 
-  async #decider(scope: Scope, text: string, request: CarveRequest, vrf?: string) {
+  async #decider(scope: Scope, text: string, request: RequestedCarving, vrf?: string) {
     const { pool, visibility } = this.#core;
     const { occupancy } = this.#options;
     const findOccupied = await occupancy.load();
@@ -114,7 +115,7 @@ export class Carving {
   *#decide(
     scope: Scope,
     container: Container,
-    request: CarveRequest,
+    request: RequestedCarving,
     { origin, draft, findOccupied }: { origin: Origin; draft: CarveDraft; findOccupied: FindOccupied },
   ): Steps<Decision<Carved>> {
     const { pool, visibility, random, defaultGateway } = this.#core;
@@ -167,14 +168,14 @@ export class Carving {
     const { from = starts.first } = filter;
     let slice: BlockState[] = [];
     let visited = 0;
-    for (const block of blocksOf(
+    for (const block of containerBlocksOf(
       pool.tree,
       container,
       { ...filter, occupied: findOccupied(container.vrf, container.cidr) },
       from > starts.first ? from : starts.first,
       starts.last,
     )) {
-      if (block && isPlaced(rangeOf(block.cidr), filter))
+      if (block && isPlaced(cidrRangeOf(block.cidr), filter))
         slice.push({ ...block, holders: block.holders.filter((holder) => visibility.canSee(scope, holder)) });
       if (++visited % SLICE !== 0) continue;
       yield slice;
@@ -233,7 +234,7 @@ export class Carving {
   #existing(
     scope: Scope,
     container: Container,
-    { kind, cidr, prefixLength, key }: CarveSpec & Pick<CarveRequest, 'key'>,
+    { kind, cidr, prefixLength, key }: CarveSpec & Pick<RequestedCarving, 'key'>,
     { id, name }: ChildName,
   ): Block | undefined {
     const { visibility } = this.#core;
@@ -254,7 +255,11 @@ export class Carving {
   }
 }
 
-function prefixLengthOf({ cidr, prefixLength, hosts }: CarveRequest, container: Container, overhead: Overhead): number {
+function prefixLengthOf(
+  { cidr, prefixLength, hosts }: RequestedCarving,
+  container: Container,
+  overhead: Overhead,
+): number {
   if (prefixLength !== undefined) {
     if (!cidr || cidr.prefixLength === prefixLength) return prefixLength;
     throw invalid('prefix_length', 'it contradicts cidr; omit one of them');
@@ -265,7 +270,7 @@ function prefixLengthOf({ cidr, prefixLength, hosts }: CarveRequest, container: 
 }
 
 /** Returns the IDs and names of the blocks. With a key, the IDs are derived from it, so a retry on any node finds the same blocks. */
-function childrenOf({ cidr, key, name, count }: CarveRequest, random: () => number): ChildName[] {
+function childrenOf({ cidr, key, name, count }: RequestedCarving, random: () => number): ChildName[] {
   if (cidr && (count ?? 1) > 1) throw invalid('count', 'it cannot be more than 1 together with cidr; omit one of them');
   if (name !== undefined && count !== undefined && `${name}-${count}`.length > NAME_LENGTH)
     throw invalid('name', `with the suffix -${count}, it is longer than ${NAME_LENGTH} characters`);

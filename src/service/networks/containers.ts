@@ -9,7 +9,7 @@ import {
   decideUpdateContainer,
 } from '../../pool/decide/container.ts';
 import type { Origin, PoolEvent } from '../../pool/events/events.ts';
-import { stateOf } from '../../pool/snapshot/snapshot.ts';
+import { addressSpaceOf } from '../../pool/snapshot/snapshot.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import { nextSlice, stopIfAbandoned } from '../../time-slicer.ts';
 import { newId } from '../core/id.ts';
@@ -79,7 +79,7 @@ export class Containers {
       (origin) => {
         visibility.requireVrf(scope, spec.vrf);
         const events = decideAddContainer(pool, id, spec, origin);
-        return { events, result: stateOf(events).tree.container(id) };
+        return { events, result: addressSpaceOf(events).tree.container(id) };
       },
     );
   }

@@ -4,7 +4,7 @@ import type { Deletion } from '../../pool/network/deleted.ts';
 import { allocationOf, coolingSpanOf } from '../../pool/events/event-records.ts';
 import type { IpAllocated, IpCooling, IpReleased } from '../../pool/events/events.ts';
 import { isPoolEvent } from '../../pool/reducer.ts';
-import { snapshotPartsOf, stateOf } from '../../pool/snapshot/snapshot.ts';
+import { addressSpaceOf, snapshotPartsOf } from '../../pool/snapshot/snapshot.ts';
 import type { History } from '../../store/history.ts';
 import { HOUR_MS } from '../../time-units.ts';
 
@@ -42,7 +42,7 @@ export async function coolingAtDeletion(
   now: number,
   after?: string,
 ): Promise<IpCooling[]> {
-  const [network] = stateOf(deletion.kept.events).networks;
+  const [network] = addressSpaceOf(deletion.kept.events).networks;
   const [range, longestMs] = [parseRange(deletion.cidr), longestCoolingMs(deletion)];
   if (!network || !range) return [];
   const search = { network: network.id, since: Math.min(deletion.at - RECENT_MS, now - longestMs) };

@@ -7,11 +7,11 @@ import type { IpAllocated, IpReleased, PoolEvent } from '../../pool/events/event
 import { isPoolEvent } from '../../pool/reducer.ts';
 import { violation } from '../../pool/rules/invariants.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
-import { networkAdded, stateOf } from '../../pool/snapshot/snapshot.ts';
+import { addressSpaceOf, networkAdded } from '../../pool/snapshot/snapshot.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import { ALL } from '../core/inflight.ts';
 import { networkNotFoundError } from '../core/network-errors.ts';
-import { coolingAgain, fitting, type Released } from '../transfer/restore-released.ts';
+import { coolingAgain, fitting, type ReleasedEvent } from '../transfer/restore-released.ts';
 import { coolingAtDeletion } from './cooling-history.ts';
 import { releasedBy, requireAllReleased } from './deletion-history.ts';
 import type { Scope } from '../core/scope.ts';
@@ -38,7 +38,7 @@ export class DeletedNetworks {
   list(scope: Scope, vrf?: string): DeletedBlock[] {
     this.#core.transactions.local();
     return this.#visible(scope, vrf).flatMap(({ at, kept: { since = at, until, events } }) =>
-      blocksOf(stateOf(events)).map((block) => ({ block, deleted_at: since, kept_until: until })),
+      blocksOf(addressSpaceOf(events)).map((block) => ({ block, deleted_at: since, kept_until: until })),
     );
   }
 
@@ -64,7 +64,7 @@ export class DeletedNetworks {
           if (this.#find(scope, id) !== deletion) throw networkNotFoundError(text, vrf);
           visibility.requireVrf(scope, deletion.vrf);
           const events = decideRestoreDeleted(pool, deletion, origin);
-          const state = stateOf(events);
+          const state = addressSpaceOf(events);
           const more = [...state.networks].flatMap((network) => {
             return fitting(state, network, released.slice(0, batch), origin);
           });
@@ -117,8 +117,8 @@ export class DeletedNetworks {
           const network = pool.find(id);
           if (!network) return { events: [], result: undefined };
           visibility.requireVrf(scope, network.vrf);
-          const state = stateOf([networkAdded(network)]); // a scratch copy, so that no address is restored twice
-          const isMissing = (event: Released) =>
+          const state = addressSpaceOf([networkAdded(network)]); // a scratch copy, so that no address is restored twice
+          const isMissing = (event: ReleasedEvent) =>
             event.type === 'ip_released' ||
             (network.offsetOf(event.ip) !== undefined && coolingAgain(network, event, origin) !== undefined);
           const events = [...state.networks].flatMap((each) => {
@@ -136,7 +136,7 @@ export class DeletedNetworks {
   }
 
   /** Returns the releases of a network's deletion that its restore has not yet undone, and the cool-downs to restore. */
-  async #missingIn(network: string): Promise<Released[]> {
+  async #missingIn(network: string): Promise<ReleasedEvent[]> {
     const again = new Set<string>();
     const types = ['ip_allocated', 'network_added', 'network_removed'];
     for await (const { id, event } of this.#core.history.search({ network, types })) {
@@ -179,7 +179,7 @@ export class DeletedNetworks {
    * @param after the ID of the deletion's record when a restore continues; undefined when the restore is about to begin
    * @throws PoolError `history_incomplete`, only before a restore begins
    */
-  async #releasedBy(deletion: Deletion, after?: string): Promise<Released[]> {
+  async #releasedBy(deletion: Deletion, after?: string): Promise<ReleasedEvent[]> {
     const { history, transactions } = this.#core;
     const released = await releasedBy(history, deletion, after);
     if (after === undefined) await requireAllReleased(history, deletion, released);

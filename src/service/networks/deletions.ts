@@ -4,14 +4,14 @@ import type { Containers } from './containers.ts';
 import type { DeletedNetworks } from './deleted-networks.ts';
 import type { Network, Networks } from './networks.ts';
 import type { Precondition } from '../core/precondition.ts';
-import { deletionOf, type Destructions, type Permit, purgeOf } from '../access/destructions.ts';
+import { deletionOf, type DestructionApprovals, type Permit, purgeOf } from '../access/destructions.ts';
 import type { Scope } from '../core/scope.ts';
 
 export interface DeletionsOptions {
   readonly networks: Networks;
   readonly containers: Containers;
   readonly deleted: DeletedNetworks;
-  readonly destructions: Destructions;
+  readonly destructions: DestructionApprovals;
 }
 
 export interface DeletionRequest {
@@ -26,14 +26,14 @@ export interface DeletionRequest {
 }
 
 /** The use case of deleting a network or a container, with approval where a policy asks for it. */
-export class Deletions {
+export class NetworkDeletions {
   readonly #options: DeletionsOptions;
 
   constructor(options: DeletionsOptions) {
     this.#options = options;
   }
 
-  /** @throws PoolError as {@link Networks.remove}, {@link Containers.remove}, and {@link Destructions.run} */
+  /** @throws PoolError as {@link Networks.remove}, {@link Containers.remove}, and {@link DestructionApprovals.run} */
   delete(scope: Scope, request: DeletionRequest): Promise<void> {
     const { networks, containers, deleted, destructions } = this.#options;
     const { network: text, vrf, force = false, purge = false, precondition } = request;

@@ -37,7 +37,7 @@ export interface MapView {
 }
 
 /** A map of a network, which divides the network into blocks of the same size, called cells. */
-export interface NetworkMap {
+export interface NetworkCells {
   readonly prefix: Cidr;
   /** Prefix length of a cell. */
   readonly cellLength: number;
@@ -52,7 +52,7 @@ export interface NetworkMap {
  *
  * @param now milliseconds since 1970
  */
-export function mapOf(network: Network, view: MapView, now: number): NetworkMap {
+export function mapOf(network: Network, view: MapView, now: number): NetworkCells {
   const { by = 'use', cells } = view;
   const prefix = view.prefix ?? partInUse(network, cells);
   const total = BITS[prefix.family];

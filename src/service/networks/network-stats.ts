@@ -4,7 +4,7 @@ import { type PoolStats, poolStatsOf } from '../../pool/space/pool-stats.ts';
 import { occupiedIn, type Strangers } from '../../pool/network/strangers.ts';
 
 /** How full a network is. */
-export interface NetworkStats extends Counts {
+export interface NetworkCounts extends Counts {
   readonly network: Network;
   /** The number of addresses in the CIDR, or of subnets if each VM gets one. */
   readonly total: bigint;
@@ -21,7 +21,7 @@ export interface NetworkStats extends Counts {
 }
 
 /** Counts the addresses of a network as it is now. Leases that have expired but are not released yet still count as allocated. */
-export function statsOf(network: Network, strangers: Strangers | undefined): NetworkStats {
+export function statsOf(network: Network, strangers: Strangers | undefined): NetworkCounts {
   const { assignable, cursor } = network;
   const occupied = occupiedIn(network, strangers);
   const counts = countsOf(network, occupied);

@@ -18,25 +18,25 @@ import {
 import { gatewayOrDefault } from '../../pool/decide/default-gateway.ts';
 import { decideUnreserve } from '../../pool/decide/reservation.ts';
 import { type ErrorCode, PoolError } from '../../errors.ts';
-import { blocksOf, isScattered } from '../../pool/network/scattered.ts';
+import { isScattered, usedBlocksOf } from '../../pool/network/scattered.ts';
 import { guestPrefixLength, innerGateway } from '../../pool/network/network-shape.ts';
 import { changeMetadata, guestMetadataOf, type MetadataChange } from '../../pool/network/metadata.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { type Counts, countsOf } from '../../pool/space/counts.ts';
 import { occupiedIn } from '../../pool/network/strangers.ts';
-import { lifecycleOf, statusOf } from '../../pool/network/network-status.ts';
+import { lifecycleOf, networkStatusOf } from '../../pool/network/network-status.ts';
 
 export { fixedMacAt } from '../../pool/decide/fixed-macs.ts';
 export { addedRangeAdvice } from '../../pool/reservation/growth.ts';
 export {
-  blocksOf,
+  usedBlocksOf,
   isScattered,
   changeMetadata,
   guestMetadataOf,
   guestPrefixLength,
   innerGateway,
   lifecycleOf,
-  statusOf,
+  networkStatusOf,
 };
 export type { MetadataChange, Network };
 import type { Span } from '../../collections/span.ts';
@@ -45,13 +45,13 @@ import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
-import { stateOf } from '../../pool/snapshot/snapshot.ts';
+import { addressSpaceOf } from '../../pool/snapshot/snapshot.ts';
 import type { Origin } from '../../pool/events/events.ts';
 import type { Decision } from '../core/decision.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import { newId } from '../core/id.ts';
 import { type Cidr, contains, sizeOf } from '../../net/cidr.ts';
-import { type NetworkStats, statsOf } from './network-stats.ts';
+import { type NetworkCounts, statsOf } from './network-stats.ts';
 import type { Core } from '../core/core.ts';
 import type { Strangers } from '../../pool/network/strangers.ts';
 
@@ -110,7 +110,7 @@ export class Networks {
     return (origin: Origin): Decision<Network> => {
       this.#visibility.requireVrf(scope, spec.vrf);
       const events = decideAddNetwork(this.#pool, id, { ...spec, gateway }, origin);
-      return { events, result: stateOf(events).network(id) };
+      return { events, result: addressSpaceOf(events).network(id) };
     };
   }
 
@@ -174,7 +174,7 @@ export class Networks {
   }
 
   /** Returns the statistics of a network, which show how full it is. @throws PoolError `network_not_found` */
-  async stats(scope: Scope, text: string, vrf?: string): Promise<NetworkStats> {
+  async stats(scope: Scope, text: string, vrf?: string): Promise<NetworkCounts> {
     await this.#transactions.settle(await this.#transactions.resolveNetwork(scope, text, vrf));
     this.#transactions.local();
     return statsOf(this.#visibility.resolveNetwork(scope, text, vrf), this.#strangers);
@@ -185,7 +185,7 @@ export class Networks {
    *
    * @throws PoolError `forbidden` for a caller that is limited to one host, because the counts would include other hosts' allocations
    */
-  async counter(scope: Scope, vrf?: string): Promise<(network: Network) => NetworkStats> {
+  async counter(scope: Scope, vrf?: string): Promise<(network: Network) => NetworkCounts> {
     if (scope.host !== undefined) {
       const text = 'stats counts the allocations of all hosts, but this token is limited to one host: omit stats';
       throw new PoolError('forbidden', text, { field: 'stats' });

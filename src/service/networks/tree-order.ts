@@ -1,5 +1,5 @@
 import type { Network } from '../../pool/network/network.ts';
-import { statusOf } from '../../pool/network/network-status.ts';
+import { networkStatusOf } from '../../pool/network/network-status.ts';
 import { type Counts, fullnessOf } from '../../pool/space/counts.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
@@ -18,7 +18,7 @@ const KEYS = {
   name: ({ settings }) => settings.name ?? '',
   vrf: ({ vrf }) => vrf,
   kind: ({ kind }) => kind,
-  status: ({ settings }) => statusOf(settings),
+  status: ({ settings }) => networkStatusOf(settings),
   account: metadata('account'),
   environment: metadata('environment'),
   tier: metadata('tier'),

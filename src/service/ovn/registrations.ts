@@ -14,7 +14,7 @@ import { referencesIn } from './reference.ts';
 import type { Core } from '../core/core.ts';
 
 /** Identifies a network of OVN-Kubernetes, and one of the clusters that share it. */
-export interface Membership {
+export interface OvnMembership {
   /** The network's name, shortened if necessary to fit into the names of the VRF and the networks. */
   readonly name: string;
   /** The network's name as the cluster has sent it. */
@@ -23,7 +23,7 @@ export interface Membership {
 }
 
 /** The IPv4 or IPv6 subnet of an OVN network. */
-export interface Subnet {
+export interface OvnSubnet {
   readonly cidr: Cidr;
   readonly excluded: readonly Range[];
 }
@@ -31,7 +31,7 @@ export interface Subnet {
 const nameOf = (name: string, family: Family) => `${name}-ipv${family}`;
 
 /** Returns ippool's networks for the name of an OVN network, IPv4 first. The list is empty if no cluster has registered the name. */
-export function networksOf(visibility: Visibility, scope: Scope, name: string): Network[] {
+export function ovnNetworksOf(visibility: Visibility, scope: Scope, name: string): Network[] {
   return ([4, 6] as const).flatMap((family) => visibility.named(scope, nameOf(name, family), OVN_VRF_PREFIX + name));
 }
 
@@ -54,7 +54,7 @@ export class Registrations {
     const vrfs = visibility.vrfs(scope).map(({ vrf }) => vrf);
     const names = vrfs.filter((vrf) => vrf.startsWith(OVN_VRF_PREFIX)).map((vrf) => vrf.slice(OVN_VRF_PREFIX.length));
     const all = names.map((name) => {
-      const networks = networksOf(visibility, scope, name);
+      const networks = ovnNetworksOf(visibility, scope, name);
       return [markOf(networks[0]?.settings.meta, 'ovnName') ?? name, networks] as const;
     });
     return new Map(all.filter(([, networks]) => networks.length > 0));
@@ -66,7 +66,7 @@ export class Registrations {
    * @param subnets at most one of each family, IPv4 first
    * @throws PoolError `network_exists` if others have registered other subnets or exclusions; as {@link decideAddNetwork}
    */
-  register(scope: Scope, { name, fullName, cluster }: Membership, subnets: readonly Subnet[]): Promise<void> {
+  register(scope: Scope, { name, fullName, cluster }: OvnMembership, subnets: readonly OvnSubnet[]): Promise<void> {
     const { pool, visibility, random } = this.#core;
     return this.#commit(scope, name, (networks, origin) => {
       if (networks.length === 0) {
@@ -109,7 +109,7 @@ export class Registrations {
    *
    * @throws PoolError `network_in_use` while workloads of the cluster have addresses
    */
-  deregister(scope: Scope, { name, cluster }: Membership): Promise<void> {
+  deregister(scope: Scope, { name, cluster }: OvnMembership): Promise<void> {
     const { pool, keepDeletedMs } = this.#core;
     const without = ({ settings }: Network) => ovnClustersOf(settings).filter((each) => each !== cluster);
     const isUnused = (network: Network) => network.count === 0 && without(network).length === 0;
@@ -133,12 +133,12 @@ export class Registrations {
     await transactions.commitExclusive(
       scope,
       () => ALL,
-      (origin) => ({ events: decide(networksOf(visibility, scope, name), origin), result: undefined }),
+      (origin) => ({ events: decide(ovnNetworksOf(visibility, scope, name), origin), result: undefined }),
     );
   }
 }
 
-function refuseOtherSubnets(name: string, networks: readonly Network[], subnets: readonly Subnet[]): void {
+function refuseOtherSubnets(name: string, networks: readonly Network[], subnets: readonly OvnSubnet[]): void {
   const textOf = (cidr: string, excluded: readonly string[]) =>
     excluded.length === 0 ? cidr : `${cidr} without ${excluded.join(', ')}`;
   const has = networks.map(({ cidrText, settings }) => textOf(cidrText, settings.excluded)).join(' and ');

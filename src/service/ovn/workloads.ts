@@ -7,17 +7,17 @@ import { decideRelease } from '../../pool/decide/release.ts';
 import { decideUpdate } from '../../pool/decide/update.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { decidePart } from '../allocations/allocation-request.ts';
-import type { AllocationRequest, AllocationResult } from '../allocations/request-types.ts';
+import type { AllocationResult, RequestedAllocation } from '../allocations/request-types.ts';
 import { ownerLockKey } from '../core/inflight.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
-import { partsOf, lockKeysOf } from '../allocations/request-parts.ts';
+import { requestPartsOf, lockKeysOf } from '../allocations/request-parts.ts';
 import type { Scope } from '../core/scope.ts';
 import { isSameReference, referencesIn, referencesOf } from './reference.ts';
-import { isRegistered, type Membership, networksOf } from './registrations.ts';
+import { isRegistered, type OvnMembership, ovnNetworksOf } from './registrations.ts';
 import type { Core } from '../core/core.ts';
 import type { Forwarding } from '../allocations/forwarding.ts';
 
-export interface WorkloadRequest extends Membership, OvnReference {
+export interface WorkloadRequest extends OvnMembership, OvnReference {
   /** The object that outlives the workload, such as a VM. Its next workload gets the same addresses. */
   readonly owner: string | undefined;
   /** The VM ID that represents the owner, or the workload if there is no owner. */
@@ -48,7 +48,7 @@ export class Workloads {
       const networks = this.#resolve(scope, request);
       for (const network of networks) refuseSubnets(network);
       const requests = requestsFor(networks, request);
-      const parts = partsOf(this.#forwarding, scope, requests, 'requested_ips');
+      const parts = requestPartsOf(this.#forwarding, scope, requests, 'requested_ips');
       return { networks: parts.map(({ network }) => network), owners: lockKeysOf(parts), parts };
     };
     return transactions.commit(scope, affected, (origin, _earmark, { parts }) => {
@@ -58,11 +58,11 @@ export class Workloads {
   }
 
   /** Removes the reference of a workload, and releases the addresses if it was the last. An unknown workload or network is no error. */
-  async release(scope: Scope, request: Membership & OvnReference): Promise<void> {
+  async release(scope: Scope, request: OvnMembership & OvnReference): Promise<void> {
     const { transactions, visibility } = this.#core;
     await transactions.latest();
     const affected = () => {
-      const networks = networksOf(visibility, scope, request.name);
+      const networks = ovnNetworksOf(visibility, scope, request.name);
       const found = allocationsOf(networks, request);
       return { networks, owners: found.flatMap((each) => ownerLockKey(each.network, each.allocation) ?? []), found };
     };
@@ -77,7 +77,7 @@ export class Workloads {
   }
 
   /** The addresses of each workload of a cluster. @throws PoolError `network_not_found` */
-  async list(scope: Scope, membership: Membership): Promise<Map<string, LocatedAllocation[]>> {
+  async list(scope: Scope, membership: OvnMembership): Promise<Map<string, LocatedAllocation[]>> {
     await this.#core.transactions.latest();
     const all = new Map<string, LocatedAllocation[]>();
     for (const network of this.#resolve(scope, membership)) {
@@ -88,8 +88,8 @@ export class Workloads {
     return all;
   }
 
-  #resolve(scope: Scope, { name, cluster }: Membership): Network[] {
-    const networks = networksOf(this.#core.visibility, scope, name);
+  #resolve(scope: Scope, { name, cluster }: OvnMembership): Network[] {
+    const networks = ovnNetworksOf(this.#core.visibility, scope, name);
     if (networks.some((network) => isRegistered(network, cluster))) return networks;
     throw new PoolError(
       'network_not_found',
@@ -111,7 +111,7 @@ function allocationsOf(networks: readonly Network[], { cluster, workload }: OvnR
 }
 
 /** Returns a request for each network in which the workload gets an address. */
-function requestsFor(networks: readonly Network[], request: WorkloadRequest): AllocationRequest[] {
+function requestsFor(networks: readonly Network[], request: WorkloadRequest): RequestedAllocation[] {
   const [known] = allocationsOf(networks, request);
   const owner = known ? ownerOf(known.allocation) : { vm_id: request.vm_id, nic: '' };
   const owned = networks.filter((network) => network.byOwner(owner));

@@ -1,17 +1,23 @@
 import { netmaskOf } from '../../net/netmask.ts';
 import { formatRange } from '../../net/range.ts';
 import type { PoolEvent } from '../../pool/events/events.ts';
-import { kindOf, type ReservationKind } from '../../pool/reservation/reservation-kind.ts';
+import { type ReservationKind, reservationKindOf } from '../../pool/reservation/reservation-kind.ts';
 import type { Network } from '../../pool/network/network.ts';
 import type { SubnetNeed } from '../../system/hosts/events.ts';
-import { type DhcpServer, dhcpServersOf, type DhcpServersOptions, isReady, isRouted } from '../holds/dhcp-servers.ts';
+import {
+  type DhcpServer,
+  dhcpServersOf,
+  type DhcpServersOptions,
+  isDhcpReady,
+  isRouted,
+} from '../holds/dhcp-servers.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 
 /** The maximum number of hosts that a step names. */
 const MAX_LISTED = 8;
 
 /** The work that remains after a network that is served by DHCP has grown. */
-export interface Growth {
+export interface RemainingGrowth {
   /** The added ranges, which stay reserved until all hosts serve them. */
   readonly reserved: readonly string[];
   /** The former network and broadcast addresses. They stay reserved, because a guest or a router may still have the old netmask. */
@@ -29,12 +35,12 @@ interface Resize {
 }
 
 /** Describes the work that remains after a resize. Returns undefined if no added range is reserved afterwards. */
-export function growthOf(options: DhcpServersOptions, scope: Scope, resize: Resize): Growth | undefined {
+export function growthOf(options: DhcpServersOptions, scope: Scope, resize: Resize): RemainingGrowth | undefined {
   const reserved = rangesWith('added_range', resize);
   if (reserved.length === 0) return undefined;
   const heldBack = rangesWith('former_end', resize);
   const { id, cidr, gatewayText, settings } = resize.after;
-  const waiting = dhcpServersOf(options, resize.after).filter((server) => !isReady(server));
+  const waiting = dhcpServersOf(options, resize.after).filter((server) => !isDhcpReady(server));
   const on = (need: SubnetNeed, text: string) => {
     const servers = waiting.filter(({ needs }) => needs?.includes(need) ?? true);
     return servers.length > 0 && `On ${isLimited(scope) ? 'each host' : listOf(servers)}, ${text}`;
@@ -69,7 +75,9 @@ function rangesWith(kind: ReservationKind, { before: { reservationIndex, cidr, o
   const kept = reservationIndex.fromGrowth.filter((each) => each.kind === kind && !removed.includes(each.id));
   return [
     ...kept.map(({ first, last }) => formatRange({ family: cidr.family, first: origin + first, last: origin + last })),
-    ...events.flatMap((event) => (event.type === 'reservation_added' && kindOf(event) === kind ? event.range : [])),
+    ...events.flatMap((event) =>
+      event.type === 'reservation_added' && reservationKindOf(event) === kind ? event.range : [],
+    ),
   ];
 }
 

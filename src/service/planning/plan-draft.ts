@@ -4,7 +4,7 @@ import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { PoolError } from '../../errors.ts';
 import { draft } from '../../plan/draft.ts';
 import type { Planned } from '../../plan/events.ts';
-import type { Declared } from '../../plan/existing.ts';
+import type { DeclarativeInput } from '../../plan/existing.ts';
 import type { PlanStrategy } from '../../plan/place.ts';
 import type { PlannedNetwork } from '../../plan/planned-network.ts';
 import type { Container } from '../../pool/tree/container.ts';
@@ -76,7 +76,7 @@ function declaredBy(
   scope: Scope,
   vrf: string,
   name: string | undefined,
-): Declared {
+): DeclarativeInput {
   const runs = plans.ofVrf(vrf).filter(({ set, applied }) => applied && set.name === name);
   const earlier = runs.flatMap(({ set: { blocks, existing = [] } }) => [
     ...blocks.map(({ ref, added }) => ({ ref, id: added.network, added })),

@@ -1,9 +1,9 @@
 import { Mutex } from 'async-mutex';
 import { finish, mapStepwise, type Steps } from '../../collections/steps.ts';
-import { type SavedPlan, MAX_PLANS } from '../../plan/plan-table.ts';
+import { type StoredPlan, MAX_PLANS } from '../../plan/plan-table.ts';
 import { decideApply } from '../../plan/apply.ts';
 import { PoolError } from '../../errors.ts';
-import { isAnyPlaced, type Placement } from '../../net/placement.ts';
+import { type AddressFilter, isAnyPlaced } from '../../net/placement.ts';
 import type { PlanApplied, Planned } from '../../plan/events.ts';
 import type { Origin, PoolEvent } from '../../pool/events/events.ts';
 import { changeMetadata, type MetadataChange } from '../../pool/network/metadata.ts';
@@ -11,7 +11,7 @@ import type { Decision } from '../core/decision.ts';
 import { newId } from '../core/id.ts';
 import { type MetadataFilter, metadataMatcherOf } from '../core/network-filter.ts';
 import { draftPlan, type PlanSpec } from './plan-draft.ts';
-import type { Proposing, RealizationRequest, Realized, Terms } from '../cloud/realization/realizations.ts';
+import type { Proposing, ProposingOptions, RealizationSpec, Realized } from '../cloud/realization/realizations.ts';
 import type { Scope } from '../core/scope.ts';
 import type { PlanningOptions } from './options.ts';
 
@@ -22,22 +22,22 @@ import type { PlanningOptions } from './options.ts';
  * pure decisions are in src/plan/ and src/pool/.
  */
 
-export { DIMENSIONS, type Level, repeated, times, type PlannedNetwork } from '../../plan/planned-network.ts';
-export type { SavedPlan } from '../../plan/plan-table.ts';
+export { DIMENSIONS, type BlueprintLevel, repeated, times, type PlannedNetwork } from '../../plan/planned-network.ts';
+export type { StoredPlan } from '../../plan/plan-table.ts';
 export type { Planned } from '../../plan/events.ts';
 
 /** The options for applying a plan, which affect all of its networks. */
 export interface Application {
   /** Whether to create subnets at providers. If undefined, each requirement decides for its own network. */
   readonly realize?: boolean | undefined;
-  readonly request?: RealizationRequest;
-  readonly terms?: Terms;
+  readonly request?: RealizationSpec;
+  readonly terms?: ProposingOptions;
   /** The default account and region, for networks that do not set their own. */
   readonly meta?: Pick<MetadataChange, 'account' | 'region'>;
 }
 
 /** A requested plan, together with the original request, so that the plan can be drafted again. */
-export interface PlanRequest extends PlanSpec {
+export interface RequestedPlan extends PlanSpec {
   readonly description?: string | undefined;
   readonly request: object;
 }
@@ -81,7 +81,7 @@ export class Plans {
   }
 
   /** Plans that the caller may apply, oldest first. */
-  list(scope: Scope, filter: MetadataFilter & Placement = {}): SavedPlan[] {
+  list(scope: Scope, filter: MetadataFilter & AddressFilter = {}): StoredPlan[] {
     const visible = [...this.#options.plans.all.values()].filter((plan) => this.#canSee(scope, plan));
     if (Object.values(filter).every((value) => value === undefined)) return visible;
     const hasMetadata = metadataMatcherOf(filter);
@@ -91,13 +91,13 @@ export class Plans {
   }
 
   /** @throws PoolError `plan_not_found` */
-  async get(scope: Scope, id: string): Promise<SavedPlan> {
+  async get(scope: Scope, id: string): Promise<StoredPlan> {
     await this.#options.transactions.latest();
     return this.#require(scope, id);
   }
 
   /** Drafts and stores a plan. @throws the errors of {@link preview}; PoolError `quota_exceeded` if there are too many unapplied plans */
-  async add(scope: Scope, request: PlanRequest): Promise<SavedPlan> {
+  async add(scope: Scope, request: RequestedPlan): Promise<StoredPlan> {
     const { plans, random } = this.#options;
     const id = newId('plan', random);
     await this.#set(scope, request, id, ({ vrf }) => {
@@ -116,7 +116,7 @@ export class Plans {
    *
    * @throws PoolError `plan_not_found`; `plan_outdated` if the plan has been applied; the errors of {@link preview}
    */
-  async rebase(scope: Scope, id: string, read: (request: object) => PlanRequest): Promise<SavedPlan> {
+  async rebase(scope: Scope, id: string, read: (request: object) => RequestedPlan): Promise<StoredPlan> {
     await this.#options.transactions.latest();
     const { set } = this.#require(scope, id);
     const check = () => refuseApplied(this.#require(scope, id));
@@ -130,7 +130,7 @@ export class Plans {
    *
    * @throws PoolError `plan_not_found`; as {@link decideApply} and {@link Realizations.add}; `forbidden` as for any other addition
    */
-  async apply(scope: Scope, id: string, application: Application = {}): Promise<Realized<SavedPlan>> {
+  async apply(scope: Scope, id: string, application: Application = {}): Promise<Realized<StoredPlan>> {
     const { pool, transactions, visibility, realizations, occupancy } = this.#options;
     const { terms = {}, meta } = application;
     await transactions.latest();
@@ -177,7 +177,7 @@ export class Plans {
 
   async #set(
     scope: Scope,
-    { request, description, ...spec }: PlanRequest,
+    { request, description, ...spec }: RequestedPlan,
     id: string,
     check: (found: Planned) => void,
   ) {
@@ -191,11 +191,11 @@ export class Plans {
   }
 
   /** A tenant cannot see the plans that were made before it got the VRF. */
-  #canSee(scope: Scope, { set: { plan: id, vrf }, created_at: at }: SavedPlan): boolean {
+  #canSee(scope: Scope, { set: { plan: id, vrf }, created_at: at }: StoredPlan): boolean {
     return this.#options.visibility.canSee(scope, { id, vrf, at });
   }
 
-  #require(scope: Scope, id: string): SavedPlan {
+  #require(scope: Scope, id: string): StoredPlan {
     const found = this.#options.plans.all.get(id);
     if (found && this.#canSee(scope, found)) return found;
     const plan = id.slice(0, 64);
@@ -203,13 +203,13 @@ export class Plans {
   }
 }
 
-function refuseApplied({ set: { plan }, applied }: SavedPlan): void {
+function refuseApplied({ set: { plan }, applied }: StoredPlan): void {
   if (!applied) return;
   throw new PoolError('plan_outdated', `Plan ${plan} has already been applied: create a new plan`, { plan });
 }
 
 /** Returns the realization requests by network ID. A requirement's own settings override the settings given when the plan is applied. */
-function requestsOf(planned: Planned['blocks'], { realize, request }: Application): Map<string, RealizationRequest> {
+function requestsOf(planned: Planned['blocks'], { realize, request }: Application): Map<string, RealizationSpec> {
   const blocks = realize === false ? [] : planned;
   return new Map(
     blocks.flatMap(({ added, subnet, hosts }) => {

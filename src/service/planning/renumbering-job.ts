@@ -6,7 +6,7 @@ import {
   decideMoved,
   decideUndo,
   NO_STEP,
-  type Step,
+  type RenumberingCommit,
 } from '../../plan/renumbering/decide.ts';
 import type { Renumbering } from '../../plan/renumbering/events.ts';
 import type { Allocation } from '../../pool/allocation/allocation.ts';
@@ -30,7 +30,7 @@ const SLICE = 1000;
 const REST_MS = 10_000;
 const SELF: Scope = { actor: 'ippool', requestId: 'renumbering' };
 
-type DecideBatch = (current: Renumbering, old: Allocation[], origin: Origin, earmark: Earmark) => Step;
+type DecideBatch = (current: Renumbering, old: Allocation[], origin: Origin, earmark: Earmark) => RenumberingCommit;
 
 /** Carries out renumberings. Each commit depends only on the stored state, so several nodes may run the job, and may crash at any time. */
 export class RenumberingJob {
@@ -143,7 +143,7 @@ export class RenumberingJob {
   ): Promise<void> {
     const { pool } = this.#options;
     const source = pool.find(renumbering.source);
-    for await (const slice of source ? slicesOf(source) : []) {
+    for await (const slice of source ? allocationSlicesOf(source) : []) {
       for (const found = slice.filter(isSelected); found.length > 0;) {
         const batch = found.splice(0, this.#batch);
         let old = batch;
@@ -160,10 +160,10 @@ export class RenumberingJob {
   /** Commits a step, unless the renumbering's status has changed in the meantime. Removes the renumbering if its old network is deleted. */
   #commit(
     { source, status, created_at }: Renumbering,
-    decide: (current: Renumbering, origin: Origin, earmark: Earmark) => Step,
-  ): Promise<Step> {
+    decide: (current: Renumbering, origin: Origin, earmark: Earmark) => RenumberingCommit,
+  ): Promise<RenumberingCommit> {
     const { pool, renumberings, transactions } = this.#options;
-    const stepOf = (origin: Origin, earmark: Earmark): Step => {
+    const stepOf = (origin: Origin, earmark: Earmark): RenumberingCommit => {
       const current = renumberings.all.get(source);
       if (this.#isClosed || current?.status !== status || current.created_at !== created_at) return NO_STEP;
       if (pool.find(source)) return decide(current, origin, earmark);
@@ -181,7 +181,7 @@ export class RenumberingJob {
 }
 
 /** Yields the allocations of a network, starting at an offset, in slices. Other requests are served between slices. */
-export async function* slicesOf(network: Network, from?: bigint): AsyncGenerator<Allocation[], void, void> {
+export async function* allocationSlicesOf(network: Network, from?: bigint): AsyncGenerator<Allocation[], void, void> {
   let slice: Allocation[] = [];
   for (const allocation of network.allocations(from)) {
     if (slice.push(allocation) < SLICE) continue;

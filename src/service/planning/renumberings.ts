@@ -8,9 +8,9 @@ import {
   requireRunningOrPaused,
   refusePast,
   refuseRenumbering,
-  type Step,
+  type RenumberingCommit,
 } from '../../plan/renumbering/decide.ts';
-import { isUnderWay, type RenumberingSet } from '../../plan/renumbering/events.ts';
+import { isRenumberingUnderWay, type RenumberingSet } from '../../plan/renumbering/events.ts';
 import type { Allocation } from '../../pool/allocation/allocation.ts';
 import type { Origin } from '../../pool/events/events.ts';
 import type { Network } from '../../pool/network/network.ts';
@@ -21,7 +21,7 @@ import type { NetworkReference } from '../allocations/request-types.ts';
 import type { Decision } from '../core/decision.ts';
 import { ALL } from '../core/inflight.ts';
 import { refuseLimitedHosts, refuseUnreadyHost } from './renumbering-agents.ts';
-import { requireTarget, slicesOf } from './renumbering-job.ts';
+import { allocationSlicesOf, requireTarget } from './renumbering-job.ts';
 import type { Scope } from '../core/scope.ts';
 import type { PlanningOptions } from './options.ts';
 
@@ -33,7 +33,7 @@ interface Found {
 }
 
 /** A renumbering, and how many old addresses are in each stage. */
-export interface Progress extends Found {
+export interface RenumberingProgress extends Found {
   readonly stages: Readonly<Record<Stage, number>>;
 }
 
@@ -64,8 +64,8 @@ export class Renumberings {
   }
 
   /** Lists the renumberings, oldest first. */
-  async list(scope: Scope): Promise<Progress[]> {
-    const all: Progress[] = [];
+  async list(scope: Scope): Promise<RenumberingProgress[]> {
+    const all: RenumberingProgress[] = [];
     for (const id of [...this.#options.renumberings.all.keys()]) {
       const found = this.#find(scope, id);
       if (found) all.push(await progressOf(found));
@@ -74,7 +74,7 @@ export class Renumberings {
   }
 
   /** Returns the renumbering of a network, with its progress. */
-  async get(scope: Scope, where: NetworkReference): Promise<Progress> {
+  async get(scope: Scope, where: NetworkReference): Promise<RenumberingProgress> {
     await this.#options.transactions.latest();
     return progressOf(this.#resolve(scope, where));
   }
@@ -91,7 +91,7 @@ export class Renumberings {
    * @param release_at milliseconds since 1970
    * @throws PoolError as {@link decideStart}, {@link requireTarget}, and {@link refuseLimitedHosts}
    */
-  async start(scope: Scope, where: NetworkReference, to: string, release_at?: number): Promise<Progress> {
+  async start(scope: Scope, where: NetworkReference, to: string, release_at?: number): Promise<RenumberingProgress> {
     const { pool, renumberings, visibility, hosts, tokens } = this.#options;
     await this.#commit(scope, (origin) => {
       const source = visibility.resolveNetwork(scope, where.network, where.vrf);
@@ -108,7 +108,7 @@ export class Renumberings {
    *
    * @throws PoolError as {@link requireRunningOrPaused} and {@link refusePast}
    */
-  update(scope: Scope, where: NetworkReference, { status, release_at }: Change): Promise<Progress> {
+  update(scope: Scope, where: NetworkReference, { status, release_at }: Change): Promise<RenumberingProgress> {
     return this.#change(scope, where, ({ renumbering }, origin) => {
       requireRunningOrPaused(renumbering);
       refusePast(release_at ?? undefined, origin);
@@ -123,7 +123,7 @@ export class Renumberings {
    * @throws PoolError `allocation_not_found`; `renumbering_conflict` if a VM has no new address, if its host does not serve the new
    * network, or if the renumbering was aborted
    */
-  confirm(scope: Scope, where: NetworkReference, vmIds: readonly string[]): Promise<Progress> {
+  confirm(scope: Scope, where: NetworkReference, vmIds: readonly string[]): Promise<RenumberingProgress> {
     return this.#change(scope, where, (found, origin) => {
       const old = [...new Map(vmIds.map((id) => [foldVm(id), id])).values()].flatMap((id) => confirmable(found, id));
       if (old.length === 0) return NO_STEP;
@@ -139,7 +139,7 @@ export class Renumberings {
    *
    * @throws the errors of {@link requireRunningOrPaused}
    */
-  abort(scope: Scope, where: NetworkReference): Promise<Progress> {
+  abort(scope: Scope, where: NetworkReference): Promise<RenumberingProgress> {
     return this.#change(scope, where, ({ renumbering }, origin) => {
       if (renumbering.status === 'aborting' || renumbering.status === 'aborted') return NO_STEP;
       requireRunningOrPaused(renumbering);
@@ -155,12 +155,12 @@ export class Renumberings {
   remove(scope: Scope, where: NetworkReference): Promise<void> {
     return this.#commit(scope, (origin) => {
       const { renumbering, source } = this.#resolve(scope, where);
-      if (isUnderWay(renumbering)) refuseRenumbering(this.#options.renumberings, [source.id]);
+      if (isRenumberingUnderWay(renumbering)) refuseRenumbering(this.#options.renumberings, [source.id]);
       return { events: [], also: [{ type: 'renumbering_removed', source: source.id, ...origin }] };
     });
   }
 
-  async #change(scope: Scope, where: NetworkReference, decide: (found: Found, origin: Origin) => Step) {
+  async #change(scope: Scope, where: NetworkReference, decide: (found: Found, origin: Origin) => RenumberingCommit) {
     await this.#commit(scope, (origin) => {
       const found = this.#resolve(scope, where);
       const networks = [found.source.id, found.renumbering.target];
@@ -169,7 +169,10 @@ export class Renumberings {
     return progressOf(this.#resolve(scope, where));
   }
 
-  async #commit(scope: Scope, decide: (origin: Origin) => Step & Pick<Decision<void>, 'concerns'>): Promise<void> {
+  async #commit(
+    scope: Scope,
+    decide: (origin: Origin) => RenumberingCommit & Pick<Decision<void>, 'concerns'>,
+  ): Promise<void> {
     const { transactions } = this.#options;
     await transactions.latest();
     await transactions.commitExclusive(
@@ -207,15 +210,15 @@ function confirmable({ source, target }: Found, vm_id: string): Allocation[] {
   throw new PoolError('renumbering_conflict', text, { field: 'vm_ids', vm_id });
 }
 
-async function progressOf(found: Found): Promise<Progress> {
+async function progressOf(found: Found): Promise<RenumberingProgress> {
   const stages = { waiting: 0, both: 0, manual: 0 };
-  for await (const slice of isUnderWay(found.renumbering) ? slicesOf(found.source) : [])
+  for await (const slice of isRenumberingUnderWay(found.renumbering) ? allocationSlicesOf(found.source) : [])
     for (const allocation of slice) stages[stageOf(found.target, { network: found.source, allocation })]++;
   return { ...found, stages };
 }
 
 async function* pairsOf({ renumbering, source, target }: Found): AsyncGenerator<AddressPair[]> {
-  for await (const slice of isUnderWay(renumbering) ? slicesOf(source) : []) {
+  for await (const slice of isRenumberingUnderWay(renumbering) ? allocationSlicesOf(source) : []) {
     yield slice.map((old) => {
       const located = { network: source, allocation: old };
       const twin = findTwin(target, located);

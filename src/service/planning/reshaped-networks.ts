@@ -1,9 +1,9 @@
 import type { PoolEvent } from '../../pool/events/events.ts';
 import type { Network } from '../../pool/network/network.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
-import { spanOf } from '../../pool/network/reshape.ts';
-import { networkAdded, stateOf } from '../../pool/snapshot/snapshot.ts';
-import type { Growth } from './growth-steps.ts';
+import { offsetSpanOf } from '../../pool/network/reshape.ts';
+import { addressSpaceOf, networkAdded } from '../../pool/snapshot/snapshot.ts';
+import type { RemainingGrowth } from './growth-steps.ts';
 
 /** A network with the numbers of its allocations and reservations. */
 export interface CountedNetwork {
@@ -17,7 +17,7 @@ export interface ReshapedNetworks {
   /** Empty if there was nothing to change. */
   readonly before: readonly CountedNetwork[];
   readonly after: readonly CountedNetwork[];
-  readonly growth?: Growth | undefined;
+  readonly growth?: RemainingGrowth | undefined;
 }
 
 /** Describes the effect of a commit on a network. It does not require the commit to be applied, so a dry run gives the same result. */
@@ -27,7 +27,7 @@ export function reshapedBy(pool: AddressSpace, network: Network, events: readonl
   const isReshaped = event?.type === 'networks_reshaped';
   const networks = [network, ...((isReshaped && event.merged) || []).flatMap((id) => pool.find(id) ?? [])];
   const before = networks.map((each) => ({
-    network: stateOf([networkAdded(each)]).network(each.id), // a copy, because the network changes
+    network: addressSpaceOf([networkAdded(each)]).network(each.id), // a copy, because the network changes
     allocations: each.count,
     reservations: each.reservations.size,
   }));
@@ -39,7 +39,9 @@ export function reshapedBy(pool: AddressSpace, network: Network, events: readonl
     const vrf = (isReshaped ? event.to_vrf : undefined) ?? network.vrf;
     const where = { vrf, cidr, ...(typeof gateway === 'string' && { gateway }) };
     const times = { at: updated_at, created_at, updated_at };
-    const part = stateOf([{ ...settings, ...where, type: 'network_added', actor, request_id, ...times }]).network(id);
+    const part = addressSpaceOf([
+      { ...settings, ...where, type: 'network_added', actor, request_id, ...times },
+    ]).network(id);
     const reservations = network.reservations.size + countOf('reservation_added') - countOf('reservation_removed');
     return { network: part, ...countIn(networks, part), ...(!isReshaped && { reservations }) };
   });
@@ -50,7 +52,7 @@ export function reshapedBy(pool: AddressSpace, network: Network, events: readonl
 function countIn(networks: readonly Network[], { cidr }: Pick<Network, 'cidr'>): Omit<CountedNetwork, 'network'> {
   const counts = { allocations: 0, reservations: 0 };
   for (const network of networks) {
-    const { first, last } = spanOf(network, cidr);
+    const { first, last } = offsetSpanOf(network, cidr);
     counts.allocations += network.contentsOf({ first, last }).count;
     for (const each of network.reservations.values())
       if (each.first >= first && each.last <= last) counts.reservations++;

@@ -30,8 +30,8 @@ export interface AddressCount {
   outsideRanges: number;
 }
 
-export const STATES = ['allocated', 'free', 'cooling', 'reserved'] as const;
-const SUMMED = [...STATES, 'outsideRanges'] as const;
+export const COUNTED_STATES = ['allocated', 'free', 'cooling', 'reserved'] as const;
+const SUMMED = [...COUNTED_STATES, 'outsideRanges'] as const;
 /** Above this many networks or tenants, their counts are combined, because a monitoring system stores each time series for weeks. */
 export const MAX_GROUPS = 1000;
 /** The cost of counting one network, in steps of the time slicer. */
@@ -81,7 +81,7 @@ export class AddressCounts {
   }
 }
 
-function statesOf(network: Network, occupied: readonly bigint[]): Record<(typeof STATES)[number], number> {
+function statesOf(network: Network, occupied: readonly bigint[]): Record<(typeof COUNTED_STATES)[number], number> {
   const { assignable } = network;
   const { allocated, available, cooling } = countsOf(network, occupied);
   return {

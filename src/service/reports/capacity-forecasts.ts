@@ -16,7 +16,7 @@ export interface FillingNetwork {
 }
 
 /** How the selected networks grow. */
-export interface Growth {
+export interface GrowthForecast {
   /** The ten networks that will be full first. */
   readonly networks: readonly FillingNetwork[];
   /** How many addresses were allocated on each of the last 30 days, today last. `at` is 00:00 UTC; milliseconds since 1970. */
@@ -49,7 +49,7 @@ export class CapacityForecasts {
   }
 
   /** Returns the networks that will be full first and the recent allocations per day, from a single pass over the history. */
-  async growth(scope: Scope, filter: SummaryFilter): Promise<Growth> {
+  async growth(scope: Scope, filter: SummaryFilter): Promise<GrowthForecast> {
     const { tenants, now } = this.#core;
     const { filling, recent } = await (isLimited(scope) ? this.#rank(scope) : this.#rankShared(scope));
     const isWanted = (network: Network) => isSelected(network, tenants.nameOf(network), filter);

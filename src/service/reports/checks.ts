@@ -2,16 +2,16 @@ import { contains } from '../../net/cidr.ts';
 import { AllocationCheck } from '../../plan/check/allocations.ts';
 import { checkContainers } from '../../plan/check/containers.ts';
 import { shortageOf, undersized } from '../../plan/check/fill.ts';
-import { type Finding, SEVERITIES, type Severity } from '../../plan/check/finding.ts';
+import { CHECK_SEVERITIES, type CheckFinding, type CheckSeverity } from '../../plan/check/finding.ts';
 import { NameHashes } from '../../plan/check/name-hashes.ts';
-import { NameCheck } from '../../plan/check/names.ts';
+import { DuplicateNameCheck } from '../../plan/check/names.ts';
 import { checkFormerAddresses } from '../../plan/check/former-addresses.ts';
 import { checkBlock } from '../../plan/check/networks.ts';
 import { byAddress, checkOverlaps } from '../../plan/check/overlaps.ts';
-import { type Part, Surveys } from '../../plan/check/survey.ts';
+import { type SurveyPart, Surveys } from '../../plan/check/survey.ts';
 import { RuleSwitches } from '../../plan/check/switches.ts';
 import { type Agents, checkHosts } from '../../plan/check/unknown-hosts.ts';
-import type { Surroundings } from '../../plan/surroundings.ts';
+import type { PlanSurroundings } from '../../plan/surroundings.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { occupiedIn } from '../../pool/network/strangers.ts';
 import { byPosition } from '../../pool/tree/network-order.ts';
@@ -43,14 +43,14 @@ export interface CheckRequest {
   readonly network?: string | undefined;
   readonly vrf?: string | undefined;
   /** The lowest severity to list. Defaults to `info`. */
-  readonly severity?: Severity | undefined;
+  readonly severity?: CheckSeverity | undefined;
 }
 
 interface CheckReport {
   /** The most severe first. */
-  readonly findings: readonly Finding[];
+  readonly findings: readonly CheckFinding[];
   /** The number of findings of each severity, including findings that are not listed. */
-  readonly counts: Readonly<Record<Severity, number>>;
+  readonly counts: Readonly<Record<CheckSeverity, number>>;
   readonly networks: number;
   readonly allocations: number;
 }
@@ -152,7 +152,7 @@ export class Checks {
   }
 
   /** Prepares the state for a search for free space next to a network. Returns undefined if the caller cannot see the whole VRF. */
-  async #surroundingsOf(scope: Scope, network: Network): Promise<Surroundings | undefined> {
+  async #surroundingsOf(scope: Scope, network: Network): Promise<PlanSurroundings | undefined> {
     const { transactions, visibility } = this.#core;
     const { occupancy } = this.#options;
     if (!visibility.canSee(scope, { id: '', vrf: network.vrf })) return undefined;
@@ -184,7 +184,7 @@ export class Checks {
     const { transactions, random } = this.#core;
     const hashes = (this.#hashes ??= new NameHashes(Math.floor(random() * 2 ** 32)));
     const surveys = (this.#surveys ??= new Surveys(hashes));
-    const all: Part[] = [];
+    const all: SurveyPart[] = [];
     let passing = 0;
     for (const network of networks) {
       if (slicer.isDue(GLANCE)) await slicer.pause();
@@ -207,7 +207,7 @@ export class Checks {
       }
       if (slicer.isDue(BLOCK)) await slicer.pause();
     }
-    const names = new NameCheck();
+    const names = new DuplicateNameCheck();
     for (const step of hashes.repeated(all, view, passing)) {
       if (typeof step !== 'number') names.compare(...step, (each) => new AllocationCheck(step[0]).subjectOf(each));
       if (slicer.isDue(stepsOf(step))) await slicer.pause();
@@ -228,15 +228,15 @@ function stepsOf(step: object | number): number {
 class Findings {
   readonly counts = { error: 0, warning: 0, info: 0 };
   readonly #switches: RuleSwitches;
-  readonly #severities: readonly Severity[];
-  readonly #byRule = new Map<string, Finding[]>();
+  readonly #severities: readonly CheckSeverity[];
+  readonly #byRule = new Map<string, CheckFinding[]>();
 
-  constructor(switches: RuleSwitches, least: Severity) {
+  constructor(switches: RuleSwitches, least: CheckSeverity) {
     this.#switches = switches;
-    this.#severities = SEVERITIES.slice(0, SEVERITIES.indexOf(least) + 1);
+    this.#severities = CHECK_SEVERITIES.slice(0, CHECK_SEVERITIES.indexOf(least) + 1);
   }
 
-  add(findings: readonly Finding[], tenant: string | undefined): void {
+  add(findings: readonly CheckFinding[], tenant: string | undefined): void {
     for (const finding of findings) {
       if (!this.#switches.isOn(finding.rule, tenant)) continue;
       this.counts[finding.severity]++;
@@ -247,8 +247,8 @@ class Findings {
     }
   }
 
-  sorted(): Finding[] {
-    const rank = ({ severity }: Finding) => SEVERITIES.indexOf(severity);
+  sorted(): CheckFinding[] {
+    const rank = ({ severity }: CheckFinding) => CHECK_SEVERITIES.indexOf(severity);
     return [...this.#byRule.values()].flat().sort((a, b) => rank(a) - rank(b));
   }
 }

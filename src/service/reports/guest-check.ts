@@ -1,9 +1,9 @@
-import { type Finding, findingOf, subjectOf } from '../../plan/check/finding.ts';
+import { type CheckFinding, findingOf, subjectOf } from '../../plan/check/finding.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { networkWarningsOf } from '../vms/network-warnings.ts';
 
 /** Reports a network's warnings about guest settings as a finding. An earlier release may have accepted the settings without warning. */
-export function checkGuestSettings(network: Network): Finding[] {
+export function checkGuestSettings(network: Network): CheckFinding[] {
   const facts = networkWarningsOf(network).join('. ');
   if (facts === '') return [];
   const remedy = ['Review the settings of the network', `ippool network show ${network.id}`] as const;

@@ -6,7 +6,7 @@ import { GLANCE, type TimeSlicer } from '../../time-slicer.ts';
 import type { Core } from '../core/core.ts';
 
 /** The hourly changes in the usage of networks, as far back as the history goes. */
-export interface Hours<State> {
+export interface HourlyChanges<State> {
   /** The hour of the oldest retained event, or undefined if there are no events yet. */
   readonly first: number | undefined;
   readonly changes: Pick<UseByHour, 'of'>;
@@ -57,7 +57,7 @@ export class HoursOfUse {
     stateOf: () => State,
     slicer: TimeSlicer,
     within?: Within,
-  ): Promise<Hours<State>> {
+  ): Promise<HourlyChanges<State>> {
     const { history, position, transactions } = this.#core;
     const changes = new UseByHour();
     const merge = async <T>(items: Iterable<T>, hoursOf: (item: T) => StoredHours | undefined) => {

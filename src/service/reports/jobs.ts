@@ -2,7 +2,7 @@ import { isExpired } from '../../pool/decide/network.ts';
 import { PoolError } from '../../errors.ts';
 import { decideBeginJob } from '../../system/decide-job.ts';
 import type { JobFinished } from '../../system/events.ts';
-import type { Job } from '../../system/state.ts';
+import type { JobState } from '../../system/state.ts';
 import type { Networks } from '../networks/networks.ts';
 import type { Reports } from './reports.ts';
 import { requireWholeSite, type Scope } from '../core/scope.ts';
@@ -19,7 +19,7 @@ export const DEFAULT_SCHEDULES = {
 export type JobName = keyof typeof DEFAULT_SCHEDULES;
 export const JOB_NAMES = Object.keys(DEFAULT_SCHEDULES) as readonly JobName[];
 
-export interface Schedule {
+export interface JobSchedule {
   readonly text: string;
   /** Returns the first scheduled time after `after`. Both are in milliseconds since 1970. */
   readonly next: (after: number) => number | undefined;
@@ -30,7 +30,7 @@ export interface JobStatus {
   /** Undefined if the job runs only on request. */
   readonly schedule: string | undefined;
   readonly next: number | undefined;
-  readonly last: Job['finished'];
+  readonly last: JobState['finished'];
 }
 
 export interface JobsOptions {
@@ -38,7 +38,7 @@ export interface JobsOptions {
   readonly reports: Reports;
   readonly verification: Verification;
   /** If absent, jobs run only on request. */
-  readonly schedules?: ReadonlyMap<string, Schedule | undefined> | undefined;
+  readonly schedules?: ReadonlyMap<string, JobSchedule | undefined> | undefined;
 }
 
 type Counts = Readonly<Record<string, number>>;

@@ -4,8 +4,8 @@ import {
   CONSOLIDATE,
   consolidations,
   furtherNetwork,
-  type Recommendation,
   recommendationOf,
+  type ScoredRecommendation,
 } from '../../plan/recommend.ts';
 import type { RenumberingTable } from '../../plan/renumbering/table.ts';
 import { type PlanStep, stepsOf } from '../../plan/steps.ts';
@@ -20,7 +20,7 @@ import { isLimited, type Scope } from '../core/scope.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import type { Core } from '../core/core.ts';
 
-export { type Recommendation };
+export { type ScoredRecommendation };
 
 export interface RecommendationsOptions {
   readonly renumberings: RenumberingTable;
@@ -44,7 +44,7 @@ export class Recommendations {
   }
 
   /** Lists the recommendations that have not been dismissed, highest score first. */
-  async *list(scope: Scope): AsyncGenerator<Recommendation & { plan: PlanStep[] }> {
+  async *list(scope: Scope): AsyncGenerator<ScoredRecommendation & { plan: PlanStep[] }> {
     const { tokens } = this.#core;
     const { renumberings, realized } = this.#options;
     const forwarded = [...renumberings.all.values()].flatMap(({ source, target }) => [source, target]);
@@ -61,7 +61,7 @@ export class Recommendations {
     }
   }
 
-  async #planOf(scope: Scope, recommendation: Recommendation, pinned: ReadonlySet<string>): Promise<PlanStep[]> {
+  async #planOf(scope: Scope, recommendation: ScoredRecommendation, pinned: ReadonlySet<string>): Promise<PlanStep[]> {
     const { pool, transactions, visibility } = this.#core;
     const { renumberings, occupancy } = this.#options;
     const [first] = recommendation.objects;
@@ -78,7 +78,7 @@ export class Recommendations {
     });
   }
 
-  #isDismissed({ id, facts }: Recommendation): boolean {
+  #isDismissed({ id, facts }: ScoredRecommendation): boolean {
     return this.#core.system.dismissals.get(id)?.facts === facts;
   }
 
@@ -88,7 +88,7 @@ export class Recommendations {
    * @throws PoolError `recommendation_not_found`
    */
   async dismiss(scope: Scope, id: string, reason: string): Promise<void> {
-    let found: Recommendation | undefined;
+    let found: ScoredRecommendation | undefined;
     for await (const each of this.#withConsolidations(scope, await this.#find(scope), new TimeSlicer())) {
       if (each.id !== id) continue;
       found = each;
@@ -108,9 +108,9 @@ export class Recommendations {
   /** Merges the consolidations into a list, by score. They are generated lazily, because a large site has tens of thousands. */
   async *#withConsolidations(
     scope: Scope,
-    others: readonly Recommendation[],
+    others: readonly ScoredRecommendation[],
     slicer: TimeSlicer,
-  ): AsyncGenerator<Recommendation> {
+  ): AsyncGenerator<ScoredRecommendation> {
     const { transactions, visibility } = this.#core;
     const { realized } = this.#options;
     const sorted = await slicer.sort(others, (a, b) => b.score - a.score);
@@ -127,7 +127,7 @@ export class Recommendations {
   }
 
   /** Runs a health check, and returns the recommendations that follow from its findings: at most 1,000 for each rule. */
-  async #find(scope: Scope): Promise<Recommendation[]> {
+  async #find(scope: Scope): Promise<ScoredRecommendation[]> {
     const { visibility } = this.#core;
     const { checks } = this.#options;
     const { findings } = await checks.run(scope, {});
@@ -143,7 +143,7 @@ export class Recommendations {
     return found;
   }
 
-  async #further(network: Network): Promise<Recommendation[]> {
+  async #further(network: Network): Promise<ScoredRecommendation[]> {
     const { pool } = this.#core;
     const { occupancy } = this.#options;
     const findOccupied = await occupancy.load();

@@ -1,8 +1,8 @@
-import { isPlaced, type Placement, rangeOf } from '../../net/placement.ts';
+import { type AddressFilter, cidrRangeOf, isPlaced } from '../../net/placement.ts';
 import type { Allocation } from '../../pool/allocation/allocation.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { DAY_MS } from '../../time-units.ts';
-import { type NetworkStats, statsOf } from '../networks/network-stats.ts';
+import { type NetworkCounts, statsOf } from '../networks/network-stats.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Core } from '../core/core.ts';
@@ -17,7 +17,7 @@ import type { Core } from '../core/core.ts';
  */
 
 /** A network's current usage, with its recent allocations and the leases that end soon. */
-export interface NetworkReport extends NetworkStats {
+export interface NetworkReport extends NetworkCounts {
   readonly tenant: string | undefined;
   /** Allocations of the last 24 hours. */
   readonly recent: number;
@@ -36,13 +36,13 @@ export class Reports {
     this.#core = core;
   }
 
-  async *utilization(scope: Scope, placement: Placement = {}): AsyncGenerator<NetworkReport> {
+  async *utilization(scope: Scope, placement: AddressFilter = {}): AsyncGenerator<NetworkReport> {
     const { strangers, transactions, visibility, tenants } = this.#core;
     const slicer = new TimeSlicer(scope.isAbandoned);
     await slicer.pause();
     transactions.local();
     const capture = (network: Network) =>
-      isPlaced(rangeOf(network.cidr), placement)
+      isPlaced(cidrRangeOf(network.cidr), placement)
         ? {
             stats: statsOf(network, strangers),
             tenant: tenants.nameOf(network),

@@ -7,7 +7,7 @@ import { countsOf, fullnessOf } from '../../pool/space/counts.ts';
 import { occupiedIn, type Strangers } from '../../pool/network/strangers.ts';
 import { DAY_MS } from '../../time-units.ts';
 import type { Containers } from '../networks/containers.ts';
-import { type NetworkStats, statsOf } from '../networks/network-stats.ts';
+import { type NetworkCounts, statsOf } from '../networks/network-stats.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Core } from '../core/core.ts';
 
@@ -48,11 +48,11 @@ interface FamilyUse {
 }
 
 /** All networks at a glance. */
-export interface Summary {
+export interface NetworksSummary {
   readonly networks: number;
   readonly addresses: readonly FamilyUse[];
   readonly levels: readonly { readonly percent: number; readonly networks: number }[];
-  readonly fullest: readonly NetworkStats[];
+  readonly fullest: readonly NetworkCounts[];
   readonly containers: readonly ContainerUse[];
   readonly expiring: number;
   readonly missing: number;
@@ -76,7 +76,7 @@ export class Summaries {
     this.#containers = containers;
   }
 
-  async of(scope: Scope, filter: SummaryFilter): Promise<Summary> {
+  async of(scope: Scope, filter: SummaryFilter): Promise<NetworksSummary> {
     const { strangers, tenants, now } = this.#core;
     const count = new Count(now() + DAY_MS, strangers);
     const groups = { vrf: new Groups(), tenant: new Groups(), account: new Groups(), label: new Groups() };
@@ -175,7 +175,7 @@ class Count {
     use.allocated += allocated;
   }
 
-  result(): Omit<Summary, 'groups'> {
+  result(): Omit<NetworksSummary, 'groups'> {
     const addresses = [...this.#families.values()].sort((a, b) => a.family - b.family);
     return {
       networks: addresses.reduce((sum, { networks }) => sum + networks, 0),

@@ -14,12 +14,12 @@ export interface UsageSource {
 }
 
 /** A network as a whole. */
-export function wholeOf(network: Network): UsageSource[] {
+export function networkSourcesOf(network: Network): UsageSource[] {
   return [{ key: network.id, network, present: () => presentOf(network, network.released ?? { cooling: 0n }) }];
 }
 
 /** Each pool of a network that can fill up. */
-export function poolsOf(network: Network): UsageSource[] {
+export function poolSourcesOf(network: Network): UsageSource[] {
   const pools = network.pools?.all.filter(({ settings }) => !isExistingPool(settings)) ?? [];
   return pools.map((pool) => {
     const { name } = pool.settings;

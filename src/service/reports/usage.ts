@@ -1,11 +1,11 @@
 import { PoolError } from '../../errors.ts';
-import { addUse, type Hours, type Step, stepOf, type UseOfStep, useInSteps } from '../../plan/use-over-time.ts';
+import { addUse, type HourRange, type TimeStep, stepOf, type UseOfStep, useInSteps } from '../../plan/use-over-time.ts';
 import { type Forecast, forecast } from '../../plan/forecast.ts';
 import type { Metadata } from '../../pool/network/metadata.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { hourOf } from '../../pool/network/use-by-hour.ts';
 import { DAY_MS } from '../../time-units.ts';
-import { type UsageSource, poolsOf, reachableCapacity, wholeOf } from './usage-source.ts';
+import { type UsageSource, poolSourcesOf, reachableCapacity, networkSourcesOf } from './usage-source.ts';
 import { HoursOfUse } from './hours-of-use.ts';
 import { daysOfTrend, type TrendBreak, trendBreaksSince } from './trend-breaks.ts';
 import type { Scope } from '../core/scope.ts';
@@ -22,26 +22,26 @@ export interface Period {
   /** Defaults to now. */
   readonly to?: number | undefined;
   /** Defaults to hours for a period of up to a week, and to days otherwise. */
-  readonly step?: Step | undefined;
+  readonly step?: TimeStep | undefined;
 }
 
 /** The use of one or more networks over time. */
-export interface Use {
-  readonly step: Step;
+export interface UseSeries {
+  readonly step: TimeStep;
   /** The number of addresses that can currently be allocated at the same time. */
   capacity: bigint;
   /** Oldest first, as far as the history goes back. */
   readonly steps: UseOfStep[];
 }
 
-interface UseOfNetwork extends Use {
+interface UseOfNetwork extends UseSeries {
   readonly network: Network;
   /** See {@link reachableCapacity}. */
   readonly reachable: bigint;
 }
 
 /** The use of the networks that have something in common. */
-export interface GroupOfUse extends Use {
+export interface GroupOfUse extends UseSeries {
   /** Undefined for the group of networks that have no value for the grouping, such as no tenant. */
   readonly name: string | undefined;
   networks: number;
@@ -49,7 +49,7 @@ export interface GroupOfUse extends Use {
   readonly created: Map<number, number>;
 }
 
-export interface NetworkForecast {
+export interface UsageForecast {
   readonly network: Network;
   readonly capacity: bigint;
   /** The number of allocated addresses at the end of each day since the last {@link TrendBreak}, followed by the current number. */
@@ -80,8 +80,8 @@ const [LIST, STEP] = [20, 4] as const;
 type SourcesOf = (network: Network) => UsageSource[];
 
 /** A period in hours since 1970. */
-interface Span extends Hours {
-  readonly step: Step;
+interface Span extends HourRange {
+  readonly step: TimeStep;
 }
 
 /** How the addresses of networks were used over time. */
@@ -100,7 +100,7 @@ export class Usage {
     const { id } = await transactions.resolveNetwork(scope, text, vrf);
     const span = this.#spanOf(period);
     const select = () => [visibility.resolveNetwork(scope, id)];
-    for await (const { network, capacity, reachable, steps } of this.#read(scope, select, wholeOf, span))
+    for await (const { network, capacity, reachable, steps } of this.#read(scope, select, networkSourcesOf, span))
       return { step: span.step, capacity, reachable, steps, network };
     throw new PoolError('internal', 'A network without its use');
   }
@@ -110,19 +110,19 @@ export class Usage {
    *
    * @throws PoolError `network_not_found`, `ambiguous_vrf`
    */
-  async forecast(scope: Scope, text: string, vrf?: string): Promise<NetworkForecast> {
+  async forecast(scope: Scope, text: string, vrf?: string): Promise<UsageForecast> {
     const from = this.#core.transactions.now() - (DAYS_OF_FORECAST - 1) * DAY_MS;
     const use = await this.ofNetwork(scope, text, { from, step: 'day' }, vrf);
     return this.#forecastOf(use, await this.#breaks(scope, from));
   }
 
   /** Like {@link forecast}, for all networks. Other requests are served between networks. */
-  async *forecasts(scope: Scope): AsyncGenerator<NetworkForecast, void, void> {
+  async *forecasts(scope: Scope): AsyncGenerator<UsageForecast, void, void> {
     const { transactions, visibility } = this.#core;
     const from = transactions.now() - (DAYS_OF_FORECAST - 1) * DAY_MS;
     const breaks = await this.#breaks(scope, from);
     const span = this.#spanOf({ from, step: 'day' });
-    for await (const use of this.#read(scope, () => visibility.ordered(scope), wholeOf, span))
+    for await (const use of this.#read(scope, () => visibility.ordered(scope), networkSourcesOf, span))
       yield this.#forecastOf(use, breaks);
   }
 
@@ -134,7 +134,7 @@ export class Usage {
   #forecastOf(
     { network, reachable, steps }: Omit<UseOfNetwork, 'step'>,
     breaks: ReadonlyMap<string, TrendBreak[]>,
-  ): NetworkForecast {
+  ): UsageForecast {
     const levels = daysOfTrend(steps, breaks.get(network.id)).map(({ allocated }) => allocated);
     return {
       network,
@@ -156,7 +156,7 @@ export class Usage {
     this.#core.transactions.local();
     const slicer = new TimeSlicer(scope.isAbandoned);
     const select = () => this.#core.visibility.ordered(scope);
-    const [sourcesOf, nameOf] = [grouping === 'pool' ? poolsOf : wholeOf, this.#nameIn(grouping)];
+    const [sourcesOf, nameOf] = [grouping === 'pool' ? poolSourcesOf : networkSourcesOf, this.#nameIn(grouping)];
     const span = this.#spanOf(period);
     const names = new Set<string | undefined>();
     await slicer.each(select(), (network) => sourcesOf(network).map((source) => names.add(nameOf(source))), LIST);
@@ -186,7 +186,7 @@ export class Usage {
       addUse(group.steps, steps);
       if (createdIn !== undefined) group.created.set(createdIn, (group.created.get(createdIn) ?? 0) + 1);
     }
-    const sizeOf = ({ steps }: Use) => steps.at(-1)?.allocated ?? 0;
+    const sizeOf = ({ steps }: UseSeries) => steps.at(-1)?.allocated ?? 0;
     const orderOf = ({ name }: GroupOfUse) => oldest.get(name) ?? 0;
     return slicer.sort([...groups.values()], (a, b) => sizeOf(b) - sizeOf(a) || orderOf(a) - orderOf(b));
   }

@@ -3,7 +3,7 @@ import type { Allocation } from '../../pool/allocation/allocation.ts';
 import { disputesIn } from '../../pool/reservation/disputes.ts';
 import { checkConsistency } from '../../pool/rules/consistency.ts';
 import type { Network } from '../../pool/network/network.ts';
-import { statusOf } from '../../pool/network/network-status.ts';
+import { networkStatusOf } from '../../pool/network/network-status.ts';
 import { isSameVm } from '../../pool/owner/normalize.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import { DAY_MS } from '../../time-units.ts';
@@ -22,7 +22,7 @@ export const CONFLICT_SEVERITIES = {
 } as const;
 export type ConflictKind = keyof typeof CONFLICT_SEVERITIES;
 
-export interface Conflict {
+export interface FoundConflict {
   readonly kind: ConflictKind;
   readonly severity: (typeof CONFLICT_SEVERITIES)[ConflictKind];
   /** Undefined if the conflict concerns the whole service. */
@@ -36,12 +36,12 @@ export interface Replicas {
   readonly different: number;
 }
 
-export interface Verified {
+export interface VerifiedPool {
   /** At most {@link MAX_CONFLICTS} of each kind. */
-  readonly conflicts: readonly Conflict[];
+  readonly conflicts: readonly FoundConflict[];
   /** The total number of conflicts, including conflicts that are not listed. */
   readonly count: number;
-  readonly bySeverity: Readonly<Record<Conflict['severity'], number>>;
+  readonly bySeverity: Readonly<Record<FoundConflict['severity'], number>>;
   readonly networks: number;
   readonly allocations: number;
   /** Allocations that were compared with the history. */
@@ -72,13 +72,13 @@ export class Verification {
     this.#replicas = replicas;
   }
 
-  async run(scope: Scope): Promise<Verified> {
+  async run(scope: Scope): Promise<VerifiedPool> {
     const { transactions, visibility } = this.#core;
     const slicer = new TimeSlicer(scope.isAbandoned);
     await slicer.pause();
     transactions.local();
     const view = await slicer.run(visibility.view(scope, (network) => ({ network, count: network.count })));
-    const found = new Map<ConflictKind, Conflict[]>();
+    const found = new Map<ConflictKind, FoundConflict[]>();
     const bySeverity = { high: 0, medium: 0, low: 0 };
     const add = (kind: ConflictKind, object: FindingSubject | undefined, problem: string) => {
       bySeverity[CONFLICT_SEVERITIES[kind]]++;
@@ -121,7 +121,7 @@ export class Verification {
 
   #checkNetwork(network: Network, add: Add): void {
     const now = this.#core.transactions.now();
-    const status = statusOf(network.settings);
+    const status = networkStatusOf(network.settings);
     if (status !== 'active' && network.count > 0)
       add('allocation_in_inactive_network', subjectOf(network), `is ${status} and has ${network.count} allocations`);
     const { next = Infinity } = network.leases;

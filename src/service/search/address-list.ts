@@ -54,7 +54,7 @@ const RUN = 16;
 const DIGITS = 32;
 
 /** Lists all addresses of a network, the free ones too. The cost depends on what is in use, not on the size of the network. */
-export class AddressList {
+export class AddressLister {
   readonly #transactions: Transactions;
   /** The unallocated offsets at which agents see a device, in order. Each gets an entry of its own. */
   readonly #strangersIn: (network: Network) => readonly bigint[];

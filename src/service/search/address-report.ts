@@ -1,12 +1,12 @@
 import type { Allocation } from '../../pool/allocation/allocation.ts';
 import type { Amount } from '../../pool/table/amount.ts';
 import type { Network } from '../../pool/network/network.ts';
-import { statusOf } from '../../pool/network/network-status.ts';
+import { networkStatusOf } from '../../pool/network/network-status.ts';
 import type { Reservation } from '../../pool/reservation/reservation.ts';
 import { unsuspectedIn, type Strangers } from '../../pool/network/strangers.ts';
 
 /** The current state of an address. */
-export interface AddressReport {
+export interface AddressDetails {
   readonly network: Network;
   readonly offset: bigint;
   readonly ip: string;
@@ -24,13 +24,15 @@ export interface AddressReport {
 const ALTERNATIVES = 5;
 
 /** @param offset the offset of the address in the network */
-export function reportAddress(network: Network, offset: bigint, strangers?: Strangers): AddressReport {
+export function reportAddress(network: Network, offset: bigint, strangers?: Strangers): AddressDetails {
   const now = stateAt(network, offset);
   const isWithheld = strangers?.findWithheld(network, { first: offset, last: offset }, undefined) !== undefined;
   const reason =
     now.reason ??
     (isWithheld ? 'an unknown device uses it, so it is allocated only if requested explicitly' : undefined) ??
-    (network.settings.drain ? `the network is ${statusOf(network.settings)} and allows no new allocations` : undefined);
+    (network.settings.drain
+      ? `the network is ${networkStatusOf(network.settings)} and allows no new allocations`
+      : undefined);
   return {
     network,
     offset,
@@ -43,7 +45,7 @@ export function reportAddress(network: Network, offset: bigint, strangers?: Stra
   };
 }
 
-type State = Pick<AddressReport, 'state' | 'reason'> & Partial<Pick<AddressReport, 'allocation' | 'reservation'>>;
+type State = Pick<AddressDetails, 'state' | 'reason'> & Partial<Pick<AddressDetails, 'allocation' | 'reservation'>>;
 
 function stateAt(network: Network, offset: bigint): State {
   const allocation = network.byOffset(offset);

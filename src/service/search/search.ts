@@ -11,12 +11,12 @@ import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Network } from '../../pool/network/network.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import { invalidAddressError } from '../allocations/address-errors.ts';
-import { type AddressReport, reportAddress } from './address-report.ts';
+import { type AddressDetails, reportAddress } from './address-report.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import { isKnownAs, mayBeOtherName, stemOf } from '../core/known-names.ts';
 import { blockTest, mentions } from '../core/mentions.ts';
 import { readCidr, readMac, readPartOfAddress, readPartOfMac } from '../core/search-text.ts';
-import { mapOf, type MapView, type NetworkMap } from '../networks/network-map.ts';
+import { mapOf, type MapView, type NetworkCells } from '../networks/network-map.ts';
 import { GLANCE, TimeSlicer } from '../../time-slicer.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
@@ -24,7 +24,7 @@ import type { Visibility } from '../core/visibility.ts';
 import type { Core } from '../core/core.ts';
 import type { Strangers } from '../../pool/network/strangers.ts';
 
-export type { AddressReport };
+export type { AddressDetails };
 
 /** What a search has found. */
 export interface Found {
@@ -91,7 +91,7 @@ export class SearchService {
   /**
    * Reports the state of an address, and why it is unavailable. @throws PoolError `network_not_found`, `ambiguous_vrf`, `invalid_address`
    */
-  async address(scope: Scope, text: string, ip: string, vrf?: string): Promise<AddressReport> {
+  async address(scope: Scope, text: string, ip: string, vrf?: string): Promise<AddressDetails> {
     await this.#transactions.latest();
     const known = this.#visibility.resolveNetwork(scope, text, vrf);
     await this.#transactions.settle(known);
@@ -106,7 +106,7 @@ export class SearchService {
    *
    * @throws PoolError `network_not_found`, `ambiguous_vrf`, `invalid_request` for a prefix outside of the network
    */
-  async map(scope: Scope, text: string, view: MapView, vrf?: string): Promise<NetworkMap & { network: Network }> {
+  async map(scope: Scope, text: string, view: MapView, vrf?: string): Promise<NetworkCells & { network: Network }> {
     const network = await this.#transactions.resolveNetwork(scope, text, vrf);
     await this.#transactions.settle(network);
     const { prefix } = view;

@@ -1,5 +1,5 @@
 /** The version of the format below. A program that knows only older versions refuses the file. */
-export const EXPORT_VERSION = 1;
+export const WRITTEN_EXPORT_VERSION = 1;
 
 /** The approximate size of a piece in characters, which is a few hundred records. */
 const CHARACTERS = 32 * 1024;
@@ -21,7 +21,7 @@ const CHARACTERS = 32 * 1024;
 export function* exportText(
   sections: Iterable<readonly [section: string, items: Iterable<object | undefined>]>,
 ): Generator<string> {
-  let text = `{"format":"ippool","version":${EXPORT_VERSION}`;
+  let text = `{"format":"ippool","version":${WRITTEN_EXPORT_VERSION}`;
   for (const [section, items] of sections) {
     text += `,${JSON.stringify(section)}:[`;
     let before = '\n';

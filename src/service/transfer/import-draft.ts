@@ -18,7 +18,7 @@ import { strategyNamed } from '../../pool/space/strategy.ts';
 import type { Earmark } from '../core/decision.ts';
 import { newId } from '../core/id.ts';
 import { importContainer } from './import-container.ts';
-import { ImportReport, type ImportSummary, type Outcome, type Row } from './import-report.ts';
+import { ImportReport, type ImportSummary, type RowOrError, type RowOutcome } from './import-report.ts';
 import { ownerLockKey, type LockKey } from '../core/inflight.ts';
 import type { Scope } from '../core/scope.ts';
 import { onlyNetwork } from '../core/network-errors.ts';
@@ -27,10 +27,13 @@ import type { Core } from '../core/core.ts';
 import type { Strangers } from '../../pool/network/strangers.ts';
 
 /** A network to import; it gets a new id. */
-export type NetworkRow = NetworkSpec & { readonly cidr: Cidr; readonly kind?: 'network' | 'container' | undefined };
+export type ImportedNetwork = NetworkSpec & {
+  readonly cidr: Cidr;
+  readonly kind?: 'network' | 'container' | undefined;
+};
 
 /** An allocation to import. If the row names no network, the network that contains its address is used. */
-export interface AllocationRow extends AllocationSpec {
+export interface ImportedAllocation extends AllocationSpec {
   readonly network: string | undefined;
   /** May be omitted if only one VRF has such a network. */
   readonly vrf?: string | undefined;
@@ -40,8 +43,8 @@ export interface AllocationRow extends AllocationSpec {
 
 /** A row of an import, with its list and its index in that list. */
 export type ImportRow =
-  | { readonly list: 'networks'; readonly index: number; readonly row: Row<NetworkRow> }
-  | { readonly list: 'allocations'; readonly index: number; readonly row: Row<AllocationRow> };
+  | { readonly list: 'networks'; readonly index: number; readonly row: RowOrError<ImportedNetwork> }
+  | { readonly list: 'allocations'; readonly index: number; readonly row: RowOrError<ImportedAllocation> };
 
 export interface ImportDraftOptions extends Core {
   readonly scope: Scope;
@@ -85,7 +88,7 @@ export class ImportDraft {
     else this.#report.row(row, this.#options, (spec) => this.#allocate(spec));
   }
 
-  #addNetwork(spec: NetworkRow): Outcome {
+  #addNetwork(spec: ImportedNetwork): RowOutcome {
     const { pool, visibility, scope, origin, random } = this.#options;
     if (spec.kind === 'container') {
       const events = importContainer(this.#options, this.#fresh, newId('net', random), spec);
@@ -105,7 +108,7 @@ export class ImportDraft {
     return 'new';
   }
 
-  #allocate(row: AllocationRow): Outcome {
+  #allocate(row: ImportedAllocation): RowOutcome {
     const { origin, random } = this.#options;
     if (row.expires_at !== undefined && row.expires_at <= origin.at) return { leftOut: 'its lease has expired' };
     const { pool, network } = this.#networkOf(row);
@@ -159,7 +162,7 @@ export class ImportDraft {
     });
   }
 
-  #decide({ ip, attributes }: AllocationRow, decide: () => PoolEvent[]): PoolEvent[] {
+  #decide({ ip, attributes }: ImportedAllocation, decide: () => PoolEvent[]): PoolEvent[] {
     try {
       return decide();
     } catch (error) {
@@ -177,7 +180,7 @@ export class ImportDraft {
     }
   }
 
-  #networkOf({ network: text, vrf, ip = '' }: AllocationRow): { pool: AddressSpace; network: Network } {
+  #networkOf({ network: text, vrf, ip = '' }: ImportedAllocation): { pool: AddressSpace; network: Network } {
     const { pool, visibility, scope } = this.#options;
     const find = (all: Visibility, by: Scope) =>
       text === undefined ? all.containing(by, ip, vrf) : all.named(by, text, vrf);
@@ -198,7 +201,7 @@ export class ImportDraft {
  * Removes the agent's mark from an address that an agent has added, so that it belongs to the user and no host can release it. A row that
  * has the mark itself, as an exported row does, keeps it.
  */
-function asEntered(row: AllocationRow, current: Allocation | undefined): AllocationRow {
+function asEntered(row: ImportedAllocation, current: Allocation | undefined): ImportedAllocation {
   if (!markOf(current?.attributes.meta, 'addedByAgent')) return row;
   const { meta } = row.attributes;
   if (markOf({ labels: meta?.labels ?? {} }, 'addedByAgent')) return row;
@@ -216,7 +219,7 @@ function activated(event: NetworkAdded): NetworkAdded {
 }
 
 /** Returns the allocation without a VM that has exactly the address and size of a row, if there is one. */
-function anonymousAt(network: Network, { ip, count = 1, prefixLength }: AllocationRow): Allocation | undefined {
+function anonymousAt(network: Network, { ip, count = 1, prefixLength }: ImportedAllocation): Allocation | undefined {
   const offset = ip === undefined ? undefined : network.offsetOf(ip);
   const found = offset === undefined ? undefined : network.byOffset(offset);
   if (found?.offset !== offset || found?.vm_id !== '' || found.attributes.prefix_length !== prefixLength)
@@ -225,18 +228,18 @@ function anonymousAt(network: Network, { ip, count = 1, prefixLength }: Allocati
 }
 
 /** For a row without an owner, returns the VM that has claimed the row's address by its MAC since an earlier import. */
-function claimantOf(network: Network, { owner, ip, attributes: { mac } }: AllocationRow): Owner | undefined {
+function claimantOf(network: Network, { owner, ip, attributes: { mac } }: ImportedAllocation): Owner | undefined {
   if (ownerKey(owner) !== undefined || ip === undefined || !mac) return undefined;
   const found = network.byMac(mac).find(({ vm_id, offset }) => vm_id !== '' && offset === network.offsetOf(ip));
   return found && { vm_id: found.vm_id, nic: found.nic };
 }
 
 /** Returns the MAC to set for a row. For `auto` it returns undefined, which leaves the existing MAC unchanged. */
-function macIn({ attributes: { mac } }: AllocationRow): string | null | undefined {
+function macIn({ attributes: { mac } }: ImportedAllocation): string | null | undefined {
   return mac === 'auto' ? undefined : mac;
 }
 
-function duplicateError(network: Network, { owner }: AllocationRow, existing: Allocation | undefined): PoolError {
+function duplicateError(network: Network, { owner }: ImportedAllocation, existing: Allocation | undefined): PoolError {
   if (existing) {
     const ip = network.ipAt(existing.offset);
     return new PoolError('address_taken', `ip ${ip} is taken by an earlier row`, { field: 'ip', ip });
@@ -251,7 +254,7 @@ function duplicateError(network: Network, { owner }: AllocationRow, existing: Al
  * conflict.
  */
 function hypervisorListedBy(
-  row: AllocationRow,
+  row: ImportedAllocation,
   strangers: Strangers | undefined,
   network: Network,
 ): string | undefined {

@@ -5,7 +5,7 @@ import type { Visibility } from '../core/visibility.ts';
 export type ImportList = 'networks' | 'reservations' | 'allocations' | 'released';
 
 /** A parsed row, or the error that made it unreadable. */
-export type Row<T> = T | PoolError;
+export type RowOrError<T> = T | PoolError;
 
 export interface Refused {
   readonly list: ImportList;
@@ -36,7 +36,7 @@ export interface ImportSummary {
   readonly refused: readonly Refused[];
 }
 
-export type Outcome = 'new' | 'changed' | 'unchanged' | { readonly leftOut: string };
+export type RowOutcome = 'new' | 'changed' | 'unchanged' | { readonly leftOut: string };
 
 /** Records the outcome of each row of an import. */
 export class ImportReport {
@@ -62,11 +62,11 @@ export class ImportReport {
 
   /** Decides a row, and records the outcome or the error. */
   row<T>(
-    { list, index, row }: { readonly list: ImportList; readonly index: number; readonly row: Row<T> },
+    { list, index, row }: { readonly list: ImportList; readonly index: number; readonly row: RowOrError<T> },
     { scope, visibility }: { readonly scope: Scope; readonly visibility: Visibility },
-    decide: (row: T) => Outcome,
+    decide: (row: T) => RowOutcome,
   ): void {
-    let outcome: Outcome;
+    let outcome: RowOutcome;
     try {
       if (row instanceof PoolError) throw row;
       outcome = decide(row);

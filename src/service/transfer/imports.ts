@@ -15,19 +15,19 @@ import type { ImportSummary } from './import-report.ts';
 import { ALL } from '../core/inflight.ts';
 import { RestoreDraft, type RestoreRow } from './restore-draft.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
-import type { Destructions } from '../access/destructions.ts';
+import type { DestructionApprovals } from '../access/destructions.ts';
 import type { Scope } from '../core/scope.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import type { Core } from '../core/core.ts';
 
-export type { AllocationRow, ImportRow, NetworkRow } from './import-draft.ts';
-export type { ImportSummary, Row } from './import-report.ts';
+export type { ImportedAllocation, ImportedNetwork, ImportRow } from './import-draft.ts';
+export type { ImportSummary, RowOrError } from './import-report.ts';
 export type { RestoreRow } from './restore-draft.ts';
 
 export interface ImportsOptions extends Core {
   /** The IDs of the networks that have subnets at a provider. */
   readonly realized: Pick<ReadonlySet<string>, 'has'>;
-  readonly destructions: Pick<Destructions, 'needsApproval'>;
+  readonly destructions: Pick<DestructionApprovals, 'needsApproval'>;
   /** The maximum number of changes in one commit. Undefined if the store has no limit. */
   readonly atOnce?: number | undefined;
 }
@@ -43,7 +43,7 @@ interface Draft<R> {
   add(row: R): void;
 }
 
-export interface ImportResult extends ImportSummary {
+export interface CompletedImport extends ImportSummary {
   /** Allocations with a MAC that the import has made or changed. */
   readonly withMac: readonly LocatedAllocation[];
 }
@@ -82,20 +82,20 @@ export class Imports {
    * @param dryRun if true, reports what would happen, and changes nothing
    * @throws PoolError `storage_full`, `store_unavailable`; `import_refused` if a cluster refuses a row while it commits part by part
    */
-  import(scope: Scope, rows: Iterable<ImportRow>, dryRun: boolean): Promise<ImportResult> {
+  import(scope: Scope, rows: Iterable<ImportRow>, dryRun: boolean): Promise<CompletedImport> {
     const draftOf = (origin: Origin, earmark: Earmark) => new ImportDraft({ ...this.#options, scope, origin, earmark });
     return this.#run({ scope, draftOf, withMac: [] }, rows, dryRun);
   }
 
   /** Restores the records of an export as they were. @throws PoolError as {@link import} */
-  restore(scope: Scope, rows: Iterable<RestoreRow>, dryRun: boolean): Promise<ImportResult> {
+  restore(scope: Scope, rows: Iterable<RestoreRow>, dryRun: boolean): Promise<CompletedImport> {
     const ids = new Map<string, string>();
     const draftOf = (origin: Origin, earmark: Earmark) =>
       new RestoreDraft({ ...this.#options, scope, origin, earmark, ids });
     return this.#run({ scope, draftOf, withMac: [] }, rows, dryRun);
   }
 
-  async #run<R extends Listed>(run: Run<R>, all: Iterable<R>, dryRun: boolean): Promise<ImportResult> {
+  async #run<R extends Listed>(run: Run<R>, all: Iterable<R>, dryRun: boolean): Promise<CompletedImport> {
     const rows: R[] = [];
     const slicer = new TimeSlicer(run.scope.isAbandoned);
     for (const row of all) {

@@ -12,7 +12,7 @@ import { ownerKey } from '../../pool/allocation/allocation.ts';
 import type { IpAllocated, Owner, PoolEvent } from '../../pool/events/events.ts';
 import type { Network } from '../../pool/network/network.ts';
 import type { Earmark } from '../core/decision.ts';
-import { ImportReport, type ImportSummary, type Outcome, type Row } from './import-report.ts';
+import { ImportReport, type ImportSummary, type RowOrError, type RowOutcome } from './import-report.ts';
 import { RestoreNetworks, type RestoreNetworksOptions } from './restore-networks.ts';
 
 /** A record of an export, with the ID that its network has in that export. */
@@ -20,10 +20,10 @@ export type InExport<T> = T & { readonly network: string };
 
 /** A record of an export, with its list and its index in that list. */
 export type RestoreRow =
-  | { readonly list: 'networks'; readonly index: number; readonly row: Row<NetworkToRestore> }
-  | { readonly list: 'reservations'; readonly index: number; readonly row: Row<InExport<ReservationToRestore>> }
-  | { readonly list: 'allocations'; readonly index: number; readonly row: Row<InExport<AllocationToRestore>> }
-  | { readonly list: 'released'; readonly index: number; readonly row: Row<InExport<ReleasedToRestore>> };
+  | { readonly list: 'networks'; readonly index: number; readonly row: RowOrError<NetworkToRestore> }
+  | { readonly list: 'reservations'; readonly index: number; readonly row: RowOrError<InExport<ReservationToRestore>> }
+  | { readonly list: 'allocations'; readonly index: number; readonly row: RowOrError<InExport<AllocationToRestore>> }
+  | { readonly list: 'released'; readonly index: number; readonly row: RowOrError<InExport<ReleasedToRestore>> };
 
 export interface RestoreDraftOptions extends RestoreNetworksOptions {
   /** Earmarks addresses in existing networks, so that later rows do not get them. */
@@ -86,14 +86,14 @@ export class RestoreDraft {
     }
   }
 
-  #network(spec: NetworkToRestore): Outcome {
+  #network(spec: NetworkToRestore): RowOutcome {
     const { outcome, removed, added } = this.#networks.add(spec);
     this.#removed.push(...removed);
     if (added) this.#events.push(added);
     return outcome;
   }
 
-  #reservation(spec: InExport<ReservationToRestore>): Outcome {
+  #reservation(spec: InExport<ReservationToRestore>): RowOutcome {
     const { origin } = this.#options;
     if (spec.expires_at !== undefined && spec.expires_at <= origin.at) return { leftOut: 'it has expired' };
     const { network, isNew } = this.#networks.find(spec.network);
@@ -102,7 +102,7 @@ export class RestoreDraft {
     return this.#take(event, isNew);
   }
 
-  #allocation(spec: InExport<AllocationToRestore>): Outcome {
+  #allocation(spec: InExport<AllocationToRestore>): RowOutcome {
     const { origin } = this.#options;
     if (spec.expires_at !== undefined && spec.expires_at <= origin.at) return { leftOut: 'its lease has expired' };
     const { network, isNew } = this.#networks.find(spec.network);
@@ -117,7 +117,7 @@ export class RestoreDraft {
     return this.#take(event, isNew);
   }
 
-  #released(spec: InExport<ReleasedToRestore>): Outcome {
+  #released(spec: InExport<ReleasedToRestore>): RowOutcome {
     const { origin } = this.#options;
     const { network, isNew } = this.#networks.find(spec.network);
     const isOver = Math.max(spec.cooling_until ?? 0, spec.sticky_until ?? 0) <= origin.at;
@@ -129,7 +129,7 @@ export class RestoreDraft {
     return this.#take(isTaken ? undefined : event, isNew);
   }
 
-  #take(event: PoolEvent | undefined, isNew: boolean): Outcome {
+  #take(event: PoolEvent | undefined, isNew: boolean): RowOutcome {
     if (!event) return 'unchanged';
     if (isNew) this.#networks.apply(event);
     else this.#options.earmark([event]);

@@ -12,12 +12,12 @@ import type { ContainerEvent, IpAllocated, NetworkAdded, Origin, PoolEvent } fro
 import { violation } from '../../pool/rules/invariants.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { AddressSpace } from '../../pool/address-space.ts';
-import { settingsOf } from '../../pool/network/network-settings.ts';
+import { networkSettingsOf } from '../../pool/network/network-settings.ts';
 import { importContainer } from './import-container.ts';
 import { importDeleted } from './import-deleted.ts';
 import { newId } from '../core/id.ts';
-import type { Outcome } from './import-report.ts';
-import { deletionOf, type Destructions, purgeOf } from '../access/destructions.ts';
+import type { RowOutcome } from './import-report.ts';
+import { deletionOf, type DestructionApprovals, purgeOf } from '../access/destructions.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Core } from '../core/core.ts';
 
@@ -26,14 +26,14 @@ export interface RestoreNetworksOptions extends Core {
   readonly origin: Origin;
   /** The IDs of the networks that have subnets at a provider, and so are in use. */
   readonly realized: Pick<ReadonlySet<string>, 'has'>;
-  readonly destructions: Pick<Destructions, 'needsApproval'>;
+  readonly destructions: Pick<DestructionApprovals, 'needsApproval'>;
   /** Maps each network ID in the export to the ID on this server. It is filled by {@link RestoreNetworks.add}. */
   readonly ids: Map<string, string>;
 }
 
 /** The outcome of restoring one network of an export, with its events. */
 export interface RestoredNetwork {
-  readonly outcome: Outcome;
+  readonly outcome: RowOutcome;
   /** The events that remove the unused networks which this network replaces. */
   readonly removed: readonly PoolEvent[];
   readonly added: NetworkAdded | ContainerEvent | Deletion | undefined;
@@ -246,8 +246,8 @@ function isEqual(network: Network, spec: NetworkToRestore): boolean {
 }
 
 function hasSameSettings({ gatewayText, settings }: Network, spec: NetworkToRestore): boolean {
-  const { flags: _, ...own } = settingsOf(settings);
-  return gatewayText === spec.gateway && JSON.stringify(own) === JSON.stringify(settingsOf(spec));
+  const { flags: _, ...own } = networkSettingsOf(settings);
+  return gatewayText === spec.gateway && JSON.stringify(own) === JSON.stringify(networkSettingsOf(spec));
 }
 
 function invalid(field: string, text: string, rule: string): PoolError {

@@ -5,7 +5,7 @@ import type { Network } from '../../pool/network/network.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 
 /** An allocation that the deletion of its network has released, or an address that was cooling or sticky then. */
-export type Released = IpReleased | IpCooling;
+export type ReleasedEvent = IpReleased | IpCooling;
 
 /**
  * Returns the event that restores a cool-down or a sticky address. Returns undefined if the cool-down or stickiness has ended, or if the
@@ -22,7 +22,7 @@ export function coolingAgain(network: Network, event: IpCooling, origin: Origin)
 export function fitting(
   state: AddressSpace,
   network: Network,
-  released: readonly Released[],
+  released: readonly ReleasedEvent[],
   origin: Origin,
 ): (IpAllocated | IpCooling)[] {
   return released.flatMap((event) => {

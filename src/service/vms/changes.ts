@@ -13,21 +13,21 @@ import type { LocatedAllocation } from '../../pool/allocation/located-allocation
 import type { Scope } from '../core/scope.ts';
 import { type ChangeOptions, commitOnLatest } from './commit.ts';
 import type { Declaration, DeclaredNic } from './declaration.ts';
-import { Draft } from './draft.ts';
+import { DeclarationDraft } from './draft.ts';
 import { isStranded, placementOf, refuseReleaseInMigration, refuseReplacementInMigration } from './placement.ts';
 import { severalRealmsError } from '../core/realms.ts';
-import type { Released, Replacement, Replacer } from './replacer.ts';
+import type { GivenUpAddress, ReplacementAddress, Replacer } from './replacer.ts';
 import { type Slot, SlotMatcher, withPredecessors } from './slots.ts';
 import { isSameAllocation, macsOf, type Vm, vmNotFoundError, type VmReference } from './vm.ts';
 import type { VmOptions } from './options.ts';
 
 /** The outcome of a declaration. */
-export interface Declared {
+export interface DeclarationResult {
   readonly vm: Vm;
   /** Whether the VM had no address before, and has one now. */
   readonly created: boolean;
   readonly declared: readonly AllocationResult[];
-  readonly released: readonly Released[];
+  readonly released: readonly GivenUpAddress[];
 }
 
 interface Removal extends VmReference {
@@ -72,7 +72,7 @@ export class VmChanges {
    *
    * @throws PoolError as {@link SlotMatcher.match}, {@link placementOf}, and an allocation; `ambiguous_vrf`
    */
-  declare(scope: Scope, declaration: Declaration, options: ChangeOptions = {}): Promise<Declared> {
+  declare(scope: Scope, declaration: Declaration, options: ChangeOptions = {}): Promise<DeclarationResult> {
     const declared = commitOnLatest(
       this.#options.transactions,
       scope,
@@ -93,11 +93,15 @@ export class VmChanges {
    *   host's token
    * @throws PoolError as {@link declare}
    */
-  add(scope: Scope, prepare: () => Promise<() => Declaration>, assurances: Assurances): Promise<Declared> {
+  add(scope: Scope, prepare: () => Promise<() => Declaration>, assurances: Assurances): Promise<DeclarationResult> {
     return this.#counted(this.#add(scope, prepare, assurances), 1);
   }
 
-  async #add(scope: Scope, prepare: () => Promise<() => Declaration>, assurances: Assurances): Promise<Declared> {
+  async #add(
+    scope: Scope,
+    prepare: () => Promise<() => Declaration>,
+    assurances: Assurances,
+  ): Promise<DeclarationResult> {
     const { transactions } = this.#options;
     await transactions.latest();
     const declarationNow = await prepare();
@@ -113,7 +117,7 @@ export class VmChanges {
   }
 
   /** Updates the allocation counters with the outcome. @param wanted the number of addresses to count if the declaration fails */
-  async #counted(declared: Promise<Declared>, wanted: number): Promise<Declared> {
+  async #counted(declared: Promise<DeclarationResult>, wanted: number): Promise<DeclarationResult> {
     const { counters } = this.#options;
     try {
       const result = await declared;
@@ -182,17 +186,23 @@ export class VmChanges {
     return { ...affectedOf(vmId, existing, slots), slots: filled, existing, releasable };
   }
 
-  #decide(scope: Scope, request: Declaration, subject: Subject, origin: Origin, earmark: Earmark): Decision<Declared> {
+  #decide(
+    scope: Scope,
+    request: Declaration,
+    subject: Subject,
+    origin: Origin,
+    earmark: Earmark,
+  ): Decision<DeclarationResult> {
     const { finder, hosts } = this.#options;
     const { slots, existing, releasable } = subject;
     const force = request.force === true || isStranded(hosts, existing, request.report);
     const placement = placementOf(scope, { ...request, force }, existing);
-    const replace = (replacement: Replacement) => {
+    const replace = (replacement: ReplacementAddress) => {
       refuseReplacementInMigration(request, existing);
       return this.#replacer.decide(scope, replacement, origin);
     };
     const before = finder.assemble(request.vmId, existing);
-    const draft = new Draft(this.#options, {
+    const draft = new DeclarationDraft(this.#options, {
       origin,
       earmark,
       replace,

@@ -1,5 +1,5 @@
 import type { MarksChange } from '../../marks.ts';
-import type { HostReport } from '../../pool/decide/host.ts';
+import type { VmHostReport } from '../../pool/decide/host.ts';
 import type { Attributes } from '../../pool/events/events.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { NamesChange } from './names.ts';
@@ -19,7 +19,7 @@ export interface Declaration extends VmReference {
   /** The description of each listed address. Undefined leaves it unchanged, and null removes it. */
   readonly description?: string | null | undefined;
   /** The host on which the VM runs. Undefined leaves it unchanged. */
-  readonly report?: HostReport | undefined;
+  readonly report?: VmHostReport | undefined;
   /** The host from which the VM migrates, if its addresses do not name that host. Only the requests of agents set it. */
   readonly source?: string | undefined;
   /** Takes the VM from the host that has it, without a migration. */

@@ -5,7 +5,7 @@ import { isSameHost } from '../../pool/owner/normalize.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { formatListPosition } from '../allocations/list-position.ts';
 import { isPlacedIn } from '../allocations/list-span.ts';
-import type { Listing } from '../allocations/listing.ts';
+import type { AllocationListing } from '../allocations/listing.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import { isKnownAs, mayBeOtherName, stemOf } from '../core/known-names.ts';
 import { mentions } from '../core/mentions.ts';
@@ -13,7 +13,7 @@ import type { Scope } from '../core/scope.ts';
 import { readMac } from '../core/search-text.ts';
 import { formatSortKey, type Keyed, type SortedPage, type SortKey, sortList } from '../core/sorted-list.ts';
 import type { Transactions } from '../core/transactions.ts';
-import { factsOf, isSameAllocation, type Vm, type VmFinder, vmNotFoundError, type VmReference } from './vm.ts';
+import { isSameAllocation, type Vm, type VmFinder, vmHostFieldsOf, vmNotFoundError, type VmReference } from './vm.ts';
 import { findGuests, onlyGuest } from './vmids.ts';
 import type { VmOptions } from './options.ts';
 
@@ -59,7 +59,7 @@ const FEW_ADDRESSES = 8;
 export class VmDirectory {
   readonly #finder: VmFinder;
   readonly #hosts: HostTable;
-  readonly #listing: Listing;
+  readonly #listing: AllocationListing;
   readonly #transactions: Transactions;
 
   constructor({ finder, hosts, listing, transactions }: VmOptions) {
@@ -164,6 +164,6 @@ export class VmDirectory {
 
 function keyOf({ first, allocations }: Match, sort: VmOrder['sort']): SortKey {
   const id = first.allocation.vm_id;
-  const { hostname = id, host = '' } = factsOf(allocations);
+  const { hostname = id, host = '' } = vmHostFieldsOf(allocations);
   return sort.endsWith('name') ? [hostname, id] : [host, `${hostname} ${id}`];
 }

@@ -22,9 +22,9 @@ import type { Earmark } from '../core/decision.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { Declaration } from './declaration.ts';
 import { inheritedNames, sharesNames } from './names.ts';
-import type { Placement } from './placement.ts';
+import type { VmPlacement } from './placement.ts';
 import { isPrimarySlot, losesPrimary } from './primary.ts';
-import type { Released, Replaced, Replacement } from './replacer.ts';
+import type { GivenUpAddress, Replaced, ReplacementAddress } from './replacer.ts';
 import { claimIn, type Slot } from './slots.ts';
 import type { Vm } from './vm.ts';
 import type { Core } from '../core/core.ts';
@@ -32,22 +32,22 @@ import type { Core } from '../core/core.ts';
 interface DraftOptions {
   readonly origin: Origin;
   readonly earmark: Earmark;
-  readonly replace: (replacement: Replacement) => Replaced;
+  readonly replace: (replacement: ReplacementAddress) => Replaced;
   readonly declaration: Declaration;
   /** The VM before the declaration. New addresses get its spelling of the ID, and its host name unless the declaration has one. */
   readonly before: Vm;
-  readonly placement: Placement;
+  readonly placement: VmPlacement;
   readonly slots: readonly Slot[];
 }
 
 /** Collects the events of one declaration, and the allocations that the VM has afterwards. */
-export class Draft {
+export class DeclarationDraft {
   readonly events: PoolEvent[] = [];
   /** The allocations of the slots. */
   readonly declared: AllocationResult[] = [];
   /** The allocations that stay although the declaration does not list them. */
   readonly others: LocatedAllocation[] = [];
-  readonly released: Released[] = [];
+  readonly released: GivenUpAddress[] = [];
   readonly #core: Core;
   readonly #options: DraftOptions;
 

@@ -1,5 +1,5 @@
 import type { GuestNetwork } from '../../guest/dhcp.ts';
-import type { Nic, NicAddress } from '../../guest/settings.ts';
+import type { GuestNic, NicAddress } from '../../guest/settings.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import { guestMetadataOf } from '../../pool/network/metadata.ts';
 import { guestPrefixLength } from '../../pool/network/network-shape.ts';
@@ -11,7 +11,7 @@ export function guestNetworkOf({ cidr, gatewayText, settings }: Network): GuestN
   return { cidr, gateway: gatewayText, ...guestMetadataOf(settings.meta) };
 }
 
-export function guestNicOf({ addresses }: { readonly addresses: readonly LocatedAllocation[] }): Nic {
+export function guestNicOf({ addresses }: { readonly addresses: readonly LocatedAllocation[] }): GuestNic {
   return { addresses: addresses.map(guestAddressOf) };
 }
 

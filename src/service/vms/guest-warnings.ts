@@ -2,7 +2,14 @@ import { limitWarnings, WARNING_LIMITS } from '../../api/warning-limits.ts';
 import type { Steps } from '../../collections/steps.ts';
 import { dhcpObstacleOf, type GuestNetwork, nicIn } from '../../guest/dhcp.ts';
 import { describeNic } from '../../guest/guest.ts';
-import { conflictsOf, defaultNicOf, hasFamily, isPrimary, offersDefault, settingsOf } from '../../guest/settings.ts';
+import {
+  conflictsOf,
+  defaultNicOf,
+  hasFamily,
+  interfaceSettingsOf,
+  isPrimary,
+  offersDefault,
+} from '../../guest/settings.ts';
 import type { IpAllocated, IpUpdated, PoolEvent } from '../../pool/events/events.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { isForDhcp } from '../../pool/network/network-settings.ts';
@@ -14,7 +21,7 @@ import { isLimited, type Scope } from '../core/scope.ts';
 import { guestNetworkOf, guestNicOf } from './guest-settings.ts';
 import { NameWarnings } from './name-warnings.ts';
 import { DHCP_ONLY, networkWarningsOf } from './network-warnings.ts';
-import { type GuestState, Preview } from './preview.ts';
+import { DryRunState, type GuestState } from './preview.ts';
 import { primaryIndexOf } from './primary.ts';
 import type { Vm, VmAddress, VmNic } from './vm.ts';
 import type { NameCheckOptions } from './name-check.ts';
@@ -109,7 +116,7 @@ export class GuestWarnings {
       allocationsOf: (vmId) => finder.visible(scope, { vmId }),
     };
     if (!pending) return stored;
-    const preview = new Preview(stored);
+    const preview = new DryRunState(stored);
     for (const event of pending) {
       preview.apply(event);
       yield PREVIEW;
@@ -232,6 +239,8 @@ function newerSettingsIn(network: GuestNetwork): string[] {
   return [
     ...fields,
     ...(network.cidr.prefixLength === 31 ? ['the broadcast address of a /31'] : []),
-    ...(network.routes && settingsOf(nicIn(network)).onLink.length > 0 ? ['next hops outside the network'] : []),
+    ...(network.routes && interfaceSettingsOf(nicIn(network)).onLink.length > 0
+      ? ['next hops outside the network']
+      : []),
   ];
 }

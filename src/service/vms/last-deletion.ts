@@ -2,7 +2,7 @@ import type { IpReleased } from '../../pool/events/events.ts';
 import { isSameVm } from '../../pool/owner/normalize.ts';
 import { isPoolEvent } from '../../pool/reducer.ts';
 import { foldVm, isUuid } from '../../pool/owner/uuid.ts';
-import type { HistoryQuery } from '../../store/history.ts';
+import type { HistorySearch } from '../../store/history.ts';
 import type { DomainEvent } from '../../store/reducers.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import type { Scope } from '../core/scope.ts';
@@ -40,7 +40,7 @@ export async function findLastDeletion(
 async function search(
   { history, visibility }: DeletionSource,
   scope: Scope,
-  query: HistoryQuery,
+  query: HistorySearch,
 ): Promise<IpReleased[]> {
   const releases = new Map<string, IpReleased>();
   let last: IpReleased | undefined;

@@ -10,7 +10,7 @@ import { affectedOf } from './changes.ts';
 import { type ChangeOptions, commitOnLatest } from './commit.ts';
 import { livingRivalOf } from './placement.ts';
 import { severalRealmsError } from '../core/realms.ts';
-import { factsOf, type Vm, vmNotFoundError, type VmReference } from './vm.ts';
+import { type Vm, vmHostFieldsOf, vmNotFoundError, type VmReference } from './vm.ts';
 import type { VmOptions } from './options.ts';
 
 interface Move extends VmReference {
@@ -55,7 +55,7 @@ export class VmMoves {
     const { vmId, host, force } = move;
     if (all.length === 0) throw vmNotFoundError(vmId);
     const moving = this.#movingOf(move, all);
-    const from = factsOf(moving).host;
+    const from = vmHostFieldsOf(moving).host;
     this.#checkTarget(move, from);
     if (!force) this.#refuseLiving(move, moving);
     const updates = all.map((located) => {
@@ -84,7 +84,7 @@ export class VmMoves {
     // If the VM is not on the source host, look on the target host, where a repeated request finds it.
     const own = realms.of(on(from).length > 0 ? on(from) : on(host));
     if (own.length > 0) return placed.filter(({ network }) => own.includes(realms.keyOf(network)));
-    const current = factsOf(all).host;
+    const current = vmHostFieldsOf(all).host;
     const text = `Nothing was moved: ${vmId} is on ${current ?? 'no host'}, not on ${from}`;
     throw new PoolError('host_mismatch', text, { field: 'from', vm_id: vmId, host: current });
   }

@@ -1,7 +1,7 @@
 import { BytePattern } from '../../collections/byte-pattern.ts';
 import type { Steps } from '../../collections/steps.ts';
 import { parseAddress } from '../../net/address.ts';
-import { dnsName, Domains, type GivenNames, isInDomain, type NameSpace } from '../../net/host-name.ts';
+import { DnsDomains, dnsName, type GivenNames, isInDomain, type NameSpace } from '../../net/host-name.ts';
 import { reverseName } from '../../net/reverse-name.ts';
 import type { Allocation } from '../../pool/allocation/allocation.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
@@ -55,11 +55,11 @@ export interface NameCheckOptions extends CoreState {
 }
 
 /** Checks how DNS will serve the names that one request has changed. It reads only the data that the caller may see. */
-export class NameCheck {
+export class DnsNameCheck {
   readonly #options: NameCheckOptions;
   readonly #scope: Scope;
   readonly #networks: readonly Network[];
-  readonly #domains: Domains;
+  readonly #domains: DnsDomains;
   readonly #texts: Set<string>;
 
   /** @param networks the networks of one VRF @param texts receives the warnings */
@@ -67,7 +67,7 @@ export class NameCheck {
     this.#options = options;
     this.#scope = scope;
     this.#networks = networks.filter(hasDns);
-    this.#domains = new Domains(this.#networks.map((network) => this.#spaceOf(network)));
+    this.#domains = new DnsDomains(this.#networks.map((network) => this.#spaceOf(network)));
     this.#texts = texts;
   }
 
@@ -218,7 +218,7 @@ export class NameCheck {
     const added = new Set(changed.flatMap((network) => this.#spaceOf(network).domain ?? []));
     const above = new Set([...added].flatMap((domain) => suffixesOf(domain).slice(1)));
     const parents = this.#networks.filter((network) => above.has(this.#spaceOf(network).domain ?? ''));
-    const alone = new Domains();
+    const alone = new DnsDomains();
     const isCovered = (name: string, network: Network) =>
       suffixesOf(alone.qualify(name, this.#spaceOf(network)) ?? '').some((suffix) => added.has(suffix));
     yield* this.#visit(new Set([...changed, ...parents]), ({ attributes: { hostname, meta } }, network) => {

@@ -5,14 +5,14 @@ import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { IpAdopted, IpAllocated, IpUpdated, PoolEvent } from '../../pool/events/events.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import type { Scope } from '../core/scope.ts';
-import { hasDns, NameCheck, type NameCheckOptions, type NameChanges } from './name-check.ts';
+import { hasDns, DnsNameCheck, type NameCheckOptions, type NameChanges } from './name-check.ts';
 
 /** If a decision has more events than this, its VMs are not looked up during the decision, but later, in time slices. */
 const FEW_EVENTS = 16;
 
 /**
  * Tells a caller which names DNS will not serve as given. It sees every decision, and picks the few changes that need a
- * {@link NameCheck}, so that an ordinary allocation stays cheap.
+ * {@link DnsNameCheck}, so that an ordinary allocation stays cheap.
  */
 export class NameWarnings {
   readonly #options: NameCheckOptions;
@@ -96,7 +96,7 @@ export class NameWarnings {
     const texts = new Set<string>();
     for (const [vrf, changes] of byVrf) {
       const networks = yield* this.#options.visibility.listNetworks(scope, vrf);
-      yield* new NameCheck(this.#options, scope, networks, texts).run(changes);
+      yield* new DnsNameCheck(this.#options, scope, networks, texts).run(changes);
     }
     return limitWarnings([...texts], WARNING_LIMITS.names, (rest) => `Further warnings about names: ${rest}`);
   }

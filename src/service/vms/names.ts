@@ -18,7 +18,7 @@ export function sharesNames({ floating, hostname }: Attributes, vmName: string |
 }
 
 /** @param all in the order of the NICs */
-export function namesOf(all: readonly LocatedAllocation[], vmName: string | undefined): VmNames {
+export function vmNamesOf(all: readonly LocatedAllocation[], vmName: string | undefined): VmNames {
   let aliases, ptr;
   for (const {
     allocation: { attributes },

@@ -9,7 +9,7 @@ import { affectedOf } from './changes.ts';
 import { type ChangeOptions, commitOnLatest } from './commit.ts';
 import { type NamesChange, sharesNames } from './names.ts';
 import { severalRealmsError } from '../core/realms.ts';
-import { factsOf, type Vm, vmNotFoundError, type VmReference } from './vm.ts';
+import { type Vm, vmHostFieldsOf, vmNotFoundError, type VmReference } from './vm.ts';
 import type { VmOptions } from './options.ts';
 
 interface NamingRequest extends VmReference {
@@ -51,7 +51,7 @@ export class VmNaming {
         'vm_id',
         `${vmId} has only floating addresses, which have their own names: change those allocations`,
       );
-    const { hostname } = factsOf(all);
+    const { hostname } = vmHostFieldsOf(all);
     const updates = all.map(({ network, allocation }) => {
       const events = sharesNames(allocation.attributes, hostname)
         ? decideUpdate(network, allocation, { meta: names }, origin)

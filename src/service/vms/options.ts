@@ -3,7 +3,7 @@ import type { Forwarding } from '../allocations/forwarding.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import type { VmFinder } from './vm.ts';
 import type { AgentGuard } from '../holds/agent-guard.ts';
-import type { Listing } from '../allocations/listing.ts';
+import type { AllocationListing } from '../allocations/listing.ts';
 import type { AllocationCounters } from '../allocations/counters.ts';
 
 /** The dependencies that the use cases of VMs share. */
@@ -12,6 +12,6 @@ export interface VmOptions extends Core {
   readonly finder: VmFinder;
   readonly agents: AgentGuard;
   readonly forwarding: Forwarding;
-  readonly listing: Listing;
+  readonly listing: AllocationListing;
   readonly counters: AllocationCounters;
 }

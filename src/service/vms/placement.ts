@@ -1,5 +1,5 @@
 import { PoolError } from '../../errors.ts';
-import { hostChange, type HostReport, isOnHost } from '../../pool/decide/host.ts';
+import { hostChange, isOnHost, type VmHostReport } from '../../pool/decide/host.ts';
 import { type AttributesSpec, merge } from '../../pool/decide/update.ts';
 import { latestStartOf } from '../../pool/allocation/epoch.ts';
 import type { Attributes } from '../../pool/events/events.ts';
@@ -8,10 +8,10 @@ import type { HostTable } from '../../system/hosts/table.ts';
 import type { Scope } from '../core/scope.ts';
 import { placedOn } from '../holds/serving-hosts.ts';
 import type { Declaration } from './declaration.ts';
-import { epochOf } from './vm.ts';
+import { highestEpochOf } from './vm.ts';
 
 /** Where a VM runs after a declaration. */
-export interface Placement {
+export interface VmPlacement {
   /** The host of each declared address. */
   readonly host: string | null;
   readonly migrating_to: string | null;
@@ -31,7 +31,7 @@ export function placementOf(
   scope: Scope,
   declaration: Declaration,
   allocations: readonly LocatedAllocation[],
-): Placement {
+): VmPlacement {
   const all = allocations.map(({ allocation }) => allocation.attributes);
   const report = reportOf(scope, declaration);
   const { host: caller } = scope;
@@ -44,7 +44,7 @@ export function placementOf(
   const current = placed.find(({ migrating_to }) => migrating_to !== undefined) ?? placed[0] ?? {};
   const before = declaration.source === undefined ? current : { host: declaration.source };
   const { host = null, migrating_to = null } = merge(before, changeOf(before, report, declaration));
-  const epoch = declaration.epoch ?? latestStartOf(epochOf(allocations));
+  const epoch = declaration.epoch ?? latestStartOf(highestEpochOf(allocations));
   return { host, migrating_to, epoch, isReported: report !== undefined };
 }
 
@@ -65,7 +65,7 @@ export function livingRivalOf(
 export function isStranded(
   hosts: HostTable,
   allocations: readonly LocatedAllocation[],
-  report: HostReport | undefined,
+  report: VmHostReport | undefined,
 ): boolean {
   if (!report || livingRivalOf(hosts, allocations, report.host) !== undefined) return false;
   return allocations.some(
@@ -100,14 +100,14 @@ export function refuseReplacementInMigration(
   throw new PoolError('host_mismatch', text, { vm_id: vmId });
 }
 
-function isMigrating(allocations: readonly LocatedAllocation[], report: HostReport | undefined): boolean {
+function isMigrating(allocations: readonly LocatedAllocation[], report: VmHostReport | undefined): boolean {
   return allocations.some(({ allocation }) => {
     const { host, migrating_to } = allocation.attributes;
     return migrating_to !== undefined || (report?.migrating === true && host !== undefined && host !== report.host);
   });
 }
 
-function changeOf(before: Attributes, report: HostReport | undefined, { force }: Declaration): AttributesSpec {
+function changeOf(before: Attributes, report: VmHostReport | undefined, { force }: Declaration): AttributesSpec {
   if (!report || report.migrating !== undefined) return hostChange(before, report);
   if (force) return hostChange(before, { ...report, migrating: false });
   // Change nothing if the VM is already on this host. A declaration may be repeated at any time, so it neither means that the VM starts nor
@@ -119,7 +119,7 @@ function changeOf(before: Attributes, report: HostReport | undefined, { force }:
  * Returns the host that a declaration reports. For a token that is limited to a host, it defaults to that host, and may name another host
  * only as the target of a migration.
  */
-function reportOf({ host }: Scope, { report }: Declaration): HostReport | undefined {
+function reportOf({ host }: Scope, { report }: Declaration): VmHostReport | undefined {
   if (host === undefined) return report;
   if (report === undefined) return { host };
   if (report.host === host || report.migrating) return report;
@@ -127,7 +127,7 @@ function reportOf({ host }: Scope, { report }: Declaration): HostReport | undefi
   throw new PoolError('forbidden', text, { field: 'host' });
 }
 
-function refuseTakeover(vm_id: string, report: HostReport, placed: readonly Attributes[]): void {
+function refuseTakeover(vm_id: string, report: VmHostReport, placed: readonly Attributes[]): void {
   const host = placed.find((attributes) => !isOnHost(attributes, report.host))?.host;
   if (host === undefined) return;
   const text = `${vm_id} runs on host ${host}, not on ${report.host}: set migrating for a live migration, or force if it no longer runs there`;

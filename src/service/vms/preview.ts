@@ -1,9 +1,9 @@
 import { parseCidr } from '../../net/cidr.ts';
 import { Allocation } from '../../pool/allocation/allocation.ts';
-import { allocationOf, gatewayOf } from '../../pool/events/event-records.ts';
+import { allocationOf, storedGatewayOf } from '../../pool/events/event-records.ts';
 import type { IpAdopted, IpAllocated, IpUpdated, NetworkPart, PoolEvent } from '../../pool/events/events.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
-import { settingsOf } from '../../pool/network/network-settings.ts';
+import { networkSettingsOf } from '../../pool/network/network-settings.ts';
 import { Network } from '../../pool/network/network.ts';
 import { AllocationRecords } from '../../pool/table/allocation-records.ts';
 
@@ -16,7 +16,7 @@ export interface GuestState {
 type Assignment = IpAllocated | IpUpdated | IpAdopted;
 
 /** The state as it would be after a dry run. A network that the run changes is an empty copy with the new settings. */
-export class Preview implements GuestState {
+export class DryRunState implements GuestState {
   readonly #stored: GuestState;
   readonly #records = new AllocationRecords();
   readonly #networks = new Map<string, Network>();
@@ -83,7 +83,7 @@ export class Preview implements GuestState {
   #setNetwork(part: Omit<NetworkPart, 'gateway'>, gateway: string | null | undefined, vrf: string | undefined): void {
     const cidr = parseCidr(part.cidr);
     if (!cidr) return;
-    const shape = { cidr, gateway: gatewayOf(gateway), settings: settingsOf(part) };
+    const shape = { cidr, gateway: storedGatewayOf(gateway), settings: networkSettingsOf(part) };
     this.#networks.set(part.network, new Network(part.network, shape, this.#records, 0, vrf));
   }
 }

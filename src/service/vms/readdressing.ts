@@ -3,7 +3,7 @@ import type { Origin } from '../../pool/events/events.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { Decision } from '../core/decision.ts';
 import type { Scope } from '../core/scope.ts';
-import { affectedOf, type Declared } from './changes.ts';
+import { affectedOf, type DeclarationResult } from './changes.ts';
 import { type ChangeOptions, commitOnLatest } from './commit.ts';
 import { refuseReplacementInMigration } from './placement.ts';
 import { severalRealmsError } from '../core/realms.ts';
@@ -29,7 +29,7 @@ export class Readdressing {
   }
 
   /** @throws PoolError `allocation_not_found`, `invalid_address`, `ambiguous_vrf`, `host_mismatch`, and as {@link Replacer.decide} */
-  async replace(scope: Scope, request: NewAddresses, options: ChangeOptions): Promise<Declared> {
+  async replace(scope: Scope, request: NewAddresses, options: ChangeOptions): Promise<DeclarationResult> {
     const { finder, transactions, counters } = this.#options;
     const affected = () => {
       const all = finder.visible(scope, request);
@@ -46,7 +46,12 @@ export class Readdressing {
     return result;
   }
 
-  #decide(scope: Scope, request: NewAddresses, all: readonly LocatedAllocation[], origin: Origin): Decision<Declared> {
+  #decide(
+    scope: Scope,
+    request: NewAddresses,
+    all: readonly LocatedAllocation[],
+    origin: Origin,
+  ): Decision<DeclarationResult> {
     const { finder, realms } = this.#options;
     const { vmId, ips } = request;
     if (all.length === 0) throw vmNotFoundError(vmId);

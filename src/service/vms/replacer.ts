@@ -22,7 +22,7 @@ import { isLinked, type Vm } from './vm.ts';
 import type { VmOptions } from './options.ts';
 
 /** A new address for an allocation. */
-export interface Replacement {
+export interface ReplacementAddress {
   readonly old: LocatedAllocation;
   readonly network: Network;
   readonly ip: string;
@@ -36,7 +36,7 @@ export interface Replacement {
 }
 
 /** An address that a VM has given up. */
-export interface Released extends LocatedAllocation {
+export interface GivenUpAddress extends LocatedAllocation {
   readonly replacedBy?: string;
   /** The ID of the reservation that keeps a replaced address from other VMs, if no agent watches its guest. */
   readonly reservation?: string | undefined;
@@ -45,7 +45,7 @@ export interface Released extends LocatedAllocation {
 export interface Replaced {
   readonly events: PoolEvent[];
   readonly allocated: AllocationResult;
-  readonly released: Released;
+  readonly released: GivenUpAddress;
 }
 
 /**
@@ -60,7 +60,7 @@ export class Replacer {
   }
 
   /** @throws PoolError `address_mismatch`, `renumbering_conflict`, `reservation_overlap`, `forbidden`, and as an allocation */
-  decide(scope: Scope, replacement: Replacement, origin: Origin): Replaced {
+  decide(scope: Scope, replacement: ReplacementAddress, origin: Origin): Replaced {
     const { old, network, ip, pool, nic = old.allocation.nic } = replacement;
     this.#refuseIrreplaceable(replacement);
     const owner = { vm_id: old.allocation.vm_id, nic };
@@ -101,7 +101,7 @@ export class Replacer {
     return agents.protects(network, allocation) && (hasStarted(own) || own.some(isLinked));
   }
 
-  #refuseIrreplaceable({ old, field }: Replacement): void {
+  #refuseIrreplaceable({ old, field }: ReplacementAddress): void {
     const { network, allocation } = old;
     const ip = network.ipAt(allocation.offset);
     const details = { field, network: network.id, ip };
@@ -149,7 +149,7 @@ export function isFixedAddress({ allocation: { size, attributes } }: LocatedAllo
  * Warns if a VM has given up an address but keeps the MAC that is fixed to it, because no other VM can then get that address. The MAC is
  * configured in the guest's device, so only a user can change it.
  */
-export function keptMacWarnings({ nics }: Vm, released: readonly Released[]): string[] {
+export function keptMacWarnings({ nics }: Vm, released: readonly GivenUpAddress[]): string[] {
   return released.flatMap(({ network, allocation: { offset } }) => {
     const mac = fixedMacAt(network, offset);
     if (mac === undefined || !nics.some((nic) => nic.mac === mac)) return [];
@@ -161,7 +161,7 @@ export function keptMacWarnings({ nics }: Vm, released: readonly Released[]): st
  * Refuses a new address whose fixed MAC differs from the NIC's MAC. The allocation would fail anyway, but its error would advise changing
  * the MAC first, which the old address may not allow.
  */
-function refuseOtherFixedMac({ network, ip }: Replacement, current: string | undefined): void {
+function refuseOtherFixedMac({ network, ip }: ReplacementAddress, current: string | undefined): void {
   const offset = network.offsetOf(ip);
   const mac = offset === undefined ? undefined : fixedMacAt(network, offset);
   if (mac === undefined || [undefined, 'auto', mac].includes(current)) return;
@@ -174,7 +174,7 @@ function refuseOtherFixedMac({ network, ip }: Replacement, current: string | und
  * Returns the lease of the new address. An agent renews a lease only in a pool that requires one, so the lease is dropped when the VM
  * leaves such pools.
  */
-function leaseChange({ old, network, ip, ttl }: Replacement, { at }: Origin): AttributesSpec {
+function leaseChange({ old, network, ip, ttl }: ReplacementAddress, { at }: Origin): AttributesSpec {
   if (ttl !== undefined) return leaseOf({ ttl }, undefined, at);
   const leavesPool = requiresLease(old.network, old.allocation.offset) && !requiresLease(network, network.offsetOf(ip));
   return leavesPool ? { expires_at: null, ttl: null } : {};

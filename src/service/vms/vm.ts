@@ -3,9 +3,9 @@
  * allocations that have the same ID. Tenants choose IDs independently, so an ID identifies a VM only within a realm (../core/realms.ts).
  *
  * The main change is a `Declaration`, which lists all NICs that a VM should have. `VmChanges` (changes.ts) matches it with the existing
- * allocations (slots.ts), determines the VM's host (placement.ts), and collects the events in a `Draft` (draft.ts) for one commit.
- * directory.ts reads VMs, and use-cases.ts lists the other use cases. After a request, guest-warnings.ts and name-warnings.ts report the
- * settings and names that will not reach the guest or DNS.
+ * allocations (slots.ts), determines the VM's host (placement.ts), and collects the events in a `DeclarationDraft` (draft.ts) for one
+ * commit. directory.ts reads VMs, and use-cases.ts lists the other use cases. After a request, guest-warnings.ts and name-warnings.ts
+ * report the settings and names that will not reach the guest or DNS.
  */
 
 import { PoolError } from '../../errors.ts';
@@ -18,7 +18,7 @@ import { byPosition } from '../../pool/tree/network-order.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Visibility } from '../core/visibility.ts';
-import { namesOf, type VmNames } from './names.ts';
+import { type VmNames, vmNamesOf } from './names.ts';
 import type { Realms } from '../core/realms.ts';
 import type { CoreState } from '../core/state.ts';
 
@@ -123,13 +123,13 @@ export class VmFinder {
       const address = { network, allocation, isDeclared, replacedBy: this.#replacementOf(located, sorted) };
       nics.set(key, [...(nics.get(key) ?? []), address]);
     }
-    const facts = factsOf(sorted);
+    const facts = vmHostFieldsOf(sorted);
     const linked = sorted.find(isLinked)?.allocation;
     return {
       id: (linked ?? sorted[0]?.allocation)?.vm_id ?? vmId,
       linkedUuid: linked?.attributes.linked_uuid,
       ...facts,
-      ...namesOf(sorted, facts.hostname),
+      ...vmNamesOf(sorted, facts.hostname),
       nics: [...nics.values()].map(nicOf),
     };
   }
@@ -187,7 +187,9 @@ export class VmFinder {
 }
 
 /** Derives the host name, the host, and the migration target of a VM from its allocations. */
-export function factsOf(allocations: readonly LocatedAllocation[]): Pick<Vm, 'hostname' | 'host' | 'migratingTo'> {
+export function vmHostFieldsOf(
+  allocations: readonly LocatedAllocation[],
+): Pick<Vm, 'hostname' | 'host' | 'migratingTo'> {
   const attributes = inOrderOfNics(allocations).map(({ allocation }) => allocation.attributes);
   const placed = attributes.find(({ host }) => host !== undefined);
   return {
@@ -199,7 +201,7 @@ export function factsOf(allocations: readonly LocatedAllocation[]): Pick<Vm, 'ho
 }
 
 /** The highest epoch of these allocations, or 0 if none has one. */
-export function epochOf(allocations: readonly LocatedAllocation[]): number {
+export function highestEpochOf(allocations: readonly LocatedAllocation[]): number {
   return allocations.reduce((highest, { allocation }) => Math.max(highest, allocation.attributes.epoch ?? 0), 0);
 }
 

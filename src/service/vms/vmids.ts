@@ -1,5 +1,5 @@
 import { PoolError } from '../../errors.ts';
-import type { ConfiguredGuest } from '../../system/hosts/inventory.ts';
+import type { InventoryGuest } from '../../system/hosts/inventory.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { describeGuest } from '../holds/static-addresses.ts';
 
@@ -7,8 +7,8 @@ import { describeGuest } from '../holds/static-addresses.ts';
  * Returns the matching Proxmox guests, newest report first. Each guest is taken from its own node's report, or from other nodes' reports if
  * its node has sent none.
  */
-export function findGuests(hosts: HostTable, matches: (guest: ConfiguredGuest) => boolean): ConfiguredGuest[] {
-  const timeOf = ({ host }: ConfiguredGuest) => hosts.all.get(host)?.report.at ?? 0;
+export function findGuests(hosts: HostTable, matches: (guest: InventoryGuest) => boolean): InventoryGuest[] {
+  const timeOf = ({ host }: InventoryGuest) => hosts.all.get(host)?.report.at ?? 0;
   return [...hosts.inventories]
     .flatMap(([name, { guests }]) =>
       guests.filter((guest) => (guest.host === name || !hosts.inventories.has(guest.host)) && matches(guest)),
@@ -17,7 +17,7 @@ export function findGuests(hosts: HostTable, matches: (guest: ConfiguredGuest) =
 }
 
 /** @throws PoolError `invalid_request` if several guests have the VMID, as they can in different clusters */
-export function onlyGuest([first, ...others]: readonly ConfiguredGuest[]): ConfiguredGuest | undefined {
+export function onlyGuest([first, ...others]: readonly InventoryGuest[]): InventoryGuest | undefined {
   const second = others.find(({ vm_id }) => vm_id !== first?.vm_id);
   if (!first || !second) return first;
   const both = [first, second].map((guest) => `${guest.vm_id} for ${describeGuest(guest)}`);

@@ -5,24 +5,33 @@ import { command, vrfFlagOf } from '../core/remedy.ts';
 import type { Scope } from '../core/scope.ts';
 import type { VmDirectory } from '../vms/directory.ts';
 import { findLastDeletion } from '../vms/last-deletion.ts';
-import { epochOf, type Vm, type VmFinder, type VmReference } from '../vms/vm.ts';
+import { highestEpochOf, type Vm, type VmFinder, type VmReference } from '../vms/vm.ts';
 import { configurationLink, staticLinks } from './configuration.ts';
 import { secondGuestLink, type SeenDevices, seenLink } from './conflicts.ts';
-import { followDelivery, serverOf } from './delivery.ts';
+import { dhcpServerOf, followDelivery } from './delivery.ts';
 import { filterLinks } from './filter.ts';
-import { ago, broken, type Finding, type Findings, type LinkName, LINKS, ok, unknown } from './finding.ts';
+import {
+  ago,
+  brokenLink,
+  type LinkFinding,
+  type LinkFindings,
+  type LinkName,
+  LINKS,
+  okLink,
+  unknownLink,
+} from './finding.ts';
 import { nameLink } from './name.ts';
 import { withNamesake } from './namesakes.ts';
 import { withOtherAddress } from './other-address.ts';
 import { hostLink, macLink } from './placement.ts';
-import { latestRefusal, type Refusal, refusalNamed, refusedLink } from './refusals.ts';
-import { type Sources, type Subject, subjectsOf } from './subject.ts';
+import { type HostRefusal, latestRefusal, refusalNamed, refusedLink } from './refusals.ts';
+import { type Sources, subjectsOf, type WhySubject } from './subject.ts';
 
 /*
  * This folder implements `ippool why`. It follows a chain of links from a VM's allocation to its lease and DNS name (`LINKS` in
- * finding.ts), and reports a `Finding` for each link, with a remedy if the link is broken.
+ * finding.ts), and reports a `LinkFinding` for each link, with a remedy if the link is broken.
  *
- * `Chains.follow` builds a `Subject` for each of the VM's addresses. delivery.ts checks the links from the MAC to the lease, name.ts
+ * `Chains.follow` builds a `WhySubject` for each of the VM's addresses. delivery.ts checks the links from the MAC to the lease, name.ts
  * checks DNS, and conflicts.ts and filter.ts check which devices were seen at the address. The other files check single links or
  * explain special causes, such as a refused start.
  */
@@ -34,8 +43,8 @@ const REFUSAL_MS = DAY_MS;
 
 interface Chain {
   readonly vmId: string;
-  readonly links: readonly (Finding & { readonly link: LinkName })[];
-  readonly refusal: Refusal | undefined;
+  readonly links: readonly (LinkFinding & { readonly link: LinkName })[];
+  readonly refusal: HostRefusal | undefined;
   /** Whether the VM has started or moved since that refusal. */
   readonly isRefusalPast?: boolean;
 }
@@ -65,7 +74,7 @@ export class Chains {
     const vm = finder.assemble(reference.vmId, allocations);
     const refusal = latestRefusal(hosts, scope, vm);
     const configuration = configurationLink(this.#options, scope, vm);
-    const filtered = (await filterLinks(this.#options, scope, vm)).map((seen): Findings => ({ seen }));
+    const filtered = (await filterLinks(this.#options, scope, vm)).map((seen): LinkFindings => ({ seen }));
     if (allocations.length === 0) {
       const latest = refusal ?? refusalNamed(hosts, scope, vm.id);
       const allocation =
@@ -79,7 +88,8 @@ export class Chains {
     const isRunning = all.some(({ start }) => start?.status === 'ok');
     // The refusal is past if the VM has started or moved since. The epoch is the time of the last start or move. A start from the agent's
     // cache has no epoch yet, so a guest that runs on the refusing host counts too.
-    const isRefusalPast = !!refusal && (refusal.at < epochOf(allocations) || (isRunning && refusal.host === vm.host));
+    const isRefusalPast =
+      !!refusal && (refusal.at < highestEpochOf(allocations) || (isRunning && refusal.host === vm.host));
     const start = refusal && !isRefusalPast && !isRunning ? { start: refusedLink('The last start', refusal, now) } : {};
     return { vmId: vm.id, links: linksOf(all.map((findings) => ({ ...findings, ...start }))), refusal, isRefusalPast };
   }
@@ -91,7 +101,7 @@ export class Chains {
   warningsOf(scope: Scope, vm: Vm): string[] {
     const options = this.#options;
     const findings = subjectsOf(scope, vm, options.transactions.now())
-      .filter((subject) => serverOf(options, subject) === 'agent')
+      .filter((subject) => dhcpServerOf(options, subject) === 'agent')
       .flatMap((subject) => [
         ...(subject.host === undefined ? [] : [hostLink(options, subject)]),
         ...(isUuid(vm.id) || subject.allocation.attributes.mac !== undefined ? [] : [macLink(options, subject)]),
@@ -102,17 +112,17 @@ export class Chains {
     return [...new Set(texts)].slice(0, WARNING_LIMITS.unservedVm);
   }
 
-  async #followAll(subjects: readonly Subject[]): Promise<Findings[]> {
+  async #followAll(subjects: readonly WhySubject[]): Promise<LinkFindings[]> {
     const options = this.#options;
     const leased = options.localDhcp?.leasedAddresses();
-    const follow = (subject: Subject): Promise<Findings> => {
+    const follow = (subject: WhySubject): Promise<LinkFindings> => {
       const { ip, network } = subject;
       const delivery = followDelivery(options, subject, leased);
       const dns = nameLink(options, subject, delivery);
       const seen = seenLink(options, subject);
       const second = secondGuestLink(options, subject);
       return withOtherAddress(options, subject, {
-        allocation: ok(`${ip} in ${network.cidrText}`),
+        allocation: okLink(`${ip} in ${network.cidrText}`),
         ...delivery,
         ...(second && { host: second }),
         ...(dns && { dns }),
@@ -122,12 +132,12 @@ export class Chains {
     };
     const all = await Promise.all(subjects.slice(0, MAX_ADDRESSES).map(follow));
     const rest = subjects.length - all.length;
-    return rest > 0 ? [...all, { allocation: unknown(`Further addresses that were not checked: ${rest}`) }] : all;
+    return rest > 0 ? [...all, { allocation: unknownLink(`Further addresses that were not checked: ${rest}`) }] : all;
   }
 }
 
 /** Puts the findings of all addresses in the order of the chain, without repetitions. */
-function linksOf(all: readonly Findings[]): Chain['links'] {
+function linksOf(all: readonly LinkFindings[]): Chain['links'] {
   return LINKS.flatMap((link) => {
     const byText = new Map(all.flatMap((findings) => findings[link] ?? []).map((each) => [each.text, each]));
     return [...byText.values()].map((finding) => ({ link, ...finding }));
@@ -138,8 +148,8 @@ async function withoutAddress(
   options: ChainsOptions,
   scope: Scope,
   reference: VmReference,
-  refusal: Refusal | undefined,
-): Promise<Finding> {
+  refusal: HostRefusal | undefined,
+): Promise<LinkFinding> {
   const { vmId: id, vrf } = reference;
   const now = options.transactions.now();
   const text = `${id} has no address`;
@@ -147,15 +157,15 @@ async function withoutAddress(
     return refusedLink(`${text}: the start of VM ${refusal.vm_id}`, refusal, now);
   const [release] = await findLastDeletion(options, scope, reference);
   if (!release && scope.host !== undefined)
-    return broken(
+    return brokenLink(
       `There is no such VM on ${scope.host}: ${id}`,
       'This token sees only the VMs of its host. Run the command on the host of the VM, or after ippool login',
     );
   if (!release)
-    return broken(
+    return brokenLink(
       `There is no such VM${vrf === undefined ? '' : ` in the VRF ${vrf}`}: ${id}`,
       'See ippool vm list. If the VM has started without asking ippool, check that ippool serves its network, and run ippool doctor on its host',
     );
   const restore = command('vm restore', id, ...vrfFlagOf(vrf));
-  return broken(`${text}: ${release.ip} was released ${ago(release.at, now)}`, `To undo that, run ${restore}`);
+  return brokenLink(`${text}: ${release.ip} was released ${ago(release.at, now)}`, `To undo that, run ${restore}`);
 }

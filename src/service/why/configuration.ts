@@ -2,11 +2,11 @@
 import { isSameHost, isSameVm } from '../../pool/owner/normalize.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import { describeGuest, isConfiguredFor } from '../holds/static-addresses.ts';
-import { conflictAt, problemOf } from '../hosts/guest-problems.ts';
+import { guestConflictAt, guestProblemOf } from '../hosts/guest-problems.ts';
 import type { Vm } from '../vms/vm.ts';
 import { findGuests } from '../vms/vmids.ts';
-import { broken, brokenBy, type Finding, type Findings, skipped } from './finding.ts';
-import type { Sources, Subject } from './subject.ts';
+import { brokenBy, brokenLink, type LinkFinding, type LinkFindings, skippedLink } from './finding.ts';
+import type { Sources, WhySubject } from './subject.ts';
 
 const LEFT_OUT = {
   ignored: ['has the tag ippool-ignore', 'Remove that tag if it should get an address'],
@@ -23,7 +23,7 @@ const LEFT_OUT = {
 } as const;
 
 /** Explains why a guest is not served as configured. A guest without an address is also looked up by its VMID or name. */
-export function configurationLink({ hosts, visibility }: Sources, scope: Scope, vm: Vm): Finding | undefined {
+export function configurationLink({ hosts, visibility }: Sources, scope: Scope, vm: Vm): LinkFinding | undefined {
   if (isLimited(scope)) return undefined;
   const id = vm.linkedUuid ?? vm.id;
   const isEmpty = vm.nics.length === 0;
@@ -33,7 +33,7 @@ export function configurationLink({ hosts, visibility }: Sources, scope: Scope, 
   );
   for (const guest of guests) {
     const networks = (guest.addresses ?? []).flatMap(({ ip, vrf }) => visibility.containing(scope, ip, vrf));
-    const problem = problemOf(hosts, guest, networks);
+    const problem = guestProblemOf(hosts, guest, networks);
     if (problem !== undefined) return brokenBy(scope, problem, 'The guest cannot be served');
   }
   if (!isEmpty) return undefined;
@@ -43,20 +43,20 @@ export function configurationLink({ hosts, visibility }: Sources, scope: Scope, 
     const reason = guest.skipped ?? guest.left_out;
     if (reason === undefined) continue;
     const [cause, remedy] = LEFT_OUT[reason];
-    return broken(`Nothing is allocated, because ${describeGuest(guest)} ${cause}`, remedy);
+    return brokenLink(`Nothing is allocated, because ${describeGuest(guest)} ${cause}`, remedy);
   }
   return undefined;
 }
 
 /** Returns the findings that replace the usual ones when a guest has configured the address statically. */
-export function staticLinks({ hosts }: Sources, subject: Subject, { lease }: Findings): Findings {
+export function staticLinks({ hosts }: Sources, subject: WhySubject, { lease }: LinkFindings): LinkFindings {
   const { scope, network, allocation, ip, host = '' } = subject;
-  const conflict = conflictAt(hosts, network, allocation.offset);
+  const conflict = guestConflictAt(hosts, network, allocation.offset);
   const isStatic = isConfiguredFor(hosts, network, allocation.offset, allocation.attributes.mac);
   // If a probe was answered, keep that finding, because the answer may have come from another device.
   const isAnswered = typeof hosts.guests.get(host)?.at({ vrf: network.vrf, ip })?.answer === 'string';
   return {
     ...(conflict !== undefined && { allocation: brokenBy(scope, conflict, `Another guest claims ${ip}`) }),
-    ...(isStatic && lease && !isAnswered && { lease: skipped(`${ip} is static, so it needs no lease`) }),
+    ...(isStatic && lease && !isAnswered && { lease: skippedLink(`${ip} is static, so it needs no lease`) }),
   };
 }

@@ -12,8 +12,17 @@ import { describeVm, vmWithMac } from '../core/vm-words.ts';
 import { heldAt } from '../holds/held-addresses.ts';
 import { isLeftToRouter } from '../holds/idle-addresses.ts';
 import { findWrongLease } from '../hosts/other-leases.ts';
-import { ago, broken, brokenBy, type Finding, ifUnrepaired, ok, skipped, unknown } from './finding.ts';
-import type { Sources, Subject } from './subject.ts';
+import {
+  ago,
+  brokenBy,
+  brokenLink,
+  ifUnrepaired,
+  type LinkFinding,
+  okLink,
+  skippedLink,
+  unknownLink,
+} from './finding.ts';
+import type { Sources, WhySubject } from './subject.ts';
 
 /** A sighting counts as recent for this many milliseconds. Sightings are renewed about once an hour. */
 const RECENT_MS = 2 * HOUR_MS;
@@ -30,32 +39,32 @@ export interface SeenDevices {
 }
 
 /** Names the device with a MAC, as the subject of a sentence. A limited token learns nothing about other VMs. */
-export function describeDevice({ scope, network }: Subject, mac: string): string {
+export function describeDevice({ scope, network }: WhySubject, mac: string): string {
   return isLimited(scope) ? 'Another device' : `${vmWithMac(network, mac) ?? 'Another device'} (${mac})`;
 }
 
 type SeenSources = Pick<Sources, 'hosts'> & { readonly sightings: SeenDevices };
 
-export function seenLink(sources: SeenSources, subject: Subject): Finding {
+export function seenLink(sources: SeenSources, subject: WhySubject): LinkFinding {
   const { network, allocation, ip, now } = subject;
   const conflicts = [rivalLink(sources, subject), trespassLink(sources, subject)].flatMap((each) => each ?? []);
   const conflict = conflicts.find(({ status }) => status === 'broken') ?? conflicts[0];
   if (conflict) return conflict;
   const last = sources.sightings.last(network, allocation.offset);
-  if (!last) return unknown(`No agent has reported a device at ${ip}`);
+  if (!last) return unknownLink(`No agent has reported a device at ${ip}`);
   const text = `${ip} was in use ${ago(last.seen_at, now)}`;
-  return now - last.seen_at < RECENT_MS ? ok(text) : unknown(text);
+  return now - last.seen_at < RECENT_MS ? okLink(text) : unknownLink(text);
 }
 
 /** Finds another device at the VM's address. */
-function rivalLink({ hosts, sightings }: SeenSources, subject: Subject): Finding | undefined {
+function rivalLink({ hosts, sightings }: SeenSources, subject: WhySubject): LinkFinding | undefined {
   const { scope, network, allocation, ip, now } = subject;
   const sighting = sightings.rivalAt(network, allocation.offset);
   if (!sighting) return undefined;
   const { mac } = sighting.resource;
   const text = `${describeDevice(subject, mac)} was seen at ${ip}`;
   if (isLeftToRouter(hosts, network, allocation))
-    return skipped(
+    return skippedLink(
       `${text} ${ago(sighting.seen_at, now)}. The other DHCP server may give it away while the VM is stopped`,
     );
   const isGuest = !isLimited(scope) && vmWithMac(network, mac) !== undefined;
@@ -67,7 +76,7 @@ function rivalLink({ hosts, sightings }: SeenSources, subject: Subject): Finding
 }
 
 /** Finds sightings of the guest at an address that belongs to another owner. */
-function trespassLink({ hosts, sightings }: SeenSources, subject: Subject): Finding | undefined {
+function trespassLink({ hosts, sightings }: SeenSources, subject: WhySubject): LinkFinding | undefined {
   const { scope, network, allocation, ip } = subject;
   const { mac } = allocation.attributes;
   for (const sighting of mac === undefined ? [] : sightings.straysOf(network, mac)) {
@@ -92,11 +101,11 @@ function trespassLink({ hosts, sightings }: SeenSources, subject: Subject): Find
  */
 function conflictLink(
   hosts: HostTable,
-  { network, now }: Subject,
+  { network, now }: WhySubject,
   sighting: AgentSighting,
   text: string,
   remedy: string,
-): Finding {
+): LinkFinding {
   const { seen_at, resource } = sighting;
   const isStopped = network
     .byMac(resource.mac)
@@ -108,13 +117,14 @@ function conflictLink(
   const isCaught = hosts.all
     .get(resource.tags.host)
     ?.report.filter?.some(({ ip, mac, past }) => ip === resource.ip && mac === resource.mac && !past);
-  if (!isStopped && (isCaught || now - seen_at < conflictRenewalMs(sighting) + REPORT_MS)) return broken(text, remedy);
+  if (!isStopped && (isCaught || now - seen_at < conflictRenewalMs(sighting) + REPORT_MS))
+    return brokenLink(text, remedy);
   const since = isStopped ? 'That guest has stopped since' : 'It has not been seen there since';
-  return unknown(`Past (${ago(seen_at, now)}): ${text}. ${since}`, ifUnrepaired(remedy));
+  return unknownLink(`Past (${ago(seen_at, now)}): ${text}. ${since}`, ifUnrepaired(remedy));
 }
 
 /** Finds a second guest of the VM that still runs on a former host, as can happen after a forced start. */
-export function secondGuestLink({ hosts, statuses }: Sources, subject: Subject): Finding | undefined {
+export function secondGuestLink({ hosts, statuses }: Sources, subject: WhySubject): LinkFinding | undefined {
   const { scope, vm, network, allocation, host } = subject;
   if (host === undefined || vm.migratingTo !== undefined) return undefined;
   const hold = heldAt(network, allocation.offset);

@@ -10,13 +10,26 @@ import { isLimited } from '../core/scope.ts';
 import { describeWrongLease, wrongLeaseOf, wrongLeaseRemedy } from '../hosts/other-leases.ts';
 import type { HostStatus } from '../hosts/status.ts';
 import { guestNetworkOf } from '../vms/guest-settings.ts';
-import { ago, ASK_OPERATOR, broken, brokenBy, type Finding, type Findings, ok, skipped, unknown } from './finding.ts';
+import {
+  ago,
+  ASK_OPERATOR,
+  brokenBy,
+  brokenLink,
+  type LinkFinding,
+  type LinkFindings,
+  okLink,
+  skippedLink,
+  unknownLink,
+} from './finding.ts';
 import { leaseLink, startLink } from './lease.ts';
 import { hostLink, macLink } from './placement.ts';
-import type { Sources, Subject } from './subject.ts';
+import type { Sources, WhySubject } from './subject.ts';
 
 /** Returns who is supposed to serve an address by DHCP, or undefined if nobody is, so that the guest needs a static configuration. */
-export function serverOf({ hosts, localDhcp }: Sources, { network, host = '' }: Subject): 'agent' | 'self' | undefined {
+export function dhcpServerOf(
+  { hosts, localDhcp }: Sources,
+  { network, host = '' }: WhySubject,
+): 'agent' | 'self' | undefined {
   if (dhcpObstacleOf(guestNetworkOf(network)) !== undefined) return undefined;
   if (hosts.all.get(host)?.report.networks.includes(network.id)) return 'agent';
   if (localDhcp?.serves(network.id)) return 'self';
@@ -28,10 +41,14 @@ export function serverOf({ hosts, localDhcp }: Sources, { network, host = '' }: 
  *
  * @param leased see {@link LocalDhcp.leasedAddresses}
  */
-export function followDelivery(sources: Sources, subject: Subject, leased: ReadonlySet<string> | undefined): Findings {
+export function followDelivery(
+  sources: Sources,
+  subject: WhySubject,
+  leased: ReadonlySet<string> | undefined,
+): LinkFindings {
   const { hosts, localDhcp } = sources;
   const { ip } = subject;
-  const server = serverOf(sources, subject);
+  const server = dhcpServerOf(sources, subject);
   const registered = hosts.all.get(subject.host ?? '');
   if (!server) return { dnsmasq: withoutDhcp(subject, registered) };
   const mac = macLink(sources, subject);
@@ -40,7 +57,7 @@ export function followDelivery(sources: Sources, subject: Subject, leased: Reado
     const fault = faultOf(subject, localDhcp?.faults);
     if (fault) return { mac, dnsmasq: fault };
     const lease = leaseLink(subject, { guest: 'unknown', lease: leased?.has(ip) ? 'current' : 'none' });
-    return { mac, dnsmasq: ok(`The dnsmasq of the service offers ${ip}`), lease };
+    return { mac, dnsmasq: okLink(`The dnsmasq of the service offers ${ip}`), lease };
   }
   const host = hostLink(sources, subject);
   return { mac, host, ...(host.status === 'ok' && registered && followAgent(sources, subject, registered)) };
@@ -50,30 +67,30 @@ export function followDelivery(sources: Sources, subject: Subject, leased: Reado
  * Returns the finding for a network in which ippool runs no DHCP. If the host's agent reports a problem with this network, or serves no
  * network at all, the finding shows the problem, because the agent may be meant to serve this network.
  */
-function withoutDhcp({ scope, network: { cidrText }, ip }: Subject, host: Host | undefined): Finding {
+function withoutDhcp({ scope, network: { cidrText }, ip }: WhySubject, host: Host | undefined): LinkFinding {
   const text = `ippool runs no DHCP in ${cidrText}`;
   if (host && !host.death && !isLimited(scope)) {
     const { name, networks, problems } = host.report;
     const problem = problems.find((each) => networks.length === 0 || each.split(' ').includes(cidrText));
-    if (problem !== undefined) return unknown(`${text}, and the agent on ${name} reports a problem`, problem);
+    if (problem !== undefined) return unknownLink(`${text}, and the agent on ${name} reports a problem`, problem);
   }
-  return skipped(`${text}, so the guest must configure ${ip} itself: see ippool vm config`);
+  return skippedLink(`${text}, so the guest must configure ${ip} itself: see ippool vm config`);
 }
 
-function followAgent({ hosts, statuses }: Sources, subject: Subject, host: Host): Findings {
+function followAgent({ hosts, statuses }: Sources, subject: WhySubject, host: Host): LinkFindings {
   const { scope, network, allocation, ip, now } = subject;
   const { name, missing, reports_guests } = host.report;
   const lacking = missing?.find(({ vm_id }) => foldVm(vm_id) === foldVm(guestIdOf(allocation)));
   if (lacking) {
     const remedy = isLimited(scope) ? ASK_OPERATOR : lacking.remedy;
-    return { host: broken(`The hypervisor on ${name} no longer has this VM`, remedy) };
+    return { host: brokenLink(`The hypervisor on ${name} no longer has this VM`, remedy) };
   }
   const agent = agentLink(statuses.statusOf(scope, host), now);
   if (agent.status !== 'ok') return { agent };
   if (!reports_guests) {
     const remedy = `Upgrade the agent on ${name} and all nodes of the service, or see the log of the agent`;
-    const lease = unknown('The agent does not report leases', remedy);
-    const start = unknown('The agent does not report whether the VM runs');
+    const lease = unknownLink('The agent does not report leases', remedy);
+    const start = unknownLink('The agent does not report whether the VM runs');
     return { agent, dnsmasq: fromProblems(subject, host), start, lease };
   }
   const guests = hosts.guests.get(name);
@@ -82,46 +99,46 @@ function followAgent({ hosts, statuses }: Sources, subject: Subject, host: Host)
   if (fault) return { agent, dnsmasq: fault };
   const address = guests?.at({ vrf: network.vrf, ip });
   if (!address || address.mac !== allocation.attributes.mac) {
-    const pending = unknown('The agent has not reported this yet');
+    const pending = unknownLink('The agent has not reported this yet');
     const remedy = `Try again in a few seconds, and then see ${command('host show', name)}`;
     return { agent, dnsmasq: { ...pending, remedy }, start: pending, lease: pending };
   }
-  const dnsmasq = ok(
+  const dnsmasq = okLink(
     address.external ? `Leaves ${ip} to the other DHCP server, because of --keep-dhcp` : `Offers ${ip}`,
   );
   const wrong = wrongLeaseOf(address);
   const lease = wrong
-    ? broken(describeWrongLease('The guest', ip, wrong), wrongLeaseRemedy(hosts, name, subject, wrong))
+    ? brokenLink(describeWrongLease('The guest', ip, wrong), wrongLeaseRemedy(hosts, name, subject, wrong))
     : leaseLink(subject, address);
   return { agent, dnsmasq, start: startLink(address), lease };
 }
 
-function agentLink({ name, status, lastSeen, restoredAt, settings }: HostStatus, now: number): Finding {
+function agentLink({ name, status, lastSeen, restoredAt, settings }: HostStatus, now: number): LinkFinding {
   if (restoredAt !== undefined)
-    return broken(
+    return brokenLink(
       `A backup was restored, and the agent on ${name} has not registered its VMs again`,
       lastSeen > restoredAt && status === 'online'
         ? `See ${command('host show', name)}`
         : awaitedRemedy(name, [...settings.values()]),
     );
   if (status !== 'online')
-    return broken(
+    return brokenLink(
       `The agent on ${name} is offline: it last reported ${ago(lastSeen, now)}`,
       `Run ippool doctor on ${name}. If the host is gone, run ${command('host declare-dead', name)}`,
     );
-  return ok(`Reported ${ago(lastSeen, now)}`);
+  return okLink(`Reported ${ago(lastSeen, now)}`);
 }
 
-function faultOf({ scope, network, ip }: Subject, faults: LocalDhcp['faults'] = []): Finding | undefined {
+function faultOf({ scope, network, ip }: WhySubject, faults: LocalDhcp['faults'] = []): LinkFinding | undefined {
   const fault = faults.find(({ subjects }) => subjects.includes(network.cidrText) || subjects.includes(ip));
   return fault && brokenBy(scope, fault.text, `dnsmasq cannot serve ${ip}`);
 }
 
 /** Derives a finding from the host's problems, for an older agent that does not report which addresses a problem affects. */
-function fromProblems({ scope }: Subject, { report: { problems, networks } }: Host): Finding {
+function fromProblems({ scope }: WhySubject, { report: { problems, networks } }: Host): LinkFinding {
   const [first] = problems;
-  if (first === undefined) return ok('The agent reports no problem');
+  if (first === undefined) return okLink('The agent reports no problem');
   if (networks.length === 1 && first.startsWith('dnsmasq is not running'))
     return brokenBy(scope, first, 'dnsmasq is not running');
-  return unknown('The agent reports a problem, which may affect this VM', isLimited(scope) ? ASK_OPERATOR : first);
+  return unknownLink('The agent reports a problem, which may affect this VM', isLimited(scope) ? ASK_OPERATOR : first);
 }

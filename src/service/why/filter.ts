@@ -2,30 +2,38 @@ import type { Network } from '../../pool/network/network.ts';
 import { isSameHost } from '../../pool/owner/normalize.ts';
 import { foldVm } from '../../pool/owner/uuid.ts';
 import { shellWord } from '../../shell-quote.ts';
-import type { FilterFinding } from '../../system/hosts/filter.ts';
+import type { StoredFilterFinding } from '../../system/hosts/filter.ts';
 import { command, vrfFlagOf } from '../core/remedy.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
-import { networksOf } from '../hosts/bindings.ts';
+import { boundNetworksOf } from '../hosts/bindings.ts';
 import { exemptIdsOf } from '../hosts/filter/exemptions.ts';
-import { deedOf, explain, outcomeOf, senderOf } from '../hosts/filter/findings.ts';
+import { deedOf, explain, filterOutcomeOf, senderOf } from '../hosts/filter/findings.ts';
 import { findWrongLease } from '../hosts/other-leases.ts';
 import type { DeletionSource } from '../vms/last-deletion.ts';
 import type { Vm } from '../vms/vm.ts';
-import { ASK_OPERATOR, broken, type Finding, ifUnrepaired, ok, skipped, unknown } from './finding.ts';
+import {
+  ASK_OPERATOR,
+  brokenLink,
+  ifUnrepaired,
+  type LinkFinding,
+  okLink,
+  skippedLink,
+  unknownLink,
+} from './finding.ts';
 import { claimCommand } from './namesakes.ts';
 import { formerAddressRemedy } from './other-address.ts';
 import type { Sources } from './subject.ts';
 
 /** Returns the port filters' findings about a VM: its guest uses a foreign address or MAC, or another guest uses its address or MAC. */
-export async function filterLinks(sources: Sources & DeletionSource, scope: Scope, vm: Vm): Promise<Finding[]> {
+export async function filterLinks(sources: Sources & DeletionSource, scope: Scope, vm: Vm): Promise<LinkFinding[]> {
   const { hosts, statuses, visibility } = sources;
   const addresses = vm.nics.flatMap((nic) => nic.addresses);
   // A limited token must not learn about another tenant's VM with the same ID.
   if (isLimited(scope) && addresses.length === 0) return [];
-  const isSender = ({ vm_id, vrf }: FilterFinding) =>
+  const isSender = ({ vm_id, vrf }: StoredFilterFinding) =>
     vm_id === foldVm(vm.linkedUuid ?? vm.id) &&
     (!isLimited(scope) || addresses.some(({ network }) => network.vrf === vrf));
-  const isOwner = ({ kind, vrf, mac, ip }: FilterFinding, host: string) =>
+  const isOwner = ({ kind, vrf, mac, ip }: StoredFilterFinding, host: string) =>
     addresses.some(
       ({ network, allocation: { offset, attributes } }) =>
         network.vrf === vrf &&
@@ -34,24 +42,25 @@ export async function filterLinks(sources: Sources & DeletionSource, scope: Scop
     );
 
   const links =
-    exemptIdsOf(hosts, vm.id, addresses).length > 0 ? [skipped('The VM is exempt from the port filter')] : [];
+    exemptIdsOf(hosts, vm.id, addresses).length > 0 ? [skippedLink('The VM is exempt from the port filter')] : [];
   for (const host of hosts.all.values()) {
     const findings =
       host.report.filter?.filter((finding) => isSender(finding) || isOwner(finding, host.report.name)) ?? [];
     if (findings.length === 0 || statuses.statusOf(scope, host).status !== 'online') continue;
     for (const finding of findings) {
-      const [hasSent, networks] = [isSender(finding), networksOf(visibility, scope, host)];
+      const [hasSent, networks] = [isSender(finding), boundNetworksOf(visibility, scope, host)];
       const { vrf, mac, ip = '', blocked, past } = finding;
       const network = networks.find((each) => each.vrf === vrf && each.offsetOf(ip) !== undefined);
       const lease = network && (hasSent || !isLimited(scope)) ? findWrongLease(hosts, network, mac, ip) : undefined;
       const deed = isLimited(scope)
-        ? `${hasSent ? 'The' : 'Another'} guest ${deedOf(finding)}. ${outcomeOf(finding)}`
+        ? `${hasSent ? 'The' : 'Another'} guest ${deedOf(finding)}. ${filterOutcomeOf(finding)}`
         : explain(finding, host.report, networks).text;
       const text = lease ? `${deed}. The DHCP server ${lease.server} gave it ${ip}` : deed;
       const sender = senderOf(finding, host.report)?.vmid ?? finding.vm_id;
-      const fault = (remedy: string) => (past ? unknown(`Past: ${text}`, ifUnrepaired(remedy)) : broken(text, remedy));
+      const fault = (remedy: string) =>
+        past ? unknownLink(`Past: ${text}`, ifUnrepaired(remedy)) : brokenLink(text, remedy);
       if (hasSent) links.push(fault(lease?.remedy ?? (await remedyOf(sources, scope, vm, finding, network))));
-      else if (blocked) links.push(ok(text));
+      else if (blocked) links.push(okLink(text));
       else links.push(fault(isLimited(scope) ? ASK_OPERATOR : `Run ippool why ${shellWord(sender)}`));
     }
   }
@@ -63,7 +72,7 @@ async function remedyOf(
   sources: DeletionSource,
   scope: Scope,
   vm: Vm,
-  { kind, vm_id, ip = '' }: FilterFinding,
+  { kind, vm_id, ip = '' }: StoredFilterFinding,
   network: Network | undefined,
 ): Promise<string> {
   if (kind === 'mac') return 'Give that NIC a MAC of its own';

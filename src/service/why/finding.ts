@@ -6,19 +6,19 @@ export const LINKS = ['allocation', 'mac', 'host', 'agent', 'dnsmasq', 'start', 
 export type LinkName = (typeof LINKS)[number];
 
 /** The state of one link. */
-export interface Finding {
+export interface LinkFinding {
   /** `skipped` means that the VM does not need this link now. */
   readonly status: 'ok' | 'broken' | 'unknown' | 'skipped';
   readonly text: string;
   readonly remedy?: string | undefined;
 }
 
-export type Findings = Partial<Record<LinkName, Finding>>;
+export type LinkFindings = Partial<Record<LinkName, LinkFinding>>;
 
-export const ok = (text: string): Finding => ({ status: 'ok', text });
-export const skipped = (text: string): Finding => ({ status: 'skipped', text });
-export const unknown = (text: string, remedy?: string): Finding => ({ status: 'unknown', text, remedy });
-export const broken = (text: string, remedy: string): Finding => ({ status: 'broken', text, remedy });
+export const okLink = (text: string): LinkFinding => ({ status: 'ok', text });
+export const skippedLink = (text: string): LinkFinding => ({ status: 'skipped', text });
+export const unknownLink = (text: string, remedy?: string): LinkFinding => ({ status: 'unknown', text, remedy });
+export const brokenLink = (text: string, remedy: string): LinkFinding => ({ status: 'broken', text, remedy });
 
 export const ASK_OPERATOR = 'Ask the operator of ippool: a token without limits shows the cause';
 
@@ -26,10 +26,10 @@ export const ASK_OPERATOR = 'Ask the operator of ippool: a token without limits 
  * Turns a message of the form "Cause. Remedy" into the finding for a broken link. The message may name paths and other VMs, so a limited
  * token gets only the summary.
  */
-export function brokenBy(scope: Scope, message: string, summary: string): Finding {
-  if (isLimited(scope)) return broken(summary, ASK_OPERATOR);
+export function brokenBy(scope: Scope, message: string, summary: string): LinkFinding {
+  if (isLimited(scope)) return brokenLink(summary, ASK_OPERATOR);
   const [cause = '', ...rest] = message.split('. ');
-  return rest.length > 0 ? broken(cause, rest.join('. ')) : broken(summary, message);
+  return rest.length > 0 ? brokenLink(cause, rest.join('. ')) : brokenLink(summary, message);
 }
 
 /** Words the remedy for a fault that was last seen a while ago, and may already be repaired. */

@@ -1,63 +1,63 @@
 // Interprets what an agent knows about a guest.
-import type { GuestAddress } from '../../system/hosts/guests.ts';
+import type { GuestAddressState } from '../../system/hosts/guests.ts';
 import { describeDevice } from './conflicts.ts';
-import { broken, type Finding, ok, skipped, unknown } from './finding.ts';
-import type { Subject } from './subject.ts';
+import { brokenLink, type LinkFinding, okLink, skippedLink, unknownLink } from './finding.ts';
+import type { WhySubject } from './subject.ts';
 
 const DECLINE = 'After a guest declines an address, dnsmasq withholds it for 10 minutes, or until it is restarted';
 const DUID =
   'If the guest has a new DUID, as after a reinstallation, dnsmasq keeps the address for the old one until the lease ends. ' +
   'Wait for that, or restore the DUID. Otherwise, check that the guest is not paused and runs a DHCPv6 client';
 
-export function startLink({ guest }: GuestAddress): Finding {
-  if (guest === 'stopped') return skipped('The VM is stopped');
-  if (guest === 'unknown') return unknown('No hypervisor has reported this VM to the agent');
-  return ok('The VM is running');
+export function startLink({ guest }: GuestAddressState): LinkFinding {
+  if (guest === 'stopped') return skippedLink('The VM is stopped');
+  if (guest === 'unknown') return unknownLink('No hypervisor has reported this VM to the agent');
+  return okLink('The VM is running');
 }
 
-export function leaseLink(subject: Subject, state: Omit<GuestAddress, 'vrf' | 'ip' | 'mac'>): Finding {
+export function leaseLink(subject: WhySubject, state: Omit<GuestAddressState, 'vrf' | 'ip' | 'mac'>): LinkFinding {
   const { vm, ip, allocation } = subject;
   const { guest, lease, answer, other_lease, external } = state;
   const { mac = '' } = allocation.attributes;
   const isIpv6 = ip.includes(':');
-  if (guest === 'stopped') return skipped('A stopped VM needs no lease');
-  if (guest === 'booting') return unknown(`The guest has just started or migrated, and has not leased ${ip} yet`);
+  if (guest === 'stopped') return skippedLink('A stopped VM needs no lease');
+  if (guest === 'booting') return unknownLink(`The guest has just started or migrated, and has not leased ${ip} yet`);
   // An answer from another NIC of the same VM is no conflict, because Linux answers for all of its addresses on each of its NICs.
   if (typeof answer === 'string' && answer !== mac && !vm.nics.some((nic) => nic.mac === answer)) {
     const device = describeDevice(subject, answer);
     if (external)
-      return broken(
+      return brokenLink(
         `${device} answers at ${ip}`,
         `Reserve ${ip} for ${mac} in the other DHCP server, or give the VM another address`,
       );
     const effect = lease === 'current' ? '' : ', and the guest has no lease: it has probably declined the address';
-    return broken(`${device} answers at ${ip}${effect}`, `Give that device or the VM another address. ${DECLINE}`);
+    return brokenLink(`${device} answers at ${ip}${effect}`, `Give that device or the VM another address. ${DECLINE}`);
   }
-  if (other_lease?.ip === ip) return ok(`The DHCP server ${other_lease.server} has leased ${ip} to the guest`);
+  if (other_lease?.ip === ip) return okLink(`The DHCP server ${other_lease.server} has leased ${ip} to the guest`);
   if (external) return externalLink(ip, answer);
-  if (lease === 'current' && answer !== null) return ok(`dnsmasq has leased ${ip} to the guest`);
+  if (lease === 'current' && answer !== null) return okLink(`dnsmasq has leased ${ip} to the guest`);
   if (typeof answer === 'string')
-    return ok(`The guest answers at ${ip}, with a static configuration or an earlier lease`);
+    return okLink(`The guest answers at ${ip}, with a static configuration or an earlier lease`);
   const check = `that the guest runs a ${isIpv6 ? 'DHCPv6' : 'DHCP'} client on the NIC with the MAC ${mac}, and that this NIC is on the right bridge`;
   if (guest === 'unknown')
-    return unknown(`${ip} is not leased, and the VM may be stopped`, `If it runs, check ${check}`);
+    return unknownLink(`${ip} is not leased, and the VM may be stopped`, `If it runs, check ${check}`);
   if (lease === 'current' || lease === 'earlier') {
     const remedy = isIpv6 ? DUID : `Check ${check}`;
     return answer === null
-      ? broken(`${ip} is still leased, but the guest does not answer there`, remedy)
-      : unknown(`The guest has not renewed the lease of ${ip} since it started`, remedy);
+      ? brokenLink(`${ip} is still leased, but the guest does not answer there`, remedy)
+      : unknownLink(`The guest has not renewed the lease of ${ip} since it started`, remedy);
   }
   const remedy = `Check ${check}. ${DECLINE}`;
-  if (answer === null) return broken(`The guest has no lease of ${ip}, and does not answer there`, remedy);
+  if (answer === null) return brokenLink(`The guest has no lease of ${ip}, and does not answer there`, remedy);
   const unprobed = `${remedy}. With "observe" on its binding, the agent also recognizes a static configuration`;
   return lease === 'never'
-    ? broken(`The guest has not leased ${ip} since it started`, unprobed)
-    : unknown(`${ip} is not leased, but the guest may still use it, as after a migration or a rename`, unprobed);
+    ? brokenLink(`The guest has not leased ${ip} since it started`, unprobed)
+    : unknownLink(`${ip} is not leased, but the guest may still use it, as after a migration or a rename`, unprobed);
 }
 
 /** The lease finding for an address that is left to another DHCP server. ippool does not lease it, so a missing lease is no fault. */
-function externalLink(ip: string, answer: GuestAddress['answer']): Finding {
-  if (typeof answer === 'string') return ok(`The guest answers at ${ip}`);
-  if (answer === undefined) return skipped(`${ip} needs no lease from ippool`);
-  return unknown(`The guest does not answer at ${ip}`, 'See which address the other DHCP server has given it');
+function externalLink(ip: string, answer: GuestAddressState['answer']): LinkFinding {
+  if (typeof answer === 'string') return okLink(`The guest answers at ${ip}`);
+  if (answer === undefined) return skippedLink(`${ip} needs no lease from ippool`);
+  return unknownLink(`The guest does not answer at ${ip}`, 'See which address the other DHCP server has given it');
 }

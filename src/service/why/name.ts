@@ -1,79 +1,87 @@
 // Checks the `dns` link: whether a VM's host name and aliases resolve.
 import { parseAddress } from '../../net/address.ts';
-import { Domains, isInDomain } from '../../net/host-name.ts';
-import type { GuestAddress } from '../../system/hosts/guests.ts';
+import { DnsDomains, isInDomain } from '../../net/host-name.ts';
+import type { GuestAddressState } from '../../system/hosts/guests.ts';
 import { command, vrfFlagOf } from '../core/remedy.ts';
 import { isLimited } from '../core/scope.ts';
-import { serverOf } from './delivery.ts';
-import { broken, brokenBy, type Finding, type Findings, ok, skipped, unknown } from './finding.ts';
-import { type SiteDnsStatus, type Sources, type Subject, subjectsOf } from './subject.ts';
+import { dhcpServerOf } from './delivery.ts';
+import {
+  brokenBy,
+  brokenLink,
+  type LinkFinding,
+  type LinkFindings,
+  okLink,
+  skippedLink,
+  unknownLink,
+} from './finding.ts';
+import { type SiteDnsStatus, type Sources, subjectsOf, type WhySubject } from './subject.ts';
 
 /** An update of the DNS server that lags by more than this many seconds is considered stuck. */
 const MAX_LAG = 5;
 
 /** Returns undefined if ippool publishes no name for the address. @param delivery the findings for the earlier links */
-export function nameLink(sources: Sources, subject: Subject, delivery: Findings): Finding | undefined {
+export function nameLink(sources: Sources, subject: WhySubject, delivery: LinkFindings): LinkFinding | undefined {
   const { network, allocation, ip } = subject;
   const { hostname, meta } = allocation.attributes;
   const space = { domain: network.settings.meta?.domain };
   const site = space.domain === undefined ? undefined : sources.siteDns?.();
   const hasDnsmasq = delivery.lease !== undefined;
   if ((!site && !hasDnsmasq) || allocation.size > 1n) return undefined;
-  const { name, aliases } = new Domains([space]).qualifyAll({ name: hostname, aliases: meta?.aliases }, space);
+  const { name, aliases } = new DnsDomains([space]).qualifyAll({ name: hostname, aliases: meta?.aliases }, space);
   if (hostname !== undefined && name === undefined)
-    return broken(
+    return brokenLink(
       `DNS cannot serve the host name "${hostname}" of ${ip}`,
       `Use letters, digits, and hyphens, and dots only in a network with a DNS domain: ${renaming(subject, false)}`,
     );
   const names = name === undefined ? aliases : [name, ...aliases];
-  if (names.length === 0) return skipped(`${ip} has no host name`);
+  if (names.length === 0) return skippedLink(`${ip} has no host name`);
   const findings = names.flatMap((each) => {
     const inSite = site && inSiteDns(subject, each, site);
     if (!hasDnsmasq) return inSite ?? [];
     const local =
       delivery.dnsmasq?.status === 'ok'
         ? inDnsmasq(sources, subject, each, each !== name)
-        : unknown(`dnsmasq may not serve ${each}`);
+        : unknownLink(`dnsmasq may not serve ${each}`);
     return local.status === 'broken' ? local : (inSite ?? local);
   });
   if (findings.length === 0) return undefined;
-  const first = (wanted: Finding['status']) => findings.find(({ status }) => status === wanted);
-  return first('broken') ?? first('unknown') ?? ok(findings.map(({ text }) => text).join(', '));
+  const first = (wanted: LinkFinding['status']) => findings.find(({ status }) => status === wanted);
+  return first('broken') ?? first('unknown') ?? okLink(findings.map(({ text }) => text).join(', '));
 }
 
 /** Checks a name in dnsmasq. The finding does not reveal who else has the name, because that may be another tenant. */
-function inDnsmasq(sources: Sources, subject: Subject, name: string, isAlias: boolean): Finding {
+function inDnsmasq(sources: Sources, subject: WhySubject, name: string, isAlias: boolean): LinkFinding {
   const { host = '' } = subject;
-  const isLocal = serverOf(sources, subject) === 'self';
+  const isLocal = dhcpServerOf(sources, subject) === 'self';
   if (!isLocal && !sources.hosts.all.get(host)?.report.reports_guests)
-    return unknown(`The agent does not report whether it serves ${name}`);
+    return unknownLink(`The agent does not report whether it serves ${name}`);
   const fault = isLocal ? localFaultOf(sources, subject) : reportedFaultOf(sources, subject);
-  if (fault?.name !== name) return ok(name);
+  if (fault?.name !== name) return okLink(name);
   const cause =
     fault.kind === 'shared'
       ? 'also resolves to another VM with the same host name'
       : 'is taken, and does not resolve to this VM';
-  return broken(`${name} ${cause}`, `Choose another name: ${renaming(subject, isAlias)}`);
+  return brokenLink(`${name} ${cause}`, `Choose another name: ${renaming(subject, isAlias)}`);
 }
 
-function localFaultOf({ localDhcp }: Sources, { scope, vm, ip, now }: Subject): GuestAddress['name_fault'] {
+function localFaultOf({ localDhcp }: Sources, { scope, vm, ip, now }: WhySubject): GuestAddressState['name_fault'] {
   const own = subjectsOf(scope, vm, now).map((each) => each.ip);
   const fault = localDhcp?.nameFaultAt(ip, own);
   // A limited token may not see all of the VM's addresses, and the hidden addresses would look like another VM's.
   return fault?.kind === 'shared' && isLimited(scope) ? undefined : fault;
 }
 
-function reportedFaultOf({ hosts }: Sources, { network, ip, host = '' }: Subject): GuestAddress['name_fault'] {
+function reportedFaultOf({ hosts }: Sources, { network, ip, host = '' }: WhySubject): GuestAddressState['name_fault'] {
   return hosts.guests.get(host)?.at({ vrf: network.vrf, ip })?.name_fault;
 }
 
-function renaming({ network, ip }: Subject, isAlias: boolean): string {
+function renaming({ network, ip }: WhySubject, isAlias: boolean): string {
   return command('allocation edit', ip, ...vrfFlagOf(network.vrf), isAlias ? '--aliases' : '--hostname', 'NAME');
 }
 
 /** Checks a name in the site's DNS server. Returns undefined if the name is in none of the zones. */
-function inSiteDns({ scope, ip }: Subject, name: string, { active, zones }: SiteDnsStatus): Finding | undefined {
-  if (!active) return unknown(`Only the node that updates the DNS server knows whether it has ${name}`);
+function inSiteDns({ scope, ip }: WhySubject, name: string, { active, zones }: SiteDnsStatus): LinkFinding | undefined {
+  if (!active) return unknownLink(`Only the node that updates the DNS server knows whether it has ${name}`);
   const [zone] = zones.filter((each) => isInDomain(name, each.zone)).sort((a, b) => b.zone.length - a.zone.length);
   if (!zone) return undefined;
   const wordsOf = (text = '') => text.split(/[.,:]?(?: |$)/);
@@ -83,5 +91,5 @@ function inSiteDns({ scope, ip }: Subject, name: string, { active, zones }: Site
   const problem = zone.error ?? (isOfOther ? undefined : own);
   if (problem !== undefined) return brokenBy(scope, problem, `ippool cannot update ${name} in the DNS server`);
   const isCertain = !isOfOther && zone.failed_names === zone.problems.length && zone.lag_seconds <= MAX_LAG;
-  return isCertain ? ok(name) : unknown(`The DNS server lacks some updates, which may include ${name}`);
+  return isCertain ? okLink(name) : unknownLink(`The DNS server lacks some updates, which may include ${name}`);
 }

@@ -5,8 +5,8 @@ import { additionalNicName } from '../../pool/owner/nic-name.ts';
 import { command, vrfFlagOf } from '../core/remedy.ts';
 import type { VmDirectory } from '../vms/directory.ts';
 import type { Vm } from '../vms/vm.ts';
-import { broken, type Findings } from './finding.ts';
-import type { Subject } from './subject.ts';
+import { brokenLink, type LinkFindings } from './finding.ts';
+import type { WhySubject } from './subject.ts';
 
 const addressesOf = ({ nics }: Vm) => nics.flatMap(({ addresses }) => addresses);
 const lacksMac = ({ nics }: Vm) => nics.every(({ mac }) => mac === undefined);
@@ -20,7 +20,11 @@ export function claimCommand(vm: Vm, network: Network, ip: string): string {
 }
 
 /** Adds detail to a broken link if another VM with the same name explains it. The search is costly, so it is skipped for a healthy VM. */
-export async function withNamesake(directory: VmDirectory, subject: Subject, findings: Findings): Promise<Findings> {
+export async function withNamesake(
+  directory: VmDirectory,
+  subject: WhySubject,
+  findings: LinkFindings,
+): Promise<LinkFindings> {
   const { scope, vm, network } = subject;
   const link = lacksMac(vm) ? 'mac' : 'dns';
   const finding = findings[link];
@@ -41,7 +45,7 @@ export async function withNamesake(directory: VmDirectory, subject: Subject, fin
         ? `add ${only} to the guest with ${claimCommand(started, network, only)}. To replace its address instead, run: ${merge}`
         : `run: ${merge}`;
     const remedy = `${entered.id} was entered without a MAC, so its guest has become a second VM. If both are the same machine, ${choices}`;
-    return { ...findings, [link]: broken(text, remedy) };
+    return { ...findings, [link]: brokenLink(text, remedy) };
   }
   return findings;
 }

@@ -7,8 +7,8 @@ import { isUnused, keepDhcpAdvice, wrongLeaseOf } from '../hosts/other-leases.ts
 import type { DeletionSource } from '../vms/last-deletion.ts';
 import type { Vm } from '../vms/vm.ts';
 import type { SeenDevices } from './conflicts.ts';
-import { ago, type Findings } from './finding.ts';
-import type { Subject } from './subject.ts';
+import { ago, type LinkFindings } from './finding.ts';
+import type { WhySubject } from './subject.ts';
 
 /** Returns advice on how to give an address back to a VM. Undefined unless the address is free and the VM has had it before. */
 export async function formerAddressRemedy(
@@ -34,9 +34,9 @@ export async function formerAddressRemedy(
 /** If the lease of a running guest is in doubt, adds the free address at which an agent has last seen that guest. */
 export async function withOtherAddress(
   sources: DeletionSource & { readonly sightings: SeenDevices },
-  subject: Subject,
-  findings: Findings,
-): Promise<Findings> {
+  subject: WhySubject,
+  findings: LinkFindings,
+): Promise<LinkFindings> {
   const { hosts, sightings } = sources;
   const { scope, vm, network, allocation, ip, host = '', now } = subject;
   const { lease } = findings;

@@ -3,46 +3,58 @@ import { isWithinEdits } from '../../api/edit-distance.ts';
 import { command, vrfFlagOf } from '../core/remedy.ts';
 import { isLimited } from '../core/scope.ts';
 import { isSharedMac, ServedNetworks } from '../hosts/served.ts';
-import { broken, type Finding, ok, skipped } from './finding.ts';
-import type { Sources, Subject } from './subject.ts';
+import { brokenLink, type LinkFinding, okLink, skippedLink } from './finding.ts';
+import type { Sources, WhySubject } from './subject.ts';
 
 /** Checks the `mac` link of an address in a network that DHCP serves. */
-export function macLink({ renumberings, visibility }: Sources, { scope, network, allocation, ip }: Subject): Finding {
+export function macLink(
+  { renumberings, visibility }: Sources,
+  { scope, network, allocation, ip }: WhySubject,
+): LinkFinding {
   const { mac, floating } = allocation.attributes;
   const isFurther = floating === true || allocation.size > 1n || allocation.nic.includes('#');
   const setMac = command('allocation edit', ip, ...vrfFlagOf(network.vrf), '--mac', 'MAC');
   if (mac === undefined && !isFurther)
-    return broken(`${ip} has no MAC, so DHCP cannot offer it`, `Unless the guest configures it itself, run ${setMac}`);
+    return brokenLink(
+      `${ip} has no MAC, so DHCP cannot offer it`,
+      `Unless the guest configures it itself, run ${setMac}`,
+    );
   if (mac !== undefined && isSharedMac(network, mac))
-    return broken(`Several VMs have the MAC ${mac}, so DHCP serves none of them`, `Give each its own with ${setMac}`);
+    return brokenLink(
+      `Several VMs have the MAC ${mac}, so DHCP serves none of them`,
+      `Give each its own with ${setMac}`,
+    );
   const partner = visibility.find(scope, renumberings.partners.get(network.id) ?? '');
   const served = new ServedNetworks(partner ? [network, partner] : [network], renumberings);
   const address = served.addressOf(network, allocation);
-  if (address?.mac !== undefined) return ok(address.mac);
+  if (address?.mac !== undefined) return okLink(address.mac);
   return address || isFurther
-    ? skipped(`DHCP does not offer the additional address ${ip}: the guest configures it itself`)
-    : skipped(`DHCP offers ${ip} once the renumbering has moved this VM`);
+    ? skippedLink(`DHCP does not offer the additional address ${ip}: the guest configures it itself`)
+    : skippedLink(`DHCP offers ${ip} once the renumbering has moved this VM`);
 }
 
 /** Checks the `host` link of an address in a network that agents serve. A limited token does not learn which other hosts exist. */
-export function hostLink({ hosts }: Sources, { scope, vm, network, host: name }: Subject): Finding {
+export function hostLink({ hosts }: Sources, { scope, vm, network, host: name }: WhySubject): LinkFinding {
   const { id, cidrText } = network;
   const move = (target = 'HOST', ...flags: string[]) => command('vm move', vm.id, '--to', target, ...flags);
   if (name === undefined)
-    return broken('The VM has no host, so no agent serves it', `Start it on a host with an agent, or run ${move()}`);
+    return brokenLink(
+      'The VM has no host, so no agent serves it',
+      `Start it on a host with an agent, or run ${move()}`,
+    );
   if (hosts.serves(name, id))
-    return ok(vm.migratingTo === undefined ? name : `${name}, migrating to ${vm.migratingTo}`);
+    return okLink(vm.migratingTo === undefined ? name : `${name}, migrating to ${vm.migratingTo}`);
   const host = hosts.all.get(name);
   if (host?.report.networks.includes(id))
-    return broken(`${name} was declared dead`, `Start the VM on another host, or run ${move()}`);
+    return brokenLink(`${name} was declared dead`, `Start the VM on another host, or run ${move()}`);
   if (host || isLimited(scope))
-    return broken(
+    return brokenLink(
       `No agent on ${name} serves ${cidrText}`,
       `Add the network to a binding of the agent on ${name}, or stop the VM and run ${move('HOST', '--force')}`,
     );
   const similar = [...hosts.all.keys()].filter((each) => hosts.serves(each, id) && isSimilar(each, name));
   const hint = similar.length > 0 ? `Did you mean ${similar.slice(0, 3).join(' or ')}?` : 'See ippool host list.';
-  return broken(
+  return brokenLink(
     `No agent has registered as ${name}`,
     `${hint} If the name is wrong, run ${move(similar.length === 1 ? similar[0] : undefined, '--force')}`,
   );

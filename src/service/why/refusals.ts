@@ -3,24 +3,24 @@ import { nearestHostName } from '../../net/host-name.ts';
 import { hasStarted } from '../../pool/allocation/epoch.ts';
 import { isSameHost } from '../../pool/owner/normalize.ts';
 import { foldVm } from '../../pool/owner/uuid.ts';
-import type { RefusedStart } from '../../system/hosts/guests.ts';
+import type { ReportedRefusal } from '../../system/hosts/guests.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import { readMac } from '../core/search-text.ts';
 import type { Vm } from '../vms/vm.ts';
-import { ago, ASK_OPERATOR, broken, type Finding } from './finding.ts';
+import { ago, ASK_OPERATOR, brokenLink, type LinkFinding } from './finding.ts';
 
-export interface Refusal extends RefusedStart {
+export interface HostRefusal extends ReportedRefusal {
   /** Undefined for a limited token. */
   readonly host: string | undefined;
 }
 
 /** Finds a VM's latest refused start. A domain that could not be linked to its VM has a different ID, and is recognized by its MAC. */
-export function latestRefusal(hosts: HostTable, scope: Scope, vm: Vm): Refusal | undefined {
+export function latestRefusal(hosts: HostTable, scope: Scope, vm: Vm): HostRefusal | undefined {
   const ids = [vm.id, vm.linkedUuid ?? vm.id].map(foldVm);
   const addresses = vm.nics.flatMap((nic) => nic.addresses);
   const hasDomain = hasStarted(addresses);
-  const matches = (host: string, { vm_id, macs }: RefusedStart) => {
+  const matches = (host: string, { vm_id, macs }: ReportedRefusal) => {
     const hasId = ids.includes(vm_id);
     const hasMac = () =>
       addresses.some(
@@ -34,7 +34,7 @@ export function latestRefusal(hosts: HostTable, scope: Scope, vm: Vm): Refusal |
 }
 
 /** Finds a refusal by host name or MAC. A VM that was refused its first address is not in the pool, so it cannot be found there. */
-export function refusalNamed(hosts: HostTable, scope: Scope, text: string): Refusal | undefined {
+export function refusalNamed(hosts: HostTable, scope: Scope, text: string): HostRefusal | undefined {
   if (isLimited(scope)) return undefined;
   const mac = readMac(text) ?? '';
   const name = nearestHostName(text) ?? text;
@@ -46,18 +46,18 @@ export function refusalNamed(hosts: HostTable, scope: Scope, text: string): Refu
 }
 
 /** @param subject the beginning of a sentence, such as `The last start` */
-export function refusedLink(subject: string, { host, at, text }: Refusal, now: number): Finding {
-  return broken(`${subject} was refused${host === undefined ? '' : ` on ${host}`} ${ago(at, now)}`, text);
+export function refusedLink(subject: string, { host, at, text }: HostRefusal, now: number): LinkFinding {
+  return brokenLink(`${subject} was refused${host === undefined ? '' : ` on ${host}`} ${ago(at, now)}`, text);
 }
 
 /** @param ids limits the search to the refusals of these VMs, which avoids reading all other refusals */
 function latest(
   hosts: HostTable,
   scope: Scope,
-  matches: (host: string, refusal: RefusedStart) => boolean,
+  matches: (host: string, refusal: ReportedRefusal) => boolean,
   ids?: readonly string[],
-): Refusal | undefined {
-  let found: Refusal | undefined;
+): HostRefusal | undefined {
+  let found: HostRefusal | undefined;
   for (const [host, { refusals }] of hosts.guests)
     for (const refusal of ids?.flatMap((id) => refusals.get(id) ?? []) ?? refusals.values())
       if (refusal.at >= (found?.at ?? 0) && matches(host, refusal)) found = { ...refusal, host };

@@ -29,7 +29,7 @@ export interface Sources extends Core {
 }
 
 /** One address of a VM, as a caller asks about it. */
-export interface Subject extends LocatedAllocation {
+export interface WhySubject extends LocatedAllocation {
   readonly scope: Scope;
   readonly vm: Vm;
   readonly ip: string;
@@ -39,7 +39,7 @@ export interface Subject extends LocatedAllocation {
   readonly now: number;
 }
 
-export function subjectsOf(scope: Scope, vm: Vm, now: number): Subject[] {
+export function subjectsOf(scope: Scope, vm: Vm, now: number): WhySubject[] {
   return vm.nics
     .flatMap(({ addresses }) => addresses)
     .map(({ network, allocation }) => {

@@ -53,7 +53,7 @@ export function headLine({ position, created, application, families }: BackupHea
  *
  * @throws PoolError `data_mismatch` when a later version wrote it
  */
-export function headOf(value: Record<string, unknown>, file: string): BackupHead | undefined {
+export function parseBackupHead(value: Record<string, unknown>, file: string): BackupHead | undefined {
   const { v, backup, events, position, created, application, families } = value;
   if (backup !== 'ippool') return undefined;
   if (!(Number(v) <= BACKUP_VERSION) || !(Number(events) <= FORMAT_VERSION)) {

@@ -4,7 +4,7 @@ import { createGunzip } from 'node:zlib';
 import { PoolError } from '../../errors.ts';
 import type { DomainEvent } from '../reducers.ts';
 import { crcMatches, unseal } from '../journal/codec/format.ts';
-import { type BackupCommit, type BackupCounts, type BackupHead, headOf } from './format.ts';
+import { type BackupCommit, type BackupCounts, type BackupHead, parseBackupHead } from './format.ts';
 
 /** Receives the parts of a backup in their order. */
 export interface BackupSink {
@@ -43,7 +43,7 @@ export async function readBackup(file: string, sink: BackupSink, name = file): P
 }
 
 /** Yields the text of a backup unchanged while checking it. @throws PoolError as {@link readBackup}; at the end if it is incomplete */
-export async function* checked(pieces: AsyncIterable<string>, name: string): AsyncGenerator<string> {
+export async function* checkedBackup(pieces: AsyncIterable<string>, name: string): AsyncGenerator<string> {
   const reader = new BackupReader(name, {});
   for await (const piece of pieces) {
     await reader.write(Buffer.from(piece));
@@ -112,7 +112,7 @@ class BackupReader {
       readonly failed?: string;
     };
     if (!this.#head) {
-      this.#head = headOf(sealed.value, this.#file);
+      this.#head = parseBackupHead(sealed.value, this.#file);
       if (!this.#head) throw this.#foreign(bytes);
       this.#sink.head?.(this.#head);
     } else if (state) {

@@ -1,10 +1,10 @@
 import { once } from 'node:events';
 import type { ClientDuplexStream } from '@grpc/grpc-js';
 import { EngineError } from '../replicated/engine.ts';
-import { Endpoint, type Tls } from './endpoint.ts';
-import { failureOf } from './failure.ts';
+import { EtcdEndpoint, type EtcdTls } from './endpoint.ts';
+import { etcdFailureOf } from './failure.ts';
 import type {
-  Lease,
+  EtcdLease,
   RangeRequest,
   RangeResponse,
   TxnRequest,
@@ -14,10 +14,10 @@ import type {
   Written,
 } from './messages.ts';
 
-export interface ClientOptions {
+export interface EtcdClientOptions {
   /** The etcd URLs, each as http://host:port. When one fails, the client switches to the next. */
   readonly endpoints: readonly string[];
-  readonly tls?: Tls | undefined;
+  readonly tls?: EtcdTls | undefined;
   /** Milliseconds for one attempt of one call. */
   readonly timeoutMs?: number;
   /** Milliseconds since 1970. */
@@ -34,13 +34,13 @@ export type WatchStream = ClientDuplexStream<WatchRequest, WatchResponse>;
  * EngineError}.
  */
 export class EtcdClient {
-  readonly #endpoints: readonly Endpoint[];
+  readonly #endpoints: readonly EtcdEndpoint[];
   readonly #timeoutMs: number;
   #current = 0;
 
-  constructor({ endpoints, tls, timeoutMs = TIMEOUT_MS, now }: ClientOptions) {
+  constructor({ endpoints, tls, timeoutMs = TIMEOUT_MS, now }: EtcdClientOptions) {
     if (endpoints.length === 0) throw new Error('etcd needs an endpoint');
-    this.#endpoints = endpoints.map((url) => new Endpoint(url, tls, now));
+    this.#endpoints = endpoints.map((url) => new EtcdEndpoint(url, tls, now));
     this.#timeoutMs = timeoutMs;
   }
 
@@ -59,7 +59,7 @@ export class EtcdClient {
     return { stream: endpoint.stream('Watch', 'Watch'), leave: () => this.#leave(endpoint) };
   }
 
-  grantLease(seconds: number): Promise<Lease> {
+  grantLease(seconds: number): Promise<EtcdLease> {
     return this.write('Lease', 'LeaseGrant', { TTL: seconds });
   }
 
@@ -70,15 +70,15 @@ export class EtcdClient {
   /** Renews a lease. @returns its remaining seconds, or 0 if it has expired */
   async keepLease(id: string): Promise<number> {
     const endpoint = this.#endpoint();
-    const stream = endpoint.stream<object, Lease>('Lease', 'LeaseKeepAlive');
+    const stream = endpoint.stream<object, EtcdLease>('Lease', 'LeaseKeepAlive');
     stream.on('error', () => undefined); // cancelling the stream also emits an error
     try {
       stream.write({ ID: id });
-      const [lease] = (await once(stream, 'data', { signal: AbortSignal.timeout(this.#timeoutMs) })) as [Lease];
+      const [lease] = (await once(stream, 'data', { signal: AbortSignal.timeout(this.#timeoutMs) })) as [EtcdLease];
       return Number(lease.TTL);
     } catch (error) {
       this.#leave(endpoint);
-      throw failureOf(error as Error, endpoint.url);
+      throw etcdFailureOf(error as Error, endpoint.url);
     } finally {
       stream.cancel();
     }
@@ -115,14 +115,14 @@ export class EtcdClient {
     }
   }
 
-  #endpoint(): Endpoint {
+  #endpoint(): EtcdEndpoint {
     const endpoint = this.#endpoints[this.#current];
     if (!endpoint) throw new Error('etcd needs an endpoint');
     return endpoint;
   }
 
   /** Switches to the next endpoint, unless another call already has. */
-  #leave(endpoint: Endpoint): void {
+  #leave(endpoint: EtcdEndpoint): void {
     if (this.#endpoint() === endpoint) this.#current = (this.#current + 1) % this.#endpoints.length;
   }
 }

@@ -1,10 +1,10 @@
 import { type ChannelCredentials, Client, type ClientDuplexStream, credentials, Metadata } from '@grpc/grpc-js';
 import type { MethodDefinition, ServiceDefinition } from '@grpc/proto-loader';
-import { failureOf } from './failure.ts';
+import { etcdFailureOf } from './failure.ts';
 import { definition } from './proto.ts';
 
 /** The certificates and the key for mutual TLS with etcd, in PEM format. */
-export interface Tls {
+export interface EtcdTls {
   /** The CA certificates to trust. If absent, the system's CAs are used. */
   readonly ca?: Buffer;
   readonly cert?: Buffer;
@@ -37,7 +37,7 @@ const OPTIONS = {
 } as const;
 
 /** One address where etcd answers. */
-export class Endpoint {
+export class EtcdEndpoint {
   /** The URL exactly as it was configured. */
   readonly url: string;
   readonly #client: Client;
@@ -48,7 +48,7 @@ export class Endpoint {
    * @param url http://host:port, https://host:port or host:port
    * @param now milliseconds since 1970
    */
-  constructor(url: string, tls: Tls | undefined, now: () => number) {
+  constructor(url: string, tls: EtcdTls | undefined, now: () => number) {
     this.url = url;
     this.#now = now;
     const { protocol, host } = new URL(url.includes('://') ? url : `http://${url}`);
@@ -68,7 +68,7 @@ export class Endpoint {
         { deadline: this.#now() + timeoutMs },
         (error, response) => {
           if (response && !error) resolve(response as Response);
-          else reject(failureOf(error ?? {}, this.url));
+          else reject(etcdFailureOf(error ?? {}, this.url));
         },
       );
     });
@@ -100,7 +100,7 @@ function methodOf(service: string, method: string): MethodDefinition<object, obj
   return found;
 }
 
-function credentialsFor(isSecure: boolean, tls: Tls | undefined): ChannelCredentials {
+function credentialsFor(isSecure: boolean, tls: EtcdTls | undefined): ChannelCredentials {
   if (!isSecure && !tls) return credentials.createInsecure();
   return credentials.createSsl(tls?.ca ?? null, tls?.key ?? null, tls?.cert ?? null);
 }

@@ -1,13 +1,21 @@
-import type { Change, Changed, Document, Engine, Listener, NewRecord, View } from '../replicated/engine.ts';
+import type {
+  Changed,
+  Document,
+  DocumentChange,
+  DocumentListener,
+  DocumentView,
+  Engine,
+  NewRecord,
+} from '../replicated/engine.ts';
 import { EngineError, WATCHED } from '../replicated/engine.ts';
 import { PoolError } from '../../errors.ts';
 import type { EtcdClient } from './client.ts';
-import { failureOf } from './failure.ts';
+import { etcdFailureOf } from './failure.ts';
 import type { Compare, KeyValue, RequestOp, WatchResponse } from './messages.ts';
 
 /*
  * This folder connects the shared log of ../replicated to etcd. `EtcdEngine` (below) maps the `Engine` interface to etcd's keys,
- * transactions, watches, and leases. It calls `EtcdClient` (client.ts), which fails over between several `Endpoint`s, each a gRPC
+ * transactions, watches, and leases. It calls `EtcdClient` (client.ts), which fails over between several `EtcdEndpoint`s, each a gRPC
  * connection. proto.ts and messages.ts describe the part of etcd's API that ippool uses, and failure.ts classifies its errors.
  * legacy-keys.ts reads the key layout of earlier releases, for ../../migration.
  */
@@ -72,7 +80,7 @@ export class EtcdEngine implements Engine {
     return ended && there?.value.toString() === fence[1] ? 'closed' : 'fenced';
   }
 
-  async change({ when = [], put = [], remove = [] }: Change): Promise<Changed> {
+  async change({ when = [], put = [], remove = [] }: DocumentChange): Promise<Changed> {
     const isWatched = put.some(([name]) => name.startsWith(WATCHED));
     const documents = isWatched ? [...put, ['', ''] as const] : put;
     const { succeeded, header, responses } = await this.#client.txn({
@@ -91,7 +99,7 @@ export class EtcdEngine implements Engine {
     return { isDone: succeeded, position: Number(header.revision), found };
   }
 
-  async view(isLocal = false): Promise<View> {
+  async view(isLocal = false): Promise<DocumentView> {
     const position = Number((await this.#client.range({ key: this.#newest, serializable: isLocal })).header.revision);
     const read = async (request: { key: string; range_end?: string; limit?: number }) =>
       this.#client.range({ ...request, revision: position, serializable: isLocal });
@@ -112,7 +120,7 @@ export class EtcdEngine implements Engine {
     };
   }
 
-  watch(after: number, { put, ended }: Listener): (isFault?: boolean) => void {
+  watch(after: number, { put, ended }: DocumentListener): (isFault?: boolean) => void {
     const { stream, leave } = this.#client.watch();
     let isOpen = true;
     const end = (isFault = false) => {
@@ -125,7 +133,7 @@ export class EtcdEngine implements Engine {
       end(error.failure !== 'compacted');
       ended(error);
     };
-    stream.on('error', (error: Error) => fail(failureOf(error, 'watch')));
+    stream.on('error', (error: Error) => fail(etcdFailureOf(error, 'watch')));
     stream.on('end', () => fail(new EngineError('unknown', 'etcd has ended the watch')));
     stream.on('data', ({ events, canceled, compact_revision, cancel_reason }: WatchResponse) => {
       if (canceled) {

@@ -1,8 +1,8 @@
 import { type ServiceError, status } from '@grpc/grpc-js';
-import { EngineError, type Failure } from '../replicated/engine.ts';
+import { EngineError, type EngineFailure } from '../replicated/engine.ts';
 
 /** Converts a failed gRPC call to an `EngineError`, classified by whether the call may have taken effect. */
-export function failureOf(error: Partial<ServiceError>, endpoint: string): EngineError {
+export function etcdFailureOf(error: Partial<ServiceError>, endpoint: string): EngineError {
   const name = status[error.code ?? status.UNKNOWN];
   const details = inShort(error.details ?? error.message ?? 'no reason');
   const remedy = DISTRUST.find(([pattern]) => pattern.test(details))?.[1];
@@ -10,7 +10,7 @@ export function failureOf(error: Partial<ServiceError>, endpoint: string): Engin
   return new EngineError(remedy === undefined ? kindOf(name, details) : 'distrusted', reason);
 }
 
-function kindOf(name: string, details: string): Failure {
+function kindOf(name: string, details: string): EngineFailure {
   if (name === 'RESOURCE_EXHAUSTED' && details.includes('database space exceeded')) return 'full';
   if (name === 'OUT_OF_RANGE' && details.includes('compacted')) return 'compacted';
   return REFUSALS.test(name) ? 'refused' : 'unknown';

@@ -1,6 +1,6 @@
 // The types of the messages exchanged with etcd; see proto.ts. 64-bit integers are strings, because IDs and terms exceed 2^53.
 
-export interface Header {
+export interface EtcdHeader {
   readonly cluster_id: string;
   readonly member_id: string;
   readonly revision: string;
@@ -22,7 +22,7 @@ export interface RangeRequest {
   readonly serializable?: boolean;
 }
 export interface RangeResponse {
-  readonly header: Header;
+  readonly header: EtcdHeader;
   readonly kvs: readonly KeyValue[];
   readonly more: boolean;
 }
@@ -33,7 +33,7 @@ export interface PutRequest {
   readonly lease?: string;
 }
 export interface Written {
-  readonly header: Header;
+  readonly header: EtcdHeader;
 }
 
 export type Compare =
@@ -58,7 +58,7 @@ export interface TxnRequest {
   readonly failure: readonly RequestOp[];
 }
 export interface TxnResponse {
-  readonly header: Header;
+  readonly header: EtcdHeader;
   readonly succeeded: boolean;
   /** One response per operation. Only those of range requests have content. */
   readonly responses: readonly { readonly response_range?: RangeResponse }[];
@@ -81,7 +81,7 @@ export interface WatchResponse {
   readonly events: readonly { readonly kv: KeyValue }[];
 }
 
-export interface Lease {
+export interface EtcdLease {
   readonly ID: string;
   /** The lease's time to live in seconds, or "0" if it has expired. */
   readonly TTL: string;

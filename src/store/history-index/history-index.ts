@@ -2,9 +2,9 @@ import { type StoredHours, UseByHour } from '../../pool/network/use-by-hour.ts';
 import { spellingsOf } from '../../pool/owner/normalize.ts';
 import { otherNetworksOf } from '../../pool/events/reshape-event.ts';
 import type { DomainEvent } from '../reducers.ts';
-import type { About, HistoryQuery } from '../history.ts';
+import type { EventSubjectFilter, HistorySearch } from '../history.ts';
 import { Bloom } from './bloom.ts';
-import { mayInclude, type Span, Spans } from './spans.ts';
+import { type EncodedSpan, mayInclude, SpanCollector } from './spans.ts';
 
 /** A summary of one part of the history, which lets most searches skip that part. */
 export interface HistoryIndex {
@@ -12,7 +12,7 @@ export interface HistoryIndex {
   readonly from: number;
   readonly to: number;
   /** The address ranges of the events that have an `end_ip`. The Bloom filter has only the first address of each range. */
-  readonly spans: readonly Span[];
+  readonly spans: readonly EncodedSpan[];
   /** True if there are too many ranges to list in `spans`, so that any address may match. */
   readonly ranges: boolean;
   /** A Bloom filter over every `id`, `ip`, `vm_id`, `linked_uuid`, `type`, `network`, `range`, and `cidr` in the events. */
@@ -27,7 +27,7 @@ export interface CountedIndex extends HistoryIndex {
 /** Collects the index of a part of the history. */
 export class Indexer {
   readonly #filter = new Bloom();
-  readonly #spans = new Spans();
+  readonly #spans = new SpanCollector();
   readonly #use = new UseByHour();
   readonly #types = new Set<string>();
   readonly #networks = new Set<string>();
@@ -78,7 +78,7 @@ export class Indexer {
 }
 
 /** Whether a part of the history may have events that match a query. */
-export function mayHold(index: HistoryIndex, query: HistoryQuery): boolean {
+export function mayHold(index: HistoryIndex, query: HistorySearch): boolean {
   const { filter } = index;
   const { ip, vm_id, linked_uuid, network, about, types } = query;
   if (!mayBeOfTime(index, query)) return false;
@@ -97,11 +97,11 @@ export function mayHoldReshapes(filter: Bloom): boolean {
 }
 
 /** Whether the time range of a part of the history overlaps the query's time range. */
-export function mayBeOfTime({ from, to }: Pick<HistoryIndex, 'from' | 'to'>, { since, until }: HistoryQuery): boolean {
+export function mayBeOfTime({ from, to }: Pick<HistoryIndex, 'from' | 'to'>, { since, until }: HistorySearch): boolean {
   return (since === undefined || to >= since) && (until === undefined || from <= until);
 }
 
-function mayBeAbout(index: HistoryIndex, { ip, id, network, texts }: About): boolean {
+function mayBeAbout(index: HistoryIndex, { ip, id, network, texts }: EventSubjectFilter): boolean {
   if (id !== undefined && index.filter.mayHold('id', id)) return true;
   if (network !== undefined && index.filter.mayHold('network', network)) return true;
   if (texts.some((text) => index.filter.mayHold('text', text))) return true;

@@ -2,7 +2,7 @@ import type { Family } from '../../net/address.ts';
 import { normalizeRanges, parseRange, type Range } from '../../net/range.ts';
 
 /** Family, first and last address; the addresses as hexadecimal digits. */
-export type Span = readonly [family: Family, first: string, last: string];
+export type EncodedSpan = readonly [family: Family, first: string, last: string];
 
 /** The maximum number of spans in an index. A longer list would take more space than the faster searches are worth. */
 const MAX_SPANS = 1000;
@@ -10,7 +10,7 @@ const MAX_SPANS = 1000;
 const PENDING = 4 * MAX_SPANS;
 
 /** Collects the ranges that events are about, merged where they overlap or touch. */
-export class Spans {
+export class SpanCollector {
   #ranges: Range[] | undefined = [];
 
   add(first: string, last: string): void {
@@ -22,7 +22,7 @@ export class Spans {
   }
 
   /** Returns the merged ranges, or undefined if there are too many or one was invalid. In that case any address may match. */
-  list(): Span[] | undefined {
+  list(): EncodedSpan[] | undefined {
     this.#join();
     return this.#ranges?.map(({ family, first, last }) => [family, first.toString(16), last.toString(16)]);
   }
@@ -35,7 +35,7 @@ export class Spans {
 }
 
 /** Whether one of the spans includes an address; true for text that is not an address. */
-export function mayInclude(spans: readonly Span[], ip: string): boolean {
+export function mayInclude(spans: readonly EncodedSpan[], ip: string): boolean {
   if (spans.length === 0) return false;
   const range = parseRange(ip);
   if (!range) return true;

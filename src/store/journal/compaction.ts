@@ -4,7 +4,7 @@ import type { DomainEvent, Reducers, ReducersSnapshot } from '../reducers.ts';
 import { deleteUnfinished, isOutOfDescriptors, listFolder } from './folder.ts';
 import type { SegmentIndex } from './history/index-file.ts';
 import { HistoryRetention, type RetentionOptions } from './history/retention.ts';
-import { isFull, Log } from './log.ts';
+import { isFull, JournalLog } from './log.ts';
 import type { Recovered, Tail } from './recover.ts';
 import { writeSnapshot } from './snapshot.ts';
 
@@ -59,7 +59,7 @@ export class Compaction {
     this.#retention.tidy().catch(this.#fatal);
   }
 
-  isDue({ bytes }: Log): boolean {
+  isDue({ bytes }: JournalLog): boolean {
     const { compactBytes, compactRatio } = this.#options;
     const total = this.#olderBytes + bytes;
     if (total <= compactBytes || total <= this.#snapshotBytes * compactRatio) return false;
@@ -67,13 +67,13 @@ export class Compaction {
   }
 
   /** Starts a compaction, and returns the journal to continue with. Nothing may be committed until it resolves. @throws on a disk error */
-  async rotate(before: Log): Promise<Log> {
+  async rotate(before: JournalLog): Promise<JournalLog> {
     const { dir, reducers, now } = this.#options;
     const created = new Date(now()).toISOString();
     const head = { seq: before.seq, chain: before.crc };
-    let after: Log;
+    let after: JournalLog;
     try {
-      after = await Log.create(dir, head.seq, head.chain, created);
+      after = await JournalLog.create(dir, head.seq, head.chain, created);
     } catch (error) {
       await this.#postpone(error);
       return before;
@@ -96,7 +96,7 @@ export class Compaction {
    *
    * @throws PoolError `storage_full` when there is no room for the new journal
    */
-  async renew(before: Log, tail: Tail): Promise<Log> {
+  async renew(before: JournalLog, tail: Tail): Promise<JournalLog> {
     if (before.seq === tail.base) return this.renewWithoutSnapshot(before, tail);
     const after = await this.rotate(before);
     if (after !== before) return after;
@@ -105,13 +105,13 @@ export class Compaction {
   }
 
   /** Like {@link renew}, but writes no snapshot, so the next start reads the older journal again. */
-  async renewWithoutSnapshot(before: Log, { base, prev }: Tail): Promise<Log> {
+  async renewWithoutSnapshot(before: JournalLog, { base, prev }: Tail): Promise<JournalLog> {
     const { dir, now } = this.#options;
     // A journal is named after the record that precedes it, so if the old journal has no records, the new file replaces it.
     const isReplaced = before.seq === base;
     if (!isReplaced) this.#olderBytes += before.bytes;
     try {
-      return await Log.create(dir, before.seq, isReplaced ? prev : before.crc, new Date(now()).toISOString());
+      return await JournalLog.create(dir, before.seq, isReplaced ? prev : before.crc, new Date(now()).toISOString());
     } catch (error) {
       throw isFull(error) ? noRoomError(dir) : error;
     } finally {

@@ -1,11 +1,11 @@
 import { describeEvent } from '../describe.ts';
 import type { Reducers } from '../reducers.ts';
 import { Replay } from '../replay.ts';
-import { blocksOf } from './codec/lines.ts';
+import { readLineBlocks } from './codec/lines.ts';
 import type { CompactionOptions } from './compaction.ts';
 import { listFolder, type Numbered } from './folder.ts';
 import type { LoadProgress } from './load-progress.ts';
-import type { Log } from './log.ts';
+import type { JournalLog } from './log.ts';
 import { recover, type Recovered } from './recover.ts';
 import { isCorrected, readSnapshot } from './snapshot.ts';
 
@@ -47,7 +47,7 @@ async function startOfHidden(dir: string, registry: Reducers): Promise<number | 
 
 async function hasChangeOfOwner(journals: readonly Numbered[]): Promise<boolean> {
   for (const { path } of journals) {
-    for await (const { bytes } of blocksOf(path)) if (bytes.includes(CHANGE_OF_OWNER)) return true;
+    for await (const { bytes } of readLineBlocks(path)) if (bytes.includes(CHANGE_OF_OWNER)) return true;
   }
   return false;
 }
@@ -55,11 +55,11 @@ async function hasChangeOfOwner(journals: readonly Numbered[]): Promise<boolean>
 /**
  * Appends the corrections of a replay as an ordinary commit, and warns. The warning repeats at each start until the next compaction.
  *
- * @throws PoolError as {@link Log.append}
+ * @throws PoolError as {@link JournalLog.append}
  */
 export async function storeCorrections(
   replay: Replay,
-  journal: Log,
+  journal: JournalLog,
   { dir, log }: Pick<CompactionOptions, 'dir' | 'log'>,
 ): Promise<void> {
   const { tolerated } = replay;

@@ -4,17 +4,17 @@ import { PoolError } from '../../errors.ts';
 import type { ReducersSnapshot } from '../reducers.ts';
 import type { Past } from '../history.ts';
 import {
-  type Contents,
   deleteUnfinished,
+  type FolderContents,
   listFolder,
   makeFolder,
   type Numbered,
   REPAIR_PLAN,
   segmentName,
-  syncFolder,
+  syncDataFolder,
 } from './folder.ts';
-import { lockFolder, signLock } from './lock.ts';
-import { Log } from './log.ts';
+import { lockDataFolder, signLock } from './lock.ts';
+import { JournalLog } from './log.ts';
 import { writeSnapshot } from './snapshot.ts';
 
 /** In a folder created without history, the initial state counts as record 1, and the history starts after it. */
@@ -37,14 +37,14 @@ export interface CreateOptions {
  * @param created the creation time, in RFC 3339 format
  * @throws PoolError `data_mismatch` when the folder has data already
  */
-export async function createFolder(
+export async function createDataFolder(
   dir: string,
   snapshot: ReducersSnapshot,
   created: string,
   { past, keepIn, remedy = 'Select a new folder' }: CreateOptions = {},
 ): Promise<void> {
   await makeFolder(dir);
-  const lock = await lockFolder(dir);
+  const lock = await lockDataFolder(dir);
   try {
     if (keepIn !== undefined) await moveAll(dir, await listFolder(dir), keepIn);
     const { journals: found, snapshots, segments, unfinished, isRepairing } = await listFolder(dir);
@@ -56,10 +56,10 @@ export async function createFolder(
     }
     await deleteUnfinished(dir, { unfinished });
     const head = past ? { seq: past.last, chain: await writePast(dir, past, created) } : FIRST;
-    const log = await Log.create(dir, head.seq, head.chain, created);
+    const log = await JournalLog.create(dir, head.seq, head.chain, created);
     await log.close();
     await writeSnapshot(dir, head, snapshot, created);
-    await syncFolder(dir);
+    await syncDataFolder(dir);
     await signLock(lock, process.pid);
   } finally {
     await lock.close();
@@ -70,7 +70,7 @@ export async function createFolder(
 async function writePast(dir: string, { last, count, read }: Past, created: string): Promise<number> {
   if (count === 0) return FIRST.chain;
   const base = last - count;
-  const log = await Log.create(dir, base, FIRST.chain, created);
+  const log = await JournalLog.create(dir, base, FIRST.chain, created);
   try {
     await read((commits) => log.append(commits));
   } finally {
@@ -84,7 +84,7 @@ async function writePast(dir: string, { last, count, read }: Past, created: stri
 
 /** Moves the data files of a folder into a new subfolder. @throws PoolError `data_locked` while a server uses the folder */
 export async function moveAside(dir: string, name: string): Promise<void> {
-  const lock = await lockFolder(dir);
+  const lock = await lockDataFolder(dir);
   try {
     await moveAll(dir, await listFolder(dir), name);
   } finally {
@@ -92,7 +92,7 @@ export async function moveAside(dir: string, name: string): Promise<void> {
   }
 }
 
-async function moveAll(dir: string, contents: Contents, name: string): Promise<void> {
+async function moveAll(dir: string, contents: FolderContents, name: string): Promise<void> {
   const { journals, snapshots, segments, indexes, isRepairing } = contents;
   // Move the snapshots last, so that after an interruption a start refuses the remaining files instead of loading a wrong state.
   const files = [...segments, ...indexes, ...journals, ...snapshots].map((file) => file.name);
@@ -100,8 +100,8 @@ async function moveAll(dir: string, contents: Contents, name: string): Promise<v
   if (files.length === 0) return;
   await mkdir(join(dir, name), { mode: 0o700 });
   for (const file of files) await rename(join(dir, file), join(dir, name, file));
-  await syncFolder(join(dir, name));
-  await syncFolder(dir);
+  await syncDataFolder(join(dir, name));
+  await syncDataFolder(dir);
 }
 
 /** Deletes the leftover of an interrupted attempt: an empty journal whose snapshot is missing. Returns the remaining journals. */

@@ -2,7 +2,7 @@ import { constants, type PathLike } from 'node:fs';
 import { mkdir, open, readdir, rename, unlink } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { PoolError } from '../../errors.ts';
-import { foreignFileAdvice, syncFolder as sync } from '../../process/folder.ts';
+import { foreignFileAdvice, syncFolder } from '../../process/folder.ts';
 
 /*
  *   ippool-data/
@@ -25,7 +25,7 @@ export interface Numbered {
 }
 
 /** The files of a data folder; all lists in ascending order of seq. */
-export interface Contents {
+export interface FolderContents {
   readonly journals: readonly Numbered[];
   readonly snapshots: readonly Numbered[];
   readonly segments: readonly Numbered[];
@@ -42,7 +42,7 @@ export const indexName = (base: number) => `history-${base}.index.json`;
 export const snapshotName = (seq: number) => `snapshot-${seq}.json`;
 
 /** Lists a data folder; empty lists when it does not exist. @throws PoolError `data_io` when it cannot be read */
-export async function listFolder(dir: string): Promise<Contents> {
+export async function listFolder(dir: string): Promise<FolderContents> {
   let names: string[];
   try {
     names = await readdir(dir);
@@ -68,7 +68,7 @@ export async function listFolder(dir: string): Promise<Contents> {
 }
 
 /** Whether a folder has files from which a state can be read or repaired. */
-export function hasData({ journals, snapshots, isRepairing }: Contents): boolean {
+export function hasData({ journals, snapshots, isRepairing }: FolderContents): boolean {
   return journals.length + snapshots.length > 0 || isRepairing;
 }
 
@@ -78,16 +78,16 @@ export async function makeFolder(dir: string): Promise<void> {
     const absolute = resolve(dir);
     const made = await mkdir(absolute, { recursive: true, mode: 0o700 });
     if (made === undefined) return;
-    for (let path = absolute; path.length >= made.length; path = dirname(path)) await syncFolder(dirname(path));
+    for (let path = absolute; path.length >= made.length; path = dirname(path)) await syncDataFolder(dirname(path));
   } catch (cause) {
     throw cause instanceof PoolError ? cause : ioError(`create folder ${dir}`, cause);
   }
 }
 
 /** Makes renames and new names in a folder durable. @throws PoolError `data_io` */
-export async function syncFolder(dir: string): Promise<void> {
+export async function syncDataFolder(dir: string): Promise<void> {
   try {
-    await sync(dir);
+    await syncFolder(dir);
   } catch (cause) {
     throw ioError(`sync folder ${dir}`, cause);
   }
@@ -107,7 +107,7 @@ export async function publish(dir: string, temporary: PathLike, name: string): P
 }
 
 /** Deletes the files of an interrupted compaction. */
-export async function deleteUnfinished(dir: string, { unfinished }: Pick<Contents, 'unfinished'>): Promise<void> {
+export async function deleteUnfinished(dir: string, { unfinished }: Pick<FolderContents, 'unfinished'>): Promise<void> {
   for (const name of unfinished) await unlink(join(dir, name));
 }
 

@@ -13,20 +13,21 @@ import { Compaction, type CompactionOptions } from './compaction.ts';
 import { replayFolder, storeCorrections } from './corrections.ts';
 import { encodeCommit, type EncodedCommit } from './codec/encoded-commit.ts';
 import { FORMAT_VERSION } from './codec/format.ts';
-import { deleteUnfinished, ioError, makeFolder, syncFolder } from './folder.ts';
+import { deleteUnfinished, ioError, makeFolder, syncDataFolder } from './folder.ts';
 import { JournalHistory } from './history/history.ts';
 import type { Committed } from './history/indexes.ts';
 import { LoadProgress } from './load-progress.ts';
 import { LOCKING } from './file.ts';
-import { isSigned, lockFolder, signLock } from './lock.ts';
-import { Log, type LogCommit } from './log.ts';
-import { lostJournalError, openError, refuseEmpty, unavailable, unregisteredError } from './refusals.ts';
+import { isSigned, lockDataFolder, signLock } from './lock.ts';
+import { JournalLog, type LogCommit } from './log.ts';
+import { journalUnavailable, lostJournalError, openError, refuseEmpty, unregisteredError } from './refusals.ts';
 import { endCrash } from './torn.ts';
 
 /*
  * This folder is the store for a single server, which keeps its data in one folder on disk (folder.ts lists the files). A commit goes from
- * `Journal` (below) to `Log` (log.ts), which encodes it with codec/ and appends it with `AppendFile` (file.ts). At startup, recover.ts
- * loads the newest snapshot and then reads the later journals with scan.ts, which tells a write torn by a crash from real damage.
+ * `Journal` (below) to `JournalLog` (log.ts), which encodes it with codec/ and appends it with `AppendFile` (file.ts). At startup,
+ * recover.ts loads the newest snapshot and then reads the later journals with scan.ts, which tells a write torn by a crash from real
+ * damage.
  *
  * `Compaction` starts a new generation, which is a snapshot and the journal that follows it. history/ keeps, indexes, and searches the
  * older journals. offline.ts is the entry point for the commands that verify, repair, or read a folder while no server is running.
@@ -80,7 +81,7 @@ export class Journal implements Store {
   #lock: FileHandle | undefined;
   /** The loading progress, set only while the folder is being read. */
   #loading: LoadProgress | undefined;
-  #log: Log | undefined;
+  #log: JournalLog | undefined;
   #compaction: Compaction | undefined;
   /** The end of the data that searches may read. Records after it have not been acknowledged yet. */
   #committed: Committed | undefined;
@@ -107,7 +108,7 @@ export class Journal implements Store {
     this.#deliver = deliver;
     if (requireExisting) await refuseEmpty(dir);
     await makeFolder(dir);
-    const lock = await lockFolder(dir, LOCKING, lockWaitMs);
+    const lock = await lockDataFolder(dir, LOCKING, lockWaitMs);
     try {
       await this.#load(lock);
       this.#lock = lock;
@@ -124,7 +125,8 @@ export class Journal implements Store {
   }
 
   commit(events: readonly DomainEvent[]): Promise<void> {
-    if (this.#state === 'closed' || this.#state === 'dead') return Promise.reject(unavailable(REASONS[this.#state]));
+    if (this.#state === 'closed' || this.#state === 'dead')
+      return Promise.reject(journalUnavailable(REASONS[this.#state]));
     const { reducers } = this.#options;
     for (const { type } of events) if (!reducers.hasType(type)) return Promise.reject(unregisteredError(type));
     return new Promise((resolve, reject) => {
@@ -172,8 +174,8 @@ export class Journal implements Store {
     await deleteUnfinished(dir, found.contents);
     if (found.last && found.last.length > found.last.end) await endCrash(found.last, this.#options);
     const time = new Date(now()).toISOString();
-    this.#log = found.last ? await Log.resume(found.last) : await Log.create(dir, 0, 0, time);
-    await syncFolder(dir);
+    this.#log = found.last ? await JournalLog.resume(found.last) : await JournalLog.create(dir, 0, 0, time);
+    await syncDataFolder(dir);
     await signLock(lock, process.pid);
     this.#compaction = new Compaction(this.#options, found, (error) => this.#die(error));
     if (found.last && found.last.v < FORMAT_VERSION) {
@@ -230,9 +232,9 @@ export class Journal implements Store {
     return this.#compaction?.isDue(this.#log) ?? false;
   }
 
-  async #write(log: Log, batch: readonly Commit[]): Promise<void> {
+  async #write(log: JournalLog, batch: readonly Commit[]): Promise<void> {
     if (!this.#checkPlace()) {
-      for (const { reject } of batch) reject(unavailable(REASONS.displaced));
+      for (const { reject } of batch) reject(journalUnavailable(REASONS.displaced));
       return;
     }
     let { seq } = log;
@@ -328,13 +330,13 @@ export class Journal implements Store {
     // Reject the queued commits, which were never written. Those of the failed batch stay unsettled, because their outcome is unknown.
     const waiting = this.#pending;
     this.#pending = [];
-    for (const { reject } of waiting) reject(unavailable(REASONS.dead));
+    for (const { reject } of waiting) reject(journalUnavailable(REASONS.dead));
     this.#options.fatal(cause instanceof PoolError ? cause : ioError(`write to ${this.#options.dir}`, cause));
   }
 }
 
 /** @param before the previous journal, if this process created the current one */
-function endOf(log: Log, before = log): Committed {
+function endOf(log: JournalLog, before = log): Committed {
   const places = new Map([before, log].map((each) => [each.base, each.places]));
   return { base: log.base, bytes: log.bytes, places };
 }

@@ -1,11 +1,11 @@
 import { stat } from 'node:fs/promises';
-import type { Progress } from '../store.ts';
+import type { ReadProgress } from '../store.ts';
 
 /** How often the progress is logged. */
 const LOG_INTERVAL_MS = 5000;
 
 /** How much of a data folder has been read, in bytes. */
-export class LoadProgress implements Progress {
+export class LoadProgress implements ReadProgress {
   done = 0;
   total = 0;
   readonly #log: (facts: Record<string, unknown>, message: string) => void;

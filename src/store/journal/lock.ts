@@ -12,7 +12,11 @@ import { ioError } from './folder.ts';
  * @param waitMs how long to wait for the lock's holder; the wait restarts whenever the lock passes to another process
  * @throws PoolError `data_locked` when another process has the lock, `data_io` when LOCK cannot be opened or flock(1) is missing
  */
-export async function lockFolder(dir: string, flags: typeof LOCKING | 'r' = LOCKING, waitMs = 0): Promise<FileHandle> {
+export async function lockDataFolder(
+  dir: string,
+  flags: typeof LOCKING | 'r' = LOCKING,
+  waitMs = 0,
+): Promise<FileHandle> {
   const path = join(dir, 'LOCK');
   let handle: FileHandle;
   try {
@@ -42,7 +46,7 @@ export async function lockFolder(dir: string, flags: typeof LOCKING | 'r' = LOCK
 
 /** Locks a data folder for reading and creates nothing in it; undefined when no server has ever used it. */
 export async function lockForReading(dir: string): Promise<FileHandle | undefined> {
-  return existsSync(join(dir, 'LOCK')) ? lockFolder(dir, 'r') : undefined;
+  return existsSync(join(dir, 'LOCK')) ? lockDataFolder(dir, 'r') : undefined;
 }
 
 /**

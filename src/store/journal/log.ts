@@ -6,7 +6,7 @@ import type { Backlog } from '../backlog.ts';
 import type { DomainEvent } from '../reducers.ts';
 import { AppendFile } from './file.ts';
 import { ioError, journalName, publish } from './folder.ts';
-import { type EncodedCommit, type Lines, sealCommit } from './codec/encoded-commit.ts';
+import { type EncodedCommit, type EncodedLines, sealCommit } from './codec/encoded-commit.ts';
 import { FastEncoder } from './codec/fast-encode.ts';
 import { encodeHeader, encodeRecord } from './codec/format.ts';
 import { Indexer } from '../history-index/history-index.ts';
@@ -38,7 +38,7 @@ export function isFull(error: unknown): boolean {
 }
 
 /** The current journal: its file, and the number and crc of its last record. */
-export class Log {
+export class JournalLog {
   readonly #file: AppendFile;
   readonly #encoder = new FastEncoder();
   /** Number of the last record before this file. */
@@ -66,7 +66,7 @@ export class Log {
   }
 
   /** Creates a journal durably under a temporary name first, so that a journal with half a header never exists. */
-  static async create(dir: string, base: number, prev: number, created: string): Promise<Log> {
+  static async create(dir: string, base: number, prev: number, created: string): Promise<JournalLog> {
     const name = journalName(base);
     const temporary = join(dir, `${name}.tmp`);
     const header = encodeHeader(base, prev, created);
@@ -80,17 +80,17 @@ export class Log {
       throw error;
     }
     file.path = join(dir, name);
-    return new Log(file, { base, seq: base, crc: header.crc, places: new BlockIndex() }, created);
+    return new JournalLog(file, { base, seq: base, crc: header.crc, places: new BlockIndex() }, created);
   }
 
   /**
    * Opens a journal for appending after its last intact commit. The file is synced first, because after kill -9 its last batch may exist
    * only in the page cache, and everything that is served must be on the disk.
    */
-  static async resume(tail: Tail): Promise<Log> {
+  static async resume(tail: Tail): Promise<JournalLog> {
     const file = await AppendFile.open(tail.path, tail.end);
     await file.sync();
-    return new Log(file, tail);
+    return new JournalLog(file, tail);
   }
 
   get path(): string {
@@ -209,12 +209,12 @@ export class Log {
   }
 
   /** Encodes a batch as journal lines, and yields them in pieces. */
-  *#encode(commits: readonly LogCommit[]): Generator<Lines> {
+  *#encode(commits: readonly LogCommit[]): Generator<EncodedLines> {
     const g = this.#file.position;
     let lines = '';
     let seq = this.#seq;
     let crc = this.#crc;
-    const take = (): Lines => {
+    const take = (): EncodedLines => {
       const bytes = Buffer.from(lines);
       lines = '';
       return { bytes, seq, crc };

@@ -8,20 +8,20 @@ import { formatPosition } from '../position.ts';
 import { replayFolder } from './corrections.ts';
 import { ioError, listFolder, noDataError } from './folder.ts';
 import { JournalHistory } from './history/history.ts';
-import { lockFolder, lockForReading } from './lock.ts';
+import { lockDataFolder, lockForReading } from './lock.ts';
 import { refuseEmpty } from './refusals.ts';
 import { type Repaired, repairFolder } from './repair.ts';
 import { findLater, type Later, setFolderTime } from './set-time.ts';
-import { type Verified, verifyFolder } from './verify.ts';
+import { type VerifiedFolder, verifyFolder } from './verify.ts';
 
-// The operations that the CLI runs on a data folder while no server uses it. All except `formatOf` lock the folder first.
+// The operations that the CLI runs on a data folder while no server uses it. All except `journalFormatOf` lock the folder first.
 // The `registry` parameters only list the event families that a folder may contain; their own state is not used.
 
 /** The number of bytes to read for a header, which has about 110. */
 const HEADER_BYTES = 1000;
 
 /** Names every rule that the files of a folder break; see {@link verifyFolder}. @throws PoolError `data_locked` */
-export function verify(dir: string, registry: Reducers): Promise<Verified> {
+export function verifyDataFolder(dir: string, registry: Reducers): Promise<VerifiedFolder> {
   return locked(dir, () => verifyFolder(dir, registry));
 }
 
@@ -74,7 +74,7 @@ export function inspect<T>(
  *
  * @throws PoolError `data_corrupt` when the journal does not begin with a header; `data_mismatch` when there is no journal
  */
-export async function formatOf(dir: string): Promise<number> {
+export async function journalFormatOf(dir: string): Promise<number> {
   const journal = (await listFolder(dir)).journals.at(-1);
   if (!journal) throw noDataError(dir);
   const input = createReadStream(journal.path, { end: HEADER_BYTES }).setEncoding('utf8');
@@ -85,7 +85,7 @@ export async function formatOf(dir: string): Promise<number> {
 
 async function lockToChange(dir: string): Promise<FileHandle> {
   await refuseEmpty(dir);
-  return lockFolder(dir);
+  return lockDataFolder(dir);
 }
 
 async function locked<T>(

@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib';
 import { crcMatches, isRecord, type JournalRecord, unseal } from './codec/format.ts';
-import { linesOf } from './codec/lines.ts';
+import { readFileLines } from './codec/lines.ts';
 
 /** A part of a journal that is neither its header nor an intact record. */
 export interface Unreadable {
@@ -59,7 +59,7 @@ export async function* readableIn(path: string, end: number): AsyncGenerator<Jou
 
 /** The lines of a file. A damaged line is split where a record begins or ends, because its newlines may be among the damage. */
 async function* partsOf(path: string, end: number): AsyncGenerator<{ offset: number; bytes: Buffer }> {
-  for await (const line of linesOf(path)) {
+  for await (const line of readFileLines(path)) {
     let { offset } = line;
     if (offset >= end) return;
     for (const piece of line.bytes.toString('latin1').split(BEGINNING)) {

@@ -3,15 +3,15 @@ import { hex32 } from '../../net/hex.ts';
 import type { DomainEvent } from '../reducers.ts';
 import { BlockIndex } from '../history-index/block-index.ts';
 import { addEvent } from './history/byte-ranges.ts';
-import { type Contents, interruptedRepairError, listFolder } from './folder.ts';
-import { corruptError, FORMAT_VERSION, type Header } from './codec/format.ts';
-import { type Damage, scanJournal, type Sink } from './scan.ts';
+import { type FolderContents, interruptedRepairError, listFolder } from './folder.ts';
+import { corruptError, FORMAT_VERSION, type JournalHeader } from './codec/format.ts';
+import { type Damage, scanJournal, type ScanSink } from './scan.ts';
 import type { LoadProgress } from './load-progress.ts';
 import { readSnapshot } from './snapshot.ts';
 
 /** The content of a data folder, and where to continue writing. */
 export interface Recovered {
-  readonly contents: Contents;
+  readonly contents: FolderContents;
   /** The journal to append to; undefined when the folder is empty. */
   readonly last: Tail | undefined;
   /** The size of all journals after the newest snapshot, and the size of that snapshot, in bytes. Compaction compares the two. */
@@ -104,7 +104,7 @@ export async function recover(
     const expected = chain;
     let head = { v: FORMAT_VERSION, prev: 0 };
     const places = new BlockIndex();
-    const records: Sink = {
+    const records: ScanSink = {
       header: (header) => {
         checkHeader(name, header, seq, expected);
         head = { v: header.v, prev: Number.parseInt(header.prev, 16) };
@@ -130,7 +130,7 @@ export async function recover(
 }
 
 /** Checks the header of a journal against its name and its place in the chain. */
-export function checkHeader(name: string, header: Header, base: number, chain: number | undefined): void {
+export function checkHeader(name: string, header: JournalHeader, base: number, chain: number | undefined): void {
   if (header.base !== base)
     throw corruptError(name, 0, 'generation', `its header says that it begins after record ${header.base}`);
   if (chain !== undefined && header.prev !== hex32(chain)) {

@@ -5,7 +5,7 @@ import { isFull } from './log.ts';
 // The errors with which a journal refuses to open or to commit.
 
 /** The error for a commit that was not written. @param reason why the journal does not accept commits */
-export function unavailable(reason: string): PoolError {
+export function journalUnavailable(reason: string): PoolError {
   return new PoolError('store_unavailable', `Nothing was changed: the journal cannot be written to (${reason})`);
 }
 

@@ -6,12 +6,20 @@ import { plural } from '../../plural.ts';
 import { POSITION_GAP } from '../position.ts';
 import type { Reducers } from '../reducers.ts';
 import { Replay } from '../replay.ts';
-import { countsOf } from './counts.ts';
+import { countsByKind } from './counts.ts';
 import { AppendFile } from './file.ts';
-import { type Contents, indexName, listFolder, noDataError, publish, REPAIR_PLAN, syncFolder } from './folder.ts';
+import {
+  type FolderContents,
+  indexName,
+  listFolder,
+  noDataError,
+  publish,
+  REPAIR_PLAN,
+  syncDataFolder,
+} from './folder.ts';
 import { HistoryWriter } from './history/rewrite.ts';
 import { headerOf } from './history/verify.ts';
-import { Log } from './log.ts';
+import { JournalLog } from './log.ts';
 import { recover } from './recover.ts';
 import { Salvage } from './salvage.ts';
 import { writeSnapshot } from './snapshot.ts';
@@ -76,7 +84,7 @@ export async function repairFolder(
     await rm(stage, { recursive: true, force: true });
     throw error;
   }
-  await syncFolder(dir);
+  await syncDataFolder(dir);
   await writePlan(dir, plan);
   return carryOut(dir);
 }
@@ -94,7 +102,7 @@ async function readSound(dir: string, reducers: Reducers) {
 /** Writes the history and a new generation into the staging subfolder. */
 async function prepare(
   dir: string,
-  contents: Contents,
+  contents: FolderContents,
   registry: Reducers,
   acceptLoss: boolean,
   time: string,
@@ -113,7 +121,7 @@ async function prepare(
     await history.close();
   }
   const { lost, notes, replay } = salvage;
-  const count = countsOf(replay.reducers).get('allocations') ?? 0;
+  const count = countsByKind(replay.reducers).get('allocations') ?? 0;
   const stamp = time.replaceAll(':', '-');
   const allocations = plural(count, 'allocation');
   return {
@@ -154,7 +162,7 @@ async function writeGeneration(
   if (lost.length > 0) for (const event of reducers.afterRestore(Date.parse(time))) reducers.apply(event);
   const head = { seq: lost.length > 0 ? seq + POSITION_GAP : seq, chain };
   await writeSnapshot(stage, head, reducers.snapshot(), time);
-  const log = await Log.create(stage, head.seq, head.chain, time);
+  const log = await JournalLog.create(stage, head.seq, head.chain, time);
   try {
     const events = replay.correct();
     if (events.length > 0) await log.append([{ events }]);
@@ -184,9 +192,9 @@ async function carryOut(dir: string): Promise<Repaired> {
     const saved = join(dir, basename(`${name}.damaged-${time}`));
     if (!existsSync(saved)) await rename(join(dir, name), saved);
   }
-  await syncFolder(dir);
+  await syncDataFolder(dir);
   for (const name of existsSync(stage) ? await readdir(stage) : []) await rename(join(stage, name), join(dir, name));
-  await syncFolder(dir);
+  await syncDataFolder(dir);
   await rm(stage, { recursive: true, force: true });
   await publish(dir, path, basename(`repair-${time}.json`));
   return { done, lost, notes };

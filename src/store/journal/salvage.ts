@@ -3,7 +3,7 @@ import { describeEvent } from '../describe.ts';
 import type { DomainEvent, Reducers } from '../reducers.ts';
 import { Replay } from '../replay.ts';
 import { type JournalRecord, missingRecords, SEAL_LENGTH } from './codec/format.ts';
-import { type Contents, journalName, type Numbered } from './folder.ts';
+import { type FolderContents, journalName, type Numbered } from './folder.ts';
 import { readableIn, remainsOf, type Unreadable } from './readable.ts';
 import { scanJournal } from './scan.ts';
 import { readSnapshot } from './snapshot.ts';
@@ -44,7 +44,7 @@ export class Salvage {
     this.#keep = keep;
   }
 
-  async read({ snapshots, journals }: Contents): Promise<void> {
+  async read({ snapshots, journals }: FolderContents): Promise<void> {
     if (!(await this.#readSnapshot(snapshots)) && journals[0]?.seq !== 0) {
       this.lost.push('no snapshot is readable, and the first journal is missing');
       return;

@@ -1,14 +1,14 @@
 import { basename } from 'node:path';
 import {
   crcMatches,
-  type Header,
   isHeader,
   isRecord,
+  type JournalHeader,
   type JournalRecord,
   SEAL_LENGTH,
   unseal,
 } from './codec/format.ts';
-import { blocksOf, type Line } from './codec/lines.ts';
+import { type FileLine, readLineBlocks } from './codec/lines.ts';
 import { FastDecoder } from './codec/fast-decode.ts';
 
 /*
@@ -33,8 +33,8 @@ export interface Damage {
 }
 
 /** Receives what a scan finds, in the order of the file. */
-export interface Sink {
-  header(header: Header): void;
+export interface ScanSink {
+  header(header: JournalHeader): void;
   /**
    * Receives the records of one complete commit. Returns the rule that one of them breaks, or undefined.
    *
@@ -68,11 +68,11 @@ export interface ScanEnd {
 export async function scanJournal(
   path: string,
   base: number,
-  sink: Sink,
+  sink: ScanSink,
   read?: (bytes: number) => void,
 ): Promise<ScanEnd> {
   const scan = new Scan(basename(path), base, sink);
-  for await (const block of blocksOf(path)) {
+  for await (const block of readLineBlocks(path)) {
     for (const line of block) scan.line(line);
     read?.(block.bytes.length);
   }
@@ -81,7 +81,7 @@ export async function scanJournal(
 
 class Scan {
   readonly #file: string;
-  readonly #sink: Sink;
+  readonly #sink: ScanSink;
   readonly #decoder = new FastDecoder();
   #begun = false;
   /** The records of an incomplete commit, and where it begins. */
@@ -96,14 +96,14 @@ class Scan {
   /** The first bad line, which may be the start of a torn tail. It is damage if a later record proves that it had been synced. */
   #suspect: (Damage & { readonly torn: boolean }) | undefined;
 
-  constructor(file: string, base: number, sink: Sink) {
+  constructor(file: string, base: number, sink: ScanSink) {
     this.#file = file;
     this.#seq = base;
     this.#sound.seq = base;
     this.#sink = sink;
   }
 
-  line(line: Line): void {
+  line(line: FileLine): void {
     this.#length = line.offset + line.size;
     if (!this.#begun) {
       this.#readHeader(line);
@@ -136,7 +136,7 @@ class Scan {
     this.#record(record, line);
   }
 
-  #unseal(line: Line): { record: JournalRecord | undefined; body: Buffer; crc: number } | undefined {
+  #unseal(line: FileLine): { record: JournalRecord | undefined; body: Buffer; crc: number } | undefined {
     const fast = this.#decoder.record(line);
     if (fast) return { ...fast, body: line.bytes.subarray(0, -SEAL_LENGTH) };
     const sealed = unseal(line.bytes);
@@ -150,7 +150,7 @@ class Scan {
   }
 
   /** Reads the header line. A damaged header loses no data, because the file's name and first record have the same information. */
-  #readHeader(line: Line): void {
+  #readHeader(line: FileLine): void {
     const sealed = unseal(line.bytes);
     const header = sealed && line.terminated && isHeader(sealed.value, this.#file) ? sealed.value : undefined;
     const sound = sealed && header && crcMatches(sealed, Number.parseInt(header.prev, 16));
@@ -167,7 +167,7 @@ class Scan {
     if (sound) this.#sink.header(header);
   }
 
-  #record(record: JournalRecord, { offset }: Line): void {
+  #record(record: JournalRecord, { offset }: FileLine): void {
     const report = (rule: Damage['rule'], what: string) => this.#sink.damage({ offset, rule, what });
     if (record.seq !== this.#seq + 1) report('seq', `record ${record.seq} follows record ${this.#seq}`);
     if (record.g !== this.#batch && record.g !== offset) {
@@ -199,7 +199,7 @@ class Scan {
  * Whether a crash during an append can leave such a line: cut off, or with blocks that were never written.
  * A complete line with a changed byte is damage by a disk or a person.
  */
-function looksTorn(line: Line): boolean {
+function looksTorn(line: FileLine): boolean {
   if (hasMissingBlock(line)) return true;
   return !line.terminated && !/,"crc":"[0-9a-f]{8}"\}./s.test(line.bytes.toString('latin1'));
 }
@@ -209,7 +209,7 @@ function looksTorn(line: Line): boolean {
  * the line, where the write may have begun, and end at a block boundary or the end of the file. A run that ends at a newline inside a block
  * does not count, because that newline would have been lost too.
  */
-function hasMissingBlock({ offset, bytes, terminated }: Line): boolean {
+function hasMissingBlock({ offset, bytes, terminated }: FileLine): boolean {
   for (let first = bytes.indexOf(0); first >= 0;) {
     let last = first;
     while (bytes[last + 1] === 0) last++;

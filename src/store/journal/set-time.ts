@@ -4,8 +4,8 @@ import { PoolError } from '../../errors.ts';
 import type { Reducers } from '../reducers.ts';
 import { Replay } from '../replay.ts';
 import { replayFolder } from './corrections.ts';
-import { noDataError, segmentName, syncFolder } from './folder.ts';
-import { Log } from './log.ts';
+import { noDataError, segmentName, syncDataFolder } from './folder.ts';
+import { JournalLog } from './log.ts';
 import type { Recovered, Tail } from './recover.ts';
 import { writeSnapshot } from './snapshot.ts';
 import { truncateTornTail } from './torn.ts';
@@ -51,7 +51,7 @@ export async function setFolderTime(
   if (last.length > last.end) await truncateTornTail(last, text);
   if (corrections.length > 0) {
     // Store the corrections first, as a server does at startup, so that the history leads to the new snapshot.
-    const log = await Log.resume(last);
+    const log = await JournalLog.resume(last);
     await log.append([{ events: corrections }]).finally(() => log.close());
     return setFolderTime(dir, registry, time);
   }
@@ -61,11 +61,11 @@ export async function setFolderTime(
   // A journal is named after the record that precedes it, so a journal without records is kept instead of replaced.
   const continues = last.seq === last.base;
   const head = { seq: last.seq, chain: continues ? last.prev : last.crc };
-  if (!continues) await (await Log.create(dir, head.seq, head.chain, text)).close();
+  if (!continues) await (await JournalLog.create(dir, head.seq, head.chain, text)).close();
   await writeSnapshot(dir, head, next.snapshot(), text);
   for (const { path, seq } of contents.snapshots) if (seq < last.seq) await unlink(path);
   for (const { path, seq } of contents.journals) if (seq < last.seq) await rename(path, join(dir, segmentName(seq)));
-  await syncFolder(dir);
+  await syncDataFolder(dir);
   return { ...later, backup };
 }
 
@@ -98,5 +98,5 @@ async function keep({ snapshots, journals }: Recovered['contents'], last: Tail, 
     if (path === last.path && last.seq === last.base) await copyFile(path, copy);
     else await link(path, copy).catch(() => copyFile(path, copy)); // some file systems have no links
   }
-  await syncFolder(backup);
+  await syncDataFolder(backup);
 }

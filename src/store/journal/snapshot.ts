@@ -4,10 +4,10 @@ import { crc32 } from 'node:zlib';
 import { hex32 } from '../../net/hex.ts';
 import type { DomainEvent, EventSink, ReducersSnapshot } from '../reducers.ts';
 import { FORMATS } from '../formats.ts';
-import { corruptError, FORMAT_VERSION, newerVersionError } from './codec/format.ts';
+import { corruptError, FORMAT_VERSION, newerJournalError } from './codec/format.ts';
 import { REPLACING } from './file.ts';
 import { ioError, publish, snapshotName } from './folder.ts';
-import { blocksOf, type Line } from './codec/lines.ts';
+import { type FileLine, readLineBlocks } from './codec/lines.ts';
 import { FastDecoder } from './codec/fast-decode.ts';
 import { FastEncoder } from './codec/fast-encode.ts';
 
@@ -28,12 +28,12 @@ import { FastEncoder } from './codec/fast-encode.ts';
  *   crc       CRC-32 over all bytes of the document before `,"crc"`
  */
 
-export interface SnapshotHead {
+export interface JournalSnapshotHead {
   readonly seq: number;
   readonly chain: number;
 }
 
-interface FullHead extends SnapshotHead {
+interface FullHead extends JournalSnapshotHead {
   /** Empty for formats 1 and 2, which do not name them. */
   readonly families: readonly string[];
 }
@@ -60,7 +60,7 @@ export interface Pace {
 /** Writes a snapshot durably, slice by slice. Returns its size in bytes. */
 export async function writeSnapshot(
   dir: string,
-  { seq, chain }: SnapshotHead,
+  { seq, chain }: JournalSnapshotHead,
   { families, events }: ReducersSnapshot,
   created: string,
   pace?: Pace,
@@ -144,13 +144,13 @@ export async function readSnapshot(
   path: string,
   sink: EventSink,
   read?: (bytes: number) => void,
-): Promise<SnapshotHead & { readonly size: number }> {
+): Promise<JournalSnapshotHead & { readonly size: number }> {
   const file = basename(path);
   const { head, end, count, size } = await verifyChecksum(path, file);
   sink.requireKnown(head.families);
   const decoder = new FastDecoder();
   let events = 0;
-  for await (const block of blocksOf(path)) {
+  for await (const block of readLineBlocks(path)) {
     for (const line of block) {
       const { offset } = line;
       if (offset === 0 || offset >= end) continue;
@@ -169,12 +169,12 @@ export async function readSnapshot(
 
 /** Whether a snapshot was written by a release that corrects the contradictions of earlier ones. Reads only its first line. */
 export async function isCorrected(path: string): Promise<boolean> {
-  for await (const { bytes } of blocksOf(path))
+  for await (const { bytes } of readLineBlocks(path))
     return parse(`${firstLine(bytes).toString('utf8')}]}`)?.corrected === true;
   return false;
 }
 
-function eventOf(line: Line, decoder: FastDecoder): DomainEvent | undefined {
+function eventOf(line: FileLine, decoder: FastDecoder): DomainEvent | undefined {
   const fast = decoder.event(line);
   if (fast) return fast;
   const text = line.bytes.toString('utf8');
@@ -188,7 +188,7 @@ async function verifyChecksum(path: string, file: string) {
   /** The last line read so far. It is held back, because the checksum covers only part of the file's last line. */
   let last = { offset: 0, bytes: Buffer.alloc(0) };
   let crc = 0;
-  for await (const { offset, bytes } of blocksOf(path)) {
+  for await (const { offset, bytes } of readLineBlocks(path)) {
     crc = crc32(last.bytes, crc);
     head ??= readHead(firstLine(bytes), file);
     const start = bytes.lastIndexOf(NEWLINE, -2) + 1;
@@ -209,7 +209,7 @@ function firstLine(bytes: Buffer): Buffer {
 
 function readHead(bytes: Buffer, file: string): FullHead {
   const value = parse(`${bytes.toString('utf8')}]}`);
-  if (typeof value?.v === 'number' && value.v > FORMAT_VERSION) throw newerVersionError(file, value.v);
+  if (typeof value?.v === 'number' && value.v > FORMAT_VERSION) throw newerJournalError(file, value.v);
   const { v, seq, chain } = value ?? {};
   const families = Number(v) < FORMATS.families.journal ? [] : value?.families;
   if (value?.snapshot !== 'ippool' || typeof seq !== 'number' || typeof chain !== 'string' || !areTexts(families)) {

@@ -2,7 +2,7 @@ import { open, unlink } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
 import type { CompactionOptions } from './compaction.ts';
 import { REPLACING } from './file.ts';
-import { ioError, syncFolder } from './folder.ts';
+import { ioError, syncDataFolder } from './folder.ts';
 import type { Tail } from './recover.ts';
 
 /**
@@ -24,7 +24,7 @@ export async function truncateTornTail({ path, end, length }: Tail, time: string
     } finally {
       await file.close();
     }
-    await syncFolder(dirname(path));
+    await syncDataFolder(dirname(path));
     await journal.truncate(end);
     await sync(journal, path);
   } finally {

@@ -1,8 +1,8 @@
 import { PoolError } from '../../errors.ts';
 import type { Reducers } from '../reducers.ts';
 import { Replay, type Tolerated } from '../replay.ts';
-import { countsOf } from './counts.ts';
-import { type Contents, interruptedRepairError, listFolder, noDataError, type Numbered } from './folder.ts';
+import { countsByKind } from './counts.ts';
+import { type FolderContents, interruptedRepairError, listFolder, noDataError, type Numbered } from './folder.ts';
 import { verifyHistory } from './history/verify.ts';
 import { checkHeader } from './recover.ts';
 import { type ScanEnd, scanJournal } from './scan.ts';
@@ -18,7 +18,7 @@ export interface JournalProblem {
   readonly damage: boolean;
 }
 
-export interface Verified {
+export interface VerifiedFolder {
   readonly findings: readonly JournalProblem[];
   readonly files: number;
   readonly records: number;
@@ -34,7 +34,7 @@ export interface Verified {
  *
  * @throws PoolError `data_mismatch` when the folder has no journal, or one of a newer version
  */
-export async function verifyFolder(dir: string, registry: Reducers): Promise<Verified> {
+export async function verifyFolder(dir: string, registry: Reducers): Promise<VerifiedFolder> {
   const contents = await listFolder(dir);
   const files = contents.journals.length + contents.snapshots.length;
   if (contents.isRepairing) throw interruptedRepairError(dir);
@@ -50,7 +50,7 @@ export async function verifyFolder(dir: string, registry: Reducers): Promise<Ver
     findings: asSeenByStart(verifier.findings, contents),
     files: files + contents.segments.length,
     records: verifier.records + history,
-    counts: countsOf(verifier.replay.reducers),
+    counts: countsByKind(verifier.replay.reducers),
   };
 }
 
@@ -71,7 +71,7 @@ class Verifier {
     this.findings.push({ file, offset, rule, what, damage: false });
   }
 
-  async read({ snapshots, journals }: Contents): Promise<void> {
+  async read({ snapshots, journals }: FolderContents): Promise<void> {
     const order = [...snapshots, ...journals].sort((a, b) => a.seq - b.seq || b.name.localeCompare(a.name));
     for (const file of order) {
       if (file.name.endsWith('.json')) await this.#snapshot(file);
@@ -179,7 +179,7 @@ class Verifier {
 }
 
 /** Downgrades damage in files older than an intact newest snapshot to a note, because a server does not need them to start. */
-function asSeenByStart(findings: readonly JournalProblem[], { snapshots }: Contents): JournalProblem[] {
+function asSeenByStart(findings: readonly JournalProblem[], { snapshots }: FolderContents): JournalProblem[] {
   const newest = snapshots.at(-1);
   if (!newest || findings.some(({ file, damage }) => damage && file === newest.name)) return [...findings];
   return findings.map((finding) => {

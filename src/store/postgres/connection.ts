@@ -2,7 +2,7 @@ import { Socket } from 'node:net';
 import { Client, type QueryResult } from 'pg';
 import type { PoolError } from '../../errors.ts';
 import { EngineError } from '../replicated/engine.ts';
-import { failureOf } from './failure.ts';
+import { postgresFailureOf } from './failure.ts';
 
 /**
  * The name of the PostgreSQL routine that warns when a commit stops waiting for its standby and succeeds anyway. The warning is recognized
@@ -27,15 +27,15 @@ export class Servers {
   }
 
   /** @throws PoolError from the last server tried, if none of them is usable */
-  async connect(timeoutMs: number): Promise<Session> {
+  async connect(timeoutMs: number): Promise<PostgresSession> {
     let failure: unknown;
     for (let left = this.#urls.length; left > 0; left--) {
-      const session = new Session(this.#urls[this.#current] ?? '');
+      const session = new PostgresSession(this.#urls[this.#current] ?? '');
       try {
         await session.open(timeoutMs);
         const [found] = await session.query('SHOW transaction_read_only', timeoutMs);
         if (this.#readsOnly || found?.rows[0]?.[0] === 'off') return session;
-        throw failureOf(
+        throw postgresFailureOf(
           { message: 'the server is read-only: it is a standby, or default_transaction_read_only is on' },
           session.name,
         );
@@ -50,7 +50,7 @@ export class Servers {
 }
 
 /** One connection to one server. Once the connection has failed, the session cannot be used again. */
-export class Session {
+export class PostgresSession {
   /** host:port, for messages. */
   readonly name: string;
   readonly #client: Client;
@@ -94,13 +94,13 @@ export class Session {
    * is suspended halfway cannot leave a transaction open, and with it the lock that orders all changes.
    *
    * @returns a result for each statement; rows are arrays of text, except for numbers and bytes
-   * @throws PoolError of {@link failureOf}
+   * @throws PoolError of {@link postgresFailureOf}
    */
   async query(text: string, timeoutMs: number): Promise<QueryResult<unknown[]>[]> {
     this.#doubts = [];
     const results = await this.#within(timeoutMs, this.#client.query<unknown[]>({ text, rowMode: 'array' }));
     const [message] = this.#doubts.splice(0);
-    if (message !== undefined) throw failureOf({ message }, this.name);
+    if (message !== undefined) throw postgresFailureOf({ message }, this.name);
     return Array.isArray(results) ? (results as QueryResult<unknown[]>[]) : [results];
   }
 
@@ -113,7 +113,7 @@ export class Session {
     try {
       return await work;
     } catch (error) {
-      const failure = this.#failure ?? failureOf(error as Error, this.name);
+      const failure = this.#failure ?? postgresFailureOf(error as Error, this.name);
       // Drop the connection: the server may have become a standby or be shutting down, and another server may have replaced it.
       if (failure instanceof EngineError && failure.failure === 'unknown') this.#end(error as Error);
       throw failure;
@@ -124,18 +124,18 @@ export class Session {
 
   #end(reason: { readonly message?: string; readonly code?: string }): void {
     if (this.#failure) return;
-    this.#failure = failureOf(reason, this.name);
+    this.#failure = postgresFailureOf(reason, this.name);
     this.#socket.destroy();
     this.ended();
   }
 }
 
 /** A connection that is opened when it is needed, and again after a failure. Its calls are carried out one after the other. */
-export class Lane {
+export class SessionLane {
   readonly #servers: Servers;
   readonly #timeoutMs: number;
-  readonly #opened: (session: Session) => Promise<void>;
-  #session: Promise<Session> | undefined;
+  readonly #opened: (session: PostgresSession) => Promise<void>;
+  #session: Promise<PostgresSession> | undefined;
   #last: Promise<unknown> = Promise.resolve();
   #isClosed = false;
 
@@ -143,14 +143,14 @@ export class Lane {
   constructor(
     servers: Servers,
     timeoutMs: number,
-    opened: (session: Session) => Promise<void> = () => Promise.resolve(),
+    opened: (session: PostgresSession) => Promise<void> = () => Promise.resolve(),
   ) {
     this.#servers = servers;
     this.#timeoutMs = timeoutMs;
     this.#opened = opened;
   }
 
-  /** See {@link Session.query}. A query is never retried, because after any error but a refusal it may have taken effect. */
+  /** See {@link PostgresSession.query}. A query is never retried, because after any error but a refusal it may have taken effect. */
   query(text: string): Promise<QueryResult<unknown[]>[]> {
     const query = async () => (await (this.#session ??= this.#open())).query(text, this.#timeoutMs);
     const results = this.#last.then(query, query);
@@ -170,9 +170,9 @@ export class Lane {
     this.leave();
   }
 
-  async #open(): Promise<Session> {
+  async #open(): Promise<PostgresSession> {
     try {
-      if (this.#isClosed) throw failureOf({ message: 'this node has closed the connection' }, 'its address');
+      if (this.#isClosed) throw postgresFailureOf({ message: 'this node has closed the connection' }, 'its address');
       const session = await this.#servers.connect(this.#timeoutMs);
       session.ended = () => (this.#session = undefined);
       await this.#opened(session);

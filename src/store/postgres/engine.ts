@@ -1,11 +1,19 @@
-import type { Change, Changed, Document, Engine, Listener, NewRecord, View } from '../replicated/engine.ts';
+import type {
+  Changed,
+  Document,
+  DocumentChange,
+  DocumentListener,
+  DocumentView,
+  Engine,
+  NewRecord,
+} from '../replicated/engine.ts';
 import { EngineError, WATCHED } from '../replicated/engine.ts';
-import { numbered, numberIn, RECORD, SEGMENT } from '../replicated/names.ts';
+import { numberAfterPrefix, numbered, RECORD, SEGMENT } from '../replicated/names.ts';
 import { areApart, rowsText, unitsText } from './judgement.ts';
-import { Lane, type Servers, type Session } from './connection.ts';
+import { type PostgresSession, type Servers, SessionLane } from './connection.ts';
 import { bytes, bytesArray, identifier, literal, textArray } from './literal.ts';
-import { migrate, refuseOther, stateOf } from './migration.ts';
-import { Subscription } from './subscription.ts';
+import { migrateSchema, readSchemaState, refuseOther } from './migration.ts';
+import { NotificationSubscription } from './subscription.ts';
 
 /*
  * This folder connects the shared log of ../replicated to PostgreSQL. `PostgresEngine` (below) implements `Engine` by calling the SQL
@@ -43,7 +51,7 @@ export interface PostgresOptions {
 
 interface Watch {
   position: number;
-  readonly listener: Listener;
+  readonly listener: DocumentListener;
   isReading: boolean;
   isBehind: boolean;
 }
@@ -61,10 +69,10 @@ interface Known {
 export class PostgresEngine implements Engine {
   readonly #options: PostgresOptions;
   readonly #place: string;
-  readonly #writes: Lane;
-  readonly #follows: Lane;
-  readonly #pages: Lane;
-  readonly #subscription: Subscription;
+  readonly #writes: SessionLane;
+  readonly #follows: SessionLane;
+  readonly #pages: SessionLane;
+  readonly #subscription: NotificationSubscription;
   readonly #poll: NodeJS.Timeout;
   /** Name of the fence of this node. */
   #fence = '';
@@ -76,10 +84,10 @@ export class PostgresEngine implements Engine {
     const { servers, schema } = options;
     this.#options = options;
     this.#place = identifier(schema);
-    this.#writes = new Lane(servers, options.changeMs ?? TIMEOUT_MS);
-    this.#follows = new Lane(servers, TIMEOUT_MS, (session) => this.#listen(session));
-    this.#pages = new Lane(servers, PAGE_TIMEOUT_MS);
-    this.#subscription = new Subscription({
+    this.#writes = new SessionLane(servers, options.changeMs ?? TIMEOUT_MS);
+    this.#follows = new SessionLane(servers, TIMEOUT_MS, (session) => this.#listen(session));
+    this.#pages = new SessionLane(servers, PAGE_TIMEOUT_MS);
+    this.#subscription = new NotificationSubscription({
       lane: this.#follows,
       channel: this.#place,
       isAppending: () => this.#isAppending,
@@ -92,8 +100,8 @@ export class PostgresEngine implements Engine {
     const { servers, schema, application } = this.#options;
     const session = await servers.connect(TIMEOUT_MS);
     try {
-      if (isReadOnly) refuseOther(await stateOf(session, schema), schema);
-      else await migrate(session, schema, application);
+      if (isReadOnly) refuseOther(await readSchemaState(session, schema), schema);
+      else await migrateSchema(session, schema, application);
     } finally {
       session.destroy();
     }
@@ -121,7 +129,7 @@ export class PostgresEngine implements Engine {
     next,
   }: NewRecord): Promise<'appended' | 'fenced' | 'closed'> {
     this.#fence = fence;
-    const segment = numbered(SEGMENT, numberIn(RECORD, name));
+    const segment = numbered(SEGMENT, numberAfterPrefix(RECORD, name));
     const words = [literal(name), bytes(value), literal(fence), bytes(word), literal(segment), literal(next)];
     const values = [...words, literal(unitsText(units)), String(areApart(units))];
     const call = `SELECT * FROM ${this.#place}.append(${[this.#seen(), ...values].join()})`;
@@ -154,7 +162,7 @@ export class PostgresEngine implements Engine {
     return `; BEGIN; COMMIT; ${this.#documentsQuery(others)}`;
   }
 
-  async change({ when = [], put = [], remove = [], state = [] }: Change): Promise<Changed> {
+  async change({ when = [], put = [], remove = [], state = [] }: DocumentChange): Promise<Changed> {
     const conditions = [textArray(when.map(([name]) => name)), bytesArray(when.map(([, value]) => value))];
     const documents = [textArray(put.map(([name]) => name)), bytesArray(put.map(([, value]) => value))];
     const values = [...conditions, ...documents, textArray(remove), literal(rowsText(state))].join();
@@ -166,7 +174,7 @@ export class PostgresEngine implements Engine {
     return { isDone, position: Number(position), found: isDone ? [] : (found ?? []).map(foundOf) };
   }
 
-  async view(): Promise<View> {
+  async view(): Promise<DocumentView> {
     const { position } = await this.last();
     const read = async (condition: string): Promise<Document[]> => {
       const valid = `revision <= ${position} AND (until IS NULL OR until > ${position}) AND (expires IS NULL OR expires > now())`;
@@ -189,7 +197,7 @@ export class PostgresEngine implements Engine {
     };
   }
 
-  watch(after: number, listener: Listener): (isFault?: boolean) => void {
+  watch(after: number, listener: DocumentListener): (isFault?: boolean) => void {
     const watch: Watch = { position: after, listener, isReading: false, isBehind: false };
     this.#watch = watch;
     void this.#read();
@@ -224,7 +232,7 @@ export class PostgresEngine implements Engine {
     for (const lane of [this.#writes, this.#follows, this.#pages]) lane.close();
   }
 
-  async #listen(session: Session): Promise<void> {
+  async #listen(session: PostgresSession): Promise<void> {
     session.notified = (by) => {
       if (by === this.#fence) return; // append() delivers the records of this node
       if (this.#isAppending && this.#watch) this.#watch.isBehind = true;
@@ -282,7 +290,7 @@ export class PostgresEngine implements Engine {
    * @param condition an SQL condition followed by ORDER BY
    * @param position the query fails if the document versions of this position have been purged
    */
-  async #documents(lane: Lane, condition: string, position: number): Promise<Document[]> {
+  async #documents(lane: SessionLane, condition: string, position: number): Promise<Document[]> {
     const checks = `${this.#place}.require_versions(${position}), `;
     return (await this.#select(lane, this.#documentsQuery(condition), checks)).map((row) => this.#documentOf(row));
   }
@@ -302,12 +310,12 @@ export class PostgresEngine implements Engine {
   /**
    * Runs a query, and verifies that the database still has the last change this node saw. One statement does both, on the same snapshot.
    */
-  async #select(lane: Lane, text: string, checks = ''): Promise<unknown[][]> {
+  async #select(lane: SessionLane, text: string, checks = ''): Promise<unknown[][]> {
     const all = `SELECT found.* FROM ${checks}${this.#place}.verify(${this.#seen()}) LEFT JOIN (${text}) AS found ON true`;
     return ((await lane.query(all))[0]?.rows ?? []).filter(([first]) => first !== null);
   }
 
-  async #call(lane: Lane, call: string): Promise<unknown[][]> {
+  async #call(lane: SessionLane, call: string): Promise<unknown[][]> {
     return (await lane.query(`SELECT * FROM ${this.#place}.${call}`))[0]?.rows ?? [];
   }
 

@@ -1,5 +1,5 @@
 import type { PoolError } from '../../errors.ts';
-import { EngineError, type Failure } from '../replicated/engine.ts';
+import { EngineError, type EngineFailure } from '../replicated/engine.ts';
 import { restoredError } from '../unavailable.ts';
 
 /** An error from the driver. Errors of the server have an SQLSTATE in `code`; their severity is localized, so it is not used. */
@@ -24,14 +24,14 @@ const REMEDIES: readonly (readonly [RegExp, string])[] = [
 const REFUSALS = /^(0A|22|23|3F|42|54|P0|XX)/;
 
 /** Converts a failed call to PostgreSQL to a PoolError, classified by whether the call may have taken effect. */
-export function failureOf({ message = 'no reason', code = '' }: Reported, server: string): PoolError {
+export function postgresFailureOf({ message = 'no reason', code = '' }: Reported, server: string): PoolError {
   if (code === 'IP001') return restoredError();
   const [, remedy] = REMEDIES.find(([codes]) => codes.test(code)) ?? [];
   const reason = `PostgreSQL at ${server}: ${message}${code === '' ? '' : ` (${code})`}${remedy === undefined ? '' : `: ${remedy}`}`;
   return new EngineError(kindOf(code), reason);
 }
 
-function kindOf(code: string): Failure {
+function kindOf(code: string): EngineFailure {
   if (code === 'IP002') return 'compacted';
   if (DISTRUST.test(code)) return 'distrusted';
   if (code === '53100') return 'full';

@@ -5,15 +5,15 @@ import { AllocationIds, parseAllocationId } from '../../pool/allocation/allocati
 import { creatorOf } from '../../pool/network/creator.ts';
 import type { Attributes, PoolEvent } from '../../pool/events/events.ts';
 import { isPoolEvent } from '../../pool/reducer.ts';
-import { statusOf } from '../../pool/network/network-status.ts';
+import { networkStatusOf } from '../../pool/network/network-status.ts';
 import { spellingsOf } from '../../pool/owner/normalize.ts';
 import { foldVm } from '../../pool/owner/uuid.ts';
 import { isSystemEvent } from '../../system/reducer.ts';
 import type { DomainEvent } from '../reducers.ts';
-import type { Unit } from '../replicated/record.ts';
+import type { CommitUnit } from '../replicated/record.ts';
 
 /** Encodes units as JSON for the SQL functions that test and apply them; see {@link ./rule.sql.ts}. */
-export function unitsText(units: readonly Unit[]): string {
+export function unitsText(units: readonly CommitUnit[]): string {
   const ids = new AllocationIds();
   const all = units.map(({ on, claims, changes, events }) => {
     const rows = events.flatMap((event): object[] => {
@@ -58,7 +58,7 @@ function jsonText(value: unknown): string {
 }
 
 /** Whether the units are independent: each only allocates one address to a VM, and no two share an address or a VM. */
-export function areApart(units: readonly Unit[]): boolean {
+export function areApart(units: readonly CommitUnit[]): boolean {
   const seen = new Set<string>();
   for (const { claims, changes, events } of units) {
     const [event, second] = events;
@@ -126,18 +126,24 @@ function columnsOf(event: PoolEvent, ids: AllocationIds, now: string | undefined
     case 'container_added': {
       const { at, created_at = at, updated_at = at } = event;
       const times = { created_at: timeOf(created_at), updated_at: timeOf(updated_at) };
-      return { id: event.network, status: statusOf(event), ...times, created_by: creatorOf(event) };
+      return { id: event.network, status: networkStatusOf(event), ...times, created_by: creatorOf(event) };
     }
     case 'network_updated':
     case 'container_updated':
-      return { id: event.network, status: statusOf(event), updated_at: now };
+      return { id: event.network, status: networkStatusOf(event), updated_at: now };
     case 'network_removed':
     case 'container_removed':
       return { id: event.network };
     case 'networks_reshaped': {
       const { network: id, merged = [], vrf: from = DEFAULT_VRF, to_vrf: vrf = from } = event;
       const times = { created_at: now, updated_at: now, created_by: creatorOf(event) };
-      const parts = event.parts.map((part) => ({ vrf, ...part, id: part.network, status: statusOf(part), ...times }));
+      const parts = event.parts.map((part) => ({
+        vrf,
+        ...part,
+        id: part.network,
+        status: networkStatusOf(part),
+        ...times,
+      }));
       return { id, before: [id, ...merged], parts };
     }
     case 'reservation_added':

@@ -1,6 +1,6 @@
 import { escapeIdentifier } from 'pg';
 
-// These helpers escape values for SQL text, because `Session.query` uses the simple protocol, which has no parameters.
+// These helpers escape values for SQL text, because `PostgresSession.query` uses the simple protocol, which has no parameters.
 
 export const identifier = escapeIdentifier;
 

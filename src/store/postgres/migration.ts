@@ -4,9 +4,9 @@ import { DOCUMENTS } from './documents.sql.ts';
 import { HISTORY } from './history.sql.ts';
 import { RULE } from './rule.sql.ts';
 import { SUBNETS } from './subnets.sql.ts';
-import { TABLES } from './tables.sql.ts';
-import { TREE } from './tree.sql.ts';
-import type { Session } from './connection.ts';
+import { TABLES_SQL } from './tables.sql.ts';
+import { TREE_SQL } from './tree.sql.ts';
+import type { PostgresSession } from './connection.ts';
 import { identifier, literal } from './literal.ts';
 
 /** A step of the schema. Never change one that was released: append another. */
@@ -20,13 +20,13 @@ interface Migration {
 
 /** The steps of the schema. Only the newest step contains the rule's functions, which replace those of all earlier steps. */
 const MIGRATIONS: readonly Migration[] = [
-  { sql: DOCUMENTS + HISTORY + TABLES, minimum: 1, checksum: 'cb98397444f296ed' },
-  { sql: TREE, minimum: 1, checksum: 'a0313c69666203e4' },
+  { sql: DOCUMENTS + HISTORY + TABLES_SQL, minimum: 1, checksum: 'cb98397444f296ed' },
+  { sql: TREE_SQL, minimum: 1, checksum: 'a0313c69666203e4' },
   { sql: SUBNETS + RULE, minimum: 1 },
 ];
 
 /** The version of the schema that this build makes. */
-export const NEWEST = MIGRATIONS.length;
+export const NEWEST_SCHEMA = MIGRATIONS.length;
 /** The functions that nodes call. They run with the privileges of the role that created them. */
 const ENTRIES: readonly string[] = ['verify', 'require_versions', 'change_documents', 'append', 'announce', 'purge'];
 /** The tables that nodes read. They are listed by name, because the schema may also contain the tables of other programs. */
@@ -50,7 +50,7 @@ const EMPTY: SchemaState = {
   checksums: [],
 };
 
-export async function stateOf(session: Session, schema: string): Promise<SchemaState> {
+export async function readSchemaState(session: PostgresSession, schema: string): Promise<SchemaState> {
   const info = `${identifier(schema)}.schema_info`;
   // Scan pg_tables, because a lookup by name may miss a table that another session has created since this transaction began.
   const found = `SELECT FROM pg_tables WHERE schemaname = ${literal(schema)} AND tablename = 'schema_info'`;
@@ -75,16 +75,20 @@ export async function stateOf(session: Session, schema: string): Promise<SchemaS
  *
  * @throws PoolError `data_mismatch` when a later, incompatible build has upgraded the schema, or when the role may not change it
  */
-export async function migrate(session: Session, schema: string, application: string): Promise<SchemaState> {
+export async function migrateSchema(
+  session: PostgresSession,
+  schema: string,
+  application: string,
+): Promise<SchemaState> {
   for (;;) {
-    const before = await stateOf(session, schema);
+    const before = await readSchemaState(session, schema);
     refuseUnknown(before, schema);
     const number = before.version + 1;
     const next = MIGRATIONS[before.version];
     if (!next) return before;
     const place = identifier(schema);
     await session.query(`BEGIN; SELECT pg_advisory_xact_lock(hashtext(${literal(`ippool ${schema}`)}))`, TIMEOUT_MS);
-    if ((await stateOf(session, schema)).version !== before.version) {
+    if ((await readSchemaState(session, schema)).version !== before.version) {
       await session.query('ROLLBACK', TIMEOUT_MS);
       continue;
     }
@@ -109,7 +113,7 @@ export async function migrate(session: Session, schema: string, application: str
  * Switches to the role that owns the tables, until the transaction ends. The functions run with their owner's rights, and could not write
  * to tables that another role owns.
  */
-async function becomeOwner(session: Session, schema: string, { version }: SchemaState): Promise<void> {
+async function becomeOwner(session: PostgresSession, schema: string, { version }: SchemaState): Promise<void> {
   const [found] = await session.query(
     `SELECT set_config('role', tableowner, true) FROM pg_tables
      WHERE schemaname = ${literal(schema)} AND tablename = 'schema_info' AND pg_has_role(tableowner, 'MEMBER')`,
@@ -121,7 +125,7 @@ async function becomeOwner(session: Session, schema: string, { version }: Schema
 }
 
 /** Grants a role the minimum rights to run a node: it cannot change tables or the schema directly. Repeat it after a migration. */
-export async function permit(session: Session, schema: string, role: string): Promise<void> {
+export async function permit(session: PostgresSession, schema: string, role: string): Promise<void> {
   const to = identifier(role);
   await session.query(
     `GRANT USAGE ON SCHEMA ${identifier(schema)} TO ${to}; GRANT SELECT ON ${qualified(schema, READ)} TO ${to};
@@ -135,8 +139,8 @@ export async function permit(session: Session, schema: string, role: string): Pr
  *
  * @throws PoolError `data_mismatch` when there is no schema
  */
-export async function stamp(session: Session, schema: string, application: string): Promise<void> {
-  const { version } = await stateOf(session, schema);
+export async function stamp(session: PostgresSession, schema: string, application: string): Promise<void> {
+  const { version } = await readSchemaState(session, schema);
   if (version === 0) throw noSchemaError(schema);
   const rows = MIGRATIONS.map((each, i) =>
     [i + 1, each.minimum, literal(application), literal(checksumOf(each))].join(),
@@ -152,12 +156,12 @@ export async function stamp(session: Session, schema: string, application: strin
 /** @throws PoolError `data_mismatch` when this build cannot serve a schema, or has to migrate it first */
 export function refuseOther(state: SchemaState, schema: string): void {
   refuseUnknown(state, schema);
-  if (state.version >= NEWEST) return;
+  if (state.version >= NEWEST_SCHEMA) return;
   throw state.version === 0 ? noSchemaError(schema) : outdatedError(schema, state.version);
 }
 
 function outdatedError(schema: string, version: number): PoolError {
-  const text = `The schema ${schema} has version ${version}, and this ippool needs ${NEWEST}: run ippool db migrate as the owner of its tables`;
+  const text = `The schema ${schema} has version ${version}, and this ippool needs ${NEWEST_SCHEMA}: run ippool db migrate as the owner of its tables`;
   return new PoolError('data_mismatch', text, { version });
 }
 

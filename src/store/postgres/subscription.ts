@@ -1,11 +1,11 @@
-import type { Lane } from './connection.ts';
+import type { SessionLane } from './connection.ts';
 
 /** How long a pause lasts, and so how much later a node that has stopped writing may learn of other nodes' records. */
 export const PAUSE_MS = 50;
 
 export interface SubscriptionOptions {
   /** The lane to send LISTEN and UNLISTEN on. Each of its new connections starts out listening. */
-  readonly lane: Lane;
+  readonly lane: SessionLane;
   /** The notification channel, quoted as an SQL identifier. */
   readonly channel: string;
   readonly isAppending: () => boolean;
@@ -17,7 +17,7 @@ export interface SubscriptionOptions {
  * Turns notifications off while this node and others keep writing. Each notification wakes a server process and this node, which
  * gets the same records with its next append anyway.
  */
-export class Subscription {
+export class NotificationSubscription {
   readonly #options: SubscriptionOptions;
   #timer: NodeJS.Timeout | undefined;
 

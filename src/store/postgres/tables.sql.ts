@@ -1,5 +1,5 @@
 /** Step 1 of the schema: the state as tables that people can query. They contain only changes that also take effect on every node. */
-export const TABLES = `
+export const TABLES_SQL = `
 CREATE TYPE span_of_inet AS RANGE (subtype = inet);
 CREATE TYPE span_of_text AS RANGE (subtype = text, collation = "C");
 

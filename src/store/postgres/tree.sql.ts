@@ -1,5 +1,5 @@
 /** Step 2 of the schema: containers, accounts, metadata, and the status of networks. Nodes that know only step 1 keep serving. */
-export const TREE = `
+export const TREE_SQL = `
 -- Running nodes wait for this lock, and so cannot deadlock with the locks on the tables below.
 SELECT begin_change(NULL, NULL);
 

@@ -1,9 +1,9 @@
 import { PoolError } from '../../errors.ts';
-import { unitText, type Unit } from './record.ts';
+import { unitText, type CommitUnit } from './record.ts';
 
 /** A commit of this node that is waiting for its outcome. Its promise settles only once. */
 export class Commit {
-  readonly unit: Unit;
+  readonly unit: CommitUnit;
   readonly text: string;
   /** When the commit was queued, in milliseconds on a monotonic clock. */
   readonly since: number;
@@ -13,7 +13,7 @@ export class Commit {
   #reject: (error: PoolError) => void = () => undefined;
 
   /** @throws PoolError `commit_too_large` */
-  constructor(unit: Unit, since: number) {
+  constructor(unit: CommitUnit, since: number) {
     this.unit = unit;
     this.text = unitText(unit);
     this.since = since;

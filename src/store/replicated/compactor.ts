@@ -2,21 +2,21 @@ import { DAY_MS } from '../../time-units.ts';
 import type { DomainEvent, ReducersSnapshot } from '../reducers.ts';
 import { ArchiveIndexer } from './archive-indexer.ts';
 import { packed } from './chunks.ts';
-import type { Change, Condition, Document } from './engine.ts';
+import type { Condition, Document, DocumentChange } from './engine.ts';
 import type { Fence } from './fence.ts';
 import { segmentText } from './format.ts';
 import {
   type ArchivedUnit,
   type ArchiveHead,
   archiveHeadOf,
-  type SnapshotHead,
+  type LogSnapshotHead,
   snapshotHeadOf,
   snapshotsIn,
 } from './load.ts';
-import { ARCHIVE, FILTER, INDEX, numbered, numberIn, RECORD, SEGMENT, SNAPSHOT, STATE } from './names.ts';
+import { ARCHIVE, FILTER, INDEX, numberAfterPrefix, numbered, RECORD, SEGMENT, SNAPSHOT, STATE } from './names.ts';
 import type { LogStoreOptions } from './options.ts';
 import type { Replica } from './replica.ts';
-import type { Segment } from './tail.ts';
+import type { LogSegment } from './tail.ts';
 
 /** Bytes of records after which a segment ends. */
 export const SEGMENT_BYTES = 2 * 1024 * 1024;
@@ -122,7 +122,7 @@ export class Compactor {
         this.#tidyLater(DELAY_MS);
         break;
       }
-      if (!archives.some(({ name }) => numberIn(INDEX, name) === segment.number)) await this.#archive(segment);
+      if (!archives.some(({ name }) => numberAfterPrefix(INDEX, name) === segment.number)) await this.#archive(segment);
       replica.forget(segment.number);
     }
     await this.#trim();
@@ -143,7 +143,7 @@ export class Compactor {
     const archives = await view.list(INDEX);
     let left = archives.reduce((sum, document) => sum + archiveHeadOf(document).bytes, 0);
     for (const document of archives) {
-      const number = numberIn(INDEX, document.name);
+      const number = numberAfterPrefix(INDEX, document.name);
       const { to, bytes } = archiveHeadOf(document);
       if (number > needed || (to >= slowest() - retentionMs && left <= historyBytes)) return;
       left -= bytes;
@@ -160,7 +160,7 @@ export class Compactor {
     const { engine, replica, snapshotBytes = SNAPSHOT_BYTES } = this.#options;
     const view = await engine.view();
     const last = (await view.list(SNAPSHOT)).at(-1);
-    const number = last ? numberIn(SNAPSHOT, last.name) : 0;
+    const number = last ? numberAfterPrefix(SNAPSHOT, last.name) : 0;
     this.#limit = Math.max(snapshotBytes, last ? snapshotHeadOf(last).bytes : 0);
     const archives = await view.list(INDEX, numbered(INDEX, number + 1));
     const recent = replica.segments.filter((segment) => segment.number > number && segment.digest !== undefined);
@@ -182,7 +182,7 @@ export class Compactor {
     }).catch(() => (this.#ending = 0));
   }
 
-  async #archive(segment: Segment): Promise<void> {
+  async #archive(segment: LogSegment): Promise<void> {
     const indexer = new ArchiveIndexer();
     const { number, isStored, since, digest = '', bytes } = segment;
     let until = since;
@@ -204,12 +204,12 @@ export class Compactor {
     });
   }
 
-  async #writeSnapshot(segment: Segment, position: number, events: Iterable<DomainEvent>): Promise<void> {
+  async #writeSnapshot(segment: LogSegment, position: number, events: Iterable<DomainEvent>): Promise<void> {
     const { number, isStored, digest = '' } = segment;
     await this.#measure();
     if (this.#logged < this.#limit) return; // another node has written a snapshot
     const written = await this.#writeChunks(isStored, `${numbered(STATE, number)}/`, events);
-    const head: SnapshotHead = { position, digest, ...written };
+    const head: LogSnapshotHead = { position, digest, ...written };
     await this.#change({
       when: [isStored, [numbered(SNAPSHOT, number), undefined]],
       put: [[numbered(SNAPSHOT, number), JSON.stringify(head)]],
@@ -234,7 +234,7 @@ export class Compactor {
   }
 
   /** Makes a change only if this process still holds its fence, so that a suspended process cannot bring back deleted documents. */
-  async #change({ when = [], ...change }: Change): Promise<void> {
+  async #change({ when = [], ...change }: DocumentChange): Promise<void> {
     const { engine, fence } = this.#options;
     if (this.#isClosed) throw new Error('closed');
     const { word } = fence;

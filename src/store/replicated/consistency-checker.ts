@@ -1,4 +1,4 @@
-import type { Ending, Registration } from './registration.ts';
+import type { Registration, SegmentEnding } from './registration.ts';
 
 /** The number of recent segments whose digests are kept, because other nodes publish their digests a few seconds later. */
 const REMEMBERED = 64;
@@ -8,13 +8,13 @@ export class ConsistencyChecker {
   readonly #digests = new Map<number, string>();
   readonly #others: () => Registration['endings'];
   /** The last segment that has ended here. */
-  last: Ending | undefined;
+  last: SegmentEnding | undefined;
 
   constructor(others: () => Registration['endings']) {
     this.#others = others;
   }
 
-  add(ending: Ending): void {
+  add(ending: SegmentEnding): void {
     this.last = ending;
     this.#digests.set(ending.segment, ending.digest);
     this.#digests.delete(ending.segment - REMEMBERED);
@@ -44,7 +44,7 @@ export class ConsistencyChecker {
   }
 
   /** Compares digests. A digest also covers all earlier segments, so a match confirms those too. */
-  #isSame({ segment, digest }: Ending): boolean {
+  #isSame({ segment, digest }: SegmentEnding): boolean {
     return this.#digests.get(segment) === digest;
   }
 }

@@ -1,6 +1,6 @@
 import { PoolError } from '../../errors.ts';
 import type { DomainEvent } from '../reducers.ts';
-import type { Unit } from './record.ts';
+import type { CommitUnit } from './record.ts';
 
 /** The latest version of a document, which is a named value in the database. */
 export interface Document {
@@ -16,7 +16,7 @@ export interface Document {
 export type Condition = readonly [name: string, value: string | undefined];
 
 /** Changes documents together, if all conditions hold. */
-export interface Change {
+export interface DocumentChange {
   readonly when?: readonly Condition[];
   readonly put?: readonly (readonly [name: string, value: string | Buffer])[];
   /** The names of the documents to delete. A name that ends with a slash deletes everything with that prefix. */
@@ -38,7 +38,7 @@ export interface NewRecord {
   readonly name: string;
   readonly value: Buffer;
   /** The decoded contents of `value`, for an engine that tests the claims itself. */
-  readonly units: readonly Unit[];
+  readonly units: readonly CommitUnit[];
   /** The node's fence document, and the word that it must contain for the append to succeed. */
   readonly fence: readonly [name: string, word: string];
   /** The document that would begin the next segment, which must not exist. */
@@ -46,14 +46,14 @@ export interface NewRecord {
 }
 
 /** A consistent view of all documents at one position. */
-export interface View {
+export interface DocumentView {
   readonly position: number;
   get(name: string): Promise<Document | undefined>;
   /** Returns the documents whose names start with `prefix`, sorted by name. @param from if given, skips the names before it */
   list(prefix: string, from?: string): Promise<Document[]>;
 }
 
-export interface Listener {
+export interface DocumentListener {
   /** Called for every put below {@link WATCHED}, once and in order. */
   readonly put: (document: Document) => void;
   /** Called once when the watch fails, but not when the caller closes it. */
@@ -71,14 +71,14 @@ export const WATCHED = 'log/';
  * - `full`: the database has no space for changes; deletions still work.
  * - `distrusted`: one side does not accept the other's certificate or login, and retrying does not help.
  */
-export type Failure = 'unknown' | 'refused' | 'compacted' | 'full' | 'distrusted';
+export type EngineFailure = 'unknown' | 'refused' | 'compacted' | 'full' | 'distrusted';
 
 /** A call that failed. */
 export class EngineError extends PoolError {
-  readonly failure: Failure;
+  readonly failure: EngineFailure;
 
   /** @param reason the error message from the database or the connection */
-  constructor(failure: Failure, reason: string) {
+  constructor(failure: EngineFailure, reason: string) {
     super('store_unavailable', reason, { retry_after: 1 });
     this.stack = this.message; // the caller's stack trace is no help when the database is unreachable
     this.failure = failure;
@@ -98,15 +98,15 @@ export interface Engine {
   open(isReadOnly?: boolean): Promise<void>;
   /** Appends a record. Resolves with `appended` also when an earlier attempt had arrived. */
   append(record: NewRecord): Promise<'appended' | 'fenced' | 'closed'>;
-  change(change: Change): Promise<Changed>;
+  change(change: DocumentChange): Promise<Changed>;
   /**
    * Returns a linearizable view, which contains every change that was acknowledged before the call.
    *
    * @param isLocal reads from a single server without a quorum instead, so the view may be stale
    */
-  view(isLocal?: boolean): Promise<View>;
+  view(isLocal?: boolean): Promise<DocumentView>;
   /** Delivers every put after a position. @returns a function that ends the watch; with `isFault`, the next watch tries another server */
-  watch(after: number, listener: Listener): (isFault?: boolean) => void;
+  watch(after: number, listener: DocumentListener): (isFault?: boolean) => void;
   /** Returns the store's current position, and the position of the newest put below {@link WATCHED}. The read is linearizable. */
   last(): Promise<{ readonly position: number; readonly newest: number }>;
   /** Puts a document that expires unless the call is repeated within 15 s. An existing document is kept alive even if the store is full. */

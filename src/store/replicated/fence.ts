@@ -1,6 +1,6 @@
 import { PoolError } from '../../errors.ts';
 import type { Document, Engine } from './engine.ts';
-import { FENCE, named } from './names.ts';
+import { escapedName, FENCE } from './names.ts';
 
 /** The fence word that marks a node as removed from the cluster. */
 export const REMOVED = 'removed';
@@ -30,7 +30,7 @@ export class Fence {
   constructor(engine: Engine, node: string, makeWord: () => string) {
     this.#engine = engine;
     this.#node = node;
-    this.name = named(FENCE, node);
+    this.name = escapedName(FENCE, node);
     this.#makeWord = makeWord;
   }
 
@@ -40,7 +40,7 @@ export class Fence {
 
   /** The part of a record's name that is unique to this node and its current word. */
   get place(): string {
-    return `${named('', this.#node)}/${this.#word}`;
+    return `${escapedName('', this.#node)}/${this.#word}`;
   }
 
   /** Takes over the node's fence from any earlier process. @throws FenceLost if another process does so at the same time; EngineError */

@@ -28,7 +28,7 @@ const SILENCE_MS = 700;
  * Follows the log across reconnects, without gaps. It ignores a watch's progress notifications, because some servers announce positions
  * whose documents they have not sent yet.
  */
-export class Follower {
+export class LogFollower {
   readonly #options: FollowerOptions;
   #position = 0;
   #waiting: Waiting[] = [];

@@ -14,13 +14,13 @@ export function segmentText(word: string, format: number): string {
 }
 
 /** The format of a segment. */
-export function formatOf({ value }: Pick<Document, 'value'>): number {
+export function segmentFormatOf({ value }: Pick<Document, 'value'>): number {
   const text = value.toString();
   return Number(text.slice(text.lastIndexOf(' ') + 1));
 }
 
 /** @param what describes the unsupported data that the cluster contains */
-export function newerVersionError(what: string): PoolError {
+export function newerClusterError(what: string): PoolError {
   return new PoolError(
     'data_mismatch',
     `The cluster contains ${what}, which this version does not support. Use the newer ippool that wrote it`,

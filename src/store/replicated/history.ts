@@ -1,5 +1,5 @@
 import { type Delivered, Delivery } from '../delivered.ts';
-import { type History, type HistoryQuery, matches, type PartOfUse, type Recorded, type Where } from '../history.ts';
+import { type History, type HistorySearch, matches, type PartOfUse, type Recorded, type Where } from '../history.ts';
 import { Bloom } from '../history-index/bloom.ts';
 import { type HistoryIndex, mayBeOfTime, mayHold, mayHoldReshapes } from '../history-index/history-index.ts';
 import { BlockIndexCache } from '../history-index/block-index-cache.ts';
@@ -7,9 +7,9 @@ import { BlockIndex, type StoredPlaces } from '../history-index/block-index.ts';
 import { formatPosition, parsePosition, positionGoneError } from '../position.ts';
 import { type StoredUse, UseByHour } from '../../pool/network/use-by-hour.ts';
 import { type IsAbandoned, stopIfAbandoned } from '../../time-slicer.ts';
-import type { Engine, View } from './engine.ts';
+import type { DocumentView, Engine } from './engine.ts';
 import { admittedIn, type ArchiveHead, archiveHeadOf } from './load.ts';
-import { ARCHIVE, FILTER, INDEX, numbered, numberIn } from './names.ts';
+import { ARCHIVE, FILTER, INDEX, numberAfterPrefix, numbered } from './names.ts';
 import type { Replica } from './replica.ts';
 import type { Admitted } from './tail.ts';
 
@@ -40,7 +40,7 @@ export class LogHistory implements History {
     this.#replica = replica;
   }
 
-  async *search(query: HistoryQuery, isAbandoned?: IsAbandoned): AsyncIterable<Recorded> {
+  async *search(query: HistorySearch, isAbandoned?: IsAbandoned): AsyncIterable<Recorded> {
     const [, position = '', place] = ID.exec(query.after ?? '') ?? [];
     if (query.after !== undefined && place === undefined) return;
     const before = place === undefined ? Number.POSITIVE_INFINITY : Number(position);
@@ -100,7 +100,7 @@ export class LogHistory implements History {
   }
 
   /** Returns the numbers of an archive's chunks that may contain events matching the query, oldest first. */
-  async #chunks(view: View, number: number, head: ArchiveHead, query: HistoryQuery): Promise<number[]> {
+  async #chunks(view: DocumentView, number: number, head: ArchiveHead, query: HistorySearch): Promise<number[]> {
     const { from, to } = head;
     const all = Array.from({ length: head.chunks }, (_, chunk) => chunk);
     if (!mayBeOfTime(head, query)) return [];
@@ -136,21 +136,21 @@ function* delivered(units: readonly Admitted[], from: number): Generator<Deliver
   for (const { position, events } of units) if (position > from) yield new Delivery(position, 'replay', events);
 }
 
-async function archives(view: View) {
+async function archives(view: DocumentView) {
   const documents = await view.list(INDEX);
   return documents.map((document) => ({
-    number: numberIn(INDEX, document.name),
+    number: numberAfterPrefix(INDEX, document.name),
     head: archiveHeadOf(document),
   }));
 }
 
 /** Reads a chunk of an archive. A missing chunk counts as empty, because it was deleted after the retention period. */
-async function chunkOf(view: View, segment: number, chunk: number): Promise<Admitted[]> {
+async function chunkOf(view: DocumentView, segment: number, chunk: number): Promise<Admitted[]> {
   const document = await view.get(numbered(`${numbered(ARCHIVE, segment)}/`, chunk));
   return document ? admittedIn(document.value) : [];
 }
 
-async function countUse(view: View, segment: number, { chunks }: ArchiveHead): Promise<UseByHour> {
+async function countUse(view: DocumentView, segment: number, { chunks }: ArchiveHead): Promise<UseByHour> {
   const use = new UseByHour();
   for (let chunk = 0; chunk < chunks; chunk++)
     for (const { events } of await chunkOf(view, segment, chunk)) for (const event of events) use.add(event);

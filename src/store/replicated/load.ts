@@ -1,16 +1,16 @@
 import { PoolError } from '../../errors.ts';
-import { Delivery, type Deliver, type Source } from '../delivered.ts';
+import { Delivery, type Deliver, type DeliverySource } from '../delivered.ts';
 import type { DomainEvent } from '../reducers.ts';
 import { restoredError } from '../unavailable.ts';
 import { unpacked, unpackedEach } from './chunks.ts';
-import type { Document, View } from './engine.ts';
-import { ARCHIVE, INDEX, MIGRATION, numbered, numberIn, RECORD, SEGMENT, SNAPSHOT, STATE } from './names.ts';
+import type { Document, DocumentView } from './engine.ts';
+import { ARCHIVE, INDEX, MIGRATION, numberAfterPrefix, numbered, RECORD, SEGMENT, SNAPSHOT, STATE } from './names.ts';
 import { recordPosition, unitPosition } from './record.ts';
 import type { Replica } from './replica.ts';
 import type { Admitted } from './tail.ts';
 
 /** Describes the state at the end of a segment. */
-export interface SnapshotHead {
+export interface LogSnapshotHead {
   /** The position of the last unit that the snapshot includes. */
   readonly position: number;
   readonly digest: string;
@@ -40,30 +40,30 @@ type Part =
   | { readonly number: number; readonly head: ArchiveHead; readonly chunks: readonly Document[] }
   | { readonly number: number; readonly begins: Document; readonly records: readonly Document[] };
 
-export const snapshotHeadOf = ({ value }: Document) => JSON.parse(value.toString()) as SnapshotHead;
+export const snapshotHeadOf = ({ value }: Document) => JSON.parse(value.toString()) as LogSnapshotHead;
 export const archiveHeadOf = ({ value }: Document) => JSON.parse(value.toString()) as ArchiveHead;
 
 /** The state at the end of a segment, as it is stored. */
 interface Snapshot {
   readonly number: number;
-  readonly head: SnapshotHead;
+  readonly head: LogSnapshotHead;
   readonly chunks: readonly Document[];
 }
 
 /** All stored data needed to rebuild the current state. It is read in full before any of it is applied, so a failed read can be retried. */
-export interface Stored {
+export interface StoredLog {
   readonly snapshot: Snapshot | undefined;
   readonly parts: readonly Part[];
 }
 
 /** Reads the newest snapshot and the log after it. @throws EngineError, PoolError `data_corrupt` */
-export async function readAll(view: View): Promise<Stored> {
+export async function readAll(view: DocumentView): Promise<StoredLog> {
   const snapshot = await readSnapshot(view);
   return { snapshot, parts: await readParts(view, (snapshot?.number ?? 0) + 1) };
 }
 
 /** Loads the stored data into an empty replica. */
-export async function applyAll({ snapshot, parts }: Stored, replica: Replica, deliver: Deliver): Promise<void> {
+export async function applyAll({ snapshot, parts }: StoredLog, replica: Replica, deliver: Deliver): Promise<void> {
   if (snapshot) {
     const { position, digest } = snapshot.head;
     for await (const events of unpackedEach<DomainEvent>(snapshot.chunks))
@@ -77,10 +77,10 @@ export async function applyAll({ snapshot, parts }: Stored, replica: Replica, de
  * Returns the trusted snapshots, oldest first. A snapshot may come from a node with a wrong state, so it is trusted only once its segment
  * has been archived with the same digest.
  */
-export async function snapshotsIn(view: View): Promise<Pick<Snapshot, 'number' | 'head'>[]> {
+export async function snapshotsIn(view: DocumentView): Promise<Pick<Snapshot, 'number' | 'head'>[]> {
   const trusted: Pick<Snapshot, 'number' | 'head'>[] = [];
   for (const document of await view.list(SNAPSHOT)) {
-    const number = numberIn(SNAPSHOT, document.name);
+    const number = numberAfterPrefix(SNAPSHOT, document.name);
     const head = snapshotHeadOf(document);
     const archive = await view.get(numbered(INDEX, number));
     // Retention deletes an archive together with its segment's start document. If both are gone, the segment was once archived.
@@ -93,7 +93,7 @@ export async function snapshotsIn(view: View): Promise<Pick<Snapshot, 'number' |
 }
 
 /** @throws PoolError `data_mismatch` while a migration is writing the initial state, or if a migration was interrupted */
-async function readSnapshot(view: View): Promise<Snapshot | undefined> {
+async function readSnapshot(view: DocumentView): Promise<Snapshot | undefined> {
   for (const { number, head } of (await snapshotsIn(view)).reverse()) {
     const chunks = await view.list(`${numbered(STATE, number)}/`);
     if (chunks.length === head.chunks) return { number, head, chunks };
@@ -108,16 +108,16 @@ async function readSnapshot(view: View): Promise<Snapshot | undefined> {
 }
 
 /** Reads the segments from number `from` on, each as an archive or as records. @throws PoolError `data_corrupt` */
-export async function readParts(view: View, from: number): Promise<Part[]> {
+export async function readParts(view: DocumentView, from: number): Promise<Part[]> {
   const [begins, heads] = await Promise.all([
     view.list(SEGMENT, numbered(SEGMENT, from)),
     view.list(INDEX, numbered(INDEX, from)),
   ]);
   const last = begins.at(-1);
   const parts: Part[] = [];
-  for (let number = from; last && number <= numberIn(SEGMENT, last.name); number++) {
-    const head = heads.find(({ name }) => numberIn(INDEX, name) === number);
-    const begin = begins.find(({ name }) => numberIn(SEGMENT, name) === number);
+  for (let number = from; last && number <= numberAfterPrefix(SEGMENT, last.name); number++) {
+    const head = heads.find(({ name }) => numberAfterPrefix(INDEX, name) === number);
+    const begin = begins.find(({ name }) => numberAfterPrefix(SEGMENT, name) === number);
     if (head) {
       parts.push({
         number,
@@ -141,7 +141,7 @@ export async function readParts(view: View, from: number): Promise<Part[]> {
  * @returns whether an archive was applied; an archive does not reveal the outcome of this process's pending commits
  * @throws PoolError `store_unavailable` when the stored log differs from the changes that the replica has already applied
  */
-export async function applyParts(parts: readonly Part[], replica: Replica, source?: Source): Promise<boolean> {
+export async function applyParts(parts: readonly Part[], replica: Replica, source?: DeliverySource): Promise<boolean> {
   let isBlind = false;
   if (replica.number > 0 && !(await isContinued(parts[0], replica))) throw restoredError();
   for (const part of parts) {

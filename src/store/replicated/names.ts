@@ -34,16 +34,16 @@ export function numbered(prefix: string, number: number): string {
 }
 
 /** Extracts the number that follows a prefix in a name. */
-export function numberIn(prefix: string, name: string): number {
+export function numberAfterPrefix(prefix: string, name: string): number {
   return Number(name.slice(prefix.length, prefix.length + DIGITS));
 }
 
 /** Appends escaped text to a prefix. Different texts always give different names, even if they contain unpaired surrogates. */
-export function named(prefix: string, text: string): string {
+export function escapedName(prefix: string, text: string): string {
   return prefix + text.replaceAll(/[^\w-]/g, (char) => `%${char.charCodeAt(0).toString(16).padStart(4, '0')}`);
 }
 
-/** Reverses {@link named}: returns the unescaped text after the prefix. */
+/** Reverses {@link escapedName}: returns the unescaped text after the prefix. */
 export function textIn(prefix: string, name: string): string {
   const escaped = name.slice(prefix.length);
   return escaped.replaceAll(/%([\da-f]{4})/g, (_, digits: string) => String.fromCharCode(Number.parseInt(digits, 16)));

@@ -1,7 +1,7 @@
 import type { LiveNode, MemberState } from '../membership.ts';
-import type { Document, Engine, View } from './engine.ts';
+import type { Document, DocumentView, Engine } from './engine.ts';
 import { REMOVED } from './fence.ts';
-import { FENCE, JOIN, named, NODE, textIn } from './names.ts';
+import { escapedName, FENCE, JOIN, NODE, textIn } from './names.ts';
 
 /** What a node publishes about itself; see {@link ./registration.ts}. */
 export interface PublishedNode extends LiveNode {
@@ -10,15 +10,15 @@ export interface PublishedNode extends LiveNode {
 }
 
 /** The nodes that run. */
-export async function publishedNodes(view: View): Promise<PublishedNode[]> {
+export async function publishedNodes(view: DocumentView): Promise<PublishedNode[]> {
   return (await view.list(NODE)).flatMap((document) => publishedIn(document) ?? []);
 }
 
 /** Invalidates all further writes of a node, and deletes its registration. @returns whether the node was known */
 export async function fenceOff(engine: Engine, node: string): Promise<boolean> {
-  const fence = named(FENCE, node);
+  const fence = escapedName(FENCE, node);
   const view = await engine.view();
-  const others = [named(NODE, node), named(JOIN, node)];
+  const others = [escapedName(NODE, node), escapedName(JOIN, node)];
   const [writer, ...places] = await Promise.all([fence, ...others].map((name) => view.get(name)));
   const canWrite = writer !== undefined && writer.value.toString() !== REMOVED;
   await engine.change({ put: canWrite ? [[fence, REMOVED]] : [], remove: others });

@@ -4,7 +4,7 @@ import { PoolError } from '../../errors.ts';
 import type { DomainEvent, Reducers } from '../reducers.ts';
 
 /** One commit inside a record of the log. It takes effect entirely or not at all. */
-export interface Unit {
+export interface CommitUnit {
   /** The position of the state that it was decided on. */
   readonly on: number;
   readonly claims: readonly Claim[];
@@ -18,7 +18,7 @@ export function unitOf(
   events: readonly DomainEvent[],
   state: Pick<Reducers, 'requirementsOf' | 'allocatedIn'>,
   on: number,
-): Unit {
+): CommitUnit {
   const { claims, changes } = state.requirementsOf(events);
   return { on, claims: storedClaims(claims, state), changes, events };
 }
@@ -34,7 +34,7 @@ const MAX_BYTES = 1_400_000;
 const LARGE = 2048;
 
 /** The text of a unit in a record. @throws PoolError `commit_too_large` */
-export function unitText({ on, claims, changes, events }: Unit): string {
+export function unitText({ on, claims, changes, events }: CommitUnit): string {
   const text = JSON.stringify([on, claims, changes, events]);
   if (text.length <= MAX_BYTES / 3 || Buffer.byteLength(text) <= MAX_BYTES) return text;
   throw new PoolError(
@@ -48,15 +48,20 @@ export function unitText({ on, claims, changes, events }: Unit): string {
  * Encodes units as a record. A large record is compressed, because the store copies each byte about a dozen times; 64 units shrink to a
  * tenth of their size within 40 µs.
  */
-export function recordOf(units: readonly string[]): Buffer {
+export function encodeLogRecord(units: readonly string[]): Buffer {
   const text = `[${units.join(',')}]`;
   return text.length < LARGE ? Buffer.from(text) : deflateRawSync(text, { level: 2 });
 }
 
 /** @throws Error when it is damaged */
-export function parseRecord(value: Buffer): Unit[] {
+export function parseRecord(value: Buffer): CommitUnit[] {
   const text = value[0] === 0x5b ? value : inflateRawSync(value); // no compressed text begins with a bracket
-  const units = JSON.parse(text.toString()) as [number, Unit['claims'], Unit['changes'], Unit['events']][];
+  const units = JSON.parse(text.toString()) as [
+    number,
+    CommitUnit['claims'],
+    CommitUnit['changes'],
+    CommitUnit['events'],
+  ][];
   return units.map(([on, claims, changes, events]) => ({ on, claims, changes, events }));
 }
 

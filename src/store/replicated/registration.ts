@@ -1,6 +1,6 @@
 import { PoolError } from '../../errors.ts';
 import type { Document } from './engine.ts';
-import { named, NODE, textIn } from './names.ts';
+import { escapedName, NODE, textIn } from './names.ts';
 import type { LogStoreOptions } from './options.ts';
 import { skewOf } from './skew.ts';
 import { sleep } from '../../retry.ts';
@@ -10,7 +10,7 @@ const POLL_INTERVAL_MS = 500;
 const RAISE_MS = 60_000;
 
 /** A finished segment and the digest at its end, which must be the same on all nodes. */
-export interface Ending {
+export interface SegmentEnding {
   readonly segment: number;
   readonly digest: string;
 }
@@ -22,7 +22,7 @@ export interface RegistrationOptions extends Pick<
   /** The newest format that this version knows. */
   readonly format: number;
   /** The last segment that has ended here. */
-  readonly ending: () => Ending | undefined;
+  readonly ending: () => SegmentEnding | undefined;
 }
 
 /** What a node publishes. */
@@ -30,7 +30,7 @@ interface Facts {
   readonly url?: string;
   readonly clock?: number;
   readonly process?: string;
-  readonly ending?: Ending;
+  readonly ending?: SegmentEnding;
   readonly format?: number;
 }
 
@@ -76,7 +76,7 @@ export class Registration {
   }
 
   /** The last finished segment, with its digest, that each other node has published. */
-  get endings(): readonly (Ending | undefined)[] {
+  get endings(): readonly (SegmentEnding | undefined)[] {
     return [...this.#others.values()].map(({ ending }) => ending);
   }
 
@@ -90,7 +90,7 @@ export class Registration {
     const { engine, node, self, log } = this.#options;
     let seen: number | undefined;
     for (;;) {
-      const there = await (await engine.view()).get(named(NODE, node));
+      const there = await (await engine.view()).get(escapedName(NODE, node));
       if (!there || self.hasEnded(factsIn(there).process ?? '')) return;
       if (seen === undefined)
         log('warn', { node }, 'this node ID was registered recently: waiting for the other process to exit');
@@ -105,7 +105,7 @@ export class Registration {
     const { engine, node, now, clock, log } = this.#options;
     const others = new Map<string, Seen>();
     for (const document of await (await engine.view()).list(NODE)) {
-      if (document.name === named(NODE, node)) continue;
+      if (document.name === escapedName(NODE, node)) continue;
       const before = this.#others.get(document.name);
       const isNew = before?.position !== document.position;
       others.set(document.name, isNew ? { ...factsIn(document), position: document.position, at: clock() } : before);
@@ -140,13 +140,13 @@ export class Registration {
   async close(): Promise<void> {
     clearInterval(this.#timer);
     const { engine, node } = this.#options;
-    if (this.#timer) await engine.change({ remove: [named(NODE, node)] }).catch(() => undefined); // on failure, the document expires
+    if (this.#timer) await engine.change({ remove: [escapedName(NODE, node)] }).catch(() => undefined); // on failure, the document expires
   }
 
   async #renew(facts: () => object): Promise<void> {
     const { engine, node, now, self, ending, format } = this.#options;
     const published = { ...facts(), clock: now(), process: self.name, ending: ending(), format };
-    await engine.announce(named(NODE, node), JSON.stringify(published)).catch(() => undefined);
+    await engine.announce(escapedName(NODE, node), JSON.stringify(published)).catch(() => undefined);
     await this.poll();
   }
 }

@@ -1,15 +1,15 @@
 import { createHash } from 'node:crypto';
 import { PoolError } from '../../errors.ts';
-import { type Deliver, Delivery, type Source } from '../delivered.ts';
+import { type Deliver, Delivery, type DeliverySource } from '../delivered.ts';
 import type { DomainEvent, Reducers } from '../reducers.ts';
 import type { Commit } from './commit.ts';
 import type { Document } from './engine.ts';
-import { formatOf, newerVersionError } from './format.ts';
-import { numberIn, RECORD } from './names.ts';
-import { parseRecord, unitPosition, type Unit } from './record.ts';
-import { Changes, isAdmissible } from './rule.ts';
-import type { Ending } from './registration.ts';
-import { type Admitted, Segment } from './tail.ts';
+import { newerClusterError, segmentFormatOf } from './format.ts';
+import { numberAfterPrefix, RECORD } from './names.ts';
+import { parseRecord, unitPosition, type CommitUnit } from './record.ts';
+import { isAdmissible, SegmentChanges } from './rule.ts';
+import type { SegmentEnding } from './registration.ts';
+import { type Admitted, LogSegment } from './tail.ts';
 
 export interface ReplicaOptions {
   readonly reducers: Pick<Reducers, 'hasType' | 'allocatedIn' | 'isOwned' | 'leftOf'>;
@@ -22,7 +22,7 @@ export interface ReplicaOptions {
   /** The newest format that this version knows. */
   readonly format: number;
   /** Called with the digest at the end of a segment. */
-  readonly ended: (ending: Ending) => void;
+  readonly ended: (ending: SegmentEnding) => void;
 }
 
 /**
@@ -31,12 +31,12 @@ export interface ReplicaOptions {
  */
 export class Replica {
   readonly #options: ReplicaOptions;
-  #changes = new Changes(0);
+  #changes = new SegmentChanges(0);
   #digest = '';
   #position = 0;
   #format = 0;
   /** The segments that are in no archive yet, as far as this node knows; the last one is open. */
-  #segments: Segment[] = [];
+  #segments: LogSegment[] = [];
 
   constructor(options: ReplicaOptions) {
     this.#options = options;
@@ -47,7 +47,7 @@ export class Replica {
     return this.#position;
   }
 
-  get segments(): readonly Segment[] {
+  get segments(): readonly LogSegment[] {
     return this.#segments;
   }
 
@@ -69,17 +69,17 @@ export class Replica {
 
   /** Ends the open segment and begins the next one. @throws PoolError `data_mismatch` when a later version has to read it */
   begin(number: number, document: Document): void {
-    const format = formatOf(document);
-    if (!(format <= this.#options.format)) throw newerVersionError(`data of the format ${format}`);
+    const format = segmentFormatOf(document);
+    if (!(format <= this.#options.format)) throw newerClusterError(`data of the format ${format}`);
     this.#format = format;
     this.#endSegment();
     this.#position = unitPosition(document.position);
-    this.#changes = new Changes(this.#position);
-    this.#segments.push(new Segment(number, document));
+    this.#changes = new SegmentChanges(this.#position);
+    this.#segments.push(new LogSegment(number, document));
   }
 
   /** Applies the archived changes of a segment that ended while this node was disconnected. Call {@link endArchived} afterwards. */
-  archived(admitted: Iterable<Admitted>, source: Source): void {
+  archived(admitted: Iterable<Admitted>, source: DeliverySource): void {
     for (const { position, events } of admitted) if (position > this.#position) this.#deliver(position, source, events);
   }
 
@@ -90,7 +90,7 @@ export class Replica {
   }
 
   /** Whether a unit may still be appended, which requires that it was decided during the open segment. */
-  accepts({ on }: Pick<Unit, 'on'>): boolean {
+  accepts({ on }: Pick<CommitUnit, 'on'>): boolean {
     return on >= this.#changes.since;
   }
 
@@ -101,9 +101,9 @@ export class Replica {
    * @throws PoolError `data_mismatch` when a later version wrote it; `data_corrupt` when it is unreadable, or when the database reached a
    * different outcome
    */
-  record(document: Document, source?: Source): boolean {
+  record(document: Document, source?: DeliverySource): boolean {
     const own = source ? undefined : this.#options.own(document.name);
-    if (numberIn(RECORD, document.name) !== this.number) {
+    if (numberAfterPrefix(RECORD, document.name) !== this.number) {
       // The record is for an old segment. Its node was suspended for so long that retention has deleted the evidence that the segment
       // ended.
       for (const pending of own ?? []) pending.reject();
@@ -140,19 +140,19 @@ export class Replica {
     this.#segments = this.#segments.filter((segment) => segment.number > number || segment.digest === undefined);
   }
 
-  #isAdmissible(unit: Unit): boolean {
+  #isAdmissible(unit: CommitUnit): boolean {
     const { reducers } = this.#options;
     const unknown = unit.events.find(({ type }) => !reducers.hasType(type));
-    if (unknown) throw newerVersionError(`an event of the type ${unknown.type}`);
+    if (unknown) throw newerClusterError(`an event of the type ${unknown.type}`);
     return isAdmissible(unit, reducers, this.#changes);
   }
 
-  #admit(unit: Unit, position: number, source: Source): void {
+  #admit(unit: CommitUnit, position: number, source: DeliverySource): void {
     this.#changes.add(unit, position);
     this.#deliver(position, source, unit.events);
   }
 
-  #deliver(position: number, source: Source, events: readonly DomainEvent[]): void {
+  #deliver(position: number, source: DeliverySource, events: readonly DomainEvent[]): void {
     this.#position = position;
     this.#options.deliver(new Delivery(position, source, events));
   }
@@ -166,9 +166,9 @@ export class Replica {
 }
 
 /** A commit whose caller has already received an error counts as another node's commit. */
-const sourceOf = (pending: Commit | undefined): Source => (pending && !pending.isSettled ? 'own' : 'other');
+const sourceOf = (pending: Commit | undefined): DeliverySource => (pending && !pending.isSettled ? 'own' : 'other');
 
-function unitsOf({ name, value }: Document): Unit[] {
+function unitsOf({ name, value }: Document): CommitUnit[] {
   try {
     return parseRecord(value);
   } catch (error) {

@@ -1,6 +1,6 @@
 import { type Claim, type ClaimedState, type EncodedAddress, INTACT, type PlaceSpan } from '../../claim.ts';
-import { newerVersionError } from './format.ts';
-import type { Unit } from './record.ts';
+import { newerClusterError } from './format.ts';
+import type { CommitUnit } from './record.ts';
 
 interface Changed extends PlaceSpan {
   readonly network: string;
@@ -11,7 +11,7 @@ interface Changed extends PlaceSpan {
  * Records what the units of the current segment have changed, and at which position. A unit takes effect only in the segment during which
  * it was decided, so older changes do not matter and each new segment starts with no changes.
  */
-export class Changes {
+export class SegmentChanges {
   /** The position at which the segment began. */
   readonly since: number;
   readonly #keys = new Map<string, number>();
@@ -24,7 +24,7 @@ export class Changes {
     this.since = since;
   }
 
-  add({ claims, changes }: Unit, at: number): void {
+  add({ claims, changes }: CommitUnit, at: number): void {
     for (const aspect of changes) this.#keys.set(aspect, at);
     for (const claim of claims) {
       if (claim[0] !== INTACT) continue;
@@ -64,13 +64,13 @@ export class Changes {
  *
  * @throws PoolError `data_mismatch` for a claim that this build does not know
  */
-export function isAdmissible(unit: Unit, state: ClaimedState, changes: Changes): boolean {
+export function isAdmissible(unit: CommitUnit, state: ClaimedState, changes: SegmentChanges): boolean {
   if (unit.on < changes.since) return false;
   for (const claim of unit.claims) if (!holds(claim, unit, state, changes)) return false;
   return true;
 }
 
-function holds(claim: Claim, unit: Unit, state: ClaimedState, changes: Changes): boolean {
+function holds(claim: Claim, unit: CommitUnit, state: ClaimedState, changes: SegmentChanges): boolean {
   switch (claim[0]) {
     case 'take': {
       const [, network, place, end = place] = claim;
@@ -93,13 +93,13 @@ function holds(claim: Claim, unit: Unit, state: ClaimedState, changes: Changes):
     case 'count':
       return claim[2] <= (state.leftOf(claim[1]) ?? Number.POSITIVE_INFINITY);
     default:
-      throw newerVersionError(`a claim ${String((claim as readonly unknown[])[0])}`);
+      throw newerClusterError(`a claim ${String((claim as readonly unknown[])[0])}`);
   }
 }
 
 function isClear(
   [, network, place, end]: Extract<Claim, readonly ['clear', ...unknown[]]>,
-  unit: Unit,
+  unit: CommitUnit,
   state: ClaimedState,
 ): boolean {
   const last = BigInt(end);

@@ -4,22 +4,22 @@ import type { DomainEvent } from '../reducers.ts';
 import type { History } from '../history.ts';
 import type { ReplicatedStore } from '../replicated-store.ts';
 import type { StoreHealth } from '../store.ts';
-import { unavailable } from '../unavailable.ts';
+import { storeUnavailable } from '../unavailable.ts';
 import { ConsistencyChecker } from './consistency-checker.ts';
 import type { Document } from './engine.ts';
 import { Fence, FenceLost } from './fence.ts';
-import { Follower } from './follower.ts';
+import { LogFollower } from './follower.ts';
 import { FORMAT, segmentText } from './format.ts';
 import { LogHistory } from './history.ts';
 import { Compactor } from './compactor.ts';
 import { applyAll, applyParts, readAll, readParts } from './load.ts';
-import { numbered, numberIn, RECORD, SEGMENT } from './names.ts';
+import { numberAfterPrefix, numbered, RECORD, SEGMENT } from './names.ts';
 import type { LogStoreOptions } from './options.ts';
 import { unitOf } from './record.ts';
 import { retryAtStart } from './retry.ts';
 import { Registration } from './registration.ts';
 import { Replica } from './replica.ts';
-import { TIMEOUT_MS, Writer } from './writer.ts';
+import { COMMIT_TIMEOUT_MS, LogWriter } from './writer.ts';
 import { sleep } from '../../retry.ts';
 
 /*
@@ -27,10 +27,10 @@ import { sleep } from '../../retry.ts';
  * interface whose entries are called documents (names.ts lists them). Each commit is stored as a unit: its events and their claims. A
  * record (record.ts) is one document with the units that a node appended together.
  *
- * `LogStore` (below) connects the parts. `Writer` appends records, guarded by the `Fence`, whose unique token is called its word.
- * `Follower` watches the log, and `Replica` tests each unit with rule.ts and applies those that pass. `Compactor` turns finished segments
- * into archives and snapshots, which load.ts reads at startup and history.ts searches. Through `Registration`, the nodes exchange their
- * clocks, formats, and digests.
+ * `LogStore` (below) connects the parts. `LogWriter` appends records, guarded by the `Fence`, whose unique token is called its word.
+ * `LogFollower` watches the log, and `Replica` tests each unit with rule.ts and applies those that pass. `Compactor` turns finished
+ * segments into archives and snapshots, which load.ts reads at startup and history.ts searches. Through `Registration`, the nodes exchange
+ * their clocks, formats, and digests.
  */
 
 const HEARTBEAT_MS = 1000;
@@ -53,8 +53,8 @@ export class LogStore implements ReplicatedStore {
   readonly #options: LogStoreOptions;
   readonly #fence: Fence;
   readonly #replica: Replica;
-  readonly #follower: Follower;
-  readonly #writer: Writer;
+  readonly #follower: LogFollower;
+  readonly #writer: LogWriter;
   readonly #compactor: Compactor;
   readonly #registration: Registration;
   readonly #consistency: ConsistencyChecker;
@@ -79,13 +79,13 @@ export class LogStore implements ReplicatedStore {
       own: (record) => this.#writer.take(record),
       ended: (ending) => this.#consistency.add(ending),
     });
-    this.#follower = new Follower({
+    this.#follower = new LogFollower({
       ...common,
       deliver: (document) => this.#receive(document),
       newest: () => this.#replica.segments.at(-1)?.newest,
       readOn: () => this.#readOn(),
     });
-    this.#writer = new Writer({
+    this.#writer = new LogWriter({
       ...common,
       fence: this.#fence,
       replica: this.#replica,
@@ -145,21 +145,21 @@ export class LogStore implements ReplicatedStore {
   }
 
   async commit(events: readonly DomainEvent[]): Promise<void> {
-    if (this.#state !== 'open') throw unavailable('this node is starting or has stopped');
-    if (this.#options.readsOnly) throw unavailable(READS_ONLY);
-    if (this.#isDisputed) throw unavailable(DISPUTED);
+    if (this.#state !== 'open') throw storeUnavailable('this node is starting or has stopped');
+    if (this.#options.readsOnly) throw storeUnavailable(READS_ONLY);
+    if (this.#isDisputed) throw storeUnavailable(DISPUTED);
     const { formatOfEvent, format = FORMAT } = this.#options;
     const shared = this.#replica.format;
     if (shared < format && events.some((event) => (formatOfEvent?.(event) ?? 1) > shared))
-      throw unavailable('some nodes run an older version that does not support this kind of change: upgrade them');
+      throw storeUnavailable('some nodes run an older version that does not support this kind of change: upgrade them');
     await this.#writer.commit(unitOf(events, this.#options.reducers, this.#replica.position));
   }
 
   async barrier(): Promise<void> {
-    if (this.#state !== 'open') throw unavailable('this node is starting or has stopped');
+    if (this.#state !== 'open') throw storeUnavailable('this node is starting or has stopped');
     let timer: NodeJS.Timeout | undefined;
     const late = new Promise<never>((_, reject) => {
-      timer = setTimeout(() => reject(unavailable('no response in time')), TIMEOUT_MS);
+      timer = setTimeout(() => reject(storeUnavailable('no response in time')), COMMIT_TIMEOUT_MS);
     });
     try {
       await Promise.race([this.#follower.catchUp(), late]);
@@ -173,8 +173,8 @@ export class LogStore implements ReplicatedStore {
     for (const began = clock(); revision > this.#follower.position;) {
       await this.barrier();
       if (!readsOnly) return; // one barrier is enough: a client can only know a revision that was already written
-      if (clock() - began > TIMEOUT_MS)
-        throw unavailable('the standby has not yet caught up to the requested revision');
+      if (clock() - began > COMMIT_TIMEOUT_MS)
+        throw storeUnavailable('the standby has not yet caught up to the requested revision');
       await sleep(BEHIND_MS);
     }
   }
@@ -183,7 +183,7 @@ export class LogStore implements ReplicatedStore {
     if (this.#state === 'closed') return { writable: false, reason: 'not open' };
     const reason = this.#options.readsOnly ? READS_ONLY : this.#isDisputed ? DISPUTED : this.#writer.trouble;
     if (reason !== undefined) return { writable: false, reason };
-    const isSilent = this.#options.clock() - this.#follower.heard > TIMEOUT_MS;
+    const isSilent = this.#options.clock() - this.#follower.heard > COMMIT_TIMEOUT_MS;
     return isSilent ? { writable: false, reason: 'the store does not respond' } : { writable: true, reason: 'ok' };
   }
 
@@ -223,8 +223,8 @@ export class LogStore implements ReplicatedStore {
         const isOwn = this.#replica.record(document);
         this.#compactor.recorded(isOwn);
       } else if (name.startsWith(SEGMENT)) {
-        const number = numberIn(SEGMENT, name);
-        if (number !== this.#replica.number + 1) throw unavailable('the log was reinitialized: restart this node');
+        const number = numberAfterPrefix(SEGMENT, name);
+        if (number !== this.#replica.number + 1) throw storeUnavailable('the log was reinitialized: restart this node');
         this.#replica.begin(number, document);
         this.#compactor.began(document);
       } else if (name === this.#fence.name && !this.#fence.isOwn(value.toString())) {
@@ -240,7 +240,7 @@ export class LogStore implements ReplicatedStore {
     const view = await this.#options.engine.view();
     const from = this.#follower.position;
     const { number } = this.#replica;
-    if (!(await view.get(numbered(SEGMENT, number)))) throw unavailable(ASLEEP);
+    if (!(await view.get(numbered(SEGMENT, number)))) throw storeUnavailable(ASLEEP);
     const isBlind = await applyParts(await readParts(view, number), this.#replica);
     if (isBlind) this.#writer.loseTrack();
     this.#options.log('info', { from, to: view.position }, 'the log was compacted: caught up');
@@ -253,7 +253,7 @@ export class LogStore implements ReplicatedStore {
     this.#compactor.review();
     const dispute = this.#consistency.dispute;
     this.#isDisputed = dispute !== undefined;
-    if (dispute === 'by most') this.#die(unavailable(OUTVOTED));
+    if (dispute === 'by most') this.#die(storeUnavailable(OUTVOTED));
   }
 
   #die(error: PoolError): void {

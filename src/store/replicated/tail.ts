@@ -1,5 +1,5 @@
 import type { Condition, Document } from './engine.ts';
-import { parseRecord, type Unit, unitPosition } from './record.ts';
+import { type CommitUnit, parseRecord, unitPosition } from './record.ts';
 import type { DomainEvent } from '../reducers.ts';
 import type { Where } from '../history.ts';
 import { BlockIndex } from '../history-index/block-index.ts';
@@ -17,7 +17,7 @@ interface Entry {
 }
 
 /** A segment of the log as this node has seen it. */
-export class Segment {
+export class LogSegment {
   readonly number: number;
   /** The document that began this segment. */
   readonly begins: Document;
@@ -53,7 +53,7 @@ export class Segment {
   }
 
   /** @param units the decoded units of the record */
-  add(record: Document, units: readonly Unit[], refused: readonly number[]): void {
+  add(record: Document, units: readonly CommitUnit[], refused: readonly number[]): void {
     for (const [place, { events }] of units.entries())
       if (!refused.includes(place)) for (const event of events) this.#places.add(event, this.#entries.length);
     this.#entries.push({ record, refused });

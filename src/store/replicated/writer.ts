@@ -1,16 +1,16 @@
 import { PoolError } from '../../errors.ts';
-import { unavailable } from '../unavailable.ts';
+import { storeUnavailable } from '../unavailable.ts';
 import { Commit } from './commit.ts';
 import { EngineError } from './engine.ts';
 import { type Fence, FenceLost } from './fence.ts';
 import { numbered, RECORD, SEGMENT } from './names.ts';
 import type { LogStoreOptions } from './options.ts';
-import { MAX_UNITS, RECORD_BYTES, recordOf, type Unit } from './record.ts';
+import { type CommitUnit, encodeLogRecord, MAX_UNITS, RECORD_BYTES } from './record.ts';
 import type { Replica } from './replica.ts';
 import { sleep } from '../../retry.ts';
 
 /** How long a commit may wait for its outcome, chosen so that a client gets its response within 3 s. */
-export const TIMEOUT_MS = 2500;
+export const COMMIT_TIMEOUT_MS = 2500;
 const EXPIRE_MS = 250;
 const RETRY_MS = 200;
 /** After a record with fewer commits than this, the writer does not wait to gather the next batch. */
@@ -34,7 +34,7 @@ export interface WriterOptions extends Pick<LogStoreOptions, 'engine' | 'fatal' 
  * A commit counts as successful only when its record is delivered and its claims hold. No record is ever sent twice. If the outcome of an
  * append is unknown, the node moves its fence so that the record can no longer arrive, and waits until that move is delivered.
  */
-export class Writer {
+export class LogWriter {
   readonly #options: WriterOptions;
   #queue: Commit[] = [];
   /** The commits of the records that have been sent but not delivered yet, by record name. */
@@ -55,7 +55,7 @@ export class Writer {
   }
 
   /** @throws PoolError `conflict`, `commit_too_large`, `storage_full`, `store_unavailable` */
-  commit(unit: Unit): Promise<void> {
+  commit(unit: CommitUnit): Promise<void> {
     const commit = new Commit(unit, this.#options.clock());
     this.#queue.push(commit);
     this.#timer ??= setInterval(() => this.#expire(), EXPIRE_MS).unref();
@@ -74,7 +74,7 @@ export class Writer {
   /** Rejects all sent commits. Called when this node has missed records, and so can never learn the outcome of those commits. */
   loseTrack(): void {
     for (const name of [...this.#sent.keys()])
-      this.#drop(name, unavailable('this node missed records while it was disconnected'));
+      this.#drop(name, storeUnavailable('this node missed records while it was disconnected'));
   }
 
   /** Finds out whether writing works again. */
@@ -100,7 +100,7 @@ export class Writer {
   stop(): void {
     this.#isClosed = true;
     this.#trouble = 'this node is shutting down';
-    for (const commit of this.#open()) commit.reject(unavailable(this.#trouble));
+    for (const commit of this.#open()) commit.reject(storeUnavailable(this.#trouble));
   }
 
   die(error: FenceLost): void {
@@ -157,7 +157,7 @@ export class Writer {
     try {
       const appended = engine.append({
         name,
-        value: recordOf(batch.map(({ text }) => text)),
+        value: encodeLogRecord(batch.map(({ text }) => text)),
         units: batch.map(({ unit }) => unit),
         fence: [fence.name, fence.word],
         next: numbered(SEGMENT, number + 1),
@@ -220,12 +220,14 @@ export class Writer {
     return [...this.#queue, ...[...this.#sent.values()].flat()].filter(({ isSettled }) => !isSettled);
   }
 
-  /** Rejects commits that have waited for {@link TIMEOUT_MS}. A commit that was already sent may still take effect and be delivered. */
+  /**
+   * Rejects commits that have waited for {@link COMMIT_TIMEOUT_MS}. A commit that was already sent may still take effect and be delivered.
+   */
   #expire(): void {
     const open = this.#open();
-    const before = this.#options.clock() - TIMEOUT_MS;
+    const before = this.#options.clock() - COMMIT_TIMEOUT_MS;
     for (const commit of open)
-      if (commit.since <= before) commit.reject(unavailable(this.#trouble ?? 'no response in time'));
+      if (commit.since <= before) commit.reject(storeUnavailable(this.#trouble ?? 'no response in time'));
     if (open.length > 0) return;
     clearInterval(this.#timer);
     this.#timer = undefined;

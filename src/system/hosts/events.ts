@@ -1,9 +1,9 @@
-import type { Origin } from '../events.ts';
-import type { FilterFinding } from './filter.ts';
-import type { ConfiguredGuest } from './inventory.ts';
+import type { SystemOrigin } from '../events.ts';
+import type { StoredFilterFinding } from './filter.ts';
+import type { InventoryGuest } from './inventory.ts';
 
 /** A hold that a host still needs, and what may be using its address. */
-export interface KeptHold {
+export interface StoredKeptHold {
   readonly id: string;
   readonly by: 'running' | 'migration' | 'saved' | 'snapshot' | 'unchecked';
   /** The name of the snapshot. */
@@ -11,13 +11,13 @@ export interface KeptHold {
 }
 
 /** A VM that is missing from its hypervisor, although the agent did not see it being deleted. */
-export interface MissingVm {
+export interface StoredMissingVm {
   readonly vm_id: string;
   readonly remedy: string;
 }
 
 /** An address that a guest of a host may have, and that a restored backup contradicts. */
-export interface DisputedAddress {
+export interface StoredDisputedAddress {
   readonly vm_id: string;
   readonly vrf: string;
   readonly ip: string;
@@ -25,7 +25,7 @@ export interface DisputedAddress {
 }
 
 /** A guest's NIC that has no address from ippool, but may have leased the address of another VM with the same MAC. */
-export interface UnservedNic {
+export interface StoredUnservedNic {
   readonly vm_id: string;
   readonly mac: string;
   /** The IDs of the networks on its bridge. */
@@ -43,7 +43,7 @@ export interface ReportedSubnet {
 }
 
 /** How a host serves a network. */
-export interface HostSettings {
+export interface StoredHostSettings {
   readonly filter: 'off' | 'report' | 'enforce';
   /** Whether the host works beside another DHCP server. */
   readonly keep_dhcp: boolean;
@@ -67,7 +67,7 @@ export interface HostConnection {
 }
 
 /** The state of a host's agent. Written when it changes, and every few minutes as a sign of life. */
-export interface HostReported extends Origin {
+export interface HostReported extends SystemOrigin {
   readonly type: 'host_reported';
   readonly name: string;
   /** The IDs of the networks for which the agent feeds DHCP and DNS. */
@@ -85,7 +85,7 @@ export interface HostReported extends Origin {
   /** When a backup was restored, in milliseconds since 1970. It is present until the agent has registered its VMs again. */
   readonly restored_at?: number;
   /** With `restored_at`: the agent has registered everything else, so only these addresses still wait for it. Never empty. */
-  readonly disputed?: readonly DisputedAddress[];
+  readonly disputed?: readonly StoredDisputedAddress[];
   /** The version of the agent, if it has sent one. */
   readonly version?: string;
   /** The hardware identifiers that an agent first sent for this host. Only an operator's command changes them. */
@@ -93,20 +93,20 @@ export interface HostReported extends Origin {
   readonly refused?: RefusedMachine;
   /** When the agent was last heard from, in milliseconds since 1970. It is set only if something other than the agent caused this event. */
   readonly seen_at?: number;
-  readonly kept?: readonly KeptHold[];
-  readonly missing?: readonly MissingVm[];
-  readonly unserved?: readonly UnservedNic[];
+  readonly kept?: readonly StoredKeptHold[];
+  readonly missing?: readonly StoredMissingVm[];
+  readonly unserved?: readonly StoredUnservedNic[];
   /** The hosts of its Proxmox cluster, including itself. They can start its VMs without the service. */
   readonly peers?: readonly string[];
   /**
    * The guests that the host has found. If absent, the inventory is unchanged, or empty if the host had been declared dead. It is large,
    * so {@link ./table.ts} carries it over from the previous report.
    */
-  readonly inventory?: readonly ConfiguredGuest[];
+  readonly inventory?: readonly InventoryGuest[];
   /** The recent findings of the host's port filter. Absent if the filter is off. */
-  readonly filter?: readonly FilterFinding[];
+  readonly filter?: readonly StoredFilterFinding[];
   /** At most one entry for each network, by its ID. Absent: the agent does not report them. */
-  readonly settings?: readonly (HostSettings & { readonly network: string })[];
+  readonly settings?: readonly (StoredHostSettings & { readonly network: string })[];
   /** Whether the agent keeps the state of its guests up to date; see {@link ./guests.ts}. */
   readonly reports_guests?: true;
   /** The last connection from another machine. A service looks there for its successor. */
@@ -114,12 +114,12 @@ export interface HostReported extends Origin {
 }
 
 /** An operator vouches that neither the host's guests nor its dnsmasq run. The next report revives the host. */
-export interface HostDeclaredDead extends Origin {
+export interface HostDeclaredDead extends SystemOrigin {
   readonly type: 'host_declared_dead';
   readonly name: string;
 }
 
-export interface HostRemoved extends Origin {
+export interface HostRemoved extends SystemOrigin {
   readonly type: 'host_removed';
   readonly name: string;
 }

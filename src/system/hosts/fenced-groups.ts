@@ -1,7 +1,7 @@
-import type { Origin } from '../events.ts';
+import type { SystemOrigin } from '../events.ts';
 
 /** An operator vouches that a cluster manager starts these VMs on one of these hosts only after it has stopped or fenced the others. */
-export interface FencedGroupSet extends Origin {
+export interface FencedGroupSet extends SystemOrigin {
   readonly type: 'fenced_group_set';
   readonly name: string;
   readonly hosts: readonly string[];
@@ -9,7 +9,7 @@ export interface FencedGroupSet extends Origin {
   readonly vms: readonly string[];
 }
 
-interface FencedGroupRemoved extends Origin {
+interface FencedGroupRemoved extends SystemOrigin {
   readonly type: 'fenced_group_removed';
   readonly name: string;
 }

@@ -1,7 +1,7 @@
-import type { Origin } from '../events.ts';
+import type { SystemOrigin } from '../events.ts';
 
 /** Traffic from a guest that violates the rules of its host's port filter. */
-export interface FilterFinding {
+export interface StoredFilterFinding {
   readonly vm_id: string;
   /** `server`: DHCP offers or router advertisements. */
   readonly kind: 'address' | 'mac' | 'server';
@@ -14,7 +14,7 @@ export interface FilterFinding {
 }
 
 /** A host has reported a new finding. The event changes no state: it is for the audit log. */
-export interface FilterTriggered extends Origin {
+export interface FilterTriggered extends SystemOrigin {
   readonly type: 'filter_triggered';
   /** The host. */
   readonly name: string;
@@ -27,7 +27,7 @@ export interface FilterTriggered extends Origin {
   readonly text: string;
 }
 
-export interface ExemptionEvent extends Origin {
+export interface ExemptionEvent extends SystemOrigin {
   readonly type: 'filter_exemption_added' | 'filter_exemption_removed';
   /** The UUID of a domain in lower case, or the ID under which a user has entered its VM. */
   readonly name: string;

@@ -1,7 +1,7 @@
-import type { Origin } from '../events.ts';
+import type { SystemOrigin } from '../events.ts';
 
 /** An operator has forced the start of a VM. The event changes no state: it is for the audit log. */
-export interface StartForced extends Origin {
+export interface StartForced extends SystemOrigin {
   readonly type: 'start_forced';
   /** The host. */
   readonly name: string;

@@ -1,4 +1,4 @@
-import type { Origin } from '../events.ts';
+import type { SystemOrigin } from '../events.ts';
 
 /** For each host, the latest refused start is kept for at most this many VMs. */
 const MAX_REFUSALS = 100;
@@ -17,7 +17,7 @@ export interface OtherLease {
 }
 
 /** The state of an address that an agent serves. It has no times, so the renewal of a lease does not change it. */
-export interface GuestAddress extends Place {
+export interface GuestAddressState extends Place {
   readonly mac: string;
   /** `booting` means that the guest may not have asked for a lease yet, and `unknown` that no hypervisor has reported the VM. */
   readonly guest: 'booting' | 'running' | 'stopped' | 'unknown';
@@ -37,14 +37,14 @@ export interface GuestAddress extends Place {
 }
 
 /** A reason why dnsmasq does not serve some addresses. */
-export interface DhcpFault {
+export interface ReportedDhcpFault {
   readonly vrf: string;
   /** The CIDRs of networks, and single addresses. */
   readonly subjects: readonly string[];
   readonly text: string;
 }
 
-export interface RefusedStart {
+export interface ReportedRefusal {
   readonly vm_id: string;
   readonly hostname?: string;
   readonly macs: readonly string[];
@@ -57,37 +57,37 @@ export interface RefusedStart {
  * Reports changes among the guests of a host. The data is used to explain faults, extend leases, and stop takeovers, but never frees an
  * address.
  */
-export interface GuestsReported extends Origin {
+export interface GuestsReported extends SystemOrigin {
   readonly type: 'guests_reported';
   /** The name of the host. */
   readonly name: string;
-  readonly addresses?: readonly GuestAddress[];
+  readonly addresses?: readonly GuestAddressState[];
   readonly gone?: readonly Place[];
   /** The complete list of faults. If absent, they are unchanged. */
-  readonly faults?: readonly DhcpFault[];
-  readonly refusals?: readonly RefusedStart[];
+  readonly faults?: readonly ReportedDhcpFault[];
+  readonly refusals?: readonly ReportedRefusal[];
 }
 
 /** What is known about the guests of one host. */
-export class Guests {
-  readonly #addresses = new Map<string, GuestAddress>();
-  readonly #refusals = new Map<string, RefusedStart>();
-  #faults: readonly DhcpFault[] = [];
+export class HostGuests {
+  readonly #addresses = new Map<string, GuestAddressState>();
+  readonly #refusals = new Map<string, ReportedRefusal>();
+  #faults: readonly ReportedDhcpFault[] = [];
 
-  get addresses(): GuestAddress[] {
+  get addresses(): GuestAddressState[] {
     return [...this.#addresses.values()];
   }
 
-  get faults(): readonly DhcpFault[] {
+  get faults(): readonly ReportedDhcpFault[] {
     return this.#faults;
   }
 
   /** The latest refused start of each VM, by VM ID. */
-  get refusals(): ReadonlyMap<string, RefusedStart> {
+  get refusals(): ReadonlyMap<string, ReportedRefusal> {
     return this.#refusals;
   }
 
-  at(place: Place): GuestAddress | undefined {
+  at(place: Place): GuestAddressState | undefined {
     return this.#addresses.get(keyOf(place));
   }
 
@@ -103,7 +103,7 @@ export class Guests {
   }
 
   /** The events that recreate this state. */
-  snapshot({ name, at, actor, request_id }: Origin & { readonly name: string }): GuestsReported[] {
+  snapshot({ name, at, actor, request_id }: SystemOrigin & { readonly name: string }): GuestsReported[] {
     const base = { type: 'guests_reported', name, at, actor, request_id } as const;
     const { addresses, faults } = this;
     const events: GuestsReported[] = [{ ...base, faults }];

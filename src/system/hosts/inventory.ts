@@ -12,7 +12,7 @@ interface StaticAddress {
 }
 
 /** A guest as the files of a Proxmox cluster describe it, whether or not ippool serves it. */
-export interface ConfiguredGuest {
+export interface InventoryGuest {
   readonly vm_id: string;
   readonly vmid: string;
   readonly kind: 'VM' | 'container';
@@ -28,16 +28,16 @@ export interface ConfiguredGuest {
 }
 
 export interface StaticUse extends StaticAddress, Address {
-  readonly guest: ConfiguredGuest;
+  readonly guest: InventoryGuest;
 }
 
 /** The guests that one host has reported: its own, and those of other nodes that have static addresses. */
-export class Inventory {
-  readonly guests: readonly ConfiguredGuest[];
+export class HostInventory {
+  readonly guests: readonly InventoryGuest[];
   readonly uses: readonly StaticUse[];
   readonly #byValue = new SetMap<bigint, StaticUse>();
 
-  constructor(guests: readonly ConfiguredGuest[]) {
+  constructor(guests: readonly InventoryGuest[]) {
     this.guests = guests;
     this.uses = guests.flatMap((guest) =>
       (guest.addresses ?? []).flatMap((each) => {

@@ -1,7 +1,7 @@
 /*
  * This folder holds what the service knows about hypervisors. Each agent reports its host's state in a `HostReported` event (events.ts).
  * `HostTable`, below, keeps the latest report of each host, and indexes which hosts serve which networks. It also holds each host's
- * `Guests` and `Inventory`, the fenced groups, and the exemptions from the port filter.
+ * `HostGuests` and `HostInventory`, the fenced groups, and the exemptions from the port filter.
  *
  * reducer.ts connects the table to the stores. The decisions that produce these events are in service/hosts/.
  */
@@ -10,8 +10,8 @@ import { SetMap } from '../../collections/set-map.ts';
 import type { HostDeclaredDead, HostEvent, HostReported } from './events.ts';
 import { FencedGroupTable } from './fenced-groups.ts';
 import type { ExemptionEvent } from './filter.ts';
-import { Guests, type GuestsReported } from './guests.ts';
-import { Inventory } from './inventory.ts';
+import { type GuestsReported, HostGuests } from './guests.ts';
+import { HostInventory } from './inventory.ts';
 
 /** A hypervisor whose agent has registered. */
 export interface Host {
@@ -30,8 +30,8 @@ export class HostTable {
   readonly groups = new FencedGroupTable();
   readonly #hosts = new Map<string, Host>();
   readonly #exemptions = new Map<string, ExemptionEvent>();
-  readonly #guests = new Map<string, Guests>();
-  readonly #inventories = new Map<string, Inventory>();
+  readonly #guests = new Map<string, HostGuests>();
+  readonly #inventories = new Map<string, HostInventory>();
   /** For each network, the hosts that serve it, the hosts that have yet to report after a restore, and the hosts that used to serve it. */
   readonly #serving = new SetMap<string, string>();
   readonly #awaited = new SetMap<string, string>();
@@ -51,7 +51,7 @@ export class HostTable {
   }
 
   /** The state of each host's guests, by host name. */
-  get guests(): ReadonlyMap<string, Guests> {
+  get guests(): ReadonlyMap<string, HostGuests> {
     return this.#guests;
   }
 
@@ -61,7 +61,7 @@ export class HostTable {
   }
 
   /** The inventories of the hosts that are not declared dead, by host name. */
-  get inventories(): ReadonlyMap<string, Inventory> {
+  get inventories(): ReadonlyMap<string, HostInventory> {
     return this.#inventories;
   }
 
@@ -140,7 +140,7 @@ export class HostTable {
 
   applyGuests(event: GuestsReported): void {
     if (!this.#hosts.has(event.name)) return;
-    const guests = this.#guests.get(event.name) ?? new Guests();
+    const guests = this.#guests.get(event.name) ?? new HostGuests();
     guests.apply(event);
     this.#guests.set(event.name, guests);
   }
@@ -148,7 +148,7 @@ export class HostTable {
   #index(method: 'add' | 'delete', host: Host | undefined): void {
     if (!host || host.death) return;
     const { name, networks, former_networks = [], restored_at, disputed, inventory } = host.report;
-    if (method === 'add' && inventory) this.#inventories.set(name, new Inventory(inventory));
+    if (method === 'add' && inventory) this.#inventories.set(name, new HostInventory(inventory));
     else this.#inventories.delete(name);
     if (disputed) this.#disputing[method](name);
     for (const network of former_networks) this.#formerlyServing[method](network, name);

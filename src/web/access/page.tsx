@@ -2,14 +2,14 @@ import type { PageProps } from '../page.ts';
 import { type Tab, Tabs } from '../tabs.tsx';
 import { Roles } from './roles.tsx';
 import { Tenants } from './tenants.tsx';
-import { Tokens } from './tokens.tsx';
-import { Webhooks } from './webhooks.tsx';
+import { TokensTab } from './tokens.tsx';
+import { WebhooksTab } from './webhooks.tsx';
 
 const TABS: readonly Tab[] = [
-  [undefined, 'Tokens', Tokens, 'admin'],
+  [undefined, 'Tokens', TokensTab, 'admin'],
   ['roles', 'Roles', Roles, 'admin'],
   ['tenants', 'Tenants and quotas', Tenants, 'admin'],
-  ['webhooks', 'Webhooks', Webhooks, 'admin'],
+  ['webhooks', 'Webhooks', WebhooksTab, 'admin'],
 ];
 
 /** Tokens, roles, tenants, and webhooks. Only for admins. */

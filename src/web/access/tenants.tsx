@@ -1,9 +1,9 @@
 import { useState } from 'preact/hooks';
 import type { Tenant } from '../../client/client.ts';
 import type { PageProps } from '../page.ts';
-import { Command, Dialog, Field } from '../parts.tsx';
+import { CurlCommand, Dialog, Field } from '../parts.tsx';
 import { NETWORK_FILTERS, splitFilters, TEXT_FILTER } from '../table/filter.ts';
-import type { Column } from '../table/column.ts';
+import type { TableColumn } from '../table/column.ts';
 import { pageOf } from '../table/rows.ts';
 import { Table } from '../table/table.tsx';
 import { LimitFields, type Limits, listOf, quotasOf } from './limits.tsx';
@@ -14,7 +14,7 @@ export function Tenants({ client, live, route }: PageProps) {
   /** The tenant in the edit dialog. Its name is empty if it is being added. */
   const [edited, setEdited] = useState<Tenant>();
   const [removed, setRemoved] = useState<Tenant>();
-  const columns: readonly Column<Tenant>[] = [
+  const columns: readonly TableColumn<Tenant>[] = [
     { name: 'name', title: 'Name', value: ({ name }) => name, canSort: true, look: 'text' },
     { name: 'vrfs', title: 'VRFs', value: ({ vrfs }) => vrfs.join(', '), look: 'text' },
     { name: 'networks', title: 'Networks', value: ({ networks }) => networks.length, look: 'medium', canSort: true },
@@ -63,7 +63,7 @@ export function Tenants({ client, live, route }: PageProps) {
           onSubmit={() => client.tokens.removeTenant(removed.name)}
         >
           <p>Its networks stay, and belong to nobody. A tenant with tokens is not deleted.</p>
-          <Command method="DELETE" path={`/api/v1/tenants/${encodeURIComponent(removed.name)}`} />
+          <CurlCommand method="DELETE" path={`/api/v1/tenants/${encodeURIComponent(removed.name)}`} />
         </Dialog>
       )}
     </>
@@ -101,7 +101,7 @@ function EditTenant({ client, tenant, onClose }: EditProps) {
       <Field label="VRFs" value={vrfs} onInput={setVrfs} placeholder="blue, green" />
       <Field label="Networks in shared VRFs" value={networks} onInput={setNetworks} placeholder="web, 10.1.0.0/24" />
       <LimitFields value={limits} onChange={setLimits} />
-      <Command method="POST" path="/api/v1/tenants" body={body} />
+      <CurlCommand method="POST" path="/api/v1/tenants" body={body} />
     </Dialog>
   );
 }

@@ -3,16 +3,16 @@ import { TOKEN_ROLES } from '../../access/roles.ts';
 import type { Token } from '../../client/client.ts';
 import { HOUR_SECONDS } from '../../time-units.ts';
 import type { PageProps } from '../page.ts';
-import { Command, Dialog, Field, Time } from '../parts.tsx';
+import { CurlCommand, Dialog, Field, LocalTime } from '../parts.tsx';
 import { setQuery } from '../route.ts';
 import { signIn } from '../session.ts';
 import { NETWORK_FILTERS, splitFilters, TEXT_FILTER } from '../table/filter.ts';
-import type { Column } from '../table/column.ts';
+import type { TableColumn } from '../table/column.ts';
 import { pageOf } from '../table/rows.ts';
 import { Table } from '../table/table.tsx';
 import { LimitFields, listOf, NO_LIMITS, quotasOf } from './limits.tsx';
 import { tokensMatching } from './reach.ts';
-import { newSecret, Secret } from './secret.tsx';
+import { newBrowserSecret, SecretNotice } from './secret.tsx';
 
 const MAY: Readonly<Record<(typeof TOKEN_ROLES)[number], string>> = {
   viewer: 'reads networks and allocations',
@@ -29,9 +29,9 @@ type Form =
   | { readonly kind: 'show'; readonly name: string; readonly secret: string };
 
 /** The list of tokens, with dialogs to create, rotate, and revoke them. A secret is shown only once. */
-export function Tokens({ client, live, route }: PageProps) {
+export function TokensTab({ client, live, route }: PageProps) {
   const [form, setForm] = useState<Form>();
-  const columns: readonly Column<Token>[] = [
+  const columns: readonly TableColumn<Token>[] = [
     { name: 'name', title: 'Name', value: ({ name }) => name, canSort: true, look: 'text' },
     { name: 'role', title: 'Role', value: ({ role }) => role, canSort: true },
     { name: 'tenant', title: 'Tenant', value: ({ tenant }) => tenant, canSort: true, look: 'medium text' },
@@ -45,7 +45,7 @@ export function Tokens({ client, live, route }: PageProps) {
     {
       ...{ name: 'expires_at', title: 'Expires', look: 'medium', canSort: true as const },
       value: (token) => token.expires_at,
-      cell: (token) => (token.expires_at === null ? 'never' : <Time at={token.expires_at} />),
+      cell: (token) => (token.expires_at === null ? 'never' : <LocalTime at={token.expires_at} />),
     },
     {
       ...{ name: 'actions', title: '', look: 'actions', value: () => '' },
@@ -103,7 +103,7 @@ export function Tokens({ client, live, route }: PageProps) {
           onClose={close}
           onSubmit={() => Promise.resolve()}
         >
-          <Secret value={form.secret} hint={STORED} />
+          <SecretNotice value={form.secret} hint={STORED} />
         </Dialog>
       )}
       {form?.kind === 'revoke' && (
@@ -115,7 +115,7 @@ export function Tokens({ client, live, route }: PageProps) {
           onSubmit={() => client.tokens.revoke(form.token.id)}
         >
           <p>Every program that uses it is refused at once. What it has allocated stays.</p>
-          <Command method="DELETE" path={`/api/v1/tokens/${form.token.id}`} />
+          <CurlCommand method="DELETE" path={`/api/v1/tokens/${form.token.id}`} />
         </Dialog>
       )}
     </>
@@ -130,7 +130,7 @@ interface CreateProps extends Pick<PageProps, 'client'> {
 }
 
 function CreateToken({ client, isFirst, onClose }: CreateProps) {
-  const [secret] = useState(() => newSecret('ipp_'));
+  const [secret] = useState(() => newBrowserSecret('ipp_'));
   const [name, setName] = useState('');
   const [role, setRole] = useState<string>(isFirst ? 'admin' : 'allocator');
   const [tenant, setTenant] = useState('');
@@ -173,9 +173,9 @@ function CreateToken({ client, isFirst, onClose }: CreateProps) {
         </div>
         <LimitFields value={limits} onChange={setLimits} />
       </details>
-      <Secret value={secret} hint={STORED} />
+      <SecretNotice value={secret} hint={STORED} />
       {isFirst && <p>From then on, every request needs a token, also those of hooks on the same machine.</p>}
-      <Command method="POST" path="/api/v1/tokens" body={body} />
+      <CurlCommand method="POST" path="/api/v1/tokens" body={body} />
     </Dialog>
   );
 }
@@ -197,7 +197,7 @@ function Rotate({ token, onClose, onSubmit }: RotateProps) {
       onSubmit={() => onSubmit(seconds)}
     >
       <Field label="Hours for which the old one is still accepted" value={hours} onInput={setHours} />
-      <Command method="POST" path={`/api/v1/tokens/${token.id}/rotate`} body={{ grace_seconds: seconds }} />
+      <CurlCommand method="POST" path={`/api/v1/tokens/${token.id}/rotate`} body={{ grace_seconds: seconds }} />
     </Dialog>
   );
 }

@@ -3,13 +3,13 @@ import type { EVENT_TYPES } from '../../api/schemas/events.ts';
 import type { FailedEvent, Webhook } from '../../client/client.ts';
 import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
-import { Command, counted, Dialog, Field, Problem, Time } from '../parts.tsx';
+import { counted, CurlCommand, Dialog, ErrorMessage, Field, LocalTime } from '../parts.tsx';
 import { TEXT_FILTER } from '../table/filter.ts';
-import type { Column } from '../table/column.ts';
+import type { TableColumn } from '../table/column.ts';
 import { pageOf } from '../table/rows.ts';
 import { Table } from '../table/table.tsx';
 import { listOf } from './limits.tsx';
-import { newSecret, Secret } from './secret.tsx';
+import { newBrowserSecret, SecretNotice } from './secret.tsx';
 
 interface Form {
   readonly kind: 'failed' | 'test' | 'delete';
@@ -17,10 +17,10 @@ interface Form {
 }
 
 /** The list of webhooks, with the number of events that could not be delivered to each. */
-export function Webhooks({ client, live, route }: PageProps) {
+export function WebhooksTab({ client, live, route }: PageProps) {
   const [isAdding, setAdding] = useState(false);
   const [form, setForm] = useState<Form>();
-  const columns: readonly Column<Webhook>[] = [
+  const columns: readonly TableColumn<Webhook>[] = [
     { name: 'url', title: 'URL', value: ({ url }) => url, canSort: true, look: 'text' },
     { name: 'types', title: 'Events', value: ({ types }) => types?.join(', ') ?? 'all', look: 'medium text' },
     { name: 'problem', title: 'Last problem', value: ({ problem }) => problem, look: 'medium text' },
@@ -67,7 +67,7 @@ export function Webhooks({ client, live, route }: PageProps) {
       {form?.kind === 'test' && (
         <Dialog title="Send a test message?" action="Send" onClose={close} onSubmit={() => test(client, form.webhook)}>
           <p class="text">{form.webhook.url} gets a message of the type ping.</p>
-          <Command method="POST" path={`/api/v1/webhooks/${form.webhook.id}/test`} />
+          <CurlCommand method="POST" path={`/api/v1/webhooks/${form.webhook.id}/test`} />
         </Dialog>
       )}
       {form?.kind === 'delete' && (
@@ -79,7 +79,7 @@ export function Webhooks({ client, live, route }: PageProps) {
           onSubmit={() => client.webhooks.remove(form.webhook.id)}
         >
           <p class="text">{form.webhook.url} gets nothing any more.</p>
-          <Command method="DELETE" path={`/api/v1/webhooks/${form.webhook.id}`} />
+          <CurlCommand method="DELETE" path={`/api/v1/webhooks/${form.webhook.id}`} />
         </Dialog>
       )}
     </>
@@ -96,7 +96,7 @@ interface FormProps extends Pick<PageProps, 'client'> {
 }
 
 function AddWebhook({ client, onClose }: FormProps) {
-  const [secret] = useState(() => newSecret('whsec_'));
+  const [secret] = useState(() => newBrowserSecret('whsec_'));
   const [url, setUrl] = useState('');
   const [types, setTypes] = useState('');
   const chosen = listOf(types) as (typeof EVENT_TYPES)[number][];
@@ -110,8 +110,8 @@ function AddWebhook({ client, onClose }: FormProps) {
     >
       <Field label="URL" value={url} onInput={setUrl} placeholder="https://example.com/hook" isRequired />
       <Field label="Events" value={types} onInput={setTypes} placeholder="all, or ip_allocated, ip_released" />
-      <Secret value={secret} hint="The receiver checks the signatures with it." />
-      <Command method="POST" path="/api/v1/webhooks" body={body} />
+      <SecretNotice value={secret} hint="The receiver checks the signatures with it." />
+      <CurlCommand method="POST" path="/api/v1/webhooks" body={body} />
     </Dialog>
   );
 }
@@ -127,15 +127,15 @@ function Failed({ client, webhook, onClose }: FormProps & { readonly webhook: We
   };
   return (
     <Dialog title="Events that were not delivered" action="Send them again" onClose={onClose} onSubmit={resend}>
-      <Problem error={error} />
+      <ErrorMessage error={error} />
       <ul class="changes preview">
         {value.map(({ id, failed_at, reason }) => (
           <li key={id}>
-            <Time at={failed_at} /> <code>{id}</code> <small class="text">{reason}</small>
+            <LocalTime at={failed_at} /> <code>{id}</code> <small class="text">{reason}</small>
           </li>
         ))}
       </ul>
-      <Command method="POST" path={`/api/v1/webhooks/${webhook.id}/resend`} />
+      <CurlCommand method="POST" path={`/api/v1/webhooks/${webhook.id}/resend`} />
     </Dialog>
   );
 }

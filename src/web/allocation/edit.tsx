@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import type { Client, NetworkAllocation } from '../../client/client.ts';
-import { Command, Dialog, Field } from '../parts.tsx';
-import { addressesOf } from '../allocations/addresses.ts';
+import { CurlCommand, Dialog, Field } from '../parts.tsx';
+import { formatAllocation } from '../allocations/addresses.ts';
 
 interface FormProps {
   readonly client: Client;
@@ -19,12 +19,12 @@ export function EditAllocation({ client, allocation, onClose }: FormProps) {
   const body = { hostname, mac: mac.trim(), description, tags: list.filter((tag) => tag !== '') };
   const save = () => client.allocations.update(id, body);
   return (
-    <Dialog title={`Edit ${addressesOf(allocation)}`} action="Save" onClose={onClose} onSubmit={save}>
+    <Dialog title={`Edit ${formatAllocation(allocation)}`} action="Save" onClose={onClose} onSubmit={save}>
       <Field label="Host name" value={hostname} onInput={setHostname} placeholder="web-1.example.net" />
       <Field label="MAC" value={mac} onInput={setMac} placeholder="52:54:00:12:34:56" />
       <Field label="Description" value={description} onInput={setDescription} />
       <Field label="Tags" value={tags} onInput={setTags} placeholder="web, rack-7" />
-      <Command method="PATCH" path={`/api/v1/allocations/${id}`} body={body} />
+      <CurlCommand method="PATCH" path={`/api/v1/allocations/${id}`} body={body} />
     </Dialog>
   );
 }
@@ -37,7 +37,7 @@ export function GiveTo({ client, allocation, onClose }: FormProps) {
   const body = { vm_id: vm.trim(), ...(isForced && { force: true }) };
   return (
     <Dialog
-      title={`Give ${addressesOf(allocation)} to a VM`}
+      title={`Give ${formatAllocation(allocation)} to a VM`}
       action="Give"
       onClose={onClose}
       onSubmit={() => client.allocations.update(id, body)}
@@ -53,7 +53,7 @@ export function GiveTo({ client, allocation, onClose }: FormProps) {
           <span class="text">Take it from {owner}, which may still use it</span>
         </label>
       )}
-      <Command method="PATCH" path={`/api/v1/allocations/${id}`} body={body} />
+      <CurlCommand method="PATCH" path={`/api/v1/allocations/${id}`} body={body} />
     </Dialog>
   );
 }

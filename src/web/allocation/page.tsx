@@ -4,12 +4,12 @@ import { Age } from '../age.tsx';
 import { type Fact, FactList } from '../facts.tsx';
 import type { PageProps } from '../page.ts';
 import { useLoaded } from '../live.ts';
-import { Command, formatLabels, Problem, Time } from '../parts.tsx';
+import { CurlCommand, ErrorMessage, formatLabels, LocalTime } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { HostLink, readableId, VmLink } from '../vms/vm-link.tsx';
 import { EditAllocation, GiveTo } from './edit.tsx';
 import { Release, Renew } from '../allocations/forms.tsx';
-import { addressesOf } from '../allocations/addresses.ts';
+import { formatAllocation } from '../allocations/addresses.ts';
 import { Timeline } from '../allocations/timeline.tsx';
 
 /** The page of an allocation: its details, the earlier owners of its address, and the address history of its VM. */
@@ -21,7 +21,7 @@ export function AllocationPage({ client, live, id, can }: PageProps & { readonly
     ({ type }) => type.startsWith('ip_') || type === 'networks_reshaped',
   );
   const [form, setForm] = useState<'edit' | 'give' | 'release' | 'renew'>();
-  if (!allocation) return <Problem error={error} />;
+  if (!allocation) return <ErrorMessage error={error} />;
   const { ip, vrf, vm_id, status, expires_at } = allocation;
   const isLive = status === 'allocated';
   const canEdit = isLive && can('operate');
@@ -34,7 +34,7 @@ export function AllocationPage({ client, live, id, can }: PageProps & { readonly
       </a>
       <div class="tools">
         <h1>
-          <span class="address">{addressesOf(allocation)}</span>{' '}
+          <span class="address">{formatAllocation(allocation)}</span>{' '}
           <span class="text">{vm_id === null ? allocation.hostname : readableId(vm_id, allocation.hostname)}</span>{' '}
           {!isLive && <small class="tag">{status}</small>}
         </h1>
@@ -43,9 +43,9 @@ export function AllocationPage({ client, live, id, can }: PageProps & { readonly
         {canRelease && expires_at !== null && <button onClick={() => setForm('renew')}>Renew</button>}
         {canRelease && <button onClick={() => setForm('release')}>Release</button>}
       </div>
-      <Problem error={error} />
+      <ErrorMessage error={error} />
       <Facts allocation={allocation} />
-      <Command path={`/api/v1/allocations/${id}`} />
+      <CurlCommand path={`/api/v1/allocations/${id}`} />
       {can('audit') && (
         <div class="timelines">
           <Timeline client={client} live={live} of={{ ip, vrf }} />
@@ -89,7 +89,7 @@ function Facts({ allocation }: { readonly allocation: NetworkAllocation }) {
     ['Hypervisor', host !== undefined && <HostLink host={host} />],
     ['Migrates to', migrating_to],
     ['Lifetime', allocation.lifetime && (allocation.lifetime === 'run' ? 'Until the VM ends' : 'Kept for a later run')],
-    ['Allocated', <Time at={allocated_at} />],
+    ['Allocated', <LocalTime at={allocated_at} />],
     [
       'Last seen',
       seen !== undefined && (
@@ -100,8 +100,8 @@ function Facts({ allocation }: { readonly allocation: NetworkAllocation }) {
     ],
     ['Seen with', seen && <span class="address">{seen.mac}</span>],
     ['Conflict with', seen?.conflict_with && <span class="address conflict">{seen.conflict_with}</span>],
-    ['Lease ends', expires_at !== null && <Time at={expires_at} />],
-    ['Released', released_at !== null && <Time at={released_at} />],
+    ['Lease ends', expires_at !== null && <LocalTime at={expires_at} />],
+    ['Released', released_at !== null && <LocalTime at={released_at} />],
   ];
   return <FactList facts={facts} look="across panel" />;
 }

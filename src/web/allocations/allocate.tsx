@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks';
 import type { BulkItem, Client } from '../../client/client.ts';
 import { plural } from '../../plural.ts';
 import { useLoaded } from '../live.ts';
-import { Command, Dialog, Field, Problem } from '../parts.tsx';
+import { CurlCommand, Dialog, ErrorMessage, Field } from '../parts.tsx';
 import { useSettled } from './dry-run.tsx';
 
 /** The maximum number of networks that the network field suggests. */
@@ -47,7 +47,7 @@ export function Allocate({ client, onClose }: { readonly client: Client; readonl
       {requests.length <= 1 && <Field label="Address" value={ip} onInput={setIp} placeholder="any free one" />}
       <Field label="Lease in hours" value={hours} onInput={setHours} placeholder="no end" />
       {network !== '' && requests.length > 0 && <Outcome client={client} requests={requests} />}
-      <Command method="POST" path={path} body={body} />
+      <CurlCommand method="POST" path={path} body={body} />
     </Dialog>
   );
 }
@@ -94,7 +94,7 @@ function Outcome({ client, requests }: { readonly client: Client; readonly reque
   const allocations = JSON.parse(asked) as readonly BulkItem[];
   const load = async () => (allocations.length === 0 ? undefined : client.import({ allocations }, { dryRun: true }));
   const { value, error } = useLoaded(undefined, load, [client, asked]);
-  if (error !== undefined) return <Problem error={error} />;
+  if (error !== undefined) return <ErrorMessage error={error} />;
   if (!value) return null;
   const { allocations: added, unchanged, refused } = value;
   if (refused.length > 0) {

@@ -3,7 +3,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { ApiError, type NetworkAllocation } from '../../client/client.ts';
 import { useLoaded } from '../live.ts';
 import { Pending } from '../parts.tsx';
-import { addressesOf } from './addresses.ts';
+import { formatAllocation } from './addresses.ts';
 
 /** How long the user must pause typing before a dry run is sent, in milliseconds. */
 const PAUSE_MS = 300;
@@ -41,7 +41,7 @@ export function DryRun({ of, input = '', effect }: DryRunProps) {
     <ul class="effects" tabIndex={0} aria-label="What would happen">
       {of.map((allocation, index) => (
         <li key={allocation.id}>
-          <span class="address">{addressesOf(allocation)}</span>
+          <span class="address">{formatAllocation(allocation)}</span>
           <span class="text">{allocation.vm_id ?? allocation.hostname}</span>
           <small>{value.effects[index]}</small>
         </li>

@@ -1,8 +1,8 @@
 import { useState } from 'preact/hooks';
 import type { Client, NetworkAllocation } from '../../client/client.ts';
 import { HOUR_SECONDS } from '../../time-units.ts';
-import { Command, Dialog, Field, Time } from '../parts.tsx';
-import { addressesOf } from './addresses.ts';
+import { CurlCommand, Dialog, Field, LocalTime } from '../parts.tsx';
+import { formatAllocation } from './addresses.ts';
 import { DryRun, isGone } from './dry-run.tsx';
 import { withSameOwner } from './same-owner.ts';
 
@@ -28,7 +28,7 @@ async function each(
 }
 
 const titleOf = (verb: string, [first, ...others]: readonly NetworkAllocation[]) =>
-  others.length === 0 ? `${verb} ${first ? addressesOf(first) : ''}` : `${verb} ${others.length + 1} allocations`;
+  others.length === 0 ? `${verb} ${first ? formatAllocation(first) : ''}` : `${verb} ${others.length + 1} allocations`;
 
 export function Release({ client, allocations, onClose }: FormProps) {
   const [first] = allocations;
@@ -47,7 +47,7 @@ export function Release({ client, allocations, onClose }: FormProps) {
           return seconds > 0 ? `free for others in ${durationOf(seconds)}` : 'free for others at once';
         }}
       />
-      <Command method="POST" path={`/api/v1/allocations/${first?.id ?? ''}/release`} />
+      <CurlCommand method="POST" path={`/api/v1/allocations/${first?.id ?? ''}/release`} />
     </Dialog>
   );
 }
@@ -81,7 +81,7 @@ export function Renew({ client, allocations, onClose }: FormProps) {
                 'never ends'
               ) : (
                 <>
-                  ends <Time at={expires_at} hasDay />
+                  ends <LocalTime at={expires_at} hasDay />
                 </>
               )}
               {limited_ttl !== undefined && `: its pool permits ${durationOf(limited_ttl)}`}
@@ -89,7 +89,7 @@ export function Renew({ client, allocations, onClose }: FormProps) {
           );
         }}
       />
-      <Command method="POST" path={`/api/v1/allocations/${first?.id ?? ''}/renew`} {...(body && { body })} />
+      <CurlCommand method="POST" path={`/api/v1/allocations/${first?.id ?? ''}/renew`} {...(body && { body })} />
     </Dialog>
   );
 }
@@ -113,7 +113,7 @@ export function AddTag({ client, allocations, onClose }: FormProps) {
         input={tag}
         effect={async (one) => (await client.allocations.previewUpdate(one.id, { tags: tagsOf(one) })).tags.join(', ')}
       />
-      <Command
+      <CurlCommand
         method="PATCH"
         path={`/api/v1/allocations/${first?.id ?? ''}`}
         body={{ tags: first ? tagsOf(first) : [] }}

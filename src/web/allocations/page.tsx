@@ -8,21 +8,21 @@ import { useState } from 'preact/hooks';
 import type { NetworkAllocation } from '../../client/client.ts';
 import { parseAddress } from '../../net/address.ts';
 import type { PageProps } from '../page.ts';
-import { Time } from '../parts.tsx';
+import { LocalTime } from '../parts.tsx';
 import { linkTo } from '../route.ts';
-import type { Column } from '../table/column.ts';
-import { type Filter, NETWORK_FILTERS } from '../table/filter.ts';
+import type { TableColumn } from '../table/column.ts';
+import { NETWORK_FILTERS, type TableFilter } from '../table/filter.ts';
 import { changeQuery } from '../table/filter-bar.tsx';
 import type { RowsRequest } from '../table/rows.ts';
 import { Table } from '../table/table.tsx';
 import { VmLink } from '../vms/vm-link.tsx';
 import { Allocate } from './allocate.tsx';
 import { AddTag, Release, Renew } from './forms.tsx';
-import { addressesOf } from './addresses.ts';
+import { formatAllocation } from './addresses.ts';
 import { findAllocations, MATCHES } from './search.ts';
 import { Timeline } from './timeline.tsx';
 
-const FILTERS: readonly Filter[] = [
+const FILTERS: readonly TableFilter[] = [
   { name: 'text', title: 'Search', example: 'Address, VM, MAC, name, or tag' },
   ...NETWORK_FILTERS,
   { name: 'tag', title: 'Tag', example: 'rack-7' },
@@ -32,15 +32,15 @@ const FILTERS: readonly Filter[] = [
   { name: 'every', title: 'All matches', on: 'true' },
 ];
 
-const COLUMNS: readonly Column<NetworkAllocation>[] = [
+const COLUMNS: readonly TableColumn<NetworkAllocation>[] = [
   {
     name: 'ip',
     title: 'Address',
-    value: addressesOf,
+    value: formatAllocation,
     cell: (allocation) => (
       <>
         <a class="address" href={linkTo('allocations', allocation.id)}>
-          {addressesOf(allocation)}
+          {formatAllocation(allocation)}
         </a>{' '}
         {allocation.last_seen?.conflict_with && <small class="pill alarm">Conflict</small>}
         {allocation.vrf !== 'default' && (
@@ -80,7 +80,7 @@ const COLUMNS: readonly Column<NetworkAllocation>[] = [
     name: 'expires_at',
     title: 'Lease ends',
     value: ({ expires_at }) => expires_at,
-    cell: ({ expires_at }) => expires_at !== null && <Time at={expires_at} />,
+    cell: ({ expires_at }) => expires_at !== null && <LocalTime at={expires_at} />,
     look: 'wide',
   },
   { name: 'id', value: ({ id }) => id },

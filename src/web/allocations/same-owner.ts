@@ -1,5 +1,5 @@
 import type { Client, NetworkAllocation } from '../../client/client.ts';
-import { addressesOf } from './addresses.ts';
+import { formatAllocation } from './addresses.ts';
 
 /**
  * Reads an allocation again before it is changed. Its ID stays when it moves to another VM, as a floating address does.
@@ -11,5 +11,7 @@ export async function withSameOwner(client: Client, shown: NetworkAllocation): P
   const current = await client.allocations.get(shown.id);
   if (current.vm_id === shown.vm_id) return current;
   const move = `from ${shown.vm_id ?? 'no VM'} to ${current.vm_id ?? 'no VM'}`;
-  throw new Error(`${addressesOf(shown)} has moved ${move}, so it was not changed: load the page again, and check it`);
+  throw new Error(
+    `${formatAllocation(shown)} has moved ${move}, so it was not changed: load the page again, and check it`,
+  );
 }

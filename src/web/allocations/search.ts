@@ -4,7 +4,7 @@ import { parseMac } from '../../net/mac.ts';
 import { parseRange } from '../../net/range.ts';
 import { idsMatching } from '../networks/matching.ts';
 import { pageOf, type RowsRequest } from '../table/rows.ts';
-import { addressesOf } from './addresses.ts';
+import { formatAllocation } from './addresses.ts';
 
 /** The maximum number of matches that the service's search index returns. */
 export const MATCHES = 100;
@@ -47,12 +47,12 @@ async function narrow(client: Client, matches: readonly NetworkAllocation[], tex
   const address = parseAddress(text);
   if (address)
     allocations = allocations.filter((allocation) => {
-      const range = parseRange(addressesOf(allocation));
+      const range = parseRange(formatAllocation(allocation));
       return range !== undefined && range.first <= address.value && address.value <= range.last;
     });
   if ((account ?? platform ?? tier ?? region) !== undefined) {
     const ids = await idsMatching(client, { account, platform, tier, region });
     allocations = allocations.filter(({ network_id }) => ids.has(network_id));
   }
-  return pageOf(allocations, [{ name: 'ip', value: addressesOf }], { ...request, filters, sort: 'ip' });
+  return pageOf(allocations, [{ name: 'ip', value: formatAllocation }], { ...request, filters, sort: 'ip' });
 }

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import { ApiError, type Client, type HistoryQuery, type Tenure } from '../../client/client.ts';
 import { type Live, useLoaded } from '../live.ts';
-import { Problem, Time } from '../parts.tsx';
+import { ErrorMessage, LocalTime } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { readableId, VmLink } from '../vms/vm-link.tsx';
 
@@ -67,13 +67,14 @@ export function Timeline({ client, live, of, title }: TimelineProps) {
         </label>
         <Weekdays day={day} onChoose={setDay} />
       </div>
-      <Problem error={error} />
+      <ErrorMessage error={error} />
       <ol>
         {shown.map((tenure) => (
           <li key={`${tenure.ip} ${tenure.from}`} class={tenure.until === null ? 'now' : ''}>
             <Subject tenure={tenure} isVm={ip !== undefined} />
             <small>
-              <Time at={tenure.from} hasDay /> to {tenure.until === null ? 'now' : <Time at={tenure.until} hasDay />}
+              <LocalTime at={tenure.from} hasDay /> to{' '}
+              {tenure.until === null ? 'now' : <LocalTime at={tenure.until} hasDay />}
               {tenure.reason !== null && tenure.reason !== 'released' && `, ${REASONS[tenure.reason] ?? tenure.reason}`}
               {tenure.allocated_by !== null && `, allocated by ${tenure.allocated_by}`}
               {tenure.released_by !== null && `, released by ${tenure.released_by}`}

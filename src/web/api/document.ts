@@ -21,7 +21,7 @@ interface Parameter {
 
 type Content = Readonly<Record<string, { readonly schema: Schema }>>;
 
-export interface Operation {
+export interface DocumentedOperation {
   readonly operationId: string;
   readonly summary: string;
   readonly parameters: readonly Parameter[];
@@ -31,7 +31,7 @@ export interface Operation {
 
 export interface ApiDocument {
   readonly info: { readonly version: string; readonly description: string };
-  readonly paths: Readonly<Record<string, Readonly<Record<string, Operation>>>>;
+  readonly paths: Readonly<Record<string, Readonly<Record<string, DocumentedOperation>>>>;
   readonly components: { readonly schemas: Readonly<Record<string, Schema>> };
 }
 
@@ -50,16 +50,16 @@ export function withoutReferences(document: ApiDocument): ApiDocument {
 }
 
 /** An operation with its HTTP method and path. */
-export interface Call {
+export interface ApiCall {
   readonly method: string;
   readonly path: string;
-  readonly operation: Operation;
+  readonly operation: DocumentedOperation;
 }
 
 /** Groups the operations that match a search text by topic, such as `networks`, in the order of the document. */
-export function callsByTopic({ paths }: ApiDocument, text: string): ReadonlyMap<string, readonly Call[]> {
+export function callsByTopic({ paths }: ApiDocument, text: string): ReadonlyMap<string, readonly ApiCall[]> {
   const words = text.toLowerCase().split(/\s+/);
-  const topics = new Map<string, Call[]>();
+  const topics = new Map<string, ApiCall[]>();
   for (const [path, methods] of Object.entries(paths)) {
     for (const [name, operation] of Object.entries(methods)) {
       const method = name.toUpperCase();

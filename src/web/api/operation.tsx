@@ -1,9 +1,9 @@
 import type { ComponentChildren } from 'preact';
 import { CommandText, CopyButton, curlOf } from '../parts.tsx';
-import { type Call, exampleOf, objectIn, type Schema, typeOf } from './document.ts';
+import { type ApiCall, exampleOf, objectIn, type Schema, typeOf } from './document.ts';
 
 /** Shows an operation as one line that expands to its parameters, body, and responses. */
-export function OperationView({ call: { method, path, operation } }: { readonly call: Call }) {
+export function OperationView({ call: { method, path, operation } }: { readonly call: ApiCall }) {
   const body = operation.requestBody?.content['application/json']?.schema;
   const example = curlOf({ method, path, body: body && exampleOf(body) });
   const [good, bad] = [

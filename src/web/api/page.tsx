@@ -2,8 +2,8 @@ import { type ApiDocument, callsByTopic, withoutReferences } from './document.ts
 import { OperationView } from './operation.tsx';
 import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
-import { Command, Problem } from '../parts.tsx';
-import { urlOf } from '../root.ts';
+import { CurlCommand, ErrorMessage } from '../parts.tsx';
+import { consoleUrlOf } from '../root.ts';
 import { setQuery } from '../route.ts';
 
 /** The API reference, rendered from the OpenAPI document that the service also serves to programs. */
@@ -23,11 +23,11 @@ export function ApiPage({ client, route }: PageProps) {
           value={text}
           onInput={({ currentTarget }) => setQuery({ text: currentTarget.value })}
         />
-        <a class="button" href={urlOf('/api/v1/openapi.json')}>
+        <a class="button" href={consoleUrlOf('/api/v1/openapi.json')}>
           OpenAPI document
         </a>
       </div>
-      <Problem error={error} />
+      <ErrorMessage error={error} />
       {value && (
         <p class="hint">
           Version {value.info.version}. JSON over HTTP. Once there is a token, each request needs one:{' '}
@@ -43,7 +43,7 @@ export function ApiPage({ client, route }: PageProps) {
         </section>
       ))}
       {value && topics.length === 0 && <p class="empty">No operation matches.</p>}
-      <Command path="/api/v1/openapi.json" />
+      <CurlCommand path="/api/v1/openapi.json" />
     </>
   );
 }

@@ -1,12 +1,12 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import type { AuditEntry, Client } from '../../client/client.ts';
-import { sentenceOf } from './sentence.ts';
+import { auditSentenceOf } from './sentence.ts';
 import { useLoaded } from '../live.ts';
-import { differencesOf, textOf } from '../network/differences.ts';
-import { Problem } from '../parts.tsx';
+import { formatSetting, settingDifferencesOf } from '../network/differences.ts';
+import { ErrorMessage } from '../parts.tsx';
 import { linkTo } from '../route.ts';
-import { labelOf } from '../../api/field-labels.ts';
+import { fieldLabelOf } from '../../api/field-labels.ts';
 
 type Facts = Readonly<Record<string, unknown>>;
 
@@ -28,10 +28,10 @@ interface ChangeProps {
 }
 
 /** Shows an audit entry as a sentence, with a link to the changed object and expandable details. */
-export function Change({ client, entry }: ChangeProps) {
+export function AuditChange({ client, entry }: ChangeProps) {
   const [isOpen, setOpen] = useState(false);
   const { resource, action, details } = entry;
-  const [before = '', ...after] = sentenceOf(entry).split(resource);
+  const [before = '', ...after] = auditSentenceOf(entry).split(resource);
   const link = linkOf(entry);
   return (
     <>
@@ -56,17 +56,17 @@ function linkOf({ action, resource, details: { network } }: AuditEntry): string 
 /** Shows the old and new value of each changed setting, or all of the entry's details if the old values are unknown. */
 function Details({ client, entry }: ChangeProps) {
   const { value, error } = useLoaded(undefined, () => entryBefore(client, entry), [client, entry.id]);
-  if (!value) return <Problem error={error} />;
+  if (!value) return <ErrorMessage error={error} />;
   const [old] = value;
   const rows = old
-    ? differencesOf(old.details, entry.details).map(({ name, before, after }) => (
+    ? settingDifferencesOf(old.details, entry.details).map(({ name, before, after }) => (
         <Fact key={name} name={name}>
           <del>{before}</del> → <ins>{after}</ins>
         </Fact>
       ))
     : Object.entries(factsOf(entry.details)).map(([name, fact]) => (
         <Fact key={name} name={name}>
-          {textOf(fact)}
+          {formatSetting(fact)}
         </Fact>
       ));
   return rows.length === 0 ? <p class="hint">No setting differs from before.</p> : <dl class="facts">{rows}</dl>;
@@ -75,7 +75,7 @@ function Details({ client, entry }: ChangeProps) {
 function Fact({ name, children }: { readonly name: string; readonly children: ComponentChildren }) {
   return (
     <div>
-      <dt>{labelOf(name)}</dt>
+      <dt>{fieldLabelOf(name)}</dt>
       <dd>{children}</dd>
     </div>
   );
@@ -99,5 +99,5 @@ async function entryBefore(client: Client, entry: AuditEntry): Promise<AuditEntr
 /** Flattens metadata into the other settings, as the rest of the API does. Omits empty values and fields that the sentence shows. */
 function factsOf({ network: _, vrf: __, ip: ___, changed: ____, meta, ...facts }: Facts): Facts {
   const all = { ...facts, ...(meta as Facts | undefined) };
-  return Object.fromEntries(Object.entries(all).filter(([, value]) => textOf(value) !== 'none'));
+  return Object.fromEntries(Object.entries(all).filter(([, value]) => formatSetting(value) !== 'none'));
 }

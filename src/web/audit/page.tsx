@@ -1,18 +1,18 @@
 import type { AuditEntry, Client } from '../../client/client.ts';
 import { ACTIONS } from '../../api/audit-text.ts';
 import type { PageProps } from '../page.ts';
-import { Time } from '../parts.tsx';
+import { LocalTime } from '../parts.tsx';
 import { linkTo } from '../route.ts';
-import type { Column } from '../table/column.ts';
-import { type Filter, NETWORK_FILTERS } from '../table/filter.ts';
+import type { TableColumn } from '../table/column.ts';
+import { NETWORK_FILTERS, type TableFilter } from '../table/filter.ts';
 import { Table } from '../table/table.tsx';
-import { labelOf } from '../../api/field-labels.ts';
-import { sentenceOf } from './sentence.ts';
-import { Change } from './change.tsx';
+import { fieldLabelOf } from '../../api/field-labels.ts';
+import { auditSentenceOf } from './sentence.ts';
+import { AuditChange } from './change.tsx';
 
-const FILTERS: readonly Filter[] = [
+const FILTERS: readonly TableFilter[] = [
   { name: 'resource', title: 'Address or network', example: '10.1.0.9' },
-  { name: 'action', title: 'Action', options: ACTIONS, titleOf: labelOf },
+  { name: 'action', title: 'Action', options: ACTIONS, titleOf: fieldLabelOf },
   { name: 'user', title: 'By', example: 'ada@example.net' },
   { name: 'request_id', title: 'Request', example: '8756b98b8cb128db' },
   { name: 'vrf', title: 'VRF', example: 'default' },
@@ -21,20 +21,20 @@ const FILTERS: readonly Filter[] = [
   ...NETWORK_FILTERS,
 ];
 
-const columnsOf = (client: Client): readonly Column<AuditEntry>[] => [
+const columnsOf = (client: Client): readonly TableColumn<AuditEntry>[] => [
   {
     name: 'timestamp',
     title: 'Time',
     value: ({ timestamp }) => timestamp,
-    cell: ({ timestamp }) => <Time at={timestamp} />,
+    cell: ({ timestamp }) => <LocalTime at={timestamp} />,
   },
   { name: 'action', value: ({ action }) => action },
   { name: 'resource', value: ({ resource }) => resource },
   {
     name: 'details',
     title: 'Change',
-    value: sentenceOf,
-    cell: (entry) => <Change client={client} entry={entry} />,
+    value: auditSentenceOf,
+    cell: (entry) => <AuditChange client={client} entry={entry} />,
     look: 'text',
   },
   {

@@ -1,5 +1,5 @@
 import { auditText } from '../../api/audit-text.ts';
-import { wordsOf } from '../../api/field-labels.ts';
+import { fieldWordsOf } from '../../api/field-labels.ts';
 import type { AuditEntry } from '../../client/client.ts';
 
 type Facts = Readonly<Record<string, unknown>>;
@@ -15,7 +15,7 @@ const UPDATES: ReadonlySet<string> = new Set(['ip_updated', 'network_updated', '
  * Returns the API's sentence for an entry, followed by the changes that an update made. The changes are added here because programs parse
  * the API's sentence, so it cannot be extended.
  */
-export function sentenceOf(entry: Pick<AuditEntry, 'action' | 'resource' | 'details'>): string {
+export function auditSentenceOf(entry: Pick<AuditEntry, 'action' | 'resource' | 'details'>): string {
   const { action, details } = entry;
   if (action === 'reservation_removed' && details.reason === 'removed') return auditText({ ...entry, details: {} });
   const changes = UPDATES.has(action) ? changesText(details) : '';
@@ -42,7 +42,7 @@ function changeText(name: string, before: unknown, after: unknown): string {
   const [old, next] = [shortened(valueText(before)), shortened(valueText(after))];
   if (name === 'migrating_to') return next === '' ? `migration to ${old} ended` : `migration to ${next} began`;
   if (name === 'missing_since') return next === '' ? 'no longer missing' : 'reported missing';
-  const words = name === 'expires_at' ? 'expiry' : wordsOf(name);
+  const words = name === 'expires_at' ? 'expiry' : fieldWordsOf(name);
   if (next === '') return `${words} removed`;
   if (old === next) return `${words} changed`;
   return old === '' ? `${words} set to ${next}` : `${words} from ${old} to ${next}`;

@@ -1,6 +1,6 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { useScheme, useWidth } from '../map/surroundings.ts';
-import { Problem } from '../parts.tsx';
+import { ErrorMessage } from '../parts.tsx';
 import type * as Draw from './draw.ts';
 
 interface PlotProps {
@@ -33,7 +33,7 @@ export function Plot({ label, data, draw }: PlotProps) {
   return (
     <>
       <div class="chart" ref={place} role="img" aria-label={label} />
-      <Problem error={error} />
+      <ErrorMessage error={error} />
     </>
   );
 }

@@ -4,9 +4,9 @@ import type { Account, AccountRequest, Client } from '../../client/client.ts';
 import { listOf } from '../access/limits.tsx';
 import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
-import { Command, Dialog, Field, Pending, Problem, Select } from '../parts.tsx';
+import { CurlCommand, Dialog, Dropdown, ErrorMessage, Field, Pending } from '../parts.tsx';
 import { linkTo } from '../route.ts';
-import type { Column } from '../table/column.ts';
+import type { TableColumn } from '../table/column.ts';
 import { NETWORK_FILTERS, TEXT_FILTER } from '../table/filter.ts';
 import { LocalTable } from '../table/table.tsx';
 
@@ -19,11 +19,15 @@ const TEXTS = [
   ['description', 'Description', ''],
 ] as const;
 
-function field(name: Exclude<keyof Account, 'regions' | 'labels'>, title: string, look = 'wide text'): Column<Account> {
+function field(
+  name: Exclude<keyof Account, 'regions' | 'labels'>,
+  title: string,
+  look = 'wide text',
+): TableColumn<Account> {
   return { name, title, look, canSort: true, value: (account) => account[name] };
 }
 
-const COLUMNS: readonly Column<Account>[] = [
+const COLUMNS: readonly TableColumn<Account>[] = [
   field('key', 'Account', 'text'),
   field('name', 'Name', 'medium text'),
   field('platform', 'Platform'),
@@ -52,7 +56,7 @@ const FILTERS = [
 ] as const;
 
 /** Cloud accounts, projects, and hypervisor clusters. */
-export function Accounts({ client, live, route, can }: PageProps) {
+export function AccountsTab({ client, live, route, can }: PageProps) {
   const { value, error } = useLoaded(
     live,
     () => client.accounts.list(),
@@ -62,7 +66,7 @@ export function Accounts({ client, live, route, can }: PageProps) {
   const [form, setForm] = useState<{ readonly action: 'set' | 'forget'; readonly account?: Account }>();
   if (!value) return <Pending error={error} />;
   const isAdmin = can('admin');
-  const actions: Column<Account> = {
+  const actions: TableColumn<Account> = {
     name: 'actions',
     title: '',
     look: 'actions wrapping',
@@ -85,7 +89,7 @@ export function Accounts({ client, live, route, can }: PageProps) {
         columns={isAdmin ? [...COLUMNS, actions] : COLUMNS}
         filters={FILTERS}
         keyOf={(account) => account.key}
-        note={<Problem error={error} />}
+        note={<ErrorMessage error={error} />}
         path="/api/v1/accounts"
         empty="There is no account yet. A sync adds those that it finds."
       >
@@ -105,7 +109,7 @@ export function Accounts({ client, live, route, can }: PageProps) {
           onSubmit={() => client.accounts.remove(key)}
         >
           <p>Its networks keep the key. A sync that finds the account adds it again.</p>
-          <Command method="DELETE" path={`/api/v1/accounts/${key}`} />
+          <CurlCommand method="DELETE" path={`/api/v1/accounts/${key}`} />
         </Dialog>
       )}
     </>
@@ -147,14 +151,14 @@ function AccountForm({ client, account, all, onClose }: FormProps) {
         {TEXTS.map(([name, label, example]) => (
           <Field key={name} label={label} value={texts[name] ?? ''} onInput={set(name)} placeholder={example} />
         ))}
-        <Select<string>
+        <Dropdown<string>
           label="Tier"
           value={tier}
           options={{ '': 'none', ...Object.fromEntries(TIERS.map((each) => [each, each])) }}
           onChange={set('tier')}
         />
       </div>
-      <Command method="POST" path="/api/v1/accounts" body={body} />
+      <CurlCommand method="POST" path="/api/v1/accounts" body={body} />
     </Dialog>
   );
 }

@@ -1,3 +1,3 @@
-import type { Filter } from '../table/filter.ts';
+import type { TableFilter } from '../table/filter.ts';
 
-export const PROVIDER_FILTER: Filter = { name: 'provider', title: 'Provider', example: 'cloud' };
+export const PROVIDER_FILTER: TableFilter = { name: 'provider', title: 'Provider', example: 'cloud' };

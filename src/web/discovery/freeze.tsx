@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import type { Client, Freeze } from '../../client/client.ts';
-import { Command, counted, Dialog, Field, Time } from '../parts.tsx';
+import { counted, CurlCommand, Dialog, Field, LocalTime } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 
 interface FreezeProps {
@@ -24,7 +24,7 @@ export function FreezeProvider({ client, provider, onClose }: FreezeProps) {
     >
       <p>No further change begins there, even if it is approved. Syncs go on.</p>
       <Field label="Reason" value={reason} onInput={setReason} placeholder="incident 4711" />
-      <Command method="POST" path="/api/v1/freezes" body={body} />
+      <CurlCommand method="POST" path="/api/v1/freezes" body={body} />
     </Dialog>
   );
 }
@@ -44,7 +44,7 @@ export function UnfreezeProvider({ client, provider, onClose }: FreezeProps) {
         </a>{' '}
         are carried out from then on.
       </p>
-      <Command method="POST" path="/api/v1/freezes/lift" body={{ provider: provider?.name }} />
+      <CurlCommand method="POST" path="/api/v1/freezes/lift" body={{ provider: provider?.name }} />
     </Dialog>
   );
 }
@@ -53,7 +53,7 @@ export function UnfreezeProvider({ client, provider, onClose }: FreezeProps) {
 export function Freezes({ freezes }: { readonly freezes: readonly Freeze[] }) {
   return freezes.map(({ provider, by, at, reason, running }) => (
     <p key={provider} class="problem">
-      <Time at={at} /> {by} has frozen {provider ?? 'all providers'}
+      <LocalTime at={at} /> {by} has frozen {provider ?? 'all providers'}
       {reason !== null && `: ${reason}`}
       {running.length > 0 && (
         <small>

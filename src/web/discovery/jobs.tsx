@@ -1,14 +1,14 @@
 import type { Sync } from '../../client/client.ts';
 import type { PageProps } from '../page.ts';
-import { Pending, Problem, Time } from '../parts.tsx';
+import { ErrorMessage, LocalTime, Pending } from '../parts.tsx';
 import { linkTo } from '../route.ts';
-import type { Column } from '../table/column.ts';
+import type { TableColumn } from '../table/column.ts';
 import { pageOf, type RowsRequest } from '../table/rows.ts';
 import { Table } from '../table/table.tsx';
-import { changesOf, SyncState } from './sync-state.tsx';
+import { syncChangesText, SyncState } from './sync-state.tsx';
 import { useProviders } from './use-providers.ts';
 
-const COLUMNS: readonly Column<Sync>[] = [
+const COLUMNS: readonly TableColumn<Sync>[] = [
   {
     name: 'provider',
     title: 'Provider',
@@ -23,7 +23,7 @@ const COLUMNS: readonly Column<Sync>[] = [
     look: 'medium',
     canSort: true,
     value: ({ began_at }) => began_at,
-    cell: ({ began_at }) => <Time at={began_at} />,
+    cell: ({ began_at }) => <LocalTime at={began_at} />,
   },
   { name: 'ended_at', value: ({ ended_at }) => ended_at },
   { name: 'requested_by', title: 'By', look: 'wide text', value: ({ requested_by }) => requested_by },
@@ -34,7 +34,7 @@ const COLUMNS: readonly Column<Sync>[] = [
     value: ({ status }) => status,
     cell: (sync) => <SyncState sync={sync} />,
   },
-  { name: 'counts', title: 'Resources', look: 'medium', value: changesOf },
+  { name: 'counts', title: 'Resources', look: 'medium', value: syncChangesText },
   { name: 'problems', value: ({ problems }) => problems.map(({ message }) => message).join('; ') },
 ];
 const STATUS = {
@@ -44,7 +44,7 @@ const STATUS = {
 } as const;
 
 /** Lists the last sync of each provider, or the recent syncs of the selected provider. */
-export function Jobs(props: PageProps) {
+export function SyncsTab(props: PageProps) {
   const { client, route } = props;
   const { value: providers, error } = useProviders(props);
   if (!providers) return <Pending error={error} />;
@@ -68,7 +68,7 @@ export function Jobs(props: PageProps) {
       keyOf={(sync) => `${sync.provider} ${sync.sync}`}
       note={
         <>
-          <Problem error={error} />
+          <ErrorMessage error={error} />
           {provider === null && providers.length > 0 && (
             <p class="hint">The last sync of each provider. Choose one to see its earlier syncs.</p>
           )}

@@ -6,16 +6,16 @@
 
 import type { PageProps } from '../page.ts';
 import { type Tab, Tabs } from '../tabs.tsx';
-import { Accounts } from './accounts.tsx';
-import { Jobs } from './jobs.tsx';
-import { Providers } from './providers.tsx';
+import { AccountsTab } from './accounts.tsx';
+import { SyncsTab } from './jobs.tsx';
+import { ProvidersTab } from './providers.tsx';
 import { Resources } from './resources.tsx';
 
 const TABS: readonly Tab[] = [
-  [undefined, 'Providers', Providers, 'operate'],
-  ['accounts', 'Accounts', Accounts, 'read'],
+  [undefined, 'Providers', ProvidersTab, 'operate'],
+  ['accounts', 'Accounts', AccountsTab, 'read'],
   ['resources', 'Resources', Resources, 'read'],
-  ['jobs', 'Jobs', Jobs, 'operate'],
+  ['jobs', 'Jobs', SyncsTab, 'operate'],
 ];
 
 /** The clouds and hypervisors that ippool reads, and what they report. */

@@ -1,6 +1,6 @@
 import type { Client, Provider } from '../../client/client.ts';
 import { useLoaded } from '../live.ts';
-import { Command, counted, Dialog, Pending } from '../parts.tsx';
+import { counted, CurlCommand, Dialog, Pending } from '../parts.tsx';
 
 interface ActionProps {
   readonly client: Client;
@@ -24,7 +24,7 @@ export function TestProvider({ client, provider: { name }, onClose }: ActionProp
           {value.problem.message} <small>{value.problem.failure}</small>
         </p>
       )}
-      <Command method="POST" path={`/api/v1/providers/${name}/test`} />
+      <CurlCommand method="POST" path={`/api/v1/providers/${name}/test`} />
     </Dialog>
   );
 }
@@ -34,7 +34,7 @@ export function StartSync({ client, provider: { name }, onClose }: ActionProps) 
   return (
     <Dialog title={`Sync ${name} now?`} action="Sync" onClose={onClose} onSubmit={() => client.providers.sync(name)}>
       <p>ippool reads all that it has. That changes nothing there, and no network of the plan.</p>
-      <Command method="POST" path={`/api/v1/providers/${name}/sync`} />
+      <CurlCommand method="POST" path={`/api/v1/providers/${name}/sync`} />
     </Dialog>
   );
 }
@@ -49,7 +49,7 @@ export function CancelSync({ client, provider: { name }, onClose }: ActionProps)
       onSubmit={() => client.providers.cancel(name)}
     >
       <p>What it has found so far stays.</p>
-      <Command method="POST" path={`/api/v1/providers/${name}/cancel`} />
+      <CurlCommand method="POST" path={`/api/v1/providers/${name}/cancel`} />
     </Dialog>
   );
 }
@@ -65,7 +65,7 @@ export function RemoveProvider({ client, provider: { name, resources }, onClose 
       onSubmit={() => client.providers.remove(name)}
     >
       <p>ippool forgets the {counted(resources, 'resource')} that it has reported. The networks of the plan stay.</p>
-      <Command method="DELETE" path={`/api/v1/providers/${name}`} />
+      <CurlCommand method="DELETE" path={`/api/v1/providers/${name}`} />
     </Dialog>
   );
 }

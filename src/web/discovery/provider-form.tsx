@@ -1,8 +1,8 @@
 import { useState } from 'preact/hooks';
 import type { Client, Provider } from '../../client/client.ts';
 import { useLoaded } from '../live.ts';
-import { Command, Dialog, Field, Problem, Select } from '../parts.tsx';
-import { labelOf } from '../../api/field-labels.ts';
+import { CurlCommand, Dialog, Dropdown, ErrorMessage, Field } from '../parts.tsx';
+import { fieldLabelOf } from '../../api/field-labels.ts';
 
 /** The labels of the sync intervals, keyed by seconds. */
 const INTERVALS = {
@@ -52,14 +52,14 @@ export function ProviderForm({ client, provider, taken = [], onClose }: FormProp
       onClose={onClose}
       onSubmit={save}
     >
-      <Problem error={error} />
+      <ErrorMessage error={error} />
       {!provider && (
         <div class="pairs">
           <Field label="Name" value={name} onInput={setName} placeholder="cloud" isRequired />
-          <Select
+          <Dropdown
             label="Type"
             value={body.type}
-            options={Object.fromEntries(types.map((each) => [each.name, labelOf(each.name)]))}
+            options={Object.fromEntries(types.map((each) => [each.name, fieldLabelOf(each.name)]))}
             onChange={setType}
           />
         </div>
@@ -71,20 +71,20 @@ export function ProviderForm({ client, provider, taken = [], onClose }: FormProp
         {known.map(([setting, help]) => (
           <Field
             key={setting}
-            label={labelOf(setting)}
+            label={fieldLabelOf(setting)}
             hint={help}
             value={settings[setting] ?? ''}
             onInput={(value) => setSettings({ ...settings, [setting]: value })}
           />
         ))}
-        <Select<string>
+        <Dropdown<string>
           label="Sync"
           value={seconds}
           options={{ [seconds]: `every ${seconds} seconds`, ...INTERVALS }}
           onChange={setSeconds}
         />
       </div>
-      <Command method="POST" path="/api/v1/providers" body={body} />
+      <CurlCommand method="POST" path="/api/v1/providers" body={body} />
     </Dialog>
   );
 }

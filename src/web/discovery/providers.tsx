@@ -2,9 +2,9 @@ import { useState } from 'preact/hooks';
 import type { Provider } from '../../client/client.ts';
 import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
-import { amount, counted, Pending, Problem, Time } from '../parts.tsx';
+import { amount, counted, ErrorMessage, LocalTime, Pending } from '../parts.tsx';
 import { linkTo } from '../route.ts';
-import type { Column } from '../table/column.ts';
+import type { TableColumn } from '../table/column.ts';
 import { changeQuery } from '../table/filter-bar.tsx';
 import { TEXT_FILTER } from '../table/filter.ts';
 import { LocalTable } from '../table/table.tsx';
@@ -25,7 +25,7 @@ const FORMS = {
 } as const;
 type Action = keyof typeof FORMS;
 
-const COLUMNS: readonly Column<Provider>[] = [
+const COLUMNS: readonly TableColumn<Provider>[] = [
   {
     name: 'name',
     title: 'Provider',
@@ -72,7 +72,7 @@ function timeColumn(
   name: 'last_success_at' | 'next_at',
   title: string,
   otherwise: (row: Provider) => string,
-): Column<Provider> {
+): TableColumn<Provider> {
   return {
     name,
     title,
@@ -80,13 +80,13 @@ function timeColumn(
     value: ({ sync_state }) => sync_state[name],
     cell: (row) => {
       const at = row.sync_state[name];
-      return at === null ? <span class="hint">{otherwise(row)}</span> : <Time at={at} />;
+      return at === null ? <span class="hint">{otherwise(row)}</span> : <LocalTime at={at} />;
     },
   };
 }
 
 /** The sources that ippool reads, each with the state of its syncs. */
-export function Providers(props: PageProps) {
+export function ProvidersTab(props: PageProps) {
   const { client, live, route, can } = props;
   const { value, error, reload } = useProviders(props);
   const [form, setForm] = useState<{ readonly action: Action; readonly provider: Provider }>();
@@ -108,7 +108,7 @@ export function Providers(props: PageProps) {
   };
   const forAll = switchOf(null);
   const FormForAll = formForAll && FORMS[formForAll];
-  const actions: Column<Provider> = {
+  const actions: TableColumn<Provider> = {
     name: 'actions',
     title: '',
     look: 'actions wrapping',
@@ -137,7 +137,7 @@ export function Providers(props: PageProps) {
         keyOf={({ name }) => name}
         note={
           <>
-            <Problem error={error ?? frozen.error} />
+            <ErrorMessage error={error ?? frozen.error} />
             <Freezes freezes={freezes} />
           </>
         }

@@ -1,16 +1,16 @@
 import type { DiscoveredResource } from '../../client/client.ts';
 import type { PageProps } from '../page.ts';
-import { formatLabels, Time } from '../parts.tsx';
+import { formatLabels, LocalTime } from '../parts.tsx';
 import { linkTo } from '../route.ts';
-import type { Column } from '../table/column.ts';
-import { type Filter, filtersIn, NETWORK_FILTERS, searchQuery } from '../table/filter.ts';
+import type { TableColumn } from '../table/column.ts';
+import { filtersIn, NETWORK_FILTERS, searchQuery, type TableFilter } from '../table/filter.ts';
 import { Table } from '../table/table.tsx';
-import { labelOf } from '../../api/field-labels.ts';
+import { fieldLabelOf } from '../../api/field-labels.ts';
 import { PROVIDER_FILTER } from './filters.ts';
 
 type Row = DiscoveredResource;
 
-const FILTERS: readonly Filter[] = [
+const FILTERS: readonly TableFilter[] = [
   { name: 'text', title: 'Search', example: 'Name, id, address, MAC, or tag' },
   PROVIDER_FILTER,
   ...NETWORK_FILTERS.filter(({ name }) => ['account', 'region', 'label', 'within', 'containing'].includes(name)),
@@ -21,7 +21,7 @@ const FILTERS: readonly Filter[] = [
 
 const addressesOf = ({ resource: { cidrs, ip } }: Row) => cidrs?.join(' ') ?? ip;
 
-const COLUMNS: readonly Column<Row>[] = [
+const COLUMNS: readonly TableColumn<Row>[] = [
   {
     name: 'id',
     title: 'Resource',
@@ -49,7 +49,7 @@ const COLUMNS: readonly Column<Row>[] = [
     title: 'Last seen',
     look: 'wide',
     value: ({ last_seen }) => last_seen,
-    cell: ({ last_seen }) => <Time at={last_seen} />,
+    cell: ({ last_seen }) => <LocalTime at={last_seen} />,
   },
   { name: 'tags', value: ({ resource }) => formatLabels(resource.tags) },
   { name: 'key', value: ({ key }) => key },
@@ -68,14 +68,14 @@ function Facts({ row: { key, provider, status, first_seen, resource } }: { reado
       <dl class="facts">
         {facts.map(([fact, value]) => (
           <div key={fact}>
-            <dt>{labelOf(fact)}</dt>
+            <dt>{fieldLabelOf(fact)}</dt>
             <dd>{[value].flat().join(', ')}</dd>
           </div>
         ))}
         <div>
           <dt>First seen</dt>
           <dd>
-            <Time at={first_seen} />
+            <LocalTime at={first_seen} />
           </dd>
         </div>
       </dl>

@@ -1,5 +1,5 @@
 import type { Sync } from '../../client/client.ts';
-import { amount, counted, Time } from '../parts.tsx';
+import { amount, counted, LocalTime } from '../parts.tsx';
 
 const LOOKS = {
   running: '',
@@ -10,7 +10,7 @@ const LOOKS = {
 } as const satisfies Record<Sync['status'], string>;
 
 /** Describes the changes of a sync, such as `2 new, 1 stale`. */
-export function changesOf({ counts: { created, updated, stale, reclaimed } }: Sync): string {
+export function syncChangesText({ counts: { created, updated, stale, reclaimed } }: Sync): string {
   const parts = Object.entries({ new: created, changed: updated, stale, reclaimed }).filter(([, count]) => count > 0);
   return parts.map(([name, count]) => `${amount(count)} ${name}`).join(', ') || 'no changes';
 }
@@ -36,7 +36,7 @@ export function SyncState({ sync }: { readonly sync: Sync }) {
           </small>
         </>
       ) : (
-        <Time at={ended_at} />
+        <LocalTime at={ended_at} />
       )}
       {first && (
         <details>

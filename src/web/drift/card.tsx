@@ -1,9 +1,9 @@
 import { shownTagsOf } from '../../api/drift-words.ts';
 import type { ComponentChildren } from 'preact';
 import type { Drift } from '../../client/client.ts';
-import { formatLabels, Time } from '../parts.tsx';
+import { formatLabels, LocalTime } from '../parts.tsx';
 import { linkTo } from '../route.ts';
-import { labelOf } from '../../api/field-labels.ts';
+import { fieldLabelOf } from '../../api/field-labels.ts';
 
 const FACTS = ['Addresses', 'Name', 'VM', 'MAC', 'Account', 'Region', 'Tags'] as const;
 type Fact = (typeof FACTS)[number];
@@ -117,7 +117,7 @@ export function Card({ drift, children }: { readonly drift: Drift; readonly chil
         <h2>
           <span class="address">{subject}</span> <small class="tag">{severity}</small>{' '}
           <small>
-            {labelOf(kind)}
+            {fieldLabelOf(kind)}
             {vrf !== 'default' && ` in VRF ${vrf}`}
           </small>
         </h2>
@@ -129,7 +129,7 @@ export function Card({ drift, children }: { readonly drift: Drift; readonly chil
         )}
         {ignored && (
           <p class="hint">
-            Ignored by {ignored.by} until <Time at={ignored.until} hasDay />: {ignored.reason}
+            Ignored by {ignored.by} until <LocalTime at={ignored.until} hasDay />: {ignored.reason}
           </p>
         )}
         <div class="remedies">{children}</div>

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import { ApiError, type Client, type Drift } from '../../client/client.ts';
-import { Command, counted, Dialog, Field } from '../parts.tsx';
+import { counted, CurlCommand, Dialog, Field } from '../parts.tsx';
 
 /** How long the form suggests to ignore a drift. */
 const USUAL_DAYS = 30;
@@ -14,7 +14,7 @@ export interface DriftsProps {
 }
 
 /** Names drifts in a title: by the subject if there is only one, and otherwise by their number. */
-export function nameOf(drifts: readonly Drift[]): string {
+export function driftsTitleOf(drifts: readonly Drift[]): string {
   return drifts.length === 1 ? (drifts[0]?.subject ?? '') : counted(drifts.length, 'drift');
 }
 
@@ -47,7 +47,7 @@ export function Ignore({ client, drifts, onClose }: DriftsProps) {
   const body = { reason, until: new Date(`${day}T00:00`).toJSON() };
   return (
     <Dialog
-      title={`Ignore ${nameOf(drifts)}`}
+      title={`Ignore ${driftsTitleOf(drifts)}`}
       action="Ignore"
       onClose={onClose}
       onSubmit={() => each(drifts, (id) => client.drift.ignore(id, body))}
@@ -64,7 +64,7 @@ export function Ignore({ client, drifts, onClose }: DriftsProps) {
         />
       </label>
       <p>What still differs on that day is shown again.</p>
-      <Command method="POST" path={pathOf(drifts)} body={body} />
+      <CurlCommand method="POST" path={pathOf(drifts)} body={body} />
     </Dialog>
   );
 }
@@ -73,12 +73,12 @@ export function Ignore({ client, drifts, onClose }: DriftsProps) {
 export function StopIgnoring({ client, drifts, onClose }: DriftsProps) {
   return (
     <Dialog
-      title={`Stop ignoring ${nameOf(drifts)}?`}
+      title={`Stop ignoring ${driftsTitleOf(drifts)}?`}
       action="Stop ignoring"
       onClose={onClose}
       onSubmit={() => each(drifts, (id) => client.drift.unignore(id))}
     >
-      <Command method="DELETE" path={pathOf(drifts)} />
+      <CurlCommand method="DELETE" path={pathOf(drifts)} />
     </Dialog>
   );
 }

@@ -1,23 +1,23 @@
 import { useState } from 'preact/hooks';
-import { DRIFT_ACTIONS, DRIFT_KINDS, DRIFT_SEVERITIES, REMEDIES } from '../../api/drift-words.ts';
+import { DRIFT_ACTIONS, DRIFT_KIND_WORDS, DRIFT_SEVERITIES, REMEDIES } from '../../api/drift-words.ts';
 import type { Drift } from '../../client/client.ts';
 import { PROVIDER_FILTER } from '../discovery/filters.ts';
 import type { PageProps } from '../page.ts';
 import { Approve } from '../proposals/review.tsx';
 import { linkTo } from '../route.ts';
-import type { Column } from '../table/column.ts';
-import { type Filter, filtersIn, NETWORK_FILTERS } from '../table/filter.ts';
+import type { TableColumn } from '../table/column.ts';
+import { filtersIn, NETWORK_FILTERS, type TableFilter } from '../table/filter.ts';
 import { Table } from '../table/table.tsx';
-import { labelOf } from '../../api/field-labels.ts';
+import { fieldLabelOf } from '../../api/field-labels.ts';
 import { Card } from './card.tsx';
 import { type DriftsProps, Ignore, StopIgnoring } from './ignore.tsx';
-import { type Change, CHANGES, Propose } from './propose.tsx';
-import { type Remedy, RemedyAll, RemedySome, TITLES } from './remedy.tsx';
+import { CHANGES, type DriftActionName, Propose } from './propose.tsx';
+import { RemedyAll, type RemedyName, RemedySome, TITLES } from './remedy.tsx';
 import { Severities } from './severities.tsx';
 
-const FILTERS: readonly Filter[] = [
+const FILTERS: readonly TableFilter[] = [
   { name: 'severity', title: 'Severity', options: DRIFT_SEVERITIES },
-  { name: 'kind', title: 'Kind', options: DRIFT_KINDS, titleOf: labelOf },
+  { name: 'kind', title: 'Kind', options: DRIFT_KIND_WORDS, titleOf: fieldLabelOf },
   PROVIDER_FILTER,
   ...NETWORK_FILTERS,
   { name: 'vrf', title: 'VRF', example: 'default' },
@@ -26,7 +26,7 @@ const FILTERS: readonly Filter[] = [
 ];
 
 /** The columns that appear only in a CSV export. */
-const EXPORTED: readonly Column<Drift>[] = [
+const EXPORTED: readonly TableColumn<Drift>[] = [
   ...(['severity', 'kind', 'vrf', 'subject', 'id'] as const).map((name) => ({
     name,
     value: (drift: Drift) => drift[name],
@@ -38,7 +38,7 @@ const EXPORTED: readonly Column<Drift>[] = [
   { name: 'ignored_until', value: ({ ignored }) => ignored?.until },
 ];
 
-type Action = Remedy | Change | 'ignore' | 'unignore';
+type Action = RemedyName | DriftActionName | 'ignore' | 'unignore';
 const ACTIONS: Readonly<Record<Action, string>> = {
   ...TITLES,
   ...CHANGES,
@@ -71,7 +71,7 @@ export function DriftPage(props: PageProps) {
         )
       );
     });
-  const card: Column<Drift> = {
+  const card: TableColumn<Drift> = {
     name: 'problem',
     title: 'Difference',
     value: ({ problem }) => problem,
@@ -129,4 +129,4 @@ function ActionForm({ action, ...props }: DriftsProps & { readonly action: Actio
   return isChange(action) ? <Propose {...props} action={action} /> : <RemedySome {...props} remedy={action} />;
 }
 
-const isChange = (action: Action): action is Change => action in CHANGES;
+const isChange = (action: Action): action is DriftActionName => action in CHANGES;

@@ -1,28 +1,28 @@
 import { useState } from 'preact/hooks';
 import type { Drift } from '../../client/client.ts';
 import { useLoaded } from '../live.ts';
-import { amount, Command, Dialog, Pending } from '../parts.tsx';
+import { amount, CurlCommand, Dialog, Pending } from '../parts.tsx';
 import { Confirmations } from '../proposals/confirmation.tsx';
-import { ReasonField, reasonOf } from '../proposals/proposing-form.tsx';
-import { type DriftsProps, nameOf } from './ignore.tsx';
+import { ReasonField, reasonFieldOf } from '../proposals/proposing-form.tsx';
+import { type DriftsProps, driftsTitleOf } from './ignore.tsx';
 
-export type Change = NonNullable<Drift['action']>;
+export type DriftActionName = NonNullable<Drift['action']>;
 
 /** The button labels of the changes that make a provider match the plan. */
-export const CHANGES: Readonly<Record<Change, string>> = {
+export const CHANGES: Readonly<Record<DriftActionName, string>> = {
   create_subnet: 'Create there',
   delete_subnet: 'Delete there',
   tag_subnet: 'Tag there',
 };
 
 /** The dialog that proposes a change after showing its dry run. It stays open if the proposal for any drift is refused. */
-export function Propose({ client, drifts, action, onClose }: DriftsProps & { readonly action: Change }) {
+export function Propose({ client, drifts, action, onClose }: DriftsProps & { readonly action: DriftActionName }) {
   const [reason, setReason] = useState('');
   const ids = drifts.map(({ id }) => id);
   const { value, error } = useLoaded(undefined, () => client.drift.propose({ action, ids, dry_run: true }), [client]);
   const having = (outcome: string) => value?.results.filter((result) => result.outcome === outcome) ?? [];
   const shown = having('proposed');
-  const body = { action, ids: shown.map(({ id }) => id), ...reasonOf(reason), dry_run: false };
+  const body = { action, ids: shown.map(({ id }) => id), ...reasonFieldOf(reason), dry_run: false };
   const propose = async () => {
     const { proposed, failed, results } = await client.drift.propose(body);
     const first = results.find(({ outcome }) => outcome === 'failed');
@@ -30,7 +30,7 @@ export function Propose({ client, drifts, action, onClose }: DriftsProps & { rea
   };
   return (
     <Dialog
-      title={`${CHANGES[action]}: ${nameOf(drifts)}`}
+      title={`${CHANGES[action]}: ${driftsTitleOf(drifts)}`}
       action="Propose"
       isDangerous={action === 'delete_subnet'}
       isReady={shown.length > 0}
@@ -48,7 +48,7 @@ export function Propose({ client, drifts, action, onClose }: DriftsProps & { rea
         </p>
       ))}
       <ReasonField value={reason} onInput={setReason} />
-      <Command method="POST" path="/api/v1/drift/proposals" body={body} />
+      <CurlCommand method="POST" path="/api/v1/drift/proposals" body={body} />
     </Dialog>
   );
 }

@@ -2,13 +2,13 @@ import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Client, Drift, RemedyReport } from '../../client/client.ts';
 import { useLoaded } from '../live.ts';
-import { amount, Command, counted, Dialog, Pending, Select } from '../parts.tsx';
-import { type DriftsProps, nameOf } from './ignore.tsx';
+import { amount, counted, CurlCommand, Dialog, Dropdown, Pending } from '../parts.tsx';
+import { type DriftsProps, driftsTitleOf } from './ignore.tsx';
 
-export type Remedy = Drift['remedies'][number];
+export type RemedyName = Drift['remedies'][number];
 
 /** The button labels of the remedies. */
-export const TITLES: Readonly<Record<Remedy, string>> = {
+export const TITLES: Readonly<Record<RemedyName, string>> = {
   import: 'Import',
   link: 'Link',
   unlink: 'Unlink',
@@ -23,18 +23,18 @@ const SHOWN = 200;
 type Filter = Readonly<Record<string, string>>;
 
 /** The dialog that applies a remedy to the selected drifts. */
-export function RemedySome({ drifts, remedy, ...props }: DriftsProps & { readonly remedy: Remedy }) {
+export function RemedySome({ drifts, remedy, ...props }: DriftsProps & { readonly remedy: RemedyName }) {
   const request = { remedy, ids: drifts.map(({ id }) => id) };
-  return <RemedyForm {...props} title={`${TITLES[remedy]}: ${nameOf(drifts)}`} request={request} filter={{}} />;
+  return <RemedyForm {...props} title={`${TITLES[remedy]}: ${driftsTitleOf(drifts)}`} request={request} filter={{}} />;
 }
 
 /** The dialog that applies a remedy to every open drift that matches the filters, including those on other pages. */
 export function RemedyAll(props: Pick<FormProps, 'client' | 'filter' | 'onClose'>) {
-  const [remedy, setRemedy] = useState<Remedy>('import');
+  const [remedy, setRemedy] = useState<RemedyName>('import');
   const filters = Object.entries(props.filter).map(([name, value]) => `${name} ${value}`);
   return (
     <RemedyForm {...props} title="Remedy all" request={{ remedy }}>
-      <Select label="Remedy" value={remedy} options={TITLES} onChange={setRemedy} />
+      <Dropdown label="Remedy" value={remedy} options={TITLES} onChange={setRemedy} />
       <p class="hint text">
         For every drift{filters.length > 0 && ` with ${filters.join(', ')}`} that is open when you apply it.
       </p>
@@ -45,7 +45,7 @@ export function RemedyAll(props: Pick<FormProps, 'client' | 'filter' | 'onClose'
 interface FormProps {
   readonly client: Client;
   readonly title: string;
-  readonly request: { readonly remedy: Remedy; readonly ids?: string[] };
+  readonly request: { readonly remedy: RemedyName; readonly ids?: string[] };
   readonly filter: Filter;
   readonly onClose: () => void;
   readonly children?: ComponentChildren;
@@ -77,7 +77,7 @@ function RemedyForm({ client, title, request, filter, onClose, children }: FormP
     >
       {children}
       {report ? <DryRun report={report} /> : <Pending error={error} />}
-      <Command method="POST" path={`/api/v1/drift/remedies${search === '' ? '' : `?${search}`}`} body={body} />
+      <CurlCommand method="POST" path={`/api/v1/drift/remedies${search === '' ? '' : `?${search}`}`} body={body} />
     </Dialog>
   );
 }

@@ -5,7 +5,7 @@ import { useLoaded } from '../live.ts';
 import { AddNetwork } from '../networks/forms.tsx';
 import type { PageProps } from '../page.ts';
 import { CommandText, CopyButton } from '../parts.tsx';
-import { urlOf } from '../root.ts';
+import { consoleUrlOf } from '../root.ts';
 import { linkTo } from '../route.ts';
 
 /** The polling interval for the list of hosts, in milliseconds. */
@@ -30,7 +30,7 @@ function Steps({ client, can, summary, hasAllocations }: StepsProps & { readonly
   // A new installation has a built-in network, which does not count as completing the first step.
   const builtIn = networks.find(({ id }) => id === 'default');
   const network = networks.find((each) => each !== builtIn);
-  const setup = `ippool setup libvirt ${network ? '--bridge br0 ' : ''}--server ${urlOf('')}`;
+  const setup = `ippool setup libvirt ${network ? '--bridge br0 ' : ''}--server ${consoleUrlOf('')}`;
   const current = [network !== undefined, host !== undefined, hasAllocations].indexOf(false);
   return (
     <section class="first-steps" aria-labelledby="first-steps">

@@ -2,13 +2,13 @@ import { useState } from 'preact/hooks';
 import type { Finding } from '../../client/client.ts';
 import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
-import { Command, counted, Pending, Problem } from '../parts.tsx';
-import { Export } from '../table/export.tsx';
-import { type Filter, filtersIn, NETWORK_FILTERS, splitFilters, TEXT_FILTER } from '../table/filter.ts';
+import { counted, CurlCommand, ErrorMessage, Pending } from '../parts.tsx';
+import { ExportMenu } from '../table/export.tsx';
+import { filtersIn, NETWORK_FILTERS, splitFilters, type TableFilter, TEXT_FILTER } from '../table/filter.ts';
 import { ActiveFilters, FilterBar } from '../table/filter-bar.tsx';
 import { pageOf, type Valued } from '../table/rows.ts';
 import { rowsMatching } from './matching.ts';
-import { RuleGroup, SEVERITIES } from './rule-group.tsx';
+import { RuleGroup, SEVERITY_STYLES } from './rule-group.tsx';
 import { RULES, titleOfRule } from './rules.ts';
 
 /** The fields of a finding that are searched and exported. */
@@ -20,20 +20,20 @@ const COLUMNS: readonly Valued<Finding>[] = [
   { name: 'objects', value: ({ objects }) => objects.map(({ at }) => at).join(' ') },
   { name: 'command', value: ({ command }) => command },
 ];
-const FILTERS: readonly Filter[] = [
+const FILTERS: readonly TableFilter[] = [
   TEXT_FILTER,
   {
     name: 'severity',
     title: 'Severity',
-    options: Object.keys(SEVERITIES),
-    titleOf: (severity) => Object.entries(SEVERITIES).find(([name]) => name === severity)?.[1][0] ?? severity,
+    options: Object.keys(SEVERITY_STYLES),
+    titleOf: (severity) => Object.entries(SEVERITY_STYLES).find(([name]) => name === severity)?.[1][0] ?? severity,
   },
   { name: 'rule', title: 'Rule', options: RULES, titleOf: titleOfRule },
   ...NETWORK_FILTERS,
 ];
 
 /** Lists the findings of the health rules, grouped by rule, the most severe first. */
-export function Findings({ client, route }: PageProps) {
+export function FindingsTab({ client, route }: PageProps) {
   const [run, setRun] = useState(0);
   const { value: report, error } = useLoaded(undefined, () => client.check(), [client, run]);
   const set = filtersIn(route.query, FILTERS);
@@ -53,7 +53,7 @@ export function Findings({ client, route }: PageProps) {
       <div class="tools">
         <h1>Findings</h1>
         <FilterBar filters={FILTERS} query={route.query} />
-        <Export
+        <ExportMenu
           title="Findings"
           columns={COLUMNS}
           load={() => Promise.resolve({ rows: findings ?? [], next: undefined })}
@@ -62,7 +62,7 @@ export function Findings({ client, route }: PageProps) {
           Check again
         </button>
       </div>
-      <Problem error={error ?? filterError} />
+      <ErrorMessage error={error ?? filterError} />
       <p role="status">
         {found.join(', ')} in {counted(networks, 'network')} and {counted(allocations, 'allocation')}.
       </p>
@@ -81,7 +81,7 @@ export function Findings({ client, route }: PageProps) {
             : 'The checks have found no problem in the networks and allocations.'}
         </div>
       )}
-      <Command path="/api/v1/check" />
+      <CurlCommand path="/api/v1/check" />
     </section>
   );
 }

@@ -2,13 +2,13 @@ import { useState } from 'preact/hooks';
 import type { Conflict } from '../../client/client.ts';
 import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
-import { counted, Pending, Problem } from '../parts.tsx';
-import type { Column } from '../table/column.ts';
-import { labelOf } from '../../api/field-labels.ts';
+import { counted, ErrorMessage, Pending } from '../parts.tsx';
+import type { TableColumn } from '../table/column.ts';
+import { fieldLabelOf } from '../../api/field-labels.ts';
 import { SubjectTable } from './subject-table.tsx';
 import { Subjects } from './subjects.tsx';
 
-const COLUMNS: readonly Column<Conflict>[] = [
+const COLUMNS: readonly TableColumn<Conflict>[] = [
   {
     name: 'severity',
     title: 'Severity',
@@ -33,7 +33,7 @@ const COLUMNS: readonly Column<Conflict>[] = [
     title: 'Kind',
     look: 'medium fit',
     value: ({ kind }) => kind,
-    cell: ({ kind }) => labelOf(kind),
+    cell: ({ kind }) => fieldLabelOf(kind),
     canSort: true,
   },
   { name: 'object', value: ({ object }) => object?.at },
@@ -47,7 +47,7 @@ export function Integrity({ client, route }: PageProps) {
   const { conflicts, count, networks, allocations, replicas } = value;
   const note = (
     <>
-      <Problem error={error} />
+      <ErrorMessage error={error} />
       <p role="status">
         {counted(count, 'conflict')} in {counted(networks, 'network')} and {counted(allocations, 'allocation')}.
         {replicas && ` Other nodes with the same checksum: ${replicas.same} of ${replicas.same + replicas.different}.`}

@@ -6,13 +6,13 @@
 
 import type { PageProps } from '../page.ts';
 import { type Tab, Tabs } from '../tabs.tsx';
-import { Findings } from './findings.tsx';
+import { FindingsTab } from './findings.tsx';
 import { Integrity } from './integrity.tsx';
-import { Recommendations } from './recommendations.tsx';
+import { RecommendationsTab } from './recommendations.tsx';
 
 const TABS: readonly Tab[] = [
-  [undefined, 'Findings', Findings, 'read'],
-  ['recommendations', 'Recommendations', Recommendations, 'read'],
+  [undefined, 'Findings', FindingsTab, 'read'],
+  ['recommendations', 'Recommendations', RecommendationsTab, 'read'],
   ['integrity', 'Integrity', Integrity, 'audit'],
 ];
 

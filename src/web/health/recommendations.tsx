@@ -2,13 +2,13 @@ import { useState } from 'preact/hooks';
 import type { Recommendation } from '../../client/client.ts';
 import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
-import { Command, CommandText, Dialog, Field, Pending, Problem } from '../parts.tsx';
-import type { Column } from '../table/column.ts';
+import { CommandText, CurlCommand, Dialog, ErrorMessage, Field, Pending } from '../parts.tsx';
+import type { TableColumn } from '../table/column.ts';
 import { TEXT_FILTER } from '../table/filter.ts';
 import { SubjectTable } from './subject-table.tsx';
 import { Subjects } from './subjects.tsx';
 
-const COLUMNS: readonly Column<Recommendation>[] = [
+const COLUMNS: readonly TableColumn<Recommendation>[] = [
   { name: 'score', title: 'Score', look: 'fit', value: ({ score }) => score, canSort: true },
   { name: 'kind', value: ({ kind }) => kind },
   {
@@ -38,12 +38,12 @@ const FILTERS = [
 ] as const;
 
 /** The tab with recommendations for using the addresses better, most urgent first. */
-export function Recommendations({ client, route, can }: PageProps) {
+export function RecommendationsTab({ client, route, can }: PageProps) {
   const [run, setRun] = useState(0);
   const [dismissed, setDismissed] = useState<string>();
   const { value, error } = useLoaded(undefined, () => client.recommendations.list(), [client, run]);
   if (!value) return <Pending error={error} />;
-  const actions: Column<Recommendation> = {
+  const actions: TableColumn<Recommendation> = {
     name: 'actions',
     title: '',
     look: 'actions',
@@ -61,7 +61,7 @@ export function Recommendations({ client, route, can }: PageProps) {
         columns={can('operate') ? [...COLUMNS, actions] : COLUMNS}
         filters={FILTERS}
         keyOf={({ id }) => id}
-        note={<Problem error={error} />}
+        note={<ErrorMessage error={error} />}
         path="/api/v1/recommendations"
         empty="There is nothing to recommend."
       >
@@ -98,7 +98,7 @@ function Dismiss({ client, id, onDone, onClose }: DismissProps) {
     >
       <Field label="Reason" value={reason} onInput={setReason} placeholder="kept for the next rack" isRequired />
       <p>It comes back when the facts behind it change.</p>
-      <Command method="POST" path={`/api/v1/recommendations/${encodeURIComponent(id)}/dismiss`} body={{ reason }} />
+      <CurlCommand method="POST" path={`/api/v1/recommendations/${encodeURIComponent(id)}/dismiss`} body={{ reason }} />
     </Dialog>
   );
 }

@@ -7,7 +7,7 @@ import { Subjects } from './subjects.tsx';
 /** How many findings a group shows at first, and how many each click on "More" adds. */
 const STEP = 25;
 /** The label and the CSS class of each severity. */
-export const SEVERITIES = { error: ['Error', 'alarm'], warning: ['Warning', 'warn'], info: ['Note', ''] } as const;
+export const SEVERITY_STYLES = { error: ['Error', 'alarm'], warning: ['Warning', 'warn'], info: ['Note', ''] } as const;
 
 interface GroupProps {
   /** The findings, which all come from the same rule. */
@@ -19,7 +19,7 @@ interface GroupProps {
 export function RuleGroup({ findings, isOpen }: GroupProps) {
   const [count, setCount] = useState(STEP);
   const [{ rule, severity }] = findings;
-  const [name, look] = SEVERITIES[severity];
+  const [name, look] = SEVERITY_STYLES[severity];
   return (
     <details class="rule" open={isOpen}>
       <summary>

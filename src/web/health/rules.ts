@@ -1,4 +1,4 @@
-import { labelOf } from '../../api/field-labels.ts';
+import { fieldLabelOf } from '../../api/field-labels.ts';
 
 /** The heading for the findings of each health rule. */
 const TITLES: ReadonlyMap<string, string> = new Map([
@@ -25,5 +25,5 @@ const TITLES: ReadonlyMap<string, string> = new Map([
 export const RULES: readonly string[] = [...TITLES.keys()];
 
 export function titleOfRule(rule: string): string {
-  return TITLES.get(rule) ?? labelOf(rule);
+  return TITLES.get(rule) ?? fieldLabelOf(rule);
 }

@@ -3,7 +3,7 @@ import { joinCommand, USUAL_BRIDGES } from '../../api/join-command.ts';
 import type { NewJoinSecret } from '../../api/schemas/joining.ts';
 import type { Client } from '../../client/client.ts';
 import { listOf } from '../access/limits.tsx';
-import { Command, CommandText, CopyButton, Dialog, Field, STAY_OPEN } from '../parts.tsx';
+import { CommandText, CopyButton, CurlCommand, Dialog, Field, STAY_OPEN } from '../parts.tsx';
 
 /** Creates a join secret, and shows the line to run on the new host. */
 export function AddHypervisor({ client, onClose }: { readonly client: Client; readonly onClose: () => void }) {
@@ -79,7 +79,7 @@ export function AddHypervisor({ client, onClose }: { readonly client: Client; re
         placeholder="automatic"
         hint="Needed only behind a proxy or NAT. For a cluster, enter one per node."
       />
-      <Command
+      <CurlCommand
         method="POST"
         path={`/api/v1/hosts/${encodeURIComponent(name.trim() || 'NAME')}/join-secret`}
         body={body}

@@ -1,5 +1,5 @@
 import type { Client } from '../../client/client.ts';
-import { Command, Dialog } from '../parts.tsx';
+import { CurlCommand, Dialog } from '../parts.tsx';
 
 interface FormProps {
   readonly client: Client;
@@ -23,7 +23,7 @@ export function DeclareDead({ client, name, onClose }: FormProps) {
       <label class="check">
         <input type="checkbox" required />I have made sure that it is off
       </label>
-      <Command method="POST" path={`/api/v1/hosts/${encodeURIComponent(name)}/declare-dead`} />
+      <CurlCommand method="POST" path={`/api/v1/hosts/${encodeURIComponent(name)}/declare-dead`} />
     </Dialog>
   );
 }
@@ -37,7 +37,7 @@ export function RemoveHost({ client, name, onClose }: FormProps) {
       onSubmit={() => client.hosts.remove(name)}
     >
       <p>It has no VMs left.</p>
-      <Command method="DELETE" path={`/api/v1/hosts/${encodeURIComponent(name)}`} />
+      <CurlCommand method="DELETE" path={`/api/v1/hosts/${encodeURIComponent(name)}`} />
     </Dialog>
   );
 }

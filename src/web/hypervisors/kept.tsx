@@ -3,7 +3,7 @@ import type { Hold, MissingVm } from '../../api/schemas/hosts.ts';
 import { counted } from '../parts.tsx';
 
 /** Lists the held addresses of a hypervisor, each with the reason for its hold. */
-export function Holds({ holds }: { readonly holds: readonly Hold[] }) {
+export function HoldList({ holds }: { readonly holds: readonly Hold[] }) {
   return (
     <details class="below">
       <summary>

@@ -5,17 +5,17 @@ import type { Client, Host } from '../../client/client.ts';
 import { Age } from '../age.tsx';
 import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
-import { amount, CommandText, CopyButton, Pending, Problem } from '../parts.tsx';
-import { urlOf } from '../root.ts';
+import { amount, CommandText, CopyButton, ErrorMessage, Pending } from '../parts.tsx';
+import { consoleUrlOf } from '../root.ts';
 import { linkTo } from '../route.ts';
-import type { Column } from '../table/column.ts';
+import type { TableColumn } from '../table/column.ts';
 import { TEXT_FILTER } from '../table/filter.ts';
 import { LocalTable } from '../table/table.tsx';
 import { MoveAllVms } from '../vm/move.tsx';
 import { AddHypervisor } from './add.tsx';
 import { DeclareDead, RemoveHost } from './forms.tsx';
-import { Holds, MissingVms } from './kept.tsx';
-import { AgentStatus } from './status.tsx';
+import { HoldList, MissingVms } from './kept.tsx';
+import { AgentStatusBadge } from './status.tsx';
 
 /** An agent that falls silent causes no event, so the page asks again after this time; milliseconds. */
 const POLL_MS = 10_000;
@@ -28,7 +28,7 @@ interface Row extends Host {
   readonly vms: number | undefined;
 }
 
-const COLUMNS: readonly Column<Row>[] = [
+const COLUMNS: readonly TableColumn<Row>[] = [
   {
     name: 'name',
     title: 'Hypervisor',
@@ -54,7 +54,7 @@ const COLUMNS: readonly Column<Row>[] = [
     title: 'Agent',
     canSort: true,
     value: ({ status }) => status,
-    cell: ({ status }) => <AgentStatus status={status} />,
+    cell: ({ status }) => <AgentStatusBadge status={status} />,
   },
   {
     name: 'agent_version',
@@ -119,14 +119,14 @@ function Step({ host }: { readonly host: Host }) {
       {notes.map((note) => (
         <small class="below">{note}</small>
       ))}
-      {holds.length > 0 && <Holds holds={holds} />}
+      {holds.length > 0 && <HoldList holds={holds} />}
       {missing_vms.length > 0 && <MissingVms vms={missing_vms} />}
     </>
   );
 }
 
 function HowToConnect() {
-  const setup = `ippool setup libvirt --server ${urlOf('')}`;
+  const setup = `ippool setup libvirt --server ${consoleUrlOf('')}`;
   return (
     <>
       No agent has reported yet. To connect another machine, an admin chooses Add hypervisor. If libvirt runs on the
@@ -171,7 +171,7 @@ export function HypervisorsPage({ client, live, route, can }: PageProps) {
   const [chosen, choose] = useState<{ readonly action: Action; readonly name: string }>();
   const [isAdding, setAdding] = useState(false);
   if (!value) return <Pending error={error} />;
-  const actions: Column<Row> = {
+  const actions: TableColumn<Row> = {
     name: 'actions',
     title: '',
     look: 'actions',
@@ -193,7 +193,7 @@ export function HypervisorsPage({ client, live, route, can }: PageProps) {
         columns={can('allocate') ? [...COLUMNS, actions] : COLUMNS}
         filters={[TEXT_FILTER]}
         keyOf={({ name }) => name}
-        note={<Problem error={error} />}
+        note={<ErrorMessage error={error} />}
         path="/api/v1/hosts"
         empty={<HowToConnect />}
       >

@@ -9,7 +9,7 @@ const STATUSES = {
 } as const;
 
 /** @param props.status null: the hypervisor has no agent */
-export function AgentStatus({ status }: { readonly status: Host['status'] | null }) {
+export function AgentStatusBadge({ status }: { readonly status: Host['status'] | null }) {
   const [title, look] = STATUSES[status ?? 'none'];
   return <small class={`pill ${look}`}>{title}</small>;
 }

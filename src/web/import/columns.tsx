@@ -1,10 +1,10 @@
 import { useMemo } from 'preact/hooks';
 import { labelFieldFor } from '../../importer/label-columns.ts';
-import { FIELDS } from '../../importer/layout.ts';
+import { MAPPABLE_FIELDS } from '../../importer/layout.ts';
 import { type ColumnChoice, columnNameOf, IGNORE, isChoiceOf } from '../../input/columns.ts';
-import type { Row } from '../../input/table.ts';
+import type { InputRow } from '../../input/table.ts';
 import type { Understood } from './preview.ts';
-import { titleOf } from './wording.ts';
+import { fieldTitleOf } from './wording.ts';
 
 /** How many rows supply example values for each column. */
 const EXAMPLES = 3;
@@ -17,10 +17,10 @@ interface ColumnsProps {
 }
 
 /** Shows which field each column of a table is imported as, and lets the user change it. */
-export function Columns({ understood, choices, onChange }: ColumnsProps) {
+export function ImportColumns({ understood, choices, onChange }: ColumnsProps) {
   const { table, header, layout } = understood;
   const examples = useMemo(() => firstRowsOf(understood), [table, header]);
-  const fields = FIELDS.toSorted((a, b) => titleOf(a).localeCompare(titleOf(b)));
+  const fields = MAPPABLE_FIELDS.toSorted((a, b) => fieldTitleOf(a).localeCompare(fieldTitleOf(b)));
   const choose = (heading: string, index: number, field: string) => {
     const others = choices.filter((choice) => !isChoiceOf(choice, heading, index));
     onChange(field === '' ? others : [...others, { column: columnNameOf(header, index), field }]);
@@ -57,7 +57,7 @@ export function Columns({ understood, choices, onChange }: ColumnsProps) {
                 >
                   {[...new Set(['', IGNORE, labelFieldFor(heading, index), ...fields, field])].map((option) => (
                     <option key={option} value={option}>
-                      {option === '' ? 'Automatic' : titleOf(option)}
+                      {option === '' ? 'Automatic' : fieldTitleOf(option)}
                     </option>
                   ))}
                 </select>
@@ -71,8 +71,8 @@ export function Columns({ understood, choices, onChange }: ColumnsProps) {
   );
 }
 
-function firstRowsOf({ table, header }: Understood): Row[] {
-  const rows: Row[] = [];
+function firstRowsOf({ table, header }: Understood): InputRow[] {
+  const rows: InputRow[] = [];
   try {
     for (const row of table.rows) if (row.line > header.line && rows.push(row) === EXAMPLES) break;
   } catch {

@@ -2,9 +2,9 @@ import { useState } from 'preact/hooks';
 import { chosenSheets } from '../../importer/tables.ts';
 import { isChoiceOf } from '../../input/columns.ts';
 import { DATE_ORDERS } from '../../input/date.ts';
-import type { Table } from '../../input/table.ts';
+import type { InputTable } from '../../input/table.ts';
 import { shellWord } from '../../shell-quote.ts';
-import { Check, Field, Select } from '../parts.tsx';
+import { Check, Dropdown, Field } from '../parts.tsx';
 import { Folded } from '../settings/setting-field.tsx';
 import type { ImportChoices } from './preview.ts';
 
@@ -13,12 +13,12 @@ const ORDERS = { '': 'Automatic', dmy: 'Day, month, year', mdy: 'Month, day, yea
 interface OptionsProps {
   readonly choices: ImportChoices;
   /** The tables in the file. A workbook has one for each sheet. */
-  readonly tables: readonly Table[];
+  readonly tables: readonly InputTable[];
   readonly onChange: (change: Partial<ImportChoices>) => void;
 }
 
 /** The advanced import options, which most files do not need. */
-export function Options({ choices, tables, onChange }: OptionsProps) {
+export function ImportOptionsForm({ choices, tables, onChange }: OptionsProps) {
   const sheets = tables.flatMap(({ sheet }) => sheet ?? []);
   const { dates, skipsUnnamed, isStrict } = choices;
   const [vrfs, setVrfs] = useState('');
@@ -55,7 +55,7 @@ export function Options({ choices, tables, onChange }: OptionsProps) {
             />
           ))}
         <div class="pairs">
-          <Select<string>
+          <Dropdown<string>
             label="Order of dates"
             value={dates.order ?? ''}
             options={ORDERS}

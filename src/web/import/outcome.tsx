@@ -1,10 +1,10 @@
 import { describePlace, type FileRows, type RowListName } from '../../importer/file-rows.ts';
 import { withoutRepeats } from '../../importer/missing-networks.ts';
-import type { Outcome } from '../../importer/outcome.ts';
+import type { ImportOutcome } from '../../importer/outcome.ts';
 import type { RowNote } from '../../importer/totals.ts';
 import { isObject } from '../../input/json.ts';
 import { amount } from '../parts.tsx';
-import { reworded, titleOf } from './wording.ts';
+import { fieldTitleOf, reworded } from './wording.ts';
 
 const MAX_NOTES = 50;
 const MAX_ROWS = 5;
@@ -15,7 +15,7 @@ const SHOWN_FIELDS = {
 } as const;
 
 /** Lists the rows that the import refuses, skips, or changes, each with its line and the reason. */
-export function Notes({ outcome, rows }: { readonly outcome: Outcome; readonly rows: FileRows | undefined }) {
+export function Notes({ outcome, rows }: { readonly outcome: ImportOutcome; readonly rows: FileRows | undefined }) {
   const kinds: readonly (readonly [string, readonly RowNote[]])[] = [
     ['Refused', outcome.refused],
     ['Left out', outcome.leftOut],
@@ -70,7 +70,7 @@ export function FirstRows({ rows, list }: { readonly rows: FileRows; readonly li
           <thead>
             <tr>
               {fields.map((field) => (
-                <th key={field}>{titleOf(field)}</th>
+                <th key={field}>{fieldTitleOf(field)}</th>
               ))}
             </tr>
           </thead>

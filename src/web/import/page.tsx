@@ -1,7 +1,7 @@
 /*
  * The import page runs the same importer as `ippool import`, in the browser. Once a file is chosen, `review.tsx` holds the user's
- * `ImportChoices`, and after each change asks `preview.ts` to read the file and send a dry run. The resulting `Preview` supplies the column
- * mapping (`columns.tsx`), the expected result (`outcome.tsx`), and the function that runs the real import.
+ * `ImportChoices`, and after each change asks `preview.ts` to read the file and send a dry run. The resulting `ImportPreview` supplies the
+ * column mapping (`columns.tsx`), the expected result (`outcome.tsx`), and the function that runs the real import.
  */
 
 import { useState } from 'preact/hooks';

@@ -3,16 +3,16 @@ import type { FileRows } from '../../importer/file-rows.ts';
 import { readImportFile } from '../../importer/import-file.ts';
 import { checkRows, importRows } from '../../importer/import-rows.ts';
 import { checkImport, type ImportClient, type ImportStop, runImport } from '../../importer/import-run.ts';
-import type { Layout } from '../../importer/layout.ts';
+import type { TableLayout } from '../../importer/layout.ts';
 import { describeStop } from '../../importer/outcome.ts';
-import { partsOf } from '../../importer/parts.ts';
-import { type Content, contentOf } from '../../importer/tables.ts';
+import { exportPartsOf } from '../../importer/parts.ts';
+import { contentOf, type FileContent } from '../../importer/tables.ts';
 import type { Totals } from '../../importer/totals.ts';
 import type { Warn } from '../../input/decode.ts';
 import { fileError } from '../../input/file-error.ts';
 import { FILE_BYTES, MIB } from '../../input/limits.ts';
-import type { Row, Table } from '../../input/table.ts';
-import { titleOf } from './wording.ts';
+import type { InputRow, InputTable } from '../../input/table.ts';
+import { fieldTitleOf } from './wording.ts';
 
 export interface ImportChoices extends ReadChoices {
   /** Whether an invalid row in the file of another program stops the import. */
@@ -21,14 +21,14 @@ export interface ImportChoices extends ReadChoices {
 
 /** How the importer has interpreted the rows below one header. */
 export interface Understood {
-  readonly table: Table;
-  readonly header: Row;
+  readonly table: InputTable;
+  readonly header: InputRow;
   /** The meaning of the columns. It is absent if the importer stopped before determining it. */
-  readonly layout?: Layout;
+  readonly layout?: TableLayout;
 }
 
 /** The result of a dry run. */
-export interface Checked {
+export interface CheckedImport {
   readonly totals: Totals;
   /** Absent for an export of ippool. */
   readonly rows?: FileRows;
@@ -37,21 +37,21 @@ export interface Checked {
 }
 
 /** The result of reading and checking a file. After an error it still has the columns, so that the user can correct their mapping. */
-export interface Preview {
+export interface ImportPreview {
   readonly choices: ImportChoices;
-  format?: Content['format'];
-  tables: readonly Table[];
+  format?: FileContent['format'];
+  tables: readonly InputTable[];
   readonly understood: Understood[];
   readonly warnings: string[];
-  checked?: Checked;
+  checked?: CheckedImport;
   error?: unknown;
 }
 
 const noProgress = () => Promise.resolve({ advance: () => undefined, stop: () => undefined });
 
 /** Reads a file and checks it against the service, as `ippool import --dry-run` does. It never rejects. */
-export async function previewOf(client: ImportClient, file: File, choices: ImportChoices): Promise<Preview> {
-  const preview: Preview = { choices, tables: [], understood: [], warnings: [] };
+export async function previewOf(client: ImportClient, file: File, choices: ImportChoices): Promise<ImportPreview> {
+  const preview: ImportPreview = { choices, tables: [], understood: [], warnings: [] };
   try {
     preview.checked = await check(client, file, preview);
   } catch (error) {
@@ -60,7 +60,7 @@ export async function previewOf(client: ImportClient, file: File, choices: Impor
   return preview;
 }
 
-async function check(client: ImportClient, file: File, preview: Preview): Promise<Checked> {
+async function check(client: ImportClient, file: File, preview: ImportPreview): Promise<CheckedImport> {
   const { choices } = preview;
   const warn = (text: string) => void preview.warnings.push(text);
   const content = contentOf(await bytesOf(file), file.name, warn);
@@ -71,13 +71,13 @@ async function check(client: ImportClient, file: File, preview: Preview): Promis
     choices: validated(choices),
     warn,
     describeReading: (columns) =>
-      `Set ${columns.map(({ column, field }) => `"${column}" to "${titleOf(field)}"`).join(' and ')}`,
+      `Set ${columns.map(({ column, field }) => `"${column}" to "${fieldTitleOf(field)}"`).join(' and ')}`,
     listNetworks: () => client.networks.list(),
     onTables: (tables) => (preview.tables = tables),
     onLayout: (table, header, layout) => preview.understood.push({ table, header, layout }),
   });
   if ('records' in source) {
-    const options = { client, parts: () => partsOf(source.records()), advance: () => undefined };
+    const options = { client, parts: () => exportPartsOf(source.records()), advance: () => undefined };
     return {
       totals: await checkImport(options),
       run: (onStop) => runImport({ ...options, stopped: (stop: ImportStop) => onStop(describeStop(stop)) }),

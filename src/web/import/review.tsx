@@ -1,16 +1,16 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { Client } from '../../client/client.ts';
-import { describeNothing, outcomeOf, sentenceOf } from '../../importer/outcome.ts';
+import { describeNothing, importOutcomeOf, importSentenceOf } from '../../importer/outcome.ts';
 import { chosenSheets } from '../../importer/tables.ts';
 import type { Totals } from '../../importer/totals.ts';
 import { Check, CommandLine, counted, Pending } from '../parts.tsx';
-import { urlOf } from '../root.ts';
+import { consoleUrlOf } from '../root.ts';
 import { linkTo } from '../route.ts';
-import { Columns } from './columns.tsx';
+import { ImportColumns } from './columns.tsx';
 import { MissingNetworks } from './missing-networks.tsx';
-import { commandOf, Options } from './options.tsx';
+import { commandOf, ImportOptionsForm } from './options.tsx';
 import { FirstRows, Notes } from './outcome.tsx';
-import { type Checked, type ImportChoices, type Preview, previewOf, type Understood } from './preview.ts';
+import { type CheckedImport, type ImportChoices, type ImportPreview, previewOf, type Understood } from './preview.ts';
 import { reworded } from './wording.ts';
 
 /** A pause in typing after which the file is checked again; milliseconds. */
@@ -44,7 +44,7 @@ interface Run {
 /** Shows how a file is understood and what would happen, and imports it on request. */
 export function Review({ client, file }: { readonly client: Client; readonly file: File }) {
   const [choices, setChoices] = useState(NO_CHOICES);
-  const [preview, setPreview] = useState<Preview>();
+  const [preview, setPreview] = useState<ImportPreview>();
   const [run, setRun] = useState<Run>();
   useEffect(() => {
     let isCurrent = true;
@@ -61,7 +61,7 @@ export function Review({ client, file }: { readonly client: Client; readonly fil
     setRun(undefined);
     setChoices({ ...choices, ...some });
   };
-  const start = (checked: Checked) => {
+  const start = (checked: CheckedImport) => {
     const warnings: string[] = [];
     setRun({ warnings });
     checked
@@ -86,7 +86,7 @@ export function Review({ client, file }: { readonly client: Client; readonly fil
         <h2>How the file is understood</h2>
         <fieldset disabled={isRunning || isDone}>
           <Understanding preview={preview} choices={choices} onChange={change} />
-          <Options choices={choices} tables={preview.tables} onChange={change} />
+          <ImportOptionsForm choices={choices} tables={preview.tables} onChange={change} />
         </fieldset>
       </section>
       <section aria-busy={isChecking || isRunning}>
@@ -137,17 +137,17 @@ export function Review({ client, file }: { readonly client: Client; readonly fil
             </>
           )}
         </p>
-        {totals && <Notes outcome={outcomeOf(totals, checked?.rows)} rows={checked?.rows} />}
+        {totals && <Notes outcome={importOutcomeOf(totals, checked?.rows)} rows={checked?.rows} />}
         {checked?.rows && <FirstRows rows={checked.rows} list="networks" />}
         {checked?.rows && <FirstRows rows={checked.rows} list="allocations" />}
-        <CommandLine text={commandOf(file.name, choices, urlOf(''))} />
+        <CommandLine text={commandOf(file.name, choices, consoleUrlOf(''))} />
       </section>
     </div>
   );
 }
 
 interface UnderstandingProps {
-  readonly preview: Preview;
+  readonly preview: ImportPreview;
   readonly choices: ImportChoices;
   readonly onChange: (change: Partial<ImportChoices>) => void;
 }
@@ -161,7 +161,7 @@ function Understanding({ preview: { format, tables, understood }, choices, onCha
     return (
       <>
         {sections.map((section, index) => (
-          <Columns
+          <ImportColumns
             key={index}
             understood={section}
             choices={choices.columns}
@@ -189,12 +189,12 @@ function Understanding({ preview: { format, tables, understood }, choices, onCha
 
 interface VerdictProps {
   readonly totals: Totals;
-  readonly checked: Checked | undefined;
+  readonly checked: CheckedImport | undefined;
   readonly isDry: boolean;
 }
 
 function Verdict({ totals, checked, isDry }: VerdictProps) {
-  const { refused, leftOut } = outcomeOf(totals, checked?.rows);
+  const { refused, leftOut } = importOutcomeOf(totals, checked?.rows);
   const nothing = describeNothing(totals, checked?.rows);
   if (nothing !== undefined) {
     return (
@@ -206,7 +206,7 @@ function Verdict({ totals, checked, isDry }: VerdictProps) {
   if (refused.length === 0) {
     return (
       <p class="outcome" role="status">
-        <strong>{sentenceOf(totals, leftOut.length, isDry ? 'Would import' : 'Imported')}.</strong>
+        <strong>{importSentenceOf(totals, leftOut.length, isDry ? 'Would import' : 'Imported')}.</strong>
         {isDry && ' Nothing has changed yet.'}
       </p>
     );

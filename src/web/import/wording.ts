@@ -1,12 +1,12 @@
 import { labelKeyOf } from '../../importer/label-columns.ts';
 import { IGNORE } from '../../input/columns.ts';
-import { SETTINGS } from '../settings/network-settings.ts';
-import { labelOf } from '../../api/field-labels.ts';
+import { NETWORK_FORM_SETTINGS } from '../settings/network-settings.ts';
+import { fieldLabelOf } from '../../api/field-labels.ts';
 
 // The importer's messages use the API's field names and the CLI's flags. This file translates them to the page's labels and controls.
 
 const TITLES: Readonly<Record<string, string>> = {
-  ...Object.fromEntries(SETTINGS.map(({ name, label }) => [name, label])),
+  ...Object.fromEntries(NETWORK_FORM_SETTINGS.map(({ name, label }) => [name, label])),
   ip: 'Address',
   second_ip: 'Second address',
   second_mac: 'MAC of the second address',
@@ -27,11 +27,11 @@ const TITLES: Readonly<Record<string, string>> = {
   [IGNORE]: 'Ignore',
 };
 
-export function titleOf(field: string): string {
+export function fieldTitleOf(field: string): string {
   const key = labelKeyOf(field);
   if (key !== undefined) return `Label "${key}"`;
   const title = Object.hasOwn(TITLES, field) ? TITLES[field] : undefined;
-  return title ?? labelOf(field);
+  return title ?? fieldLabelOf(field);
 }
 
 const REMEDIES: readonly (readonly [RegExp, (...found: string[]) => string])[] = [
@@ -39,9 +39,9 @@ const REMEDIES: readonly (readonly [RegExp, (...found: string[]) => string])[] =
   [/add --map 'HEADING=cidr'/, () => 'set its column to "CIDR"'],
   [
     /add --map '(.+?)=(\w+)' or --map '.+?=ignore'/g,
-    (_, column, field) => `set "${column}" to "${titleOf(field)}" or "Ignore"`,
+    (_, column, field) => `set "${column}" to "${fieldTitleOf(field)}" or "Ignore"`,
   ],
-  [/add --map '(.+)=(\w+)'/, (_, column, field) => `set "${column}" to "${titleOf(field)}"`],
+  [/add --map '(.+)=(\w+)'/, (_, column, field) => `set "${column}" to "${fieldTitleOf(field)}"`],
   [/add --map name=vm_id/, () => 'turn on "Host names are VM names"'],
   [/add --date-order dmy, mdy, or ymd/, () => 'choose the "Order of dates" in the options'],
   [/add --utc-offset/, () => 'enter a "Time zone offset" in the options'],

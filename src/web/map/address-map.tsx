@@ -1,6 +1,6 @@
 /*
  * The address map draws a part of a network as a grid of cells, each for one address or a block of addresses. The service sends a
- * `NetworkMap` with one character, called a mark, for each cell. `Part` (`part.ts`) converts between cells and addresses, `grid.ts` lays
+ * `NetworkMap` with one character, called a mark, for each cell. `MapPart` (`part.ts`) converts between cells and addresses, `grid.ts` lays
  * the cells out in rows or along a Hilbert curve, and `draw.ts` copies each mark's image (`tiles.ts`) to a canvas. This file handles
  * selection and zoom.
  */
@@ -12,7 +12,7 @@ import { Axes, ROW_LABEL_WIDTH } from './axes.tsx';
 import { drawCells, type Picture } from './draw.ts';
 import { Legend } from './legend.tsx';
 import { Outline } from './outline.tsx';
-import { Part } from './part.ts';
+import { MapPart } from './part.ts';
 import { type Tiles, tilesFor } from './tiles.ts';
 import { useScheme, useWidth } from './surroundings.ts';
 
@@ -46,7 +46,7 @@ interface MapProps {
  * with + and -.
  */
 export function AddressMap({ map, choice, onMove, onRange, describe, actions }: MapProps) {
-  const part = useMemo(() => new Part(map), [map]);
+  const part = useMemo(() => new MapPart(map), [map]);
   const [start] = useState<Selection>({ from: part.addressOf(0), to: part.addressOf(0) });
   const [selection, select] = useState(start);
   const [hovered, hover] = useState<number>();
@@ -174,7 +174,7 @@ export function AddressMap({ map, choice, onMove, onRange, describe, actions }: 
 }
 
 /** Draws the cells when they change. */
-function usePicture(part: Part, side: number) {
+function usePicture(part: MapPart, side: number) {
   const cells = useRef<HTMLCanvasElement>(null);
   const scheme = useScheme();
   const [tiles, setTiles] = useState<Tiles>();

@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact';
-import type { Part } from './part.ts';
+import type { MapPart } from './part.ts';
 
 /** The width of the row labels, which show the first address of each row, in pixels. */
 export const ROW_LABEL_WIDTH = 56;
@@ -7,7 +7,7 @@ export const ROW_LABEL_WIDTH = 56;
 const [LINE, COLUMN, WIDE_COLUMN] = [14, 28, 48] as const;
 
 interface AxesProps {
-  readonly part: Part;
+  readonly part: MapPart;
   /** The side length of a cell, in pixels. */
   readonly side: number;
   readonly children: ComponentChildren;
@@ -33,7 +33,7 @@ export function Axes({ part, side, children }: AxesProps) {
 }
 
 /** Labels the two quarters at the ends of a row with their CIDRs. */
-function Quarters({ part, row }: { readonly part: Part; readonly row: number }) {
+function Quarters({ part, row }: { readonly part: MapPart; readonly row: number }) {
   const { columns, indexAt } = part.grid;
   return (
     <div class="map-axis quarters address">

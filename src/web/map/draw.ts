@@ -1,12 +1,12 @@
-import type { Grid } from './grid.ts';
-import type { Part } from './part.ts';
+import type { MapGrid } from './grid.ts';
+import type { MapPart } from './part.ts';
 import type { Tiles } from './tiles.ts';
 
 /** How long a changed cell takes to fade in, in milliseconds. */
 const FADE_MS = 400;
 
 export interface Picture {
-  readonly part: Part;
+  readonly part: MapPart;
   readonly tiles: Tiles;
   /** The side length of a cell, in canvas pixels. */
   readonly size: number;
@@ -63,7 +63,7 @@ function commonest(marks: string): string {
   return most?.[0] ?? '.';
 }
 
-function sized(canvas: HTMLCanvasElement, { columns, rows }: Grid, size: number): CanvasRenderingContext2D {
+function sized(canvas: HTMLCanvasElement, { columns, rows }: MapGrid, size: number): CanvasRenderingContext2D {
   const [width, height] = [columns * size, rows * size];
   const context = canvas.getContext('2d');
   if (!context) throw new Error('This browser draws no maps');

@@ -1,7 +1,7 @@
 /** The number of cells per row in the row layout. As in a hex dump, the addresses in a column then share their low bits. */
 const IN_ROW = 32;
 /** Maps the index of each cell to its place on the screen, and back. A place is y × columns + x. */
-export interface Grid {
+export interface MapGrid {
   readonly columns: number;
   readonly rows: number;
   readonly placeOf: Uint16Array;
@@ -21,7 +21,7 @@ const TURNS = [1, 0, 0, 2] as const;
  *
  * @param turn of the curve in this part, see {@link turnIn}; undefined: the cells are few, or no power of 4, and in rows
  */
-export function gridOf(count: number, turn?: number): Grid {
+export function gridOf(count: number, turn?: number): MapGrid {
   const columns = turn === undefined ? Math.min(count, IN_ROW) : Math.sqrt(count);
   const placeOf = turn === undefined ? new Uint16Array(count).map((_, index) => index) : curveOf(columns, turn);
   const indexAt = new Uint16Array(count);

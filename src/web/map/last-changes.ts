@@ -1,7 +1,7 @@
 import type { AuditEntry, NetworkMap } from '../../client/client.ts';
 import { parseRange } from '../../net/range.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../time-units.ts';
-import { Part } from './part.ts';
+import { MapPart } from './part.ts';
 
 const AGES = [
   ['last minute', MINUTE_MS],
@@ -19,7 +19,7 @@ const AGES = [
  * @param now the time from which ages are measured
  */
 export function byLastChange(map: NetworkMap, changes: readonly AuditEntry[], now: Date): NetworkMap {
-  const part = new Part(map);
+  const part = new MapPart(map);
   const marks = Array.from(map.marks, (mark) => (mark >= '1' && mark <= '9' ? '-' : mark));
   const seen = new Set<number>();
   for (const { resource, timestamp, action } of changes) {

@@ -1,8 +1,8 @@
 import { useMemo } from 'preact/hooks';
-import type { Grid } from './grid.ts';
+import type { MapGrid } from './grid.ts';
 
 interface OutlineProps {
-  readonly grid: Grid;
+  readonly grid: MapGrid;
   /** The side length of a cell, in pixels. */
   readonly side: number;
   readonly first: number;

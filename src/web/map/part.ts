@@ -1,7 +1,7 @@
 import type { NetworkMap } from '../../client/client.ts';
 import { formatAddress } from '../../net/address.ts';
 import { parseRange, type Range } from '../../net/range.ts';
-import { type Grid, gridOf, turnIn } from './grid.ts';
+import { gridOf, type MapGrid, turnIn } from './grid.ts';
 
 /** The maximum number of addresses (a /22) that are drawn in rows. Up to this size, rows are easier to read than a Hilbert curve. */
 const MAX_IN_ROWS = 1024n;
@@ -9,9 +9,9 @@ const MAX_IN_ROWS = 1024n;
 const STEP = 4;
 
 /** The part of a network that a map shows. Its cells are indexed in address order. */
-export class Part {
+export class MapPart {
   readonly map: NetworkMap;
-  readonly grid: Grid;
+  readonly grid: MapGrid;
   /** Whether the cells follow a curve rather than rows. */
   readonly isCurve: boolean;
   readonly #whole: Range;

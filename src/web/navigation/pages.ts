@@ -1,10 +1,10 @@
 import type { Permission } from '../../access/permissions.ts';
-import type { Entry } from '../palette/entries.ts';
+import type { PaletteEntry } from '../palette/entries.ts';
 import { linkTo } from '../route.ts';
-import type { Session } from '../session.ts';
+import type { ConsoleSession } from '../session.ts';
 import type { IconName } from './icon.tsx';
 
-export interface Page {
+export interface ConsolePage {
   /** The first segment of the page's URL. */
   readonly page: string;
   readonly title: string;
@@ -12,18 +12,18 @@ export interface Page {
   /** The permission that a user needs to see the page. */
   readonly permission: Permission;
   /** Whether the site uses the page's feature; true by default. An unused page is hidden in the sidebar, but links to it work. */
-  readonly isInUse?: (session: Session) => boolean;
+  readonly isInUse?: (session: ConsoleSession) => boolean;
 }
 
 interface Group {
   /** The heading of the group. The first group, with the everyday pages, has none. */
   readonly title?: string;
-  readonly pages: readonly Page[];
+  readonly pages: readonly ConsolePage[];
 }
 
-const hasClouds = ({ has_clouds }: Session) => has_clouds === true;
+const hasClouds = ({ has_clouds }: ConsoleSession) => has_clouds === true;
 /** Proposals can exist without any provider, because a policy can require approval for other requests. */
-const hasProposals = (session: Session) => hasClouds(session) || session.has_proposals === true;
+const hasProposals = (session: ConsoleSession) => hasClouds(session) || session.has_proposals === true;
 
 export const GROUPS: readonly Group[] = [
   {
@@ -62,7 +62,7 @@ export const GROUPS: readonly Group[] = [
   },
 ];
 
-export const PAGES: readonly Page[] = GROUPS.flatMap(({ pages }) => pages);
+export const PAGES: readonly ConsolePage[] = GROUPS.flatMap(({ pages }) => pages);
 
 /** The actions that the command palette offers in addition to the pages. */
 const ACTIONS = [
@@ -79,7 +79,7 @@ const ACTIONS = [
 ] as const satisfies readonly (readonly [string, string, string, Permission])[];
 
 /** The pages and actions of the palette. */
-export function commandsFor(can: (permission: Permission) => boolean): Entry[] {
+export function paletteEntriesFor(can: (permission: Permission) => boolean): PaletteEntry[] {
   return [
     ...PAGES.map(
       ({ page, title, permission }) => ({ kind: 'page', title, note: '', href: linkTo(page), permission }) as const,

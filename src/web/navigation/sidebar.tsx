@@ -1,12 +1,12 @@
 import { useRef, useState } from 'preact/hooks';
 import type { PageProps } from '../page.ts';
 import { linkTo } from '../route.ts';
-import { type Session, signOut } from '../session.ts';
+import { type ConsoleSession, signOut } from '../session.ts';
 import { Icon } from './icon.tsx';
-import { GROUPS, type Page } from './pages.ts';
+import { type ConsolePage, GROUPS } from './pages.ts';
 
 interface SidebarProps extends Pick<PageProps, 'live' | 'can'> {
-  readonly session: Session;
+  readonly session: ConsoleSession;
   /** The page that is shown. */
   readonly current: string;
   readonly onSearch: () => void;
@@ -20,7 +20,7 @@ export function Sidebar({ live, can, session, current, onSearch }: SidebarProps)
     if (isOpen) menu.current?.focus(); // the link that has the focus is about to be hidden
     setOpen(false);
   };
-  const isListed = ({ page, permission, isInUse }: Page) =>
+  const isListed = ({ page, permission, isInUse }: ConsolePage) =>
     can(permission) && (page === current || (isInUse?.(session) ?? true));
   const groups = GROUPS.map(({ title, pages }) => ({ title, pages: pages.filter(isListed) }));
   return (

@@ -20,7 +20,7 @@ interface AboutProps {
 }
 
 /** Shows who uses the given addresses, or why they cannot be allocated. */
-export function About({ client, network: { id }, map, addresses, isExact }: AboutProps) {
+export function AboutAddresses({ client, network: { id }, map, addresses, isExact }: AboutProps) {
   const [found, setFound] = useState({ of: '', text: '' });
   useEffect(() => {
     let isCurrent = true;

@@ -1,13 +1,13 @@
 import { useState } from 'preact/hooks';
-import { sentenceOf } from '../audit/sentence.ts';
+import { auditSentenceOf } from '../audit/sentence.ts';
 import type { AuditEntry, Network } from '../../client/client.ts';
 import { take } from '../lists.ts';
 import { type Loaded, useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
-import { Problem, Time } from '../parts.tsx';
+import { ErrorMessage, LocalTime } from '../parts.tsx';
 import { linkTo } from '../route.ts';
-import { labelOf } from '../../api/field-labels.ts';
-import { differencesOf } from './differences.ts';
+import { fieldLabelOf } from '../../api/field-labels.ts';
+import { settingDifferencesOf } from './differences.ts';
 import { LISTED } from './use-changes.ts';
 
 interface ChangesProps extends PageProps {
@@ -16,14 +16,14 @@ interface ChangesProps extends PageProps {
 }
 
 /** Lists the latest changes in a network, with an expandable list of the changes to its settings. */
-export function Changes(props: ChangesProps) {
+export function NetworkChanges(props: ChangesProps) {
   const { id: resource } = props.network;
   const [hasSettings, setSettings] = useState(false);
   const { value = [], error } = props.changes;
   return (
     <section>
       <h2>Latest changes</h2>
-      <Problem error={error} />
+      <ErrorMessage error={error} />
       <Entries entries={value.slice(0, LISTED)} />
       <p>
         <a href={linkTo('audit', undefined, { resource })}>All changes</a>
@@ -51,7 +51,7 @@ function SettingsChanges({ client, live, network: { id: resource } }: ChangesPro
   );
   return (
     <>
-      <Problem error={error} />
+      <ErrorMessage error={error} />
       <Entries entries={value} hasDifferences />
     </>
   );
@@ -64,7 +64,7 @@ function Entries(props: { readonly entries: readonly AuditEntry[]; readonly hasD
     <ol class="changes">
       {entries.map((entry, index) => (
         <li key={entry.id}>
-          <Time at={entry.timestamp} /> <span class="text">{sentenceOf(entry)}</span>{' '}
+          <LocalTime at={entry.timestamp} /> <span class="text">{auditSentenceOf(entry)}</span>{' '}
           {entry.user !== 'anonymous' && <small>{entry.user}</small>}
           {hasDifferences && <Differences entry={entry} before={entries[index + 1]} />}
         </li>
@@ -78,9 +78,9 @@ function Differences({ entry, before }: { readonly entry: AuditEntry; readonly b
   if (entry.action !== 'network_updated' || !before) return null;
   return (
     <ul class="differences">
-      {differencesOf(before.details, entry.details).map(({ name, before: old, after }) => (
+      {settingDifferencesOf(before.details, entry.details).map(({ name, before: old, after }) => (
         <li key={name} class="text">
-          {labelOf(name)}: <del>{old}</del> → <ins>{after}</ins>
+          {fieldLabelOf(name)}: <del>{old}</del> → <ins>{after}</ins>
         </li>
       ))}
     </ul>

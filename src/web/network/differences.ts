@@ -1,7 +1,7 @@
 type Facts = Readonly<Record<string, unknown>>;
 
 /** A setting before and after a change, as text. */
-export interface Difference {
+export interface SettingDifference {
   readonly name: string;
   readonly before: string;
   readonly after: string;
@@ -22,11 +22,15 @@ const IF_CHANGED: ReadonlySet<string> = new Set(['cidr', 'gateway']);
  * @param before the details of the previous audit entry that records all settings
  * @param after the details of the update's own entry
  */
-export function differencesOf(before: Facts, after: Facts): Difference[] {
+export function settingDifferencesOf(before: Facts, after: Facts): SettingDifference[] {
   const [old, next] = [flat(before), flat(after)];
   return [...new Set([...Object.keys(old), ...Object.keys(next)])]
     .filter((name) => !OTHERS.has(name) && !(IF_CHANGED.has(name) && next[name] === undefined))
-    .map((name) => ({ name: name.replaceAll('_', ' '), before: textOf(old[name]), after: textOf(next[name]) }))
+    .map((name) => ({
+      name: name.replaceAll('_', ' '),
+      before: formatSetting(old[name]),
+      after: formatSetting(next[name]),
+    }))
     .filter((difference) => difference.before !== difference.after);
 }
 
@@ -36,7 +40,7 @@ function flat({ meta, ...facts }: Facts): Facts {
 }
 
 /** A setting as text; `none` if it is not set. */
-export function textOf(value: unknown): string {
+export function formatSetting(value: unknown): string {
   if (value === undefined || value === null || value === '' || (Array.isArray(value) && value.length === 0))
     return 'none';
   if (Array.isArray(value) && value.every((each) => typeof each === 'string')) return value.join(', ');

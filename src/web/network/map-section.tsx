@@ -6,9 +6,9 @@ import { subnetsOf } from '../../net/subnets.ts';
 import { AddressMap } from '../map/address-map.tsx';
 import { byLastChange } from '../map/last-changes.ts';
 import type { PageProps } from '../page.ts';
-import { Command } from '../parts.tsx';
+import { CurlCommand } from '../parts.tsx';
 import { setQuery } from '../route.ts';
-import { About } from './about.tsx';
+import { AboutAddresses } from './about.tsx';
 import type { RangeForm } from './range-forms.tsx';
 
 const SUBJECTS = [
@@ -72,7 +72,7 @@ export function MapSection(props: SectionProps) {
         }
         onMove={(prefix) => setQuery({ tab: 'map', at: prefix, by })}
         onRange={onRange}
-        describe={(addresses, isExact) => <About {...{ client, network, map, addresses, isExact }} />}
+        describe={(addresses, isExact) => <AboutAddresses {...{ client, network, map, addresses, isExact }} />}
         actions={(addresses, count) =>
           can('operate') && (
             <>
@@ -88,7 +88,7 @@ export function MapSection(props: SectionProps) {
       {can('operate') && (
         <p class="hint">Reserve addresses for a purpose; exclude those that ippool should never manage.</p>
       )}
-      <Command path={`/api/v1/networks/${id}/map${query === '' ? '' : `?${query}`}`} />
+      <CurlCommand path={`/api/v1/networks/${id}/map${query === '' ? '' : `?${query}`}`} />
     </section>
   );
 }

@@ -13,13 +13,13 @@ import { PagedTree } from '../networks/paged-tree.tsx';
 import { SelectionBar } from '../networks/selection-bar.tsx';
 import { useSelection } from '../networks/selection.ts';
 import type { PageProps } from '../page.ts';
-import { Problem } from '../parts.tsx';
+import { ErrorMessage } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { StoreContext } from '../store.ts';
 import { KeyFacts } from './key-facts.tsx';
 import { viewIn } from './map-section.tsx';
-import { countOf, RangeDialog, type RangeForm } from './range-forms.tsx';
-import { Decommission, LetGo, RealizationState, Realize } from './realization.tsx';
+import { describeAddressCount, RangeDialog, type RangeForm } from './range-forms.tsx';
+import { Decommission, LetGo, RealizationBadge, Realize } from './realization.tsx';
 import { NetworkTabs } from './tabs.tsx';
 
 const FORMS = {
@@ -46,7 +46,7 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
   const [problem, setProblem] = useState<unknown>();
   const selection = useSelection(props);
   const hasClouds = useContext(StoreContext)?.session?.has_clouds === true;
-  if (!value) return <Problem error={error} />;
+  if (!value) return <ErrorMessage error={error} />;
   const { network, addresses } = value;
   const stats = addresses?.stats;
   const { cidr, name, kind, vrf, description, status, realization } = network;
@@ -87,7 +87,7 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
           </>
         )}
       </div>
-      <Problem error={problem ?? error} />
+      <ErrorMessage error={problem ?? error} />
       {description !== '' && <p class="text network-about">{description}</p>}
       <KeyFacts network={network} stats={stats} />
       {!isActive && (
@@ -99,10 +99,10 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
       )}
       {reserved && (
         <p class="outcome text" role="status">
-          You have reserved {countOf(reserved.range).toLowerCase()}: {reserved.range}.
+          You have reserved {describeAddressCount(reserved.range).toLowerCase()}: {reserved.range}.
         </p>
       )}
-      {realization && <RealizationState realization={realization} onOpen={selection.canChange ? setForm : undefined} />}
+      {realization && <RealizationBadge realization={realization} onOpen={selection.canChange ? setForm : undefined} />}
       {addresses && (
         <NetworkTabs
           {...props}

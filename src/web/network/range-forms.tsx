@@ -3,7 +3,7 @@ import type { Client, Network } from '../../client/client.ts';
 import { formatAddress } from '../../net/address.ts';
 import { parseRange } from '../../net/range.ts';
 import { useLoaded } from '../live.ts';
-import { amount, Command, Dialog, Field, STAY_OPEN } from '../parts.tsx';
+import { amount, CurlCommand, Dialog, Field, STAY_OPEN } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 
 /** The dialogs that act on a range of addresses. */
@@ -29,7 +29,7 @@ export function RangeDialog({ form, ...props }: FormProps & { readonly form: Ran
 }
 
 /** Returns a phrase such as `These 3 addresses`, for the start of a sentence. */
-export function countOf(text: string): string {
+export function describeAddressCount(text: string): string {
   const range = parseRange(text);
   if (!range) return 'These addresses';
   return range.first === range.last
@@ -113,10 +113,10 @@ export function Reserve({
       <Range range={text} onInput={setText} />
       <Field label="Reason" value={reason} onInput={setReason} placeholder="load balancers" isRequired />
       <p>
-        {countOf(range)} will be allocated to nobody until you end the reservation. If one of them is in use, nothing
-        changes.
+        {describeAddressCount(range)} will be allocated to nobody until you end the reservation. If one of them is in
+        use, nothing changes.
       </p>
-      <Command method="POST" path={`/api/v1/networks/${current?.id ?? 'NETWORK'}/reservations`} body={body} />
+      <CurlCommand method="POST" path={`/api/v1/networks/${current?.id ?? 'NETWORK'}/reservations`} body={body} />
     </Dialog>
   );
 }
@@ -133,10 +133,10 @@ function Exclude({ client, network, range: selected, onClose }: FormProps) {
     <Dialog title="Exclude addresses" action="Exclude" onClose={onClose} onSubmit={exclude}>
       <Range range={range} onInput={setRange} />
       <p>
-        {countOf(range)} will no longer belong to what {network.cidr} allocates. What is in use stays, and cannot come
-        back once it is released.
+        {describeAddressCount(range)} will no longer belong to what {network.cidr} allocates. What is in use stays, and
+        cannot come back once it is released.
       </p>
-      <Command method="PATCH" path={`/api/v1/networks/${network.id}`} body={body} />
+      <CurlCommand method="PATCH" path={`/api/v1/networks/${network.id}`} body={body} />
     </Dialog>
   );
 }
@@ -166,10 +166,10 @@ function Allocate({ client, network, range: selected, onClose }: FormProps) {
       <Field label="Host name" value={hostname} onInput={setHostname} placeholder="web-1" />
       <Field label="MAC" value={mac} onInput={setMac} placeholder="52:54:00:12:34:56, or auto" />
       <p class="text">
-        {range === '' ? 'The next free address' : countOf(range)} will belong to{' '}
+        {range === '' ? 'The next free address' : describeAddressCount(range)} will belong to{' '}
         {vm.trim() === '' ? 'the VM' : vm.trim()}.{range !== '' && ' If an address is not free, nothing changes.'}
       </p>
-      <Command method="POST" path="/api/v1/allocations" body={body} />
+      <CurlCommand method="POST" path="/api/v1/allocations" body={body} />
     </Dialog>
   );
 }

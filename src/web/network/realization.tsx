@@ -2,10 +2,10 @@ import { useState } from 'preact/hooks';
 import type { Realization } from '../../client/client.ts';
 import { useLoaded } from '../live.ts';
 import type { FormProps } from '../networks/forms.tsx';
-import { type Subnet, SubnetFields } from '../networks/subnet-fields.tsx';
-import { Command, Dialog, Pending } from '../parts.tsx';
+import { SubnetFields, type SubnetRequest } from '../networks/subnet-fields.tsx';
+import { CurlCommand, Dialog, Pending } from '../parts.tsx';
 import { Confirmations } from '../proposals/confirmation.tsx';
-import { ProposingForm, ReasonField, reasonOf } from '../proposals/proposing-form.tsx';
+import { ProposingForm, ReasonField, reasonFieldOf } from '../proposals/proposing-form.tsx';
 import { linkTo } from '../route.ts';
 
 /** The CSS class of each state, and the words that describe the subnet in that state. */
@@ -31,7 +31,7 @@ interface StateProps {
 }
 
 /** Shows the state of a network's subnet at its provider, and the problem if there is one. */
-export function RealizationState({ realization, onOpen }: StateProps) {
+export function RealizationBadge({ realization, onOpen }: StateProps) {
   const { state, provider, account, region, subnet, range_of, proposal, problem } = realization;
   const [look, text] = STATES[state];
   const remedy = REMEDIES[state];
@@ -54,7 +54,7 @@ export function RealizationState({ realization, onOpen }: StateProps) {
 
 /** The dialog that proposes a subnet for an existing network, retries a failed creation, or cancels a deletion. */
 export function Realize({ client, network: { id, cidr, account, region, realization }, onClose }: FormProps) {
-  const [body, setBody] = useState<NonNullable<Subnet>>({
+  const [body, setBody] = useState<NonNullable<SubnetRequest>>({
     realize: true,
     ...(realization && { provider: realization.provider }),
     ...(account !== undefined && { account }),
@@ -86,7 +86,7 @@ export function LetGo({ client, network: { id, cidr }, onClose }: FormProps) {
       onSubmit={() => client.networks.update(id, body)}
     >
       <p>Nothing changes at the provider, and the network stays. A proposal for it that has not begun is withdrawn.</p>
-      <Command method="PATCH" path={`/api/v1/networks/${id}`} body={body} />
+      <CurlCommand method="PATCH" path={`/api/v1/networks/${id}`} body={body} />
     </Dialog>
   );
 }
@@ -96,7 +96,7 @@ export function Decommission({ client, network: { id, cidr }, onClose }: FormPro
   const { value, error } = useLoaded(undefined, () => client.networks.decommission(id), [client, id]);
   const [reason, setReason] = useState('');
   const confirmation = value?.realization?.confirmation;
-  const body = { dry_run: false, ...reasonOf(reason) };
+  const body = { dry_run: false, ...reasonFieldOf(reason) };
   const send = async () => {
     const proposal = (await client.networks.decommission(id, body)).realization?.proposal;
     location.hash = proposal ? linkTo('proposals', proposal) : linkTo('networks');
@@ -113,7 +113,7 @@ export function Decommission({ client, network: { id, cidr }, onClose }: FormPro
       <p>The network gives no more addresses, and is deleted as soon as it has no subnet.</p>
       {value ? <Confirmations of={confirmation ? [confirmation] : []} /> : <Pending error={error} />}
       {confirmation && <ReasonField value={reason} onInput={setReason} />}
-      <Command method="POST" path={`/api/v1/networks/${id}/decommission`} body={body} />
+      <CurlCommand method="POST" path={`/api/v1/networks/${id}/decommission`} body={body} />
     </Dialog>
   );
 }

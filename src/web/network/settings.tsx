@@ -2,17 +2,17 @@ import { useState } from 'preact/hooks';
 import type { Network, NetworkStats, Reservation } from '../../client/client.ts';
 import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
-import { amount, Command, freeAmount, Problem } from '../parts.tsx';
-import { SETTINGS } from '../settings/network-settings.ts';
+import { amount, CurlCommand, ErrorMessage, freeAmount } from '../parts.tsx';
+import { NETWORK_FORM_SETTINGS } from '../settings/network-settings.ts';
 import { textsOf } from '../settings/setting.ts';
 
 /** The settings that the page's title already shows. */
 const IN_TITLE: readonly string[] = ['cidr', 'name'];
 
 /** Lists the settings of a network that have a value, with the same labels as the edit form. */
-export function Settings({ network }: { readonly network: Network }) {
-  const texts = textsOf(SETTINGS, network);
-  const rows = SETTINGS.flatMap(({ name, label, kind, choices }) => {
+export function SettingList({ network }: { readonly network: Network }) {
+  const texts = textsOf(NETWORK_FORM_SETTINGS, network);
+  const rows = NETWORK_FORM_SETTINGS.flatMap(({ name, label, kind, choices }) => {
     const text = texts[name] ?? '';
     const isOff = (kind === 'flag' && text === 'false') || (kind === 'duration' && text === '0');
     const isMoot = name === 'cooldown_policy' && network.cooldown_seconds === 0;
@@ -30,7 +30,7 @@ export function Settings({ network }: { readonly network: Network }) {
           </div>
         ))}
       </dl>
-      <Command path={`/api/v1/networks/${network.id}`} />
+      <CurlCommand path={`/api/v1/networks/${network.id}`} />
     </section>
   );
 }
@@ -79,7 +79,7 @@ interface ReservationsProps extends PageProps {
 }
 
 /** The reservations of a network, each with a button that ends it. If there are very many, the rest is loaded on request. */
-export function Reservations({
+export function ReservationTable({
   client,
   live,
   can,
@@ -102,7 +102,7 @@ export function Reservations({
   return (
     <section>
       <h2>Reservations</h2>
-      <Problem error={error ?? failure} />
+      <ErrorMessage error={error ?? failure} />
       <ul class="reservations">
         {reservations.map(({ id, range, reason, owner, vm_id }) => (
           <li key={id}>

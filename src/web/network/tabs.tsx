@@ -1,11 +1,11 @@
 import type { Network, NetworkSummary } from '../../client/client.ts';
 import type { PageProps } from '../page.ts';
 import { linkTo } from '../route.ts';
-import { AddressList } from './addresses/list.tsx';
-import { Changes } from './changes.tsx';
+import { AddressTable } from './addresses/list.tsx';
+import { NetworkChanges } from './changes.tsx';
 import { MapSection } from './map-section.tsx';
 import type { RangeForm } from './range-forms.tsx';
-import { Pools, Reservations, Settings } from './settings.tsx';
+import { Pools, ReservationTable, SettingList } from './settings.tsx';
 import { useChanges } from './use-changes.ts';
 import { UseOverTime } from './use-over-time.tsx';
 
@@ -18,10 +18,10 @@ interface TabProps extends PageProps, NonNullable<NetworkSummary['addresses']> {
 
 /** Each tab's name in the URL, title, component, and required permission. */
 const TABS = [
-  ['', 'Addresses', AddressList, 'read'],
+  ['', 'Addresses', AddressTable, 'read'],
   ['map', 'Map', MapTab, 'read'],
   ['usage', 'Usage', UsageTab, 'read'],
-  ['settings', 'Settings', Settings, 'read'],
+  ['settings', 'Settings', SettingList, 'read'],
   ['changes', 'Changes', ChangesTab, 'audit'],
 ] as const;
 
@@ -55,7 +55,7 @@ function MapTab(props: TabProps) {
     <div class="network">
       <MapSection {...props} changes={changes.value} />
       <div>
-        <Reservations {...props} />
+        <ReservationTable {...props} />
         <Pools network={network} stats={stats} />
       </div>
     </div>
@@ -67,5 +67,5 @@ function UsageTab({ client, network, stats }: TabProps) {
 }
 
 function ChangesTab(props: TabProps) {
-  return <Changes {...props} changes={useChanges(props, props.network.id)} />;
+  return <NetworkChanges {...props} changes={useChanges(props, props.network.id)} />;
 }

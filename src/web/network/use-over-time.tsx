@@ -7,7 +7,7 @@ import { colorsOf } from '../colors.ts';
 import { formatDay } from '../dates.ts';
 import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
-import { amount, Command, isPlenty, Problem } from '../parts.tsx';
+import { amount, CurlCommand, ErrorMessage, isPlenty } from '../parts.tsx';
 
 /** Each period's days of history, maximum days of forecast, and label. */
 const PERIODS = [
@@ -44,9 +44,9 @@ export function UseOverTime({ client, network, reserved }: UseProps) {
           </select>
         </label>
       </div>
-      <Problem error={error} />
+      <ErrorMessage error={error} />
       {value?.forecast && <Chart series={seriesOf(value, value.forecast, ahead)} forecast={value.forecast} />}
-      <Command path={`/api/v1/networks/${network.id}/forecast`} />
+      <CurlCommand path={`/api/v1/networks/${network.id}/forecast`} />
     </section>
   );
 }

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import type { Client, ContainerBlock } from '../../client/client.ts';
 import { useLoaded } from '../live.ts';
-import { Problem } from '../parts.tsx';
+import { ErrorMessage } from '../parts.tsx';
 
 /** The maximum number of blocks that are drawn. More would be too small to tell apart. */
 const MAX_BLOCKS = 256;
@@ -29,7 +29,7 @@ export function Blocks({ client, container, prefixLength, chosen, onChoose }: Bl
     return found;
   };
   const { value = [], error } = useLoaded(undefined, load, [client, container, prefixLength, isFreeOnly]);
-  if (error !== undefined) return <Problem error={error} />;
+  if (error !== undefined) return <ErrorMessage error={error} />;
   const shown = value.slice(0, MAX_BLOCKS);
   const move = (event: KeyboardEvent) => {
     const step = { ArrowRight: 1, ArrowLeft: -1 }[event.key];

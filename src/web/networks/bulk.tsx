@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import type { Client, ListedNetwork, NetworkChange } from '../../client/client.ts';
 import { TIERS } from '../../api/metadata-fields.ts';
-import { Command, Dialog, Field } from '../parts.tsx';
+import { CurlCommand, Dialog, Field } from '../parts.tsx';
 
 interface BulkProps {
   readonly client: Client;
@@ -56,7 +56,7 @@ export function BulkEdit({ client, networks, onClose }: BulkProps) {
           <Field key={field} label={label} value={change[field] ?? ''} onInput={set(field)} placeholder={example} />
         ))}
       </div>
-      <Command method="PATCH" path={`/api/v1/networks/${networks[0]?.id ?? ''}`} body={body} />
+      <CurlCommand method="PATCH" path={`/api/v1/networks/${networks[0]?.id ?? ''}`} body={body} />
     </Dialog>
   );
 }
@@ -93,7 +93,7 @@ export function Drain({ client, networks, onClose }: BulkProps) {
       onSubmit={() => forEach(networks, ({ id }) => client.networks.update(id, body))}
     >
       <p>What is allocated stays, and leases are renewed. Nobody gets anything new.</p>
-      <Command method="PATCH" path={`/api/v1/networks/${networks[0]?.id ?? ''}`} body={body} />
+      <CurlCommand method="PATCH" path={`/api/v1/networks/${networks[0]?.id ?? ''}`} body={body} />
     </Dialog>
   );
 }
@@ -120,7 +120,7 @@ export function Delete({ client, networks, onClose, onDone }: BulkProps & { read
           </li>
         ))}
       </ul>
-      <Command method="DELETE" path={`/api/v1/networks/${networks[0]?.id ?? ''}`} />
+      <CurlCommand method="DELETE" path={`/api/v1/networks/${networks[0]?.id ?? ''}`} />
     </Dialog>
   );
 }

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import type { Client, ListedNetwork, Reshaped } from '../../client/client.ts';
-import { Check, Command, Dialog, Field, Problem, Select } from '../parts.tsx';
+import { Check, CurlCommand, Dialog, Dropdown, ErrorMessage, Field } from '../parts.tsx';
 import { useLoaded } from '../live.ts';
 import { ProposingForm } from '../proposals/proposing-form.tsx';
 import { Blocks } from './blocks.tsx';
@@ -79,7 +79,7 @@ export function Carve({ client, network: container, onClose }: FormProps) {
       <Blocks client={client} container={container.id} prefixLength={length} chosen={cidr} onChoose={setCidr} />
       <Field label="Name" value={name} onInput={setName} placeholder="web" />
       {!isContainer && (
-        <Select<Gateway> name="gateway" label="Gateway" value={gateway} options={GATEWAYS} onChange={setGateway} />
+        <Dropdown<Gateway> name="gateway" label="Gateway" value={gateway} options={GATEWAYS} onChange={setGateway} />
       )}
       <Check
         label="Container"
@@ -109,7 +109,7 @@ export function Split({ client, network, onClose }: FormProps) {
       onSubmit={() => client.networks.split(network.id, body)}
     >
       <PrefixLength label="Size of each part" cidr={network.cidr} most={8} value={length} onChange={setLength} />
-      <Problem error={preview.error} />
+      <ErrorMessage error={preview.error} />
       {preview.error === undefined && (
         <ul class="changes preview">
           {preview.value?.after.map(({ cidr, gateway, allocations }) => (
@@ -122,7 +122,7 @@ export function Split({ client, network, onClose }: FormProps) {
           ))}
         </ul>
       )}
-      <Command method="POST" path={`/api/v1/networks/${network.id}/split`} body={body} />
+      <CurlCommand method="POST" path={`/api/v1/networks/${network.id}/split`} body={body} />
     </Dialog>
   );
 }

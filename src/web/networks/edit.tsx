@@ -2,7 +2,7 @@ import { useRef } from 'preact/hooks';
 import type { Network, NetworkChange } from '../../client/client.ts';
 import { ProposingForm } from '../proposals/proposing-form.tsx';
 import { useNetworkFields } from '../settings/network-fields.tsx';
-import { SETTINGS } from '../settings/network-settings.ts';
+import { NETWORK_FORM_SETTINGS } from '../settings/network-settings.ts';
 import { textsOf } from '../settings/setting.ts';
 import type { FormProps } from './forms.tsx';
 
@@ -39,7 +39,7 @@ export function EditNetwork({ client, network, onClose }: FormProps) {
  * saving would undo what others have added to it.
  */
 function changesBetween(before: Network, after: Network, names: readonly string[]): string[] {
-  const settings = SETTINGS.filter(({ name }) => names.includes(name));
+  const settings = NETWORK_FORM_SETTINGS.filter(({ name }) => names.includes(name));
   const [old, texts] = [textsOf(settings, before), textsOf(settings, after)];
   const changes = settings.flatMap(({ name, label }) => {
     const text = texts[name] ?? '';

@@ -1,8 +1,8 @@
 import { parseAddress } from '../../net/address.ts';
-import { type Filter, NETWORK_FILTERS } from '../table/filter.ts';
+import { NETWORK_FILTERS, type TableFilter } from '../table/filter.ts';
 
 /** The filters of the tree and of the table. The service applies them, so the number of networks does not matter. */
-export const FILTERS: readonly Filter[] = [
+export const FILTERS: readonly TableFilter[] = [
   { name: 'text', title: 'Search', example: 'CIDR, name, VRF, or tag' },
   { name: 'vrf', title: 'VRF', example: 'default' },
   { name: 'kind', title: 'Kind', options: ['network', 'container'] },
@@ -22,6 +22,6 @@ export function toQuery({ text = '', ...filters }: Readonly<Record<string, strin
 }
 
 /** Returns the API path that lists the same networks. */
-export function pathOf(filters: Readonly<Record<string, string>>): string {
+export function networksPathOf(filters: Readonly<Record<string, string>>): string {
   return `/api/v1/networks?${new URLSearchParams(toQuery(filters)).toString()}`;
 }

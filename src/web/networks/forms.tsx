@@ -1,5 +1,5 @@
 import type { Client, Network } from '../../client/client.ts';
-import { Command, Dialog } from '../parts.tsx';
+import { CurlCommand, Dialog } from '../parts.tsx';
 import { ProposingForm } from '../proposals/proposing-form.tsx';
 import { linkTo } from '../route.ts';
 import { useNetworkFields } from '../settings/network-fields.tsx';
@@ -40,7 +40,7 @@ export function DeleteNetwork({ client, network, onClose }: FormProps) {
           ? 'What is in the container stays.'
           : 'A network with allocations is not deleted: drain it first.'}
       </p>
-      <Command method="DELETE" path={`/api/v1/networks/${network.id}`} />
+      <CurlCommand method="DELETE" path={`/api/v1/networks/${network.id}`} />
     </Dialog>
   );
 }

@@ -3,20 +3,20 @@ import { SORT_FIELDS } from '../../api/network-order.ts';
 import type { ListedNetwork } from '../../client/client.ts';
 import { fillLook, FillTag } from '../fill.tsx';
 import type { PageProps } from '../page.ts';
-import { formatLabels, freeAmount, fullness, Time, UseBar } from '../parts.tsx';
+import { formatLabels, freeAmount, fullness, LocalTime, UseBar } from '../parts.tsx';
 import { linkTo } from '../route.ts';
-import type { Column } from '../table/column.ts';
+import type { TableColumn } from '../table/column.ts';
 import { changeQuery } from '../table/filter-bar.tsx';
 import { filtersIn } from '../table/filter.ts';
 import { Table } from '../table/table.tsx';
-import { FILTERS, pathOf, toQuery } from './filters.ts';
+import { FILTERS, networksPathOf, toQuery } from './filters.ts';
 import { Pick } from './selection-bar.tsx';
-import type { NetworkFilters } from './selection.ts';
+import type { NetworkSelection } from './selection.ts';
 
 type Row = ListedNetwork;
 
 /** Returns a column that shows one field of a network. */
-function field(name: keyof ListedNetwork, title: string): Column<Row> {
+function field(name: keyof ListedNetwork, title: string): TableColumn<Row> {
   const value = (row: Row) => {
     const found = row[name];
     return typeof found === 'object' && found !== null ? JSON.stringify(found) : (found as string | number | undefined);
@@ -31,7 +31,7 @@ function field(name: keyof ListedNetwork, title: string): Column<Row> {
 }
 
 /** All columns that the table of networks can show. */
-export const COLUMNS: readonly Column<Row>[] = [
+export const NETWORK_LIST_COLUMNS: readonly TableColumn<Row>[] = [
   {
     ...field('cidr', 'Network'),
     look: '',
@@ -79,23 +79,23 @@ export const COLUMNS: readonly Column<Row>[] = [
     value: ({ stats }) => stats?.utilization_percent,
     cell: ({ stats }) => stats && fullness(stats),
   },
-  { ...field('created_at', 'Created'), cell: (row) => <Time at={row.created_at} /> },
+  { ...field('created_at', 'Created'), cell: (row) => <LocalTime at={row.created_at} /> },
 ];
 const USUAL = 'cidr,name,vrf,account,allocated_ips,available_ips,utilization_percent';
 
 interface ListProps extends PageProps {
-  readonly selection: NetworkFilters;
+  readonly selection: NetworkSelection;
   readonly children: ComponentChildren;
 }
 
 /** All networks in one table. Its columns, filters, and order are in the URL. */
-export function NetworkList({ client, live, route, selection, children }: ListProps) {
+export function NetworkTable({ client, live, route, selection, children }: ListProps) {
   const names = (route.query.get('columns') ?? USUAL).split(',');
-  const pick: Column<Row> = {
+  const pick: TableColumn<Row> = {
     ...{ name: 'pick', title: '', look: 'pick', value: () => '' },
     cell: (network) => <Pick network={network} selection={selection} />,
   };
-  const columns = [pick, ...COLUMNS.filter(({ name }) => names.includes(name))];
+  const columns = [pick, ...NETWORK_LIST_COLUMNS.filter(({ name }) => names.includes(name))];
   return (
     <Table
       title="Networks"
@@ -106,13 +106,13 @@ export function NetworkList({ client, live, route, selection, children }: ListPr
       load={({ filters, ...place }) => client.networks.page({ ...toQuery(filters), ...place })}
       keyOf={({ id }) => id}
       lookOf={({ stats }) => fillLook(stats?.utilization_percent)}
-      path={pathOf(filtersIn(route.query, FILTERS))}
+      path={networksPathOf(filtersIn(route.query, FILTERS))}
       empty="There is no network yet."
     >
       <details class="filters">
         <summary class="button">Columns</summary>
         <div>
-          {COLUMNS.map(({ name, title }) => (
+          {NETWORK_LIST_COLUMNS.map(({ name, title }) => (
             <label class="check" key={name}>
               <input
                 type="checkbox"
@@ -132,6 +132,6 @@ export function NetworkList({ client, live, route, selection, children }: ListPr
 /** Toggles a column in the URL's `columns` parameter. The names keep the table's order, so the same columns give the same link. */
 function toggled(names: readonly string[], name: string): string {
   const isShown = (each: string) => (each === name ? !names.includes(name) : names.includes(each));
-  const next = COLUMNS.filter((column) => isShown(column.name)).map((column) => column.name);
+  const next = NETWORK_LIST_COLUMNS.filter((column) => isShown(column.name)).map((column) => column.name);
   return next.join(',') === USUAL ? '' : next.join(',');
 }

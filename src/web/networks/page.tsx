@@ -8,12 +8,12 @@ import { Reserve } from '../network/range-forms.tsx';
 import { ForecastLink } from '../overview/forecast-link.tsx';
 import type { PageProps } from '../page.ts';
 import { linkTo } from '../route.ts';
-import { Export } from '../table/export.tsx';
+import { ExportMenu } from '../table/export.tsx';
 import { filtersIn } from '../table/filter.ts';
 import { ActiveFilters, changeQuery, FilterBar } from '../table/filter-bar.tsx';
 import { FILTERS, toQuery } from './filters.ts';
 import { AddNetwork } from './forms.tsx';
-import { COLUMNS, NetworkList } from './list.tsx';
+import { NETWORK_LIST_COLUMNS, NetworkTable } from './list.tsx';
 import { PagedTree } from './paged-tree.tsx';
 import { SelectionBar } from './selection-bar.tsx';
 import { useSelection } from './selection.ts';
@@ -56,18 +56,18 @@ export function NetworksPage(props: PageProps) {
     <>
       <SelectionBar client={client} selection={selection} />
       {isTable ? (
-        <NetworkList {...props} selection={selection}>
+        <NetworkTable {...props} selection={selection}>
           {tools}
-        </NetworkList>
+        </NetworkTable>
       ) : (
         <>
           <div class="tools">
             <h1>Networks</h1>
             <ForecastLink />
             <FilterBar filters={FILTERS} query={route.query} />
-            <Export
+            <ExportMenu
               title="Networks"
-              columns={COLUMNS}
+              columns={NETWORK_LIST_COLUMNS}
               load={(place) => client.networks.page({ ...toQuery(filters), ...place })}
             />
             {tools}

@@ -2,17 +2,17 @@ import { useState } from 'preact/hooks';
 import type { ListedNetwork } from '../../client/client.ts';
 import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
-import { Command, Problem } from '../parts.tsx';
+import { CurlCommand, ErrorMessage } from '../parts.tsx';
 import { Carve } from './carve.tsx';
-import { pathOf, toQuery } from './filters.ts';
-import type { NetworkFilters } from './selection.ts';
-import { Tree } from './tree.tsx';
+import { networksPathOf, toQuery } from './filters.ts';
+import type { NetworkSelection } from './selection.ts';
+import { NetworkTree } from './tree.tsx';
 
 const PAGE = 100;
 
 interface PagedTreeProps extends PageProps {
   readonly filters: Readonly<Record<string, string>>;
-  readonly selection: NetworkFilters;
+  readonly selection: NetworkSelection;
 }
 
 /** The tree of containers and networks, one page at a time. */
@@ -41,14 +41,14 @@ export function PagedTree({ client, live, filters, selection }: PagedTreeProps) 
   const next = value?.next;
   return (
     <>
-      <Problem error={error} />
+      <ErrorMessage error={error} />
       {cursor !== undefined && (
         <button type="button" class="more" onClick={() => turn(cursors.slice(0, -1))}>
           Back
         </button>
       )}
       {value && value.rows.length > 0 && (
-        <Tree
+        <NetworkTree
           networks={value.rows}
           closed={isFlat ? undefined : closed}
           selection={selection}
@@ -64,7 +64,7 @@ export function PagedTree({ client, live, filters, selection }: PagedTreeProps) 
           More
         </button>
       )}
-      <Command path={pathOf(filters)} />
+      <CurlCommand path={networksPathOf(filters)} />
       {container && <Carve client={client} network={container} onClose={() => setContainer(undefined)} />}
     </>
   );

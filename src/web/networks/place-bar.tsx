@@ -1,8 +1,8 @@
 import { percent } from '../parts.tsx';
-import type { Space } from './space.ts';
+import type { OccupiedSpace } from './space.ts';
 
 /** Draws a container as a bar that shows where its children lie. */
-export function PlaceBar({ space: { share, parts } }: { readonly space: Space }) {
+export function PlaceBar({ space: { share, parts } }: { readonly space: OccupiedSpace }) {
   const text = `${percent(share)} of the container`;
   return (
     <span class="bar places" role="img" aria-label={text} title={text}>

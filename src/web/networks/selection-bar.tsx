@@ -2,10 +2,16 @@ import { useState } from 'preact/hooks';
 import type { Client, ListedNetwork } from '../../client/client.ts';
 import { BulkEdit, Delete, Drain } from './bulk.tsx';
 import { Split } from './carve.tsx';
-import type { NetworkFilters } from './selection.ts';
+import type { NetworkSelection } from './selection.ts';
 
 /** The checkbox that selects a network's row. */
-export function Pick({ network, selection }: { readonly network: ListedNetwork; readonly selection: NetworkFilters }) {
+export function Pick({
+  network,
+  selection,
+}: {
+  readonly network: ListedNetwork;
+  readonly selection: NetworkSelection;
+}) {
   if (!selection.canChange) return null;
   return (
     <input
@@ -18,7 +24,7 @@ export function Pick({ network, selection }: { readonly network: ListedNetwork; 
 }
 
 /** The bar of actions for the selected networks. */
-export function SelectionBar({ client, selection }: { readonly client: Client; readonly selection: NetworkFilters }) {
+export function SelectionBar({ client, selection }: { readonly client: Client; readonly selection: NetworkSelection }) {
   const [form, setForm] = useState<'edit' | 'drain' | 'split' | 'delete'>();
   const networks = [...selection.networks.values()];
   const [first] = networks;

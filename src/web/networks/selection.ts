@@ -3,7 +3,7 @@ import type { ListedNetwork } from '../../client/client.ts';
 import type { PageProps } from '../page.ts';
 
 /** The networks and containers that the user has selected, by ID, as they were at the time of selection. */
-export interface NetworkFilters {
+export interface NetworkSelection {
   /** Whether the role of the caller permits changes, which are the only reason to select anything. */
   readonly canChange: boolean;
   readonly networks: ReadonlyMap<string, ListedNetwork>;
@@ -11,7 +11,7 @@ export interface NetworkFilters {
   readonly clear: () => void;
 }
 
-export function useSelection({ can }: Pick<PageProps, 'can'>): NetworkFilters {
+export function useSelection({ can }: Pick<PageProps, 'can'>): NetworkSelection {
   const [networks, setNetworks] = useState<ReadonlyMap<string, ListedNetwork>>(new Map());
   const toggle = (network: ListedNetwork) => {
     const next = new Map(networks);

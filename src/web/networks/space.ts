@@ -2,7 +2,7 @@ import type { ListedNetwork } from '../../client/client.ts';
 import { parseRange } from '../../net/range.ts';
 
 /** The occupied share of a container, and the start and end of each occupied part. All values are percentages of the container. */
-export interface Space {
+export interface OccupiedSpace {
   readonly share: number;
   readonly parts: readonly { readonly from: number; readonly to: number }[];
 }
@@ -11,13 +11,13 @@ export interface Space {
 const INVISIBLE = 0.3;
 
 /** Computes the space that the given CIDRs or ranges occupy in a container. They must not overlap. */
-export function spaceOf(container: string, ranges: readonly string[]): Space {
+export function spaceOf(container: string, ranges: readonly string[]): OccupiedSpace {
   const taken = ranges.flatMap((text) => parseRange(text) ?? []).sort((a, b) => Number(a.first - b.first));
   return spaceIn(container, () => taken);
 }
 
 /** Computes the occupied space of a container from its free ranges. Returns undefined if the response does not include them. */
-export function takenIn({ cidr, free_ranges }: ListedNetwork): Space | undefined {
+export function takenIn({ cidr, free_ranges }: ListedNetwork): OccupiedSpace | undefined {
   const free = free_ranges?.flatMap((text) => parseRange(text) ?? []);
   return (
     free &&
@@ -35,7 +35,7 @@ interface Span {
 }
 
 /** @param takenOf returns the occupied spans in ascending order */
-function spaceIn(container: string, takenOf: (whole: Span) => readonly Span[]): Space {
+function spaceIn(container: string, takenOf: (whole: Span) => readonly Span[]): OccupiedSpace {
   const whole = parseRange(container);
   if (!whole) return { share: 0, parts: [] };
   const shareOf = (count: bigint) => (Number(count) / Number(whole.last - whole.first + 1n)) * 100;

@@ -1,15 +1,15 @@
 import { useState } from 'preact/hooks';
 import type { Client } from '../../client/client.ts';
 import { useLoaded } from '../live.ts';
-import { Check, Field, Problem, Select } from '../parts.tsx';
+import { Check, Dropdown, ErrorMessage, Field } from '../parts.tsx';
 
 /** Where a network's subnet is to be created at a provider. The service derives absent fields from the plan. */
-export type Placement = Readonly<
+export type SubnetLocation = Readonly<
   Partial<Record<'provider' | 'account' | 'region' | 'provider_network' | 'zone' | 'range_of', string>>
 >;
 
 /** The request fields that ask for a subnet at a provider. Undefined means that the network exists only in the plan. */
-export type Subnet = (Placement & { readonly realize: true }) | undefined;
+export type SubnetRequest = (SubnetLocation & { readonly realize: true }) | undefined;
 
 const ONLY_ONE = 'the only one that fits';
 const FIELDS = [
@@ -22,19 +22,20 @@ const FIELDS = [
 
 interface FieldsProps {
   readonly client: Client;
-  readonly value: NonNullable<Subnet>;
-  readonly onChange: (value: NonNullable<Subnet>) => void;
+  readonly value: NonNullable<SubnetRequest>;
+  readonly onChange: (value: NonNullable<SubnetRequest>) => void;
 }
 
-/** The fields of a {@link Placement}. */
+/** The fields of a {@link SubnetLocation}. */
 export function SubnetFields({ client, value, onChange }: FieldsProps) {
   const { value: providers = [], error } = useLoaded(undefined, () => client.providers.list(), [client]);
   const names = providers.filter(({ type }) => type !== 'push').map(({ name }) => [name, name] as const);
-  const bind = (name: keyof Placement) => (text: string) => onChange({ ...value, [name]: text.trim() || undefined });
+  const bind = (name: keyof SubnetLocation) => (text: string) =>
+    onChange({ ...value, [name]: text.trim() || undefined });
   return (
     <>
-      <Problem error={error} />
-      <Select<string>
+      <ErrorMessage error={error} />
+      <Dropdown<string>
         name="provider"
         label="Provider"
         value={value.provider ?? ''}
@@ -59,8 +60,8 @@ export function SubnetFields({ client, value, onChange }: FieldsProps) {
 
 /** The account and the region, if the surrounding form also edits them as settings of the network. */
 interface SharedPlace {
-  readonly texts: Pick<Placement, 'account' | 'region'>;
-  readonly onInput: (texts: Pick<Placement, 'account' | 'region'>) => void;
+  readonly texts: Pick<SubnetLocation, 'account' | 'region'>;
+  readonly onInput: (texts: Pick<SubnetLocation, 'account' | 'region'>) => void;
 }
 
 /**
@@ -69,9 +70,9 @@ interface SharedPlace {
  * @returns the subnet's part of the request, and the form fields to render
  */
 export function useSubnet(client: Client, label = 'Also create its subnet at a provider', shared?: SharedPlace) {
-  const [subnet, setSubnet] = useState<Subnet>();
+  const [subnet, setSubnet] = useState<SubnetRequest>();
   const place = { account: shared?.texts.account ?? '', region: shared?.texts.region ?? '' };
-  const changeShared = ({ account = '', region = '', ...rest }: NonNullable<Subnet>) => {
+  const changeShared = ({ account = '', region = '', ...rest }: NonNullable<SubnetRequest>) => {
     setSubnet(rest);
     shared?.onInput({ ...(account !== place.account && { account }), ...(region !== place.region && { region }) });
   };

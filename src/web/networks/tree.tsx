@@ -4,7 +4,7 @@ import { freeAmount, fullness, percent, UseBar } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { PlaceBar } from './place-bar.tsx';
 import { Pick } from './selection-bar.tsx';
-import type { NetworkFilters } from './selection.ts';
+import type { NetworkSelection } from './selection.ts';
 import { takenIn } from './space.ts';
 
 interface TreeProps {
@@ -12,7 +12,7 @@ interface TreeProps {
   readonly networks: readonly ListedNetwork[];
   /** The IDs of the collapsed containers, or undefined if the rows are shown as a flat list. */
   readonly closed: readonly string[] | undefined;
-  readonly selection: NetworkFilters;
+  readonly selection: NetworkSelection;
   readonly onToggle: (id: string) => void;
   readonly onCarve: (container: ListedNetwork) => void;
 }
@@ -26,7 +26,7 @@ const DETAILS = [
 const BLANK: readonly unknown[] = [undefined, ''];
 
 /** Containers and networks as rows that open and close. */
-export function Tree({ networks, ...props }: TreeProps) {
+export function NetworkTree({ networks, ...props }: TreeProps) {
   // A column in which no row has a value would only take room.
   const details = DETAILS.filter(([name]) => networks.some((network) => !BLANK.includes(network[name])));
   return (

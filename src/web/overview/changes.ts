@@ -1,8 +1,8 @@
 import type { AuditEntry } from '../../client/client.ts';
-import { sentenceOf } from '../audit/sentence.ts';
+import { auditSentenceOf } from '../audit/sentence.ts';
 
 /** A summary of the changes that one request has made. */
-export interface Change {
+export interface ChangeSummary {
   readonly id: string;
   readonly at: string;
   readonly text: string;
@@ -17,7 +17,7 @@ const SAME_REQUEST_MS = 5000;
  *
  * @param isCut whether older entries are missing, so that the oldest request may be incomplete
  */
-export function changesOf(entries: readonly AuditEntry[], isCut = false): Change[] {
+export function summarizeChanges(entries: readonly AuditEntry[], isCut = false): ChangeSummary[] {
   const requests: [AuditEntry, ...AuditEntry[]][] = [];
   for (const entry of withoutHolds([...entries].reverse())) {
     const request = requests.findLast(([first]) => isSameRequest(first, entry));
@@ -28,7 +28,7 @@ export function changesOf(entries: readonly AuditEntry[], isCut = false): Change
   return requests.reverse().map(([first, ...rest]) => {
     const last = rest.at(-1) ?? first;
     const isIncomplete = oldest && isSameRequest(oldest, first);
-    const text = isIncomplete ? `${sentenceOf(last)}, among other changes` : textOf(first, rest);
+    const text = isIncomplete ? `${auditSentenceOf(last)}, among other changes` : textOf(first, rest);
     return { id: first.id, at: first.timestamp, user: first.user, text };
   });
 }
@@ -58,10 +58,11 @@ function isSameRequest(first: AuditEntry, later: AuditEntry): boolean {
 
 function textOf(first: AuditEntry, rest: readonly AuditEntry[]): string {
   const [second, third] = rest;
-  const text = sentenceOf(first);
+  const text = auditSentenceOf(first);
   if (!second) return text;
   const isAlike =
-    first.action.startsWith('ip_') && rest.every((each) => sentenceOf({ ...each, resource: first.resource }) === text);
-  if (isAlike) return sentenceOf({ ...first, resource: `${rest.length + 1} addresses` });
-  return third ? `${text}, and ${rest.length} more changes` : `${text}. ${sentenceOf(second)}`;
+    first.action.startsWith('ip_') &&
+    rest.every((each) => auditSentenceOf({ ...each, resource: first.resource }) === text);
+  if (isAlike) return auditSentenceOf({ ...first, resource: `${rest.length + 1} addresses` });
+  return third ? `${text}, and ${rest.length} more changes` : `${text}. ${auditSentenceOf(second)}`;
 }

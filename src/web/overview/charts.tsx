@@ -14,7 +14,7 @@ interface ColumnsProps {
 }
 
 /** A column chart over time with both axes. The newest column is on the right. */
-export function Columns({ points, ticks, label }: ColumnsProps) {
+export function ColumnChart({ points, ticks, label }: ColumnsProps) {
   const top = roundUp(Math.max(1, ...points.map(({ value }) => value)));
   return (
     <div class="column-chart">

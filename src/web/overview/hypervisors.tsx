@@ -1,5 +1,5 @@
 import type { Summary } from '../../client/client.ts';
-import { AgentStatus } from '../hypervisors/status.tsx';
+import { AgentStatusBadge } from '../hypervisors/status.tsx';
 import { amount } from '../parts.tsx';
 import { HostLink } from '../vms/vm-link.tsx';
 import { Panel } from './panels.tsx';
@@ -21,7 +21,7 @@ export function Hypervisors({ hosts }: Pick<NonNullable<Summary['vms']>, 'hosts'
           <li key={name}>
             <span>
               <HostLink host={name} />
-              {status !== undefined && status !== 'online' && <AgentStatus status={status} />}
+              {status !== undefined && status !== 'online' && <AgentStatusBadge status={status} />}
             </span>
             <span class="bar" aria-hidden="true">
               <span class="used" style={{ width: `${(vms / most) * 100}%` }} />

@@ -11,14 +11,14 @@ import { FirstSteps } from '../first-steps/first-steps.tsx';
 import type { PageProps } from '../page.ts';
 import { useLoaded } from '../live.ts';
 import { Attention } from './attention.tsx';
-import { Columns } from './charts.tsx';
+import { ColumnChart } from './charts.tsx';
 import { Facets, type FacetSelection, selectionIn } from './facets.tsx';
 import { Hypervisors } from './hypervisors.tsx';
-import { Changes, Containers, Created, FillingFirst, Fullest, Nodes } from './panels.tsx';
+import { ChangesPanel, ContainersPanel, Created, FillingFirst, Fullest, Nodes } from './panels.tsx';
 import { useRecent } from './recent.ts';
 import { Shares } from './shares.tsx';
 import { useSummary } from './summary.ts';
-import { amount, Command, counted, isPlenty, percent, Problem } from '../parts.tsx';
+import { amount, counted, CurlCommand, ErrorMessage, isPlenty, percent } from '../parts.tsx';
 import { linkTo, setQuery } from '../route.ts';
 import { useDrawn } from '../use-drawn.ts';
 
@@ -33,7 +33,7 @@ export function OverviewPage(props: PageProps) {
   const recent = useRecent({ client, live, can });
   // The latest changes are rendered a frame later, because a slow browser needs 100 ms to format its first date.
   const isDrawn = useDrawn(summary);
-  if (!summary) return <Problem error={error} />;
+  if (!summary) return <ErrorMessage error={error} />;
   const isEmpty = summary.networks === 0 && key === '{}';
   const { cluster, fullest, containers } = summary;
   // The left column has room for ten rows, and a container takes two.
@@ -41,7 +41,7 @@ export function OverviewPage(props: PageProps) {
   return (
     <div class="overview">
       <h1 class="hidden">Overview</h1>
-      <Problem error={error} />
+      <ErrorMessage error={error} />
       {key === '{}' && <FirstSteps {...props} summary={summary} />}
       {!isEmpty && (
         <>
@@ -62,7 +62,7 @@ export function OverviewPage(props: PageProps) {
             <div>
               <FillingFirst {...forecast} fullest={summary.fullest} />
               <Fullest fullest={summary.fullest} isCalm={forecast.value?.networks.length === 0} />
-              {hasRoomLeft && <Containers containers={containers} />}
+              {hasRoomLeft && <ContainersPanel containers={containers} />}
             </div>
             <div>
               <Created days={forecast.value?.days ?? []} />
@@ -71,11 +71,11 @@ export function OverviewPage(props: PageProps) {
             </div>
             <div>
               {cluster && <Nodes cluster={cluster} />}
-              {recent && isDrawn && <Changes changes={recent.changes} />}
-              {!hasRoomLeft && <Containers containers={containers} />}
+              {recent && isDrawn && <ChangesPanel changes={recent.changes} />}
+              {!hasRoomLeft && <ContainersPanel containers={containers} />}
             </div>
           </div>
-          <Command path={`/api/v1/summary?${new URLSearchParams([...route.query, ['vms', 'true']]).toString()}`} />
+          <CurlCommand path={`/api/v1/summary?${new URLSearchParams([...route.query, ['vms', 'true']]).toString()}`} />
         </>
       )}
     </div>
@@ -136,7 +136,7 @@ function Tiles({ summary, selection, perMinute }: TilesProps) {
       />
       {perMinute && (
         <Tile name="Changes" look="rate" value={amount(perMinute.at(-1) ?? 0)} note="this minute">
-          <Columns
+          <ColumnChart
             points={perMinute.map((value, index) => ({ title: `${perMinute.length - 1 - index} minutes ago`, value }))}
             ticks={['15 min ago', 'now']}
             label="Changes in each of the last 15 minutes"

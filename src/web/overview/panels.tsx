@@ -4,10 +4,10 @@ import { DAY_MS } from '../../time-units.ts';
 import { formatDay, formatDayOfYear } from '../dates.ts';
 import { fillLook } from '../fill.tsx';
 import type { Loaded } from '../live.ts';
-import { amount, counted, freeAmount, fullness, percent, Problem, Time, UseBar } from '../parts.tsx';
+import { amount, counted, ErrorMessage, freeAmount, fullness, LocalTime, percent, UseBar } from '../parts.tsx';
 import { linkTo } from '../route.ts';
-import { Columns } from './charts.tsx';
-import type { Change } from './changes.ts';
+import { ColumnChart } from './charts.tsx';
+import type { ChangeSummary } from './changes.ts';
 
 interface PanelProps {
   readonly title: string;
@@ -31,13 +31,13 @@ export function Panel({ title, note, look = '', children }: PanelProps) {
 /** The networks that run out of addresses first, which need not be the fullest. */
 export function FillingFirst({ value, error, fullest: [fullest] }: Loaded<SummaryForecast> & Pick<Summary, 'fullest'>) {
   const soonest = value?.networks.slice(0, 3) ?? [];
-  if (soonest.length === 0) return <Problem error={error} />;
+  if (soonest.length === 0) return <ErrorMessage error={error} />;
   const isSlow = fullest && !soonest.some(({ id }) => id === fullest.id);
   const note = isSlow ? `${fullest.name || fullest.stats.cidr} is fuller, but grows too slowly` : 'forecast';
   const daysUntil = (day: string) => Math.ceil((Date.parse(day) - new Date().getTime()) / DAY_MS);
   return (
     <Panel title="Fills up first" note={note} look="filling">
-      <Problem error={error} />
+      <ErrorMessage error={error} />
       <ul>
         {soonest.map(({ id, cidr, name, full_on, growth_per_day }) => (
           <li key={id} title={`${name} grows by ${growth_per_day} addresses a day`}>
@@ -100,7 +100,7 @@ export function Created({ days }: Pick<SummaryForecast, 'days'>) {
   const ticks = [0, Math.floor(points.length / 2), -1].map((index) => points.at(index)?.title ?? '');
   return (
     <Panel title="Allocations per day" note={`${amount(total)} in ${points.length} days`} look="created">
-      <Columns
+      <ColumnChart
         points={points}
         ticks={ticks}
         label={`${amount(total)} allocations from ${ticks[0] ?? ''} to ${ticks[2] ?? ''}`}
@@ -110,7 +110,7 @@ export function Created({ days }: Pick<SummaryForecast, 'days'>) {
 }
 
 /** The panel that shows, for each container, the share that its networks occupy and the share that is allocated. */
-export function Containers({ containers }: Pick<Summary, 'containers'>) {
+export function ContainersPanel({ containers }: Pick<Summary, 'containers'>) {
   if (containers.length === 0) return null;
   return (
     <Panel title="By container" note="in networks" look="containers">
@@ -152,13 +152,13 @@ export function Nodes({ cluster: { members, clients } }: { readonly cluster: Clu
 }
 
 /** The panel that lists the latest changes. */
-export function Changes({ changes }: { readonly changes: readonly Change[] }) {
+export function ChangesPanel({ changes }: { readonly changes: readonly ChangeSummary[] }) {
   return (
     <Panel title="Latest changes" look="latest">
       <ol class="changes">
         {changes.map(({ id, at, text, user }) => (
           <li key={id}>
-            <Time at={at} />{' '}
+            <LocalTime at={at} />{' '}
             <span class="text" title={`${text}, by ${user}`}>
               {text}
             </span>

@@ -4,11 +4,11 @@ import { MINUTE_MS } from '../../time-units.ts';
 import { entryOf } from '../entry.ts';
 import { take } from '../lists.ts';
 import type { PageProps } from '../page.ts';
-import { type Change, changesOf } from './changes.ts';
+import { type ChangeSummary, summarizeChanges } from './changes.ts';
 
 export interface Recent {
   /** The latest changes, newest first. */
-  readonly changes: readonly Change[];
+  readonly changes: readonly ChangeSummary[];
   /** The number of changes in each recent minute. The current minute comes last. */
   readonly perMinute: readonly number[];
 }
@@ -39,7 +39,7 @@ export function useRecent({ client, live, can }: Omit<PageProps, 'route'>): Rece
       const now = minuteOf(new Date());
       const perMinute = Array.from({ length: MINUTES }, (_, index) => byMinute.get(now - MINUTES + 1 + index) ?? 0);
       for (const minute of byMinute.keys()) if (minute <= now - MINUTES) byMinute.delete(minute);
-      setRecent({ changes: changesOf(entries, isCut).slice(0, SHOWN), perMinute });
+      setRecent({ changes: summarizeChanges(entries, isCut).slice(0, SHOWN), perMinute });
     };
     const catchUp = async () => {
       const past = await take(client.audit({ limit: PAST })).catch(() => []);

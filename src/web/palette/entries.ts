@@ -4,7 +4,7 @@ import { linkTo } from '../route.ts';
 import { readableId } from '../vms/vm-link.tsx';
 
 /** An entry of the command palette, which links to a page. */
-export interface Entry {
+export interface PaletteEntry {
   readonly kind: 'page' | 'action' | 'network' | 'container' | 'allocation' | 'VM' | 'history';
   readonly title: string;
   readonly note: string;
@@ -12,18 +12,18 @@ export interface Entry {
 }
 
 /** Returns the entries that contain every word of the text. Entries whose title begins with the text come first. */
-export function matching(entries: readonly Entry[], text: string): Entry[] {
+export function matching(entries: readonly PaletteEntry[], text: string): PaletteEntry[] {
   const words = text.toLowerCase().split(/\s+/);
   const found = entries.filter(({ title, note }) => {
     const all = `${title} ${note}`.toLowerCase();
     return words.every((word) => all.includes(word));
   });
-  const isFirst = ({ title }: Entry) => title.toLowerCase().startsWith(text.toLowerCase());
+  const isFirst = ({ title }: PaletteEntry) => title.toLowerCase().startsWith(text.toLowerCase());
   return found.sort((a, b) => Number(isFirst(b)) - Number(isFirst(a)));
 }
 
 /** Converts search results to entries for networks, VMs, and allocations that have no VM. */
-export function entriesOf({ networks, allocations }: SearchResult): Entry[] {
+export function entriesOf({ networks, allocations }: SearchResult): PaletteEntry[] {
   return [
     ...networks.map(({ id, kind, cidr, name, vrf }) => ({
       kind,
@@ -44,7 +44,7 @@ export function entriesOf({ networks, allocations }: SearchResult): Entry[] {
 }
 
 /** Returns one entry for each VM, with its name and its matching addresses. */
-function vmsOf(allocations: SearchResult['allocations']): Entry[] {
+function vmsOf(allocations: SearchResult['allocations']): PaletteEntry[] {
   return [...new Set(allocations.flatMap(({ vm_id }) => vm_id ?? []))].map((id) => {
     const own = allocations.filter(({ vm_id }) => vm_id === id);
     const title = own.find(({ hostname, floating }) => hostname !== '' && !floating)?.hostname ?? id;
@@ -59,7 +59,7 @@ function vmsOf(allocations: SearchResult['allocations']): Entry[] {
 }
 
 /** If the text is an address, returns an entry for its history, which exists even if the address is free now. */
-export function historyOf(text: string): Entry[] {
+export function historyOf(text: string): PaletteEntry[] {
   if (!parseAddress(text)) return [];
   return [
     {

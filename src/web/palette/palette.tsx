@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Client } from '../../client/client.ts';
-import { Problem } from '../parts.tsx';
-import { type Entry, entriesOf, historyOf, matching } from './entries.ts';
+import { ErrorMessage } from '../parts.tsx';
+import { type PaletteEntry, entriesOf, historyOf, matching } from './entries.ts';
 
 /** A pause in typing after which the service searches; milliseconds. */
 const PAUSE_MS = 120;
@@ -11,7 +11,7 @@ const SHORTEST = 2;
 interface PaletteProps {
   readonly client: Client;
   /** Pages and actions, which are found without the service. */
-  readonly commands: readonly Entry[];
+  readonly commands: readonly PaletteEntry[];
   readonly onClose: () => void;
 }
 
@@ -19,7 +19,7 @@ interface PaletteProps {
 export function Palette({ client, commands, onClose }: PaletteProps) {
   const dialog = useRef<HTMLDialogElement>(null);
   const [text, setText] = useState('');
-  const [found, setFound] = useState<readonly Entry[]>([]);
+  const [found, setFound] = useState<readonly PaletteEntry[]>([]);
   const [error, setError] = useState<unknown>();
   const [chosen, setChosen] = useState(0);
   const wanted = text.trim();
@@ -44,7 +44,7 @@ export function Palette({ client, commands, onClose }: PaletteProps) {
     };
   }, [client, wanted]);
   const entries = [...historyOf(wanted), ...matching(commands, wanted), ...found];
-  const open = (entry: Entry | undefined) => {
+  const open = (entry: PaletteEntry | undefined) => {
     if (!entry) return;
     onClose();
     location.hash = entry.href;
@@ -84,7 +84,7 @@ export function Palette({ client, commands, onClose }: PaletteProps) {
           onInput={({ currentTarget }) => setText(currentTarget.value)}
           onKeyDown={move}
         />
-        <Problem error={error} />
+        <ErrorMessage error={error} />
         <ul id="entries" role="listbox" aria-label="Results">
           {entries.map((entry, index) => (
             <li

@@ -20,7 +20,7 @@ const FILES = [
 ] as const;
 
 /** Where a plan puts each block, and what does not fit. */
-export function Layout({ plan, isApplied = false }: { readonly plan: Plan; readonly isApplied?: boolean }) {
+export function PlanLayoutView({ plan, isApplied = false }: { readonly plan: Plan; readonly isApplied?: boolean }) {
   const { blocks, container } = plan;
   const depths = new Map<string | null, number>();
   for (const { ref, parent_ref } of blocks) depths.set(ref, (depths.get(parent_ref) ?? -1) + 1);

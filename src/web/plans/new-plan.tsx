@@ -2,9 +2,9 @@ import { useState } from 'preact/hooks';
 import type { Plan, PlanRequest } from '../../client/client.ts';
 import { listOf } from '../access/limits.tsx';
 import type { PageProps } from '../page.ts';
-import { Command, Field, Problem, Select } from '../parts.tsx';
+import { CurlCommand, Dropdown, ErrorMessage, Field } from '../parts.tsx';
 import { linkTo } from '../route.ts';
-import { Layout } from './layout.tsx';
+import { PlanLayoutView } from './layout.tsx';
 
 /** The texts in the form's fields, keyed by the API's field names. */
 type Texts = Readonly<Record<string, string>>;
@@ -79,8 +79,8 @@ export function NewPlan({ client }: PageProps) {
             <Field key={name} label={label} {...bind(name)} placeholder={example} />
           ))}
         </div>
-        <Select label="If not all fit, place" value={strategy} options={STRATEGIES} onChange={setStrategy} />
-        <Problem error={error} />
+        <Dropdown label="If not all fit, place" value={strategy} options={STRATEGIES} onChange={setStrategy} />
+        <ErrorMessage error={error} />
         <p class="tools">
           <button type="submit" class={plan ? '' : 'primary'}>
             Preview
@@ -91,10 +91,10 @@ export function NewPlan({ client }: PageProps) {
             </button>
           )}
         </p>
-        <Command method="POST" path="/api/v1/plans" body={request} />
+        <CurlCommand method="POST" path="/api/v1/plans" body={request} />
       </form>
       {plan ? (
-        <Layout plan={plan} />
+        <PlanLayoutView plan={plan} />
       ) : (
         <p class="empty panel">
           The preview shows where each network goes. No network is added until you save the plan and apply it.

@@ -1,15 +1,15 @@
 import type { ListedPlan } from '../../client/client.ts';
 import type { PageProps } from '../page.ts';
-import { Time } from '../parts.tsx';
-import type { Column } from '../table/column.ts';
+import { LocalTime } from '../parts.tsx';
+import type { TableColumn } from '../table/column.ts';
 import { Table } from '../table/table.tsx';
 import { filtersIn, NETWORK_FILTERS, splitFilters, TEXT_FILTER } from '../table/filter.ts';
 import { pageOf, type RowsRequest } from '../table/rows.ts';
 import { linkTo } from '../route.ts';
 import { NewPlan } from './new-plan.tsx';
-import { SavedPlan } from './saved-plan.tsx';
+import { SavedPlanView } from './saved-plan.tsx';
 
-const COLUMNS: readonly Column<ListedPlan>[] = [
+const COLUMNS: readonly TableColumn<ListedPlan>[] = [
   {
     name: 'name',
     title: 'Plan',
@@ -39,7 +39,7 @@ const COLUMNS: readonly Column<ListedPlan>[] = [
     look: 'medium',
     canSort: true,
     value: ({ updated_at }) => updated_at,
-    cell: ({ updated_at }) => <Time at={updated_at} />,
+    cell: ({ updated_at }) => <LocalTime at={updated_at} />,
   },
 ];
 const FILTERS = [
@@ -52,7 +52,7 @@ const FILTERS = [
 export function PlansPage(props: PageProps) {
   const { id } = props.route;
   if (id === undefined) return <PlanList {...props} />;
-  return id === 'new' ? <NewPlan {...props} /> : <SavedPlan {...props} id={id} />;
+  return id === 'new' ? <NewPlan {...props} /> : <SavedPlanView {...props} id={id} />;
 }
 
 function PlanList({ client, live, route, can }: PageProps) {

@@ -1,10 +1,10 @@
 import { useState } from 'preact/hooks';
 import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
-import { Command, Dialog, Pending, Problem, Time } from '../parts.tsx';
+import { CurlCommand, Dialog, ErrorMessage, LocalTime, Pending } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { ApplyPlan } from './apply.tsx';
-import { Layout } from './layout.tsx';
+import { PlanLayoutView } from './layout.tsx';
 
 const ACTIONS = {
   rebase: ['Rebase', 'This finds room again in the space that is free now. It adds no network.'],
@@ -13,7 +13,7 @@ const ACTIONS = {
 type Action = keyof typeof ACTIONS;
 
 /** A saved plan, to apply, rebase, or discard. */
-export function SavedPlan({ client, live, can, id }: PageProps & { readonly id: string }) {
+export function SavedPlanView({ client, live, can, id }: PageProps & { readonly id: string }) {
   const [action, setAction] = useState<Action | 'apply'>();
   const { value: plan, error } = useLoaded(
     live,
@@ -44,13 +44,13 @@ export function SavedPlan({ client, live, can, id }: PageProps & { readonly id: 
           </>
         )}
       </div>
-      <Problem error={error} />
+      <ErrorMessage error={error} />
       {description !== '' && <p class="text">{description}</p>}
       <p class="hint text">
-        VRF {vrf}, strategy {strategy}, by {user}, <Time at={updated_at} />
+        VRF {vrf}, strategy {strategy}, by {user}, <LocalTime at={updated_at} />
       </p>
-      <Layout plan={plan} isApplied={status === 'applied'} />
-      <Command path={path} />
+      <PlanLayoutView plan={plan} isApplied={status === 'applied'} />
+      <CurlCommand path={path} />
       {action === 'apply' && <ApplyPlan client={client} id={id} onClose={() => setAction(undefined)} />}
       {action && action !== 'apply' && (
         <Dialog
@@ -62,9 +62,9 @@ export function SavedPlan({ client, live, can, id }: PageProps & { readonly id: 
         >
           <p>{ACTIONS[action][1]}</p>
           {action === 'discard' ? (
-            <Command method="DELETE" path={path} />
+            <CurlCommand method="DELETE" path={path} />
           ) : (
-            <Command method="POST" path={`${path}/${action}`} />
+            <CurlCommand method="POST" path={`${path}/${action}`} />
           )}
         </Dialog>
       )}

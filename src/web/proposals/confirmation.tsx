@@ -2,7 +2,7 @@ import type { Proposal } from '../../client/client.ts';
 import { counted } from '../parts.tsx';
 
 /** The description of a proposal that every dry run returns. */
-export type Confirmation = Pick<Proposal, 'description' | 'calls' | 'required'> & {
+export type ProposalPreview = Pick<Proposal, 'description' | 'calls' | 'required'> & {
   /** Explains why nobody can approve the proposal, and how to fix that. */
   readonly warning?: string;
 };
@@ -11,7 +11,7 @@ export type Confirmation = Pick<Proposal, 'description' | 'calls' | 'required'> 
 const SHOWN = 200;
 
 /** Lists the calls to a provider's API that a proposal will make. */
-export function Calls({ calls }: Pick<Confirmation, 'calls'>) {
+export function ProviderCallList({ calls }: Pick<ProposalPreview, 'calls'>) {
   return (
     <ol class="calls">
       {calls.map(({ operation, detail }) => (
@@ -24,7 +24,7 @@ export function Calls({ calls }: Pick<Confirmation, 'calls'>) {
 }
 
 /** The result of a dry run: each proposal in words, with its calls, and how many people must approve it. */
-export function Confirmations({ of }: { readonly of: readonly Confirmation[] }) {
+export function Confirmations({ of }: { readonly of: readonly ProposalPreview[] }) {
   return (
     <>
       <p class="outcome" role="status">
@@ -40,7 +40,7 @@ export function Confirmations({ of }: { readonly of: readonly Confirmation[] }) 
           {of.slice(0, SHOWN).map(({ description, calls, required }) => (
             <li class="text">
               {description}
-              <Calls calls={calls} />
+              <ProviderCallList calls={calls} />
               {required === 0 ? (
                 <strong>It needs no approval, and is carried out at once.</strong>
               ) : (

@@ -1,32 +1,32 @@
-import { ACTION_KINDS, PROPOSAL_STATUSES } from '../../api/proposal-words.ts';
+import { ACTION_KINDS, PROPOSAL_STATUS_WORDS } from '../../api/proposal-words.ts';
 import type { Proposal } from '../../client/client.ts';
 import { PROVIDER_FILTER } from '../discovery/filters.ts';
 import type { PageProps } from '../page.ts';
-import { Time } from '../parts.tsx';
+import { LocalTime } from '../parts.tsx';
 import { linkTo } from '../route.ts';
-import type { Column } from '../table/column.ts';
-import { type Filter, NETWORK_FILTERS } from '../table/filter.ts';
+import type { TableColumn } from '../table/column.ts';
+import { NETWORK_FILTERS, type TableFilter } from '../table/filter.ts';
 import { Table } from '../table/table.tsx';
-import { labelOf } from '../../api/field-labels.ts';
+import { fieldLabelOf } from '../../api/field-labels.ts';
 import { ProposalPage } from './proposal.tsx';
-import { concernsProposals, Status } from './status.tsx';
+import { concernsProposals, ProposalStatusBadge } from './status.tsx';
 
-const FILTERS: readonly Filter[] = [
-  { name: 'status', title: 'Status', options: PROPOSAL_STATUSES, titleOf: labelOf },
-  { name: 'kind', title: 'Kind', options: ACTION_KINDS, titleOf: labelOf },
+const FILTERS: readonly TableFilter[] = [
+  { name: 'status', title: 'Status', options: PROPOSAL_STATUS_WORDS, titleOf: fieldLabelOf },
+  { name: 'kind', title: 'Kind', options: ACTION_KINDS, titleOf: fieldLabelOf },
   PROVIDER_FILTER,
   ...NETWORK_FILTERS,
   { name: 'plan', title: 'Plan', example: 'new-region' },
 ];
 
-const COLUMNS: readonly Column<Proposal>[] = [
+const COLUMNS: readonly TableColumn<Proposal>[] = [
   { name: 'id', value: ({ id }) => id },
   {
     name: 'status',
     title: 'Status',
     look: 'fit',
     value: ({ status }) => status,
-    cell: ({ status }) => <Status status={status} />,
+    cell: ({ status }) => <ProposalStatusBadge status={status} />,
   },
   {
     name: 'description',
@@ -54,7 +54,7 @@ const COLUMNS: readonly Column<Proposal>[] = [
     title: 'Proposed',
     look: 'medium fit',
     value: ({ proposed_at }) => proposed_at,
-    cell: ({ proposed_at }) => <Time at={proposed_at} />,
+    cell: ({ proposed_at }) => <LocalTime at={proposed_at} />,
   },
   { name: 'expires_at', value: ({ expires_at }) => expires_at },
   { name: 'reason', value: ({ reason }) => reason },

@@ -4,12 +4,12 @@ import type { Proposal } from '../../client/client.ts';
 import { type Fact, FactList } from '../facts.tsx';
 import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
-import { Command, Pending, Problem, Time } from '../parts.tsx';
+import { CurlCommand, ErrorMessage, LocalTime, Pending } from '../parts.tsx';
 import { linkTo } from '../route.ts';
-import { Calls } from './confirmation.tsx';
+import { ProviderCallList } from './confirmation.tsx';
 import { Approvals, Comments, SentCalls } from './record.tsx';
-import { Approve, Comment, pathOf, Reject, Retry, Withdraw } from './review.tsx';
-import { concernsProposals, Status } from './status.tsx';
+import { Approve, Comment, proposalPathOf, Reject, Retry, Withdraw } from './review.tsx';
+import { concernsProposals, ProposalStatusBadge } from './status.tsx';
 
 const FORMS = { Comment, Withdraw, Reject, Retry, Approve } as const;
 type Action = keyof typeof FORMS;
@@ -35,7 +35,7 @@ export function ProposalPage({ client, live, can, id }: PageProps & { readonly i
     <>
       <div class="tools">
         <h1 class="text">
-          {id} <Status status={status} />
+          {id} <ProposalStatusBadge status={status} />
         </h1>
         {possible.map(([name]) => (
           <button
@@ -48,7 +48,7 @@ export function ProposalPage({ client, live, can, id }: PageProps & { readonly i
           </button>
         ))}
       </div>
-      <Problem error={error} />
+      <ErrorMessage error={error} />
       <p class="description text">{description}</p>
       {waiting !== null && <p class="outcome text">It waits. {waiting}</p>}
       {ended && ended.reason !== null && (
@@ -58,7 +58,7 @@ export function ProposalPage({ client, live, can, id }: PageProps & { readonly i
         <div>
           <section>
             <h2>Calls that it takes</h2>
-            <Calls calls={calls} />
+            <ProviderCallList calls={calls} />
             {!('provider' in proposal.action) && (
               <p class="empty">None. Once it is approved, repeat the request that has made it.</p>
             )}
@@ -71,7 +71,7 @@ export function ProposalPage({ client, live, can, id }: PageProps & { readonly i
           <Facts {...proposal} />
         </div>
       </div>
-      <Command path={pathOf(id)} />
+      <CurlCommand path={proposalPathOf(id)} />
       {Form && <Form client={client} proposal={proposal} onClose={() => setAction(undefined)} />}
     </>
   );
@@ -102,15 +102,15 @@ function Facts(proposal: Proposal) {
     [
       'Proposed',
       <>
-        <Time at={proposed_at} /> by {proposed_by}
+        <LocalTime at={proposed_at} /> by {proposed_by}
       </>,
     ],
-    ['Expires', (status === 'pending' || status === 'approved') && <Time at={expires_at} hasDay />],
+    ['Expires', (status === 'pending' || status === 'approved') && <LocalTime at={expires_at} hasDay />],
     [
       'Ended',
       ended && (
         <>
-          <Time at={ended.at} /> by {ended.by}
+          <LocalTime at={ended.at} /> by {ended.by}
         </>
       ),
     ],

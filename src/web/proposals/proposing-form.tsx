@@ -1,8 +1,8 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Realization } from '../../client/client.ts';
-import { Command, Dialog, Field, STAY_OPEN } from '../parts.tsx';
-import { type Confirmation, Confirmations } from './confirmation.tsx';
+import { CurlCommand, Dialog, Field, STAY_OPEN } from '../parts.tsx';
+import { Confirmations, type ProposalPreview } from './confirmation.tsx';
 
 interface Terms {
   readonly dry_run?: boolean;
@@ -31,7 +31,7 @@ interface ProposingProps<Body> {
 /** A form whose request may propose subnets. It then shows the dry run first, and proposes only what has been shown. */
 export function ProposingForm<Body extends object>(props: ProposingProps<Body>) {
   const { title, action, method, path, body, send, onClose, children } = props;
-  const [dryRun, setDryRun] = useState<{ readonly key: string; readonly confirmations: readonly Confirmation[] }>();
+  const [dryRun, setDryRun] = useState<{ readonly key: string; readonly confirmations: readonly ProposalPreview[] }>();
   const [reason, setReason] = useState('');
   const key = JSON.stringify(body);
   const confirmations = dryRun?.key === key ? dryRun.confirmations : undefined;
@@ -41,7 +41,7 @@ export function ProposingForm<Body extends object>(props: ProposingProps<Body>) 
     shown.current?.scrollIntoView({ block: 'nearest' });
   }, [dryRun]);
   const isRealizing = 'realize' in body && body.realize === true;
-  const terms = confirmations ? { dry_run: false, ...reasonOf(reason) } : isRealizing && { dry_run: true };
+  const terms = confirmations ? { dry_run: false, ...reasonFieldOf(reason) } : isRealizing && { dry_run: true };
   const request = { ...body, ...terms };
   const submit = async () => {
     // The response says whether this was a dry run, because a plan's requirements can ask for subnets even if the form does not.
@@ -61,7 +61,7 @@ export function ProposingForm<Body extends object>(props: ProposingProps<Body>) 
         </div>
       )}
       {confirmations && <ReasonField value={reason} onInput={setReason} />}
-      <Command method={method} path={path} body={request} />
+      <CurlCommand method={method} path={path} body={request} />
     </Dialog>
   );
 }
@@ -71,6 +71,6 @@ export function ReasonField(props: { readonly value: string; readonly onInput: (
 }
 
 /** Converts the text of a {@link ReasonField} to the `reason` field of a request, which is omitted if the text is blank. */
-export function reasonOf(text: string): Pick<Terms, 'reason'> {
+export function reasonFieldOf(text: string): Pick<Terms, 'reason'> {
   return text.trim() === '' ? {} : { reason: text.trim() };
 }

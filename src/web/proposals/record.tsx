@@ -1,5 +1,5 @@
 import type { Proposal } from '../../client/client.ts';
-import { Time } from '../parts.tsx';
+import { LocalTime } from '../parts.tsx';
 
 /** Shows who has approved a proposal, how many approvals are missing, and why the user cannot approve it, if that is so. */
 export function Approvals({ status, required, approvals, cannot_approve }: Proposal) {
@@ -11,7 +11,7 @@ export function Approvals({ status, required, approvals, cannot_approve }: Propo
       <ul class="approvals">
         {approvals.map(({ by, at }) => (
           <li class="given text">
-            {by} <Time at={at} />
+            {by} <LocalTime at={at} />
           </li>
         ))}
         {Array.from({ length: missing }, () => (
@@ -32,7 +32,7 @@ export function SentCalls({ sent }: Proposal) {
       <ol class="changes sent">
         {sent.map(({ call, operation, at, outcome, provider_request_id, reason }) => (
           <li key={call} class="text">
-            <Time at={at} /> <code>{operation}</code>{' '}
+            <LocalTime at={at} /> <code>{operation}</code>{' '}
             <small class={`tag status ${outcome === 'ok' ? 'applied' : 'warning'}`}>
               {outcome ?? 'no outcome yet'}
             </small>
@@ -57,7 +57,7 @@ export function Comments({ comments }: Proposal) {
       <ol class="changes comments">
         {comments.map(({ by, at, text }) => (
           <li class="text">
-            <strong>{by}</strong> <Time at={at} />
+            <strong>{by}</strong> <LocalTime at={at} />
             <div>{text}</div>
           </li>
         ))}

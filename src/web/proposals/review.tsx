@@ -1,9 +1,9 @@
 import { useState } from 'preact/hooks';
 import type { Client, Proposal } from '../../client/client.ts';
 import { useLoaded } from '../live.ts';
-import { Command, Dialog, Field, Pending } from '../parts.tsx';
+import { CurlCommand, Dialog, Field, Pending } from '../parts.tsx';
 import { linkTo } from '../route.ts';
-import { Calls, Confirmations } from './confirmation.tsx';
+import { Confirmations, ProviderCallList } from './confirmation.tsx';
 
 interface ReviewProps {
   readonly client: Client;
@@ -13,7 +13,7 @@ interface ReviewProps {
 }
 
 /** Returns the API path of a proposal. */
-export const pathOf = (id: string) => `/api/v1/proposals/${encodeURIComponent(id)}`;
+export const proposalPathOf = (id: string) => `/api/v1/proposals/${encodeURIComponent(id)}`;
 
 /** Shows a proposal as it is now, and only then lets somebody approve it. */
 export function Approve({ client, proposal: { id }, onClose }: ReviewProps) {
@@ -27,7 +27,7 @@ export function Approve({ client, proposal: { id }, onClose }: ReviewProps) {
       onSubmit={() => client.proposals.approve(id)}
     >
       {value ? <Consequence {...value} /> : <Pending error={error} />}
-      <Command method="POST" path={`${pathOf(id)}/approve`} />
+      <CurlCommand method="POST" path={`${proposalPathOf(id)}/approve`} />
     </Dialog>
   );
 }
@@ -40,7 +40,7 @@ function Consequence(proposal: Proposal) {
   return (
     <>
       <p class="text">{description}</p>
-      <Calls calls={calls} />
+      <ProviderCallList calls={calls} />
       <p class="hint text">
         Proposed by {proposed_by}
         {reason !== null && `: ${reason}`}
@@ -76,7 +76,7 @@ function End({ client, proposal: { id }, verb, action, onClose }: EndProps) {
     >
       <p>It ends, and nothing is changed.</p>
       <Field label="Reason" value={text} onInput={setText} placeholder="still in use" />
-      <Command method="POST" path={`${pathOf(id)}/${verb}`} body={{ reason }} />
+      <CurlCommand method="POST" path={`${proposalPathOf(id)}/${verb}`} body={{ reason }} />
     </Dialog>
   );
 }
@@ -91,7 +91,7 @@ export function Comment({ client, proposal: { id }, onClose }: ReviewProps) {
       onSubmit={() => client.proposals.comment(id, text)}
     >
       <Field label="Text" value={text} onInput={setText} placeholder="after the release" isRequired />
-      <Command method="POST" path={`${pathOf(id)}/comments`} body={{ text }} />
+      <CurlCommand method="POST" path={`${proposalPathOf(id)}/comments`} body={{ text }} />
     </Dialog>
   );
 }
@@ -107,7 +107,7 @@ export function Retry({ client, proposal: { id }, onClose }: ReviewProps) {
   return (
     <Dialog title={`Retry ${id}?`} action="Propose" isReady={value !== undefined} onClose={onClose} onSubmit={retry}>
       {value ? <Confirmations of={[value.proposal]} /> : <Pending error={error} />}
-      <Command method="POST" path={`${pathOf(id)}/retry`} body={body} />
+      <CurlCommand method="POST" path={`${proposalPathOf(id)}/retry`} body={body} />
     </Dialog>
   );
 }

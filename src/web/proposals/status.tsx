@@ -9,7 +9,7 @@ const LOOKS: Readonly<Partial<Record<Proposal['status'], string>>> = {
   half_done: 'error',
 };
 
-export function Status({ status }: Pick<Proposal, 'status'>) {
+export function ProposalStatusBadge({ status }: Pick<Proposal, 'status'>) {
   return <small class={`tag status ${LOOKS[status] ?? ''}`}>{status.replace('_', ' ')}</small>;
 }
 

@@ -2,21 +2,21 @@ import { useState } from 'preact/hooks';
 import type { Job, JobResult } from '../../client/client.ts';
 import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
-import { amount, Command, Dialog, isPlenty, Pending, Problem, Time } from '../parts.tsx';
-import type { Column } from '../table/column.ts';
+import { amount, CurlCommand, Dialog, ErrorMessage, isPlenty, LocalTime, Pending } from '../parts.tsx';
+import type { TableColumn } from '../table/column.ts';
 import { LocalTable } from '../table/table.tsx';
-import { labelOf } from '../../api/field-labels.ts';
+import { fieldLabelOf } from '../../api/field-labels.ts';
 
 function outcomeOf({ error, counts }: JobResult): string {
   if (error !== null) return `Failed: ${error}`;
   return Object.entries(counts)
     .filter(([, count]) => !isPlenty(count))
-    .map(([name, count]) => `${labelOf(name)}: ${amount(count)}`)
+    .map(([name, count]) => `${fieldLabelOf(name)}: ${amount(count)}`)
     .join(', ');
 }
 
-const COLUMNS: readonly Column<Job>[] = [
-  { name: 'name', title: 'Job', value: ({ name }) => name, cell: ({ name }) => labelOf(name) },
+const COLUMNS: readonly TableColumn<Job>[] = [
+  { name: 'name', title: 'Job', value: ({ name }) => name, cell: ({ name }) => fieldLabelOf(name) },
   {
     name: 'schedule',
     title: 'Schedule (UTC)',
@@ -29,7 +29,7 @@ const COLUMNS: readonly Column<Job>[] = [
     title: 'Next run',
     look: 'medium',
     value: ({ next_run }) => next_run,
-    cell: ({ next_run }) => next_run !== null && <Time at={next_run} />,
+    cell: ({ next_run }) => next_run !== null && <LocalTime at={next_run} />,
   },
   {
     name: 'last',
@@ -39,7 +39,7 @@ const COLUMNS: readonly Column<Job>[] = [
     cell: ({ last }) =>
       last ? (
         <>
-          <Time at={last.ended_at} />{' '}
+          <LocalTime at={last.ended_at} />{' '}
           <small>
             {last.dry_run ? 'dry run' : 'run'} by {last.actor}
           </small>
@@ -52,12 +52,12 @@ const COLUMNS: readonly Column<Job>[] = [
 ];
 
 /** The background jobs: when they run, and what they found. */
-export function Jobs({ client, route }: PageProps) {
+export function JobsTab({ client, route }: PageProps) {
   const [runs, setRuns] = useState(0);
   const [job, setJob] = useState<string>();
   const { value, error } = useLoaded(undefined, () => client.jobs.list(), [client, runs]);
   if (!value) return <Pending error={error} />;
-  const actions: Column<Job> = {
+  const actions: TableColumn<Job> = {
     name: 'actions',
     title: '',
     look: 'actions',
@@ -72,7 +72,7 @@ export function Jobs({ client, route }: PageProps) {
         rows={value}
         columns={[...COLUMNS, actions]}
         keyOf={({ name }) => name}
-        note={<Problem error={error} />}
+        note={<ErrorMessage error={error} />}
         path="/api/v1/jobs"
         empty="There are no jobs."
       />
@@ -94,7 +94,7 @@ function Run({ client, job, onDone, onClose }: RunProps) {
   const body = { dry_run: isDry };
   return (
     <Dialog
-      title={`Run the job: ${labelOf(job)}`}
+      title={`Run the job: ${fieldLabelOf(job)}`}
       action="Run"
       onClose={onClose}
       onSubmit={() => client.jobs.run(job, body).then(onDone)}
@@ -103,7 +103,7 @@ function Run({ client, job, onDone, onClose }: RunProps) {
         <input type="checkbox" checked={isDry} onChange={() => setDry(!isDry)} />
         Dry run: count, and change nothing
       </label>
-      <Command method="POST" path={`/api/v1/jobs/${job}/run`} body={body} />
+      <CurlCommand method="POST" path={`/api/v1/jobs/${job}/run`} body={body} />
     </Dialog>
   );
 }

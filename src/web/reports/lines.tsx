@@ -7,7 +7,7 @@ import { formatDay } from '../dates.ts';
 import { amount } from '../parts.tsx';
 
 /** The networks that one line stands for. */
-export interface Group {
+export interface LineGroup {
   readonly name: string;
   /** The link to the page that lists these networks. */
   readonly href: string | undefined;
@@ -20,7 +20,7 @@ const DASHES = [[], [8, 3], [2, 3], [10, 3, 2, 3], [4, 4], [1, 5]] as const;
 
 interface LinesProps {
   readonly title: string;
-  readonly groups: readonly Group[];
+  readonly groups: readonly LineGroup[];
   readonly count: 'allocated' | 'added' | 'created';
 }
 
@@ -28,7 +28,7 @@ interface LinesProps {
  * Charts one count over time, with a line for each group. The legend shows the values of the day under the pointer, or else of the last
  * day.
  */
-export function Lines({ title, groups, count }: LinesProps) {
+export function LineChart({ title, groups, count }: LinesProps) {
   const [point, setPoint] = useState<number>();
   const days = [...new Set(groups.flatMap(({ steps }) => steps.map(({ time }) => time)))].sort();
   const lines = groups.map(({ name, href, steps }, index) => {

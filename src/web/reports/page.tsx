@@ -1,13 +1,13 @@
 import type { PageProps } from '../page.ts';
 import { type Tab, Tabs } from '../tabs.tsx';
-import { Jobs } from './jobs.tsx';
-import { Usage } from './usage.tsx';
+import { JobsTab } from './jobs.tsx';
+import { UsageTab } from './usage.tsx';
 import { Utilization } from './utilization.tsx';
 
 const TABS: readonly Tab[] = [
-  [undefined, 'Usage', Usage, 'read'],
+  [undefined, 'Usage', UsageTab, 'read'],
   ['utilization', 'Utilization', Utilization, 'read'],
-  ['jobs', 'Jobs', Jobs, 'admin'],
+  ['jobs', 'Jobs', JobsTab, 'admin'],
 ];
 
 /** How the address space is used, and the jobs that run in the background. */

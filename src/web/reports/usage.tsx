@@ -1,13 +1,13 @@
 import type { UseOfGroup } from '../../client/client.ts';
 import { DAY_MS } from '../../time-units.ts';
 import { useLoaded } from '../live.ts';
-import { Containers } from '../overview/panels.tsx';
+import { ContainersPanel } from '../overview/panels.tsx';
 import { Shares } from '../overview/shares.tsx';
 import type { PageProps } from '../page.ts';
-import { Command, counted, Pending, Select } from '../parts.tsx';
+import { counted, CurlCommand, Dropdown, Pending } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { changeQuery } from '../table/filter-bar.tsx';
-import { type Group, Lines } from './lines.tsx';
+import { LineChart, type LineGroup } from './lines.tsx';
 
 const GROUPINGS = {
   account: 'Account',
@@ -23,7 +23,7 @@ const PERIODS = { 7: '7 days', 30: '30 days', 90: '90 days', 365: 'year' } as co
 const LINES = 5;
 
 /** Charts of the address space. A name in a legend leads to its networks. */
-export function Usage({ client, route }: PageProps) {
+export function UsageTab({ client, route }: PageProps) {
   const by = route.query.get('by') ?? 'account';
   const days = Object.keys(PERIODS).find((each) => each === route.query.get('days')) ?? '30';
   const query = {
@@ -39,13 +39,13 @@ export function Usage({ client, route }: PageProps) {
     <>
       <div class="tools">
         <h1>Usage</h1>
-        <Select<string>
+        <Dropdown<string>
           label="Group by"
           value={by}
           options={groupings}
           onChange={(next) => changeQuery(route.query, { by: next })}
         />
-        <Select<string>
+        <Dropdown<string>
           label="Last"
           value={days}
           options={PERIODS}
@@ -55,30 +55,30 @@ export function Usage({ client, route }: PageProps) {
       <div class="usage">
         {usage.value && usage.error === undefined ? (
           <>
-            <Lines title="Addresses in use" groups={usage.value} count="allocated" />
-            <Lines title="Allocations per day" groups={usage.value} count="added" />
+            <LineChart title="Addresses in use" groups={usage.value} count="allocated" />
+            <LineChart title="Allocations per day" groups={usage.value} count="added" />
           </>
         ) : (
           <Pending error={usage.error} />
         )}
         {summary ? (
           <>
-            <Containers containers={summary.containers} />
+            <ContainersPanel containers={summary.containers} />
             <Shares summary={summary} onSelect={(group, name) => (location.hash = linkOf(group, name))} />
           </>
         ) : (
           <Pending error={error} />
         )}
         {usage.value && usage.error === undefined && (
-          <Lines title="New networks per day" groups={usage.value} count="created" />
+          <LineChart title="New networks per day" groups={usage.value} count="created" />
         )}
       </div>
-      <Command path={`/api/v1/usage?${new URLSearchParams(query).toString()}`} />
+      <CurlCommand path={`/api/v1/usage?${new URLSearchParams(query).toString()}`} />
     </>
   );
 }
 
-function groupsOf(all: readonly UseOfGroup[], by: string): Group[] {
+function groupsOf(all: readonly UseOfGroup[], by: string): LineGroup[] {
   const first = all.slice(0, LINES).map(({ name, steps }) => ({
     name: name ?? (all.length === 1 ? 'all networks' : `no ${by.replace('label:', '')}`),
     href: name === null ? undefined : linkOf(by, name),

@@ -6,7 +6,7 @@ import { idsMatching } from '../networks/matching.ts';
 import { ForecastLink } from '../overview/forecast-link.tsx';
 import type { PageProps } from '../page.ts';
 import { amount, freeAmount, isPlenty, Pending, percent } from '../parts.tsx';
-import type { Column } from '../table/column.ts';
+import type { TableColumn } from '../table/column.ts';
 import { pageOf, type RowsRequest } from '../table/rows.ts';
 import { Table } from '../table/table.tsx';
 import { linkTo } from '../route.ts';
@@ -14,7 +14,7 @@ import { NETWORK_FILTERS, splitFilters, TEXT_FILTER } from '../table/filter.ts';
 
 type Count = Exclude<keyof UseOfNetwork, `${string}_exact` | 'allocated_outside_ranges'>;
 
-function count(name: Count, title: string): Column<UseOfNetwork> {
+function count(name: Count, title: string): TableColumn<UseOfNetwork> {
   return {
     name,
     title,
@@ -25,7 +25,7 @@ function count(name: Count, title: string): Column<UseOfNetwork> {
   };
 }
 
-const COLUMNS: readonly Column<UseOfNetwork>[] = [
+const COLUMNS: readonly TableColumn<UseOfNetwork>[] = [
   {
     name: 'cidr',
     title: 'Network',

@@ -1,6 +1,6 @@
 import { formatAddress } from '../../net/address.ts';
 import { type Cidr, firstHost, lastHost } from '../../net/cidr.ts';
-import { Field, Select } from '../parts.tsx';
+import { Dropdown, Field } from '../parts.tsx';
 
 const CHOICES = { first: 'First address', last: 'Last address', other: 'This address', none: 'No gateway' } as const;
 
@@ -19,7 +19,7 @@ export function GatewayField({ cidr, text, onInput }: GatewayProps) {
   const address = cidr && end !== undefined ? formatAddress(cidr.family, end) : '';
   return (
     <>
-      <Select<string>
+      <Dropdown<string>
         label="Gateway"
         value={choice}
         options={{ ...(choice === '' && { '': 'From the template' }), ...CHOICES }}

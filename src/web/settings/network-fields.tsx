@@ -6,9 +6,16 @@ import { useSubnet } from '../networks/subnet-fields.tsx';
 import { Check } from '../parts.tsx';
 import { StoreContext } from '../store.ts';
 import { GatewayField } from './gateway-field.tsx';
-import { MAIN, OF_CONTAINERS, ONLY_WHEN_NEW, POOL_SETTINGS, SECTIONS, SETTINGS } from './network-settings.ts';
+import {
+  MAIN,
+  NETWORK_FORM_SETTINGS,
+  OF_CONTAINERS,
+  ONLY_WHEN_NEW,
+  POOL_SETTINGS,
+  SECTIONS,
+} from './network-settings.ts';
 import { PoolFields } from './pool-fields.tsx';
-import { changeOf, creationOf, parseDuration, type Setting, type Texts, textsOf } from './setting.ts';
+import { creationBodyOf, type FormSetting, parseDurationField, type Texts, textsOf, updateBodyOf } from './setting.ts';
 import { Folded, SettingField } from './setting-field.tsx';
 
 /** The default sticky period, which matches the built-in network of a new installation. */
@@ -37,22 +44,22 @@ export function useNetworkFields(client: Client, network?: Network) {
   const mayRealize = hasClouds && !isContainer && !network?.realization;
   const subnet = mayRealize ? chosenSubnet : undefined;
 
-  const applies = ({ name }: Setting) =>
+  const applies = ({ name }: FormSetting) =>
     (!network || !ONLY_WHEN_NEW.includes(name)) && (!isContainer || OF_CONTAINERS.includes(name));
-  const settings = SETTINGS.filter(applies);
+  const settings = NETWORK_FORM_SETTINGS.filter(applies);
   const hasGateway = !isContainer && (texts.subnet_length ?? '').trim() === '';
   const request: Readonly<Record<string, unknown>> = {
-    ...(network ? changeOf(settings, typed) : creationOf(settings, texts)),
+    ...(network ? updateBodyOf(settings, typed) : creationBodyOf(settings, texts)),
     ...(!hasGateway && !isContainer && 'subnet_length' in typed && { gateway: 'none' }),
     ...(isContainer && !network && { kind: 'container' }),
     // The service requires `special` again whenever the CIDR changes.
     ...(typed.cidr !== undefined && texts.special === 'true' && !isContainer && { special: true }),
-    ...(typedPools && !isContainer && { pools: typedPools.map((pool) => creationOf(POOL_SETTINGS, pool)) }),
+    ...(typedPools && !isContainer && { pools: typedPools.map((pool) => creationBodyOf(POOL_SETTINGS, pool)) }),
     ...subnet,
   };
 
-  const isShown = (setting: Setting) => applies(setting) && !(subnet && OF_SUBNETS.includes(setting.name));
-  const fieldOf = (setting: Setting) =>
+  const isShown = (setting: FormSetting) => applies(setting) && !(subnet && OF_SUBNETS.includes(setting.name));
+  const fieldOf = (setting: FormSetting) =>
     isShown(setting) && (
       <SettingField
         key={setting.name}
@@ -115,11 +122,11 @@ export function useNetworkFields(client: Client, network?: Network) {
 }
 
 function isSticky({ sticky_seconds = '' }: Texts): boolean {
-  return (parseDuration(sticky_seconds) ?? 0) > 0;
+  return (parseDurationField(sticky_seconds) ?? 0) > 0;
 }
 
 function currentTexts(network: Network): Texts {
-  return textsOf(SETTINGS, { ...network, gateway: network.gateway ?? 'none' });
+  return textsOf(NETWORK_FORM_SETTINGS, { ...network, gateway: network.gateway ?? 'none' });
 }
 
 /**

@@ -1,5 +1,5 @@
 import { METADATA_FIELDS, type MetadataName, TIERS } from '../../api/metadata-fields.ts';
-import type { Setting } from './setting.ts';
+import type { FormSetting } from './setting.ts';
 
 // Every setting of a network, with the words that its forms and its page use.
 
@@ -8,7 +8,7 @@ export interface Section {
   readonly title: string;
   /** A short list of the section's settings, which is visible while it is collapsed. */
   readonly summary: string;
-  readonly settings: readonly Setting[];
+  readonly settings: readonly FormSetting[];
 }
 
 const STRATEGIES = { 'round-robin': 'Round robin', lowest: 'Lowest free address', random: 'Random' } as const;
@@ -20,7 +20,7 @@ const STATUSES = {
   deprecated: 'Draining (deprecated)',
 } as const;
 
-function metadata(name: MetadataName, label: string, example = ''): Setting {
+function metadata(name: MetadataName, label: string, example = ''): FormSetting {
   const { kind } = METADATA_FIELDS[name];
   const kinds = {
     whole: 'number',
@@ -46,7 +46,7 @@ export const MAIN = {
   vlan: metadata('vlan', 'VLAN', '1 to 4094'),
   vrf: { name: 'vrf', label: 'VRF', kind: 'text', example: 'default' },
   description: { name: 'description', label: 'Description', kind: 'text' },
-} as const satisfies Readonly<Record<string, Setting>>;
+} as const satisfies Readonly<Record<string, FormSetting>>;
 
 export const SECTIONS: readonly Section[] = [
   {
@@ -200,7 +200,10 @@ export const SECTIONS: readonly Section[] = [
   },
 ];
 
-export const SETTINGS: readonly Setting[] = [...Object.values(MAIN), ...SECTIONS.flatMap(({ settings }) => settings)];
+export const NETWORK_FORM_SETTINGS: readonly FormSetting[] = [
+  ...Object.values(MAIN),
+  ...SECTIONS.flatMap(({ settings }) => settings),
+];
 
 /** The settings that cannot be changed after the network is created. */
 export const ONLY_WHEN_NEW: readonly string[] = ['vrf', 'reserve_first', 'reserve_last', 'template'];
@@ -211,7 +214,7 @@ export const OF_CONTAINERS: readonly string[] = [
 ];
 
 /** The settings of a pool. The first two are always visible, and the others are in a collapsed section. */
-export const POOL_SETTINGS: readonly Setting[] = [
+export const POOL_SETTINGS: readonly FormSetting[] = [
   { name: 'name', label: 'Pool name', kind: 'text', example: 'dhcp' },
   { name: 'range', label: 'Pool range', kind: 'text', example: '10.1.0.100-10.1.0.199' },
   { name: 'share', label: 'Share in percent', kind: 'number', example: 'instead of a range' },

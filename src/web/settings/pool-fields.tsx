@@ -1,5 +1,5 @@
 import { POOL_SETTINGS } from './network-settings.ts';
-import type { Setting, Texts } from './setting.ts';
+import type { FormSetting, Texts } from './setting.ts';
 import { Folded, SettingField } from './setting-field.tsx';
 
 interface PoolsProps {
@@ -12,7 +12,7 @@ export function PoolFields({ pools, onChange }: PoolsProps) {
   return (
     <>
       {pools.map((pool, index) => {
-        const fieldOf = (setting: Setting) => (
+        const fieldOf = (setting: FormSetting) => (
           <SettingField
             key={setting.name}
             setting={{ ...setting, name: `pools[${index}].${setting.name}` }}

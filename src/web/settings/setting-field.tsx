@@ -1,9 +1,9 @@
 import type { ComponentChildren } from 'preact';
-import { Check, Field, Select } from '../parts.tsx';
-import type { Setting } from './setting.ts';
+import { Check, Dropdown, Field } from '../parts.tsx';
+import type { FormSetting } from './setting.ts';
 
 interface SettingProps {
-  readonly setting: Setting;
+  readonly setting: FormSetting;
   readonly text: string | undefined;
   readonly onInput: (text: string) => void;
   readonly isRequired?: boolean;
@@ -16,7 +16,7 @@ export function SettingField({ setting, text = '', onInput, isRequired = false }
     return <Check {...{ name, label, hint }} isChecked={text === 'true'} onChange={(isOn) => onInput(String(isOn))} />;
   if (choices) {
     const unset = isAlwaysSet ? text === '' && { '': 'Default' } : { '': 'Not set' };
-    return <Select<string> {...{ name, label }} value={text} options={{ ...unset, ...choices }} onChange={onInput} />;
+    return <Dropdown<string> {...{ name, label }} value={text} options={{ ...unset, ...choices }} onChange={onInput} />;
   }
   if (kind !== 'labels' && kind !== 'routes')
     return <Field {...{ name, label, hint, isRequired, onInput }} value={text} placeholder={example} />;

@@ -1,7 +1,7 @@
 // Converts between the API's settings and the texts in a form's fields.
 import { DAY_SECONDS, HOUR_SECONDS } from '../../time-units.ts';
 
-export interface Setting {
+export interface FormSetting {
   /** Its name in the API. */
   readonly name: string;
   readonly label: string;
@@ -27,19 +27,19 @@ const UNITS = [
   ['seconds', 1],
 ] as const;
 
-export function textsOf(settings: readonly Setting[], values: object): Texts {
+export function textsOf(settings: readonly FormSetting[], values: object): Texts {
   const known = new Map<string, unknown>(Object.entries(values));
   return Object.fromEntries(settings.map((setting) => [setting.name, textOf(setting, known.get(setting.name))]));
 }
 
 /** Builds the request body that creates an object. Empty fields are left out. */
-export function creationOf(settings: readonly Setting[], texts: Texts): Record<string, unknown> {
+export function creationBodyOf(settings: readonly FormSetting[], texts: Texts): Record<string, unknown> {
   const filled = settings.filter(({ name }) => (texts[name] ?? '').trim() !== '');
-  return changeOf(filled, texts);
+  return updateBodyOf(filled, texts);
 }
 
 /** Builds the request body for an update. An empty field clears its setting, and a setting that is not in `texts` is left out. */
-export function changeOf(settings: readonly Setting[], texts: Texts): Record<string, unknown> {
+export function updateBodyOf(settings: readonly FormSetting[], texts: Texts): Record<string, unknown> {
   const values = settings.flatMap((setting) => {
     const text = texts[setting.name];
     return text === undefined ? [] : [[setting.name, valueOf(setting, text.trim())] as const];
@@ -47,7 +47,7 @@ export function changeOf(settings: readonly Setting[], texts: Texts): Record<str
   return Object.fromEntries(values);
 }
 
-function textOf({ kind }: Setting, value: unknown): string {
+function textOf({ kind }: FormSetting, value: unknown): string {
   if (value === undefined || value === null) return '';
   switch (kind) {
     case 'list':
@@ -66,7 +66,7 @@ function textOf({ kind }: Setting, value: unknown): string {
 }
 
 /** Parses a field's text. An invalid text is sent unchanged, so that the service refuses it and explains the rule. */
-function valueOf({ kind, empty }: Setting, text: string): unknown {
+function valueOf({ kind, empty }: FormSetting, text: string): unknown {
   if (kind === 'flag') return text === 'true';
   if (text === '') return empty ?? null;
   const lines = text.split('\n').filter((line) => line.trim() !== '');
@@ -74,7 +74,7 @@ function valueOf({ kind, empty }: Setting, text: string): unknown {
     case 'number':
       return /^\d{1,16}(?:\.\d+)?$/.test(text) ? Number(text) : text;
     case 'duration':
-      return parseDuration(text) ?? text;
+      return parseDurationField(text) ?? text;
     case 'list':
       return text.split(',').flatMap((item) => item.trim() || []);
     case 'labels':
@@ -99,7 +99,7 @@ function formatDuration(seconds: number): string {
 }
 
 /** Parses a duration such as `3600`, `12h`, or `7 days` into seconds. */
-export function parseDuration(text: string): number | undefined {
+export function parseDurationField(text: string): number | undefined {
   const [, count, unit = ''] = /^(\d{1,12})\s*([a-z]*)$/.exec(text.trim().toLowerCase()) ?? [];
   const found = UNITS.findLast(([name]) => name.startsWith(unit));
   return count === undefined || !found ? undefined : Number(count) * found[1];

@@ -2,7 +2,7 @@ import type { ComponentChildren } from 'preact';
 import type { Valued } from './rows.ts';
 
 /** One column of a table. */
-export interface Column<Row> extends Valued<Row> {
+export interface TableColumn<Row> extends Valued<Row> {
   /** The heading. Without one, the column appears only in a CSV export. An empty title marks a column of buttons, which is not exported. */
   readonly title?: string;
   /** Renders the cell. By default, the cell shows the plain value. */

@@ -1,5 +1,5 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { Problem } from '../parts.tsx';
+import { ErrorMessage } from '../parts.tsx';
 
 interface EditableProps {
   /** A description of the value, such as `host name of 10.1.0.7`. */
@@ -54,7 +54,7 @@ export function Editable({ name, value, save }: EditableProps) {
         onBlur={({ relatedTarget }) => relatedTarget !== null && draft === value && show(undefined, false)}
       />
       <small>Enter saves, Esc cancels</small>
-      <Problem error={error} />
+      <ErrorMessage error={error} />
     </form>
   );
 }

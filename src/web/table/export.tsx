@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import type { Page } from '../../client/client.ts';
-import { Problem } from '../parts.tsx';
+import { ErrorMessage } from '../parts.tsx';
 import { csvHead, csvOf } from './csv.ts';
 import type { RowsRequest, Valued } from './rows.ts';
 import { save } from './save.ts';
@@ -15,7 +15,7 @@ interface ExportProps<Row> {
 }
 
 /** The menu that exports all rows that match the filters, not only the visible ones, as CSV or as the API's JSON objects. */
-export function Export<Row>({ title, columns, load }: ExportProps<Row>) {
+export function ExportMenu<Row>({ title, columns, load }: ExportProps<Row>) {
   const [isBusy, setBusy] = useState(false);
   const [error, setError] = useState<unknown>();
   const run = async (ending: string, type: string, head: string, textOf: (rows: readonly Row[]) => string) => {
@@ -53,7 +53,7 @@ export function Export<Row>({ title, columns, load }: ExportProps<Row>) {
           </button>
         </div>
       </details>
-      <Problem error={error} />
+      <ErrorMessage error={error} />
     </>
   );
 }

@@ -1,12 +1,12 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { routeOf, setQuery } from '../route.ts';
-import type { Filter } from './filter.ts';
+import type { TableFilter } from './filter.ts';
 
 /** How long the user must pause typing before a search begins, in milliseconds. */
 const PAUSE_MS = 150;
 
 interface FilterProps {
-  readonly filters: readonly Filter[];
+  readonly filters: readonly TableFilter[];
   readonly query: URLSearchParams;
 }
 
@@ -15,7 +15,7 @@ export function changeQuery(query: URLSearchParams, changes: Readonly<Record<str
   setQuery({ ...Object.fromEntries(query), ...changes });
 }
 
-const isInMenu = ({ name, hasOwnControl }: Filter) => name !== 'text' && !hasOwnControl;
+const isInMenu = ({ name, hasOwnControl }: TableFilter) => name !== 'text' && !hasOwnControl;
 
 /** The search field, and a menu with the other filters. */
 export function FilterBar({ filters, query }: FilterProps) {
@@ -40,7 +40,7 @@ export function FilterBar({ filters, query }: FilterProps) {
 }
 
 /** A search field that updates the URL when the user pauses typing. */
-function SearchField({ filter, query }: { readonly filter: Filter; readonly query: URLSearchParams }) {
+function SearchField({ filter, query }: { readonly filter: TableFilter; readonly query: URLSearchParams }) {
   const set = query.get('text') ?? '';
   const [text, setText] = useState(set);
   const sent = useRef(set);
@@ -67,7 +67,7 @@ function SearchField({ filter, query }: { readonly filter: Filter; readonly quer
   );
 }
 
-function FilterField({ filter, query }: { readonly filter: Filter; readonly query: URLSearchParams }) {
+function FilterField({ filter, query }: { readonly filter: TableFilter; readonly query: URLSearchParams }) {
   const { name, title, example, options, titleOf = String, on } = filter;
   const value = query.get(name) ?? '';
   const set = (next: string) => changeQuery(query, { [name]: next.trim() });

@@ -1,7 +1,7 @@
 import { TIERS } from '../../api/metadata-fields.ts';
 
 /** One filter of a table. */
-export interface Filter {
+export interface TableFilter {
   /** The name of the parameter, both in the page's URL and in the API. */
   readonly name: string;
   readonly title: string;
@@ -17,10 +17,10 @@ export interface Filter {
 }
 
 /** The search in all columns. */
-export const TEXT_FILTER: Filter = { name: 'text', title: 'Search' };
+export const TEXT_FILTER: TableFilter = { name: 'text', title: 'Search' };
 
 /** The filters that select networks by their metadata or addresses. */
-export const NETWORK_FILTERS: readonly Filter[] = [
+export const NETWORK_FILTERS: readonly TableFilter[] = [
   { name: 'account', title: 'Account', example: 'aws:123456789012' },
   { name: 'platform', title: 'Platform', example: 'kvm' },
   { name: 'environment', title: 'Environment', example: 'production' },
@@ -48,6 +48,6 @@ export function searchQuery({ text = '', ...filters }: Readonly<Record<string, s
 }
 
 /** The values of the filters that a URL sets, by name. */
-export function filtersIn(query: URLSearchParams, filters: readonly Filter[]): Record<string, string> {
+export function filtersIn(query: URLSearchParams, filters: readonly TableFilter[]): Record<string, string> {
   return Object.fromEntries([...query].filter(([key]) => filters.some(({ name }) => name === key)));
 }

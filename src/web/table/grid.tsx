@@ -1,8 +1,8 @@
-import type { Column } from './column.ts';
+import type { TableColumn } from './column.ts';
 import { changeQuery } from './filter-bar.tsx';
 
 interface GridProps<Row> {
-  readonly columns: readonly Column<Row>[];
+  readonly columns: readonly TableColumn<Row>[];
   readonly rows: readonly Row[];
   readonly keyOf: (row: Row) => string;
   readonly query: URLSearchParams;
@@ -17,7 +17,7 @@ interface GridProps<Row> {
 }
 
 /** The rows of a table below the titles of its columns. */
-export function Grid<Row>(props: GridProps<Row>) {
+export function TableGrid<Row>(props: GridProps<Row>) {
   const { columns, rows, keyOf, query, sort, lookOf, canSelect = () => true, marked, mark } = props;
   const shown = columns.filter((column) => column.title !== undefined);
   const toggle = (key: string) => {
@@ -78,7 +78,7 @@ function Heading<Row>({
   column,
   query,
   sort,
-}: Pick<GridProps<Row>, 'query' | 'sort'> & { readonly column: Column<Row> }) {
+}: Pick<GridProps<Row>, 'query' | 'sort'> & { readonly column: TableColumn<Row> }) {
   const { name, title, look = '', canSort } = column;
   if (title === '') return <td class={look} />;
   if (!canSort) return <th class={look}>{title}</th>;

@@ -1,21 +1,21 @@
 /*
- * `Table` is the list that most pages use. A page describes its `Column`s and `Filter`s, and passes a `load` function that returns one page
- * of rows for a `RowsRequest`. The table keeps the filters and the sort order in the URL, and handles paging, selection, and export;
- * `grid.tsx` renders the rows. For a list that the API returns whole, `pageOf` (`rows.ts`) filters and sorts in the browser.
+ * `Table` is the list that most pages use. A page describes its `TableColumn`s and `TableFilter`s, and passes a `load` function that
+ * returns one page of rows for a `RowsRequest`. The table keeps the filters and the sort order in the URL, and handles paging, selection,
+ * and export; `grid.tsx` renders the rows. For a list that the API returns whole, `pageOf` (`rows.ts`) filters and sorts in the browser.
  */
 
 import type { ComponentChildren } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import type { Page } from '../../client/client.ts';
 import { type Live, useLoaded } from '../live.ts';
-import { Command, Pending, Problem } from '../parts.tsx';
+import { CurlCommand, ErrorMessage, Pending } from '../parts.tsx';
 import type { Route } from '../route.ts';
 import type { Concerns } from '../store.ts';
-import type { Column } from './column.ts';
-import { Export } from './export.tsx';
-import { type Filter, filtersIn } from './filter.ts';
+import type { TableColumn } from './column.ts';
+import { ExportMenu } from './export.tsx';
+import { filtersIn, type TableFilter } from './filter.ts';
 import { ActiveFilters, FilterBar } from './filter-bar.tsx';
-import { Grid } from './grid.tsx';
+import { TableGrid } from './grid.tsx';
 import { pageOf, type RowsRequest } from './rows.ts';
 import { useScrolling } from './scrolling.ts';
 
@@ -32,8 +32,8 @@ interface TableProps<Row> {
   readonly route: Route;
   readonly live: Live | undefined;
   /** The first column should name the row and link to it. */
-  readonly columns: readonly Column<Row>[];
-  readonly filters?: readonly Filter[];
+  readonly columns: readonly TableColumn<Row>[];
+  readonly filters?: readonly TableFilter[];
   readonly load: (request: RowsRequest) => Promise<Page<Row>>;
   /** The column to sort by if the URL names none. */
   readonly defaultSort?: string;
@@ -108,7 +108,9 @@ export function Table<Row>(props: TableProps<Row>) {
     scrollTo(0, 0);
   };
   const command = (
-    <Command path={search === '' || path.includes('?') || props.version !== undefined ? path : `${path}?${search}`} />
+    <CurlCommand
+      path={search === '' || path.includes('?') || props.version !== undefined ? path : `${path}?${search}`}
+    />
   );
   return (
     <section class="list" ref={list}>
@@ -116,7 +118,7 @@ export function Table<Row>(props: TableProps<Row>) {
         {props.isPart ? <h2 class="hidden">{title}</h2> : <h1>{props.heading ?? title}</h1>}
         <FilterBar filters={filters} query={route.query} />
         {props.tools}
-        <Export
+        <ExportMenu
           title={title}
           columns={columns.filter((column) => column.title !== '')}
           load={(place) => load({ ...request, ...place })}
@@ -125,7 +127,7 @@ export function Table<Row>(props: TableProps<Row>) {
       </div>
       {props.note}
       <ActiveFilters filters={filters} query={route.query} />
-      {isSlow && !value ? <Pending error={error} /> : <Problem error={error} />}
+      {isSlow && !value ? <Pending error={error} /> : <ErrorMessage error={error} />}
       {isEndless && command}
       {(back ?? value?.start) !== undefined && (
         <button type="button" class="more" onClick={back}>
@@ -133,7 +135,7 @@ export function Table<Row>(props: TableProps<Row>) {
         </button>
       )}
       {rows.length > 0 && (
-        <Grid
+        <TableGrid
           columns={columns}
           rows={rows}
           keyOf={keyOf}

@@ -4,8 +4,8 @@ import { apiErrorOf, warningsOf } from '../../client/response.ts';
 import { useLoaded } from '../live.ts';
 import { Panel } from '../overview/panels.tsx';
 import type { PageProps } from '../page.ts';
-import { Command, CopyButton, Pending, Select } from '../parts.tsx';
-import { urlOf } from '../root.ts';
+import { CopyButton, CurlCommand, Dropdown, Pending } from '../parts.tsx';
+import { consoleUrlOf } from '../root.ts';
 import { changeQuery } from '../table/filter-bar.tsx';
 
 const FORMATS = {
@@ -26,7 +26,7 @@ interface ConfigProps extends Pick<PageProps, 'route'> {
 }
 
 /** The network configuration of a VM's guest, in the format that the URL selects. */
-export function GuestConfig({ route, vm, vrf }: ConfigProps) {
+export function GuestConfigView({ route, vm, vrf }: ConfigProps) {
   // The default format is cloud-init only if every NIC has a MAC or a name, because cloud-init needs one of them to find the NIC.
   const usual = vm.nics.every(({ name, mac }) => name !== '' || mac !== null) ? 'cloud-init' : 'env';
   const format = CONFIG_FORMATS.find((each) => each === route.query.get('format')) ?? usual;
@@ -37,7 +37,7 @@ export function GuestConfig({ route, vm, vrf }: ConfigProps) {
   return (
     <Panel title="Guest configuration" look="guest-config">
       <div class="tools">
-        <Select
+        <Dropdown
           label="Format"
           value={format}
           options={FORMATS}
@@ -51,7 +51,7 @@ export function GuestConfig({ route, vm, vrf }: ConfigProps) {
         </p>
       ))}
       {config ? <pre class="address">{config.text}</pre> : <Pending error={error} />}
-      <Command path={path} />
+      <CurlCommand path={path} />
     </Panel>
   );
 }
@@ -61,7 +61,7 @@ export function GuestConfig({ route, vm, vrf }: ConfigProps) {
  * response a warning belongs to.
  */
 async function loadConfig(path: string) {
-  const response = await fetch(urlOf(path));
+  const response = await fetch(consoleUrlOf(path));
   const text = await response.text();
   if (!response.ok) throw apiErrorOf(response, text);
   return { path, text, warnings: warningsOf(response) };

@@ -2,8 +2,8 @@ import { useState } from 'preact/hooks';
 import type { Client, Vm } from '../../client/client.ts';
 import { shellQuoted } from '../../shell-quote.ts';
 import { useHosts } from '../hypervisors/use-hosts.ts';
-import { Command, CommandLine, counted, Dialog } from '../parts.tsx';
-import { urlOf } from '../root.ts';
+import { CommandLine, counted, CurlCommand, Dialog } from '../parts.tsx';
+import { consoleUrlOf } from '../root.ts';
 import { ConfirmRisks, HostField } from './host-fields.tsx';
 import { needsForce, refuseUnconfirmed, risksOf } from './move-risks.ts';
 import { vmPath } from './path.ts';
@@ -46,7 +46,7 @@ export function MoveVm({
       </p>
       <HostField {...place} label="New hypervisor" value={host} onInput={setHost} />
       <ConfirmRisks {...risks} />
-      <Command method="POST" path={vmPath(vm.vm_id, vrf, '/move')} body={body} />
+      <CurlCommand method="POST" path={vmPath(vm.vm_id, vrf, '/move')} body={body} />
     </Dialog>
   );
 }
@@ -74,7 +74,7 @@ export function MoveAllVms({ client, name: from, onClose }: MoveProps & { readon
       <HostField hosts={hosts} from={from} label="New hypervisor" value={host} onInput={setHost} />
       <ConfirmRisks {...risks} />
       <CommandLine
-        text={`ippool vm move --from ${shellQuoted(from)} --to ${shellQuoted(host)}${force ? ' --force' : ''} --server ${shellQuoted(urlOf(''))}`}
+        text={`ippool vm move --from ${shellQuoted(from)} --to ${shellQuoted(host)}${force ? ' --force' : ''} --server ${shellQuoted(consoleUrlOf(''))}`}
       />
     </Dialog>
   );

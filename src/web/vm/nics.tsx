@@ -1,7 +1,7 @@
 import type { Vm } from '../../client/client.ts';
 import { type Fact, FactList } from '../facts.tsx';
 import { Panel } from '../overview/panels.tsx';
-import { Time } from '../parts.tsx';
+import { LocalTime } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { dnsNamesOf } from './dns-names.ts';
 
@@ -46,7 +46,7 @@ function factsOf(address: Address): Fact[] {
     ['Gateway', gateway === null ? 'none' : <span class="address">{gateway}</span>],
     ['DNS servers', dns_servers.length > 0 && <span class="address">{dns_servers.join(', ')}</span>],
     ['MTU', address.mtu],
-    ['Lease ends', address.expires_at !== null && <Time at={address.expires_at} hasDay />],
+    ['Lease ends', address.expires_at !== null && <LocalTime at={address.expires_at} hasDay />],
     ['Replaced by', address.replaced_by],
   ];
 }

@@ -10,11 +10,11 @@ import { Timeline } from '../allocations/timeline.tsx';
 import { FactList } from '../facts.tsx';
 import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
-import { Command, Dialog, Pending, Problem } from '../parts.tsx';
+import { CurlCommand, Dialog, ErrorMessage, Pending } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { HostLink } from '../vms/vm-link.tsx';
 import { VmDialog } from './edit/dialog.tsx';
-import { GuestConfig } from './guest-config.tsx';
+import { GuestConfigView } from './guest-config.tsx';
 import { loadVm } from './load.ts';
 import { MoveVm } from './move.tsx';
 import { DnsNames, Nics } from './nics.tsx';
@@ -58,7 +58,7 @@ export function VmPage({ client, live, route, can, id }: PageProps & { readonly 
           </button>
         )}
       </div>
-      <Problem error={error} />
+      <ErrorMessage error={error} />
       <VrfChoice id={id} vm={vm} vrf={vrf} />
       {vm ? (
         <>
@@ -83,7 +83,7 @@ export function VmPage({ client, live, route, can, id }: PageProps & { readonly 
               <DnsNames vm={vm} />
               {history}
             </div>
-            <GuestConfig route={route} vm={vm} vrf={vrf} />
+            <GuestConfigView route={route} vm={vm} vrf={vrf} />
           </div>
           {form === 'edit' && <VmDialog {...dialog} vm={vm} canUpdate={can('operate')} />}
           {form === 'move' && <MoveVm {...dialog} vm={vm} />}
@@ -154,7 +154,7 @@ function ReleaseVm({ client, vm: { vm_id, hostname, nics }, vrf, onClose }: Rele
     >
       <p class="address">{addresses.map(({ ip }) => ip).join(', ')}</p>
       <p>Other VMs can get these addresses afterwards, so make sure that this VM has stopped using them.</p>
-      <Command method="DELETE" path={vmPath(vm_id, vrf)} />
+      <CurlCommand method="DELETE" path={vmPath(vm_id, vrf)} />
     </Dialog>
   );
 }

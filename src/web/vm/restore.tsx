@@ -4,9 +4,9 @@ import { ApiError, type Client } from '../../client/client.ts';
 import { useSettled } from '../allocations/dry-run.tsx';
 import { FactList } from '../facts.tsx';
 import { useLoaded } from '../live.ts';
-import { Command, Dialog, Field, Pending, STAY_OPEN, Time } from '../parts.tsx';
+import { CurlCommand, Dialog, Field, LocalTime, Pending, STAY_OPEN } from '../parts.tsx';
 import { linkTo } from '../route.ts';
-import { addressesOf } from './edit/draft.ts';
+import { vmAddressesOf } from './edit/draft.ts';
 import { vmPath } from './path.ts';
 
 /** The maximum number of released allocations that are loaded to find a VM by its host name. */
@@ -52,7 +52,7 @@ export function RestoreVm({ client, id, vrf, onClose }: RestoreProps) {
         <Field label="ID or host name" value={text} onInput={(next) => setText(next.trim())} isRequired />
       )}
       {vm ? <Preview vm={vm} /> : text !== '' && <Pending error={settled === text ? error : undefined} />}
-      <Command method="POST" path={vmPath(vmId || 'ID', vrf, '/restore')} />
+      <CurlCommand method="POST" path={vmPath(vmId || 'ID', vrf, '/restore')} />
     </Dialog>
   );
 }
@@ -82,8 +82,8 @@ function Preview({ vm }: { readonly vm: RestoredVm }) {
           ['Host name', vm.hostname],
           ['Description', vm.description],
           ['Hypervisor', vm.host],
-          ['Addresses', addressesOf(vm).map(({ ip }) => <div class="address">{ip}</div>)],
-          ['Deleted', <Time at={vm.deleted_at} hasDay />],
+          ['Addresses', vmAddressesOf(vm).map(({ ip }) => <div class="address">{ip}</div>)],
+          ['Deleted', <LocalTime at={vm.deleted_at} hasDay />],
           ['Not restored', vm.skipped.map(({ ip, reason }) => `${ip} (${REASONS[reason]})`).join(', ')],
         ]}
       />

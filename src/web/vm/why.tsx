@@ -1,11 +1,11 @@
 import { useEffect, useState } from 'preact/hooks';
-import { IN_ORDER, isRunning, LINK_TITLES, nextStepOf, refusalTitleOf, verdictOf } from '../../api/chain-words.ts';
+import { IN_ORDER, isGuestRunning, LINK_TITLES, nextStepOf, refusalTitleOf, verdictOf } from '../../api/chain-words.ts';
 import type { Chain } from '../../api/schemas/why.ts';
 import { shellWord } from '../../shell-quote.ts';
 import { useLoaded } from '../live.ts';
 import { Panel } from '../overview/panels.tsx';
 import type { PageProps } from '../page.ts';
-import { counted, Problem, Time } from '../parts.tsx';
+import { counted, ErrorMessage, LocalTime } from '../parts.tsx';
 
 /** The reports of agents are not in the stream of changes, so the panel polls; milliseconds. */
 const POLL_MS = 5000;
@@ -30,7 +30,7 @@ export function Why({ client, live, id, vrf }: WhyProps) {
   }, [chain, error]);
   return (
     <Panel title="Diagnosis" look="why">
-      <Problem error={error} />
+      <ErrorMessage error={error} />
       {chain && <Links chain={chain} />}
     </Panel>
   );
@@ -51,14 +51,14 @@ function Links({ chain }: { readonly chain: Chain }) {
           <Rows links={others} />
         </details>
       )}
-      {broken === null && isRunning(chain) && (
+      {broken === null && isGuestRunning(chain) && (
         <p class="hint">
           {IN_ORDER}. {nextStepOf(shellWord(chain.vm_id))}
         </p>
       )}
       {refused && !links.some(({ remedy }) => remedy === refused.text) && (
         <p class="why-refusal">
-          {refusalTitleOf(refused)}, <Time at={refused.at} hasDay />
+          {refusalTitleOf(refused)}, <LocalTime at={refused.at} hasDay />
           {refused.host !== null && ` on ${refused.host}`}: {refused.text}
         </p>
       )}

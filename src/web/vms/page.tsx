@@ -4,17 +4,17 @@ import { Age } from '../age.tsx';
 import { useHosts } from '../hypervisors/use-hosts.ts';
 import type { PageProps } from '../page.ts';
 import { linkTo } from '../route.ts';
-import type { Column } from '../table/column.ts';
-import { type Filter, filtersIn, searchQuery } from '../table/filter.ts';
+import type { TableColumn } from '../table/column.ts';
+import { filtersIn, searchQuery, type TableFilter } from '../table/filter.ts';
 import { changeQuery } from '../table/filter-bar.tsx';
 import { Table } from '../table/table.tsx';
 import { VmDialog } from '../vm/edit/dialog.tsx';
-import { addressesOf } from '../vm/edit/draft.ts';
+import { vmAddressesOf } from '../vm/edit/draft.ts';
 import { RestoreVm } from '../vm/restore.tsx';
-import { stateOf } from './state.ts';
+import { vmStateOf } from './state.ts';
 import { HostLink } from './vm-link.tsx';
 
-const FILTERS: readonly Filter[] = [
+const FILTERS: readonly TableFilter[] = [
   { name: 'text', title: 'Search', example: 'Name, address, MAC, or ID' },
   { name: 'host', title: 'Hypervisor', example: 'hv-1' },
   { name: 'network', title: 'Network', example: 'web or 10.1.0.0/24' },
@@ -23,7 +23,7 @@ const FILTERS: readonly Filter[] = [
 
 const macsOf = ({ nics }: Vm) => nics.flatMap(({ mac }) => mac ?? []);
 
-const columnsOf = (hosts: readonly Host[]): readonly Column<ListedVm>[] => [
+const columnsOf = (hosts: readonly Host[]): readonly TableColumn<ListedVm>[] => [
   {
     name: 'name',
     title: 'Name',
@@ -40,9 +40,9 @@ const columnsOf = (hosts: readonly Host[]): readonly Column<ListedVm>[] => [
     name: 'state',
     title: 'State',
     look: 'medium',
-    value: (vm) => stateOf(vm, hosts)[0],
+    value: (vm) => vmStateOf(vm, hosts)[0],
     cell: (vm) => {
-      const [title, look] = stateOf(vm, hosts);
+      const [title, look] = vmStateOf(vm, hosts);
       return (
         <small class={`pill ${look}`}>
           {title} {look === 'good' && vm.seen_at && <Age since={vm.seen_at} suffix=" ago" />}
@@ -62,11 +62,11 @@ const columnsOf = (hosts: readonly Host[]): readonly Column<ListedVm>[] => [
     name: 'addresses',
     title: 'Addresses',
     value: (vm) =>
-      addressesOf(vm)
+      vmAddressesOf(vm)
         .map(({ ip }) => ip)
         .join(' '),
     cell: (vm) =>
-      addressesOf(vm).map(({ allocation_id, ip, end_ip, vrf }) => (
+      vmAddressesOf(vm).map(({ allocation_id, ip, end_ip, vrf }) => (
         <div key={allocation_id}>
           <a class="address" href={linkTo('allocations', allocation_id)}>
             {end_ip === undefined ? ip : `${ip}-${end_ip}`}

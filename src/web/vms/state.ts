@@ -4,7 +4,7 @@ import type { Host } from '../../client/client.ts';
 type State = readonly [title: string, look: '' | 'good' | 'warn' | 'alarm'];
 
 /** Returns the label and CSS class of a VM's most important state. ippool knows only when a VM was last seen, not whether it runs. */
-export function stateOf(vm: ListedVm, hosts: readonly Host[]): State {
+export function vmStateOf(vm: ListedVm, hosts: readonly Host[]): State {
   const host = hosts.find(({ name }) => name === vm.host);
   const servedBy = ({ networks }: Host) =>
     vm.nics.filter(({ addresses }) => addresses.some(({ network_id }) => networks.some(({ id }) => id === network_id)));

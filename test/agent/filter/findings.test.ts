@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { Findings } from '../../../src/agent/filter/findings.ts';
+import { FilterFindings } from '../../../src/agent/filter/findings.ts';
 
 it('marks a finding as past when its packets stop, until the next one', () => {
   const use = { port: 'vnet1', kind: 'server', mac: '52:54:00:00:00:01' } as const;
@@ -8,7 +8,7 @@ it('marks a finding as past when its packets stop, until the next one', () => {
     zones: new Map([['zone', { id: 'zone', vrf: 'default', isEnforced: false, ranges: [], routerIps: new Set() }]]),
     ports: new Map([['vnet1', { vmId: 'vm1', zone: 'zone' }]]),
   };
-  const findings = new Findings();
+  const findings = new FilterFindings();
   const after = (seconds: number, ...uses: (typeof use)[]) => {
     findings.update(rules, uses, seconds * 1000);
     return findings.list().map(({ past }) => (past ? 'past' : 'current'));

@@ -5,8 +5,8 @@ import { it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { hookSettings } from '../../../src/agent/hooks/hook-settings.ts';
 import { HOOKSCRIPT } from '../../../src/agent/proxmox/config.ts';
-import { HookCalls } from '../../../src/agent/proxmox/hook-calls.ts';
-import { Reconciler } from '../../../src/agent/proxmox/reconciler.ts';
+import { ProxmoxHookCalls } from '../../../src/agent/proxmox/hook-calls.ts';
+import { ProxmoxReconciler } from '../../../src/agent/proxmox/reconciler.ts';
 import { uuidOf } from '../libvirt/xml.ts';
 import { Root } from '../proxmox/root.ts';
 import { startLan } from '../service.ts';
@@ -32,8 +32,8 @@ it(
     const wire = await Wire.attach(t, host, 'enforce', 'tap100i0 veth101i1 veth102i1 veth99i1');
     const { agent } = await host.start();
     const root = new Root(t);
-    const hooks = new HookCalls(agent, root.files);
-    const reconciler = new Reconciler(agent, hooks, root.files);
+    const hooks = new ProxmoxHookCalls(agent, root.files);
+    const reconciler = new ProxmoxReconciler(agent, hooks, root.files);
     const [vm, container] = [
       ['tap100i0', macOf(1)],
       ['veth101i1', macOf(2)],

@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { Agent } from '../../../src/agent/agent.ts';
 import { BOOT_MS } from '../../../src/agent/guests/states.ts';
 import { serveSocket } from '../../../src/agent/hooks/socket.ts';
-import { HookCalls } from '../../../src/agent/libvirt/hook-calls.ts';
+import { LibvirtHookCalls } from '../../../src/agent/libvirt/hook-calls.ts';
 import { withDefaults } from '../../../src/agent/settings.ts';
 import { Client } from '../../../src/client/client.ts';
 import { parseDomain } from '../../../src/provider/libvirt/definition.ts';
@@ -18,7 +18,7 @@ const agent = await Agent.open(withDefaults({ host: 'hv1', server, state_dir: re
   hasHypervisor: true,
 });
 agent.vms.inspect().complete();
-const hooks = new HookCalls(agent);
+const hooks = new LibvirtHookCalls(agent);
 await serveSocket('/run/hv1.sock', {
   'POST /prepare': async (xml) => (await hooks.prepare(parseDomain(xml), { ticket: undefined }))?.failure ?? '',
   'POST /release': (xml) => hooks.release(parseDomain(xml), false).then(() => ''),

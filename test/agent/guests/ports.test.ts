@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { restartDnsmasqCommand } from '../../../src/agent/commands.ts';
 import { checkPorts } from '../../../src/agent/guests/ports.ts';
-import { HookCalls } from '../../../src/agent/proxmox/hook-calls.ts';
-import { Reconciler } from '../../../src/agent/proxmox/reconciler.ts';
+import { ProxmoxHookCalls } from '../../../src/agent/proxmox/hook-calls.ts';
+import { ProxmoxReconciler } from '../../../src/agent/proxmox/reconciler.ts';
 import { Root } from '../proxmox/root.ts';
 import { startLan } from '../service.ts';
 import { eventually, Hypervisor, macOf, withoutProcess } from '../site.ts';
@@ -47,7 +47,7 @@ describe('the port of a running guest', () => {
     Object.assign(host.settings, { hypervisor: 'proxmox', all_guests: true });
     const { agent } = await host.start();
     const root = new Root(t);
-    const reconciler = new Reconciler(agent, new HookCalls(agent, root.files), root.files);
+    const reconciler = new ProxmoxReconciler(agent, new ProxmoxHookCalls(agent, root.files), root.files);
     const faultWith = async (option: string) => {
       root.defineContainer(100, `net0: name=eth0,bridge=br0,hwaddr=${macOf(1)},ip=dhcp${option}\n`);
       root.setContainerRunning(100, true);

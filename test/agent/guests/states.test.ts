@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { BOOT_MS, GuestStates } from '../../../src/agent/guests/states.ts';
-import { keyOf, newRecord } from '../../../src/agent/record.ts';
+import { addressKeyOf, newRecord } from '../../../src/agent/record.ts';
 
 const entry = { vrf: 'default', ip: '10.9.0.2', mac: '52:54:00:00:00:01' };
 const record = { ...newRecord('vm1'), state: 'running', dhcp: [entry] };
@@ -9,7 +9,7 @@ const record = { ...newRecord('vm1'), state: 'running', dhcp: [entry] };
 function watch() {
   const states = new GuestStates();
   const read = (expiry?: string, now = BOOT_MS) => {
-    const [{ guest, lease }] = states.read([record], new Map(expiry ? [[keyOf(entry), expiry]] : []), now);
+    const [{ guest, lease }] = states.read([record], new Map(expiry ? [[addressKeyOf(entry), expiry]] : []), now);
     return lease ?? guest;
   };
   return { states, read };

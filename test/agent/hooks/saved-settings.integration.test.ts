@@ -8,9 +8,9 @@ import { after, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { clientOf } from '../../../src/agent/connect.ts';
 import { hookSettings, installedHookSettings, matchesHookSettings } from '../../../src/agent/hooks/hook-settings.ts';
-import { readSettings, readSettingsFile } from '../../../src/agent/settings.ts';
+import { readAgentSettingsFile, readSettings } from '../../../src/agent/settings.ts';
 import { readClusterFile } from '../../../src/config/cluster-file.ts';
-import { readSecret } from '../../../src/provider/secrets.ts';
+import { readSecretFile } from '../../../src/provider/secrets.ts';
 import { startService } from '../../cli/in-process.ts';
 import { fixture, SAVED } from '../../input/samples.ts';
 import { missingTools } from '../../support/programs/tools.ts';
@@ -112,7 +112,7 @@ describe('agent.json', () => {
       2,
     );
     for (const save of Object.values(SAVED))
-      assert.deepEqual(readSettingsFile(write(save(text))), { bindings: [binding] });
+      assert.deepEqual(readAgentSettingsFile(write(save(text))), { bindings: [binding] });
     assert.throws(() => readSettings(write(fixture('14-agent-bom.json'))), { code: 'usage', message: /: bindings / });
   });
 
@@ -140,6 +140,6 @@ it('cluster.json and the secrets of providers may have any encoding', async () =
   for (const save of Object.values(SAVED)) {
     assert.equal(readClusterFile(write(save(JSON.stringify(cluster, null, 2)))).data_dir, 'Küche');
     write(save('user=Küche\n'), 'secret');
-    assert.equal(await readSecret(folder, 'secret'), 'user=Küche\n');
+    assert.equal(await readSecretFile(folder, 'secret'), 'user=Küche\n');
   }
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Agent } from '../../../src/agent/agent.ts';
 import { StartGate } from '../../../src/agent/hooks/start-gate.ts';
-import { HookCalls } from '../../../src/agent/libvirt/hook-calls.ts';
+import { LibvirtHookCalls } from '../../../src/agent/libvirt/hook-calls.ts';
 import { macOf, uuidOf } from './xml.ts';
 
 const DOMAIN = {
@@ -25,7 +25,7 @@ describe('the calls of a hook without tickets for an incoming migration', () => 
         t.mock.timers.tick(44_000);
         return {};
       };
-      const hooks = new HookCalls({
+      const hooks = new LibvirtHookCalls({
         settings: { bindings: [{ libvirt_network: 'lan' }] },
         gate: new StartGate({ now: Date.now } as never),
         records: { beginAttempt: () => undefined, endAttempt: () => undefined },

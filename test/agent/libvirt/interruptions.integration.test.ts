@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
-import { Attempts } from '../../../src/agent/attempts.ts';
+import { UnansweredStarts } from '../../../src/agent/attempts.ts';
 import { startLan } from '../service.ts';
 import { eventually } from '../site.ts';
 import { LibvirtHost, xmlOf } from './stand-in.ts';
@@ -48,7 +48,7 @@ describe('a new transient domain whose start gets no answer', () => {
   });
 
   it('is forgotten only after a minute with a working connection', () => {
-    const attempts = new Attempts();
+    const attempts = new UnansweredStarts();
     const pass = (rounds: number, isConnected: boolean) =>
       Array.from({ length: rounds }, () => attempts.countRound(isConnected)).flat();
     attempts.add('vm1');

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { KnownVm } from '../../../src/agent/agent.ts';
-import { Missing } from '../../../src/agent/libvirt/missing.ts';
+import { MissingDomains } from '../../../src/agent/libvirt/missing.ts';
 
 const vmOf = (id: string, ...images: object[]) => ({ id, images, needsCheck: false, vm: {} }) as unknown as KnownVm;
 
 describe('a missing domain', () => {
   it('is released after ten minutes without a break, unless it has an image or most are missing', (t) => {
     t.mock.timers.enable({ apis: ['setTimeout'] });
-    const missing = new Missing('boot');
+    const missing = new MissingDomains('boot');
     const [plain, saved, flaky] = [vmOf('plain'), vmOf('saved', { kind: 'file' }), vmOf('flaky')];
     missing.judge([plain, saved, flaky], 6);
     t.mock.timers.tick(599_000);
@@ -23,12 +23,12 @@ describe('a missing domain', () => {
   it('is to be forgotten if it is linked, because vm delete would remove what a user has entered', (t) => {
     t.mock.timers.enable({ apis: ['setTimeout'] });
     const linked = { ...vmOf('uuid'), vm: { linked_uuid: 'uuid' } } as KnownVm;
-    assert.match(new Missing('boot').judge([linked], 6).kept[0]!.remedy, /ippool forget uuid$/);
+    assert.match(new MissingDomains('boot').judge([linked], 6).kept[0]!.remedy, /ippool forget uuid$/);
   });
 
   it('is released after ten minutes even if most are missing, once its VM is deleted', (t) => {
     t.mock.timers.enable({ apis: ['setTimeout'] });
-    const missing = new Missing('boot');
+    const missing = new MissingDomains('boot');
     const all = [vmOf('plain'), vmOf('saved', { kind: 'saved' })].map((vm) => ({ ...vm, isReleased: true }));
     assert.deepEqual(missing.judge(all, 2).due, []);
     t.mock.timers.tick(600_000);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { isStillDefined, localVmOf } from '../../../src/agent/libvirt/nics.ts';
-import { existingVms } from '../../../src/cli/setup/libvirt/existing-vms.ts';
+import { existingLibvirtVms } from '../../../src/cli/setup/libvirt/existing-vms.ts';
 import { parseDomain, parsePort } from '../../../src/provider/libvirt/definition.ts';
 import { domainXml, interfaceXml, macOf, portXml, uuidOf } from './xml.ts';
 
@@ -33,7 +33,7 @@ describe('a libvirt NIC in a VLAN of a bound bridge', () => {
     const groups = `<portgroup name='a' default='yes'>${VLAN}</portgroup><portgroup name='b'/>`;
     const stored = `<network><name>trunk</name><bridge name='br0'/>${groups}</network>`;
     const count = async (domain) =>
-      (await existingVms({ networks: () => [{ stored }], domains: () => [domain] }, binding)).length;
+      (await existingLibvirtVms({ networks: () => [{ stored }], domains: () => [domain] }, binding)).length;
     const inGroups = ['', "portgroup='a'", "portgroup='b'"].map((group) => domainWith('', `network='trunk' ${group}`));
     assert.deepEqual(await Promise.all([domainWith(VLAN), ...inGroups].map(count)), [0, 0, 0, 1]);
   });

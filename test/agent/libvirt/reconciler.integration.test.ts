@@ -8,10 +8,10 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { Agent } from '../../../src/agent/agent.ts';
 import { clientOf } from '../../../src/agent/connect.ts';
-import { Deletions } from '../../../src/agent/libvirt/deletions.ts';
-import type { Domains } from '../../../src/agent/libvirt/domains.ts';
-import { HookCalls } from '../../../src/agent/libvirt/hook-calls.ts';
-import { Reconciler } from '../../../src/agent/libvirt/reconciler.ts';
+import { DomainDeletions } from '../../../src/agent/libvirt/deletions.ts';
+import type { LibvirtDomains } from '../../../src/agent/libvirt/domains.ts';
+import { LibvirtHookCalls } from '../../../src/agent/libvirt/hook-calls.ts';
+import { LibvirtReconciler } from '../../../src/agent/libvirt/reconciler.ts';
 import { withDefaults } from '../../../src/agent/settings.ts';
 import { parseDomain, parsePort } from '../../../src/provider/libvirt/definition.ts';
 import { createTestApp } from '../../support/app.ts';
@@ -27,7 +27,7 @@ const domainOf = (number: number, nics = [number]) =>
   );
 
 /** A libvirt on which these domains run. */
-function libvirtWith(...running: ReturnType<typeof domainOf>[]): Domains {
+function libvirtWith(...running: ReturnType<typeof domainOf>[]): LibvirtDomains {
   return {
     list: async () => new Map(running.map(({ uuid, name }) => [uuid, { name, isActive: true }])),
     definitions: async () => new Map(running.map((live) => [live.uuid, { live, persistent: live }])),
@@ -44,13 +44,13 @@ describe('reconciling with libvirt', () => {
   const server = createServer();
   let client: ReturnType<typeof clientOf>;
   let agent: Agent;
-  let hooks: HookCalls;
+  let hooks: LibvirtHookCalls;
 
   /** A pass after each known domain was seen stopping, so that a missing one counts as deleted. */
-  const pass = (domains: Domains, stopped = agent.vms.list().map(({ id }) => id)) => {
-    const deletions = new Deletions(agent, hooks, domains);
+  const pass = (domains: LibvirtDomains, stopped = agent.vms.list().map(({ id }) => id)) => {
+    const deletions = new DomainDeletions(agent, hooks, domains);
     for (const uuid of stopped) deletions.stopped(uuid);
-    return new Reconciler(agent, hooks, domains, deletions, 'boot').pass(() => true);
+    return new LibvirtReconciler(agent, hooks, domains, deletions, 'boot').pass(() => true);
   };
   const macsOf = (number: number) =>
     client.vms.get(uuidOf(number)).then(
@@ -72,7 +72,7 @@ describe('reconciling with libvirt', () => {
       now: Date.now,
       hasHypervisor: true,
     });
-    hooks = new HookCalls(agent);
+    hooks = new LibvirtHookCalls(agent);
   });
   after(async () => {
     await agent.close();
@@ -87,7 +87,7 @@ describe('reconciling with libvirt', () => {
     });
     await eventually(() => assert.ok(ids.every((id) => agent.vms.get(id))));
     const all = [domainOf(71), domainOf(72), domainOf(73), domainOf(74, [73])];
-    const libvirt: Domains = {
+    const libvirt: LibvirtDomains = {
       ...libvirtWith(),
       list: async () => new Map(all.map(({ uuid, name }) => [uuid, { name, isActive: name === 'vm71' }])),
       definitions: (uuids) => libvirtWith(...all.filter(({ uuid }) => uuids.includes(uuid))).definitions(uuids),
@@ -149,7 +149,7 @@ describe('reconciling with libvirt', () => {
     await restart();
     const restarted = Promise.resolve().then(restart);
     const missing = (uuids: readonly string[]) => restarted.then(() => [...uuids]);
-    const deletions = new Deletions(agent, hooks, { ...libvirtWith(), missing });
+    const deletions = new DomainDeletions(agent, hooks, { ...libvirtWith(), missing });
     deletions.undefined(uuidOf(9));
     await restarted;
     await deletions.settled();
@@ -192,7 +192,7 @@ describe('reconciling with libvirt', () => {
     await hooks.migrate(domainOf(7));
     await pass(libvirtWith());
     await hooks.prepare(domainOf(7));
-    hooks = new HookCalls(agent); // as after a restart of the agent
+    hooks = new LibvirtHookCalls(agent); // as after a restart of the agent
     await pass(libvirtWith(domainOf(7)));
     assert.deepEqual(await placement(), ['hv2', 'hv1']);
     await pass({ ...libvirtWith(domainOf(7)), arrived: async (uuids) => new Set(uuids) });

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import type { Routes } from '../../../src/agent/hooks/socket.ts';
-import type { Domains, Ending, Snapshot } from '../../../src/agent/libvirt/domains.ts';
-import type { EventListener } from '../../../src/agent/libvirt/events.ts';
+import type { DomainEnding, LibvirtDomains, Snapshot } from '../../../src/agent/libvirt/domains.ts';
+import type { LibvirtEventListener } from '../../../src/agent/libvirt/events.ts';
 import { lastBootIn } from '../../../src/agent/libvirt/last-boot.ts';
 import { connectLibvirt } from '../../../src/agent/libvirt/libvirt.ts';
 import { missedStopsIn } from '../../../src/agent/libvirt/missed-stops.ts';
@@ -12,7 +12,7 @@ import { domainXml, interfaceXml, macOf, uuidOf } from './xml.ts';
 
 interface Domain {
   xml: string;
-  state: 'running' | Ending;
+  state: 'running' | DomainEnding;
   snapshots: Snapshot[];
 }
 
@@ -32,7 +32,7 @@ export class LibvirtHost {
   storedVersion: string | undefined;
   #routes: Routes = {};
   #stopWatching: (() => Promise<void>) | undefined;
-  #listener: EventListener | undefined;
+  #listener: LibvirtEventListener | undefined;
   #disconnect: ((reason: string) => void) | undefined;
   #isLibvirtdRunning = true;
 
@@ -120,7 +120,7 @@ export class LibvirtHost {
   }
 
   /** @param state `undefined` for a transient domain, which is gone afterwards */
-  async stop(number: number, detail: 'Destroyed' | 'Saved', state: Ending | undefined): Promise<void> {
+  async stop(number: number, detail: 'Destroyed' | 'Saved', state: DomainEnding | undefined): Promise<void> {
     await this.hook('release', this.domain(number).xml);
     if (state) this.domain(number).state = state;
     else this.domains.delete(number);
@@ -144,7 +144,7 @@ export class LibvirtHost {
     return this.domains.get(number) ?? assert.fail(`vm${number} is not defined`);
   }
 
-  async #follow(listener: EventListener): Promise<string> {
+  async #follow(listener: LibvirtEventListener): Promise<string> {
     if (!this.#isLibvirtdRunning) return 'libvirtd is not running';
     this.#listener = listener;
     listener.connected();
@@ -153,7 +153,7 @@ export class LibvirtHost {
     return reason;
   }
 
-  #queries(): Domains {
+  #queries(): LibvirtDomains {
     const all = () => new Map([...this.domains].map(([number, domain]) => [uuidOf(number), domain]));
     const each = async <T>(uuids: readonly string[], valueOf: (domain: Domain) => T) =>
       new Map([...all()].filter(([uuid]) => uuids.includes(uuid)).map(([uuid, domain]) => [uuid, valueOf(domain)]));

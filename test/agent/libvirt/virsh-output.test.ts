@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { parseList, parseSnapshots } from '../../../src/agent/libvirt/domains.ts';
+import { parseDomainList, parseSnapshots } from '../../../src/agent/libvirt/domains.ts';
 import { parseEvent } from '../../../src/agent/libvirt/events.ts';
 import { uuidOf } from './xml.ts';
 
 describe('the output of virsh', () => {
   it('lists domains with any name', () => {
     assert.deepEqual(
-      [...parseList(`${uuidOf(1)} 7 web 1\n${uuidOf(2)} -1 4711\n${uuidOf(3)} - \r\n`)],
+      [...parseDomainList(`${uuidOf(1)} 7 web 1\n${uuidOf(2)} -1 4711\n${uuidOf(3)} - \r\n`)],
       [
         [uuidOf(1), { name: 'web 1', isActive: true }],
         [uuidOf(2), { name: '4711', isActive: false }],
@@ -17,8 +17,8 @@ describe('the output of virsh', () => {
   });
 
   it('is never taken for an empty list unless it is empty', () => {
-    assert.equal(parseList('\n').size, 0);
-    assert.throws(() => parseList(`${uuidOf(1)}\n`), /unexpected line/);
+    assert.equal(parseDomainList('\n').size, 0);
+    assert.throws(() => parseDomainList(`${uuidOf(1)}\n`), /unexpected line/);
   });
 
   it('lists snapshots with their time in any zone, and counts a line that is not understood as a snapshot', () => {

@@ -4,8 +4,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { HOOKSCRIPT, parseConfig } from '../../../src/agent/proxmox/config.ts';
-import { HookCalls } from '../../../src/agent/proxmox/hook-calls.ts';
-import { Reconciler } from '../../../src/agent/proxmox/reconciler.ts';
+import { ProxmoxHookCalls } from '../../../src/agent/proxmox/hook-calls.ts';
+import { ProxmoxReconciler } from '../../../src/agent/proxmox/reconciler.ts';
 import { ApiError } from '../../../src/client/client.ts';
 import { HostsClient } from '../../../src/client/hosts.ts';
 import { startLan } from '../service.ts';
@@ -40,8 +40,8 @@ async function start(t: TestContext, { all_guests = true, networks = ['lan'] } =
     const root = new Root(t, name, peer);
     root.define(900, vm(9, 'template: 1\nipconfig0: ip=10.9.0.2/29\n'), 'pve1');
     const connect = () => {
-      const hooks = new HookCalls(host.agent, root.files);
-      return { hooks, reconciler: new Reconciler(host.agent, hooks, root.files) };
+      const hooks = new ProxmoxHookCalls(host.agent, root.files);
+      return { hooks, reconciler: new ProxmoxReconciler(host.agent, hooks, root.files) };
     };
     await host.start();
     const node = {

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { HOOKSCRIPT } from '../../../src/agent/proxmox/config.ts';
-import { HookCalls } from '../../../src/agent/proxmox/hook-calls.ts';
-import { Reconciler } from '../../../src/agent/proxmox/reconciler.ts';
+import { ProxmoxHookCalls } from '../../../src/agent/proxmox/hook-calls.ts';
+import { ProxmoxReconciler } from '../../../src/agent/proxmox/reconciler.ts';
 import { startLan } from '../service.ts';
 import { eventually, Hypervisor, macOf, withoutProcess } from '../site.ts';
 import { Root } from './root.ts';
@@ -35,8 +35,8 @@ async function start(t: TestContext) {
     Object.assign(host.settings, { bindings: [...host.settings.bindings, vlan] });
     const { agent } = await host.start();
     const root = new Root(t, name);
-    const hooks = new HookCalls(agent, root.files);
-    const reconciler = new Reconciler(agent, hooks, root.files);
+    const hooks = new ProxmoxHookCalls(agent, root.files);
+    const reconciler = new ProxmoxReconciler(agent, hooks, root.files);
     /** Allocates as a start does, but needs no dnsmasq. */
     const ipconfig = async (vmid: string) => {
       const cluster = await root.files.cluster();
@@ -83,7 +83,7 @@ describe('a Proxmox VM with an image of its memory', () => {
       await admin.hosts.declareDead('pve1', { force: true });
       await admin.vms.delete(uuidOf(1));
       await admin.allocations.create({ network: 'lan', vm_id: 'other', ip: IP });
-      const hooks = new HookCalls((await pve1.host.start()).agent, pve1.root.files);
+      const hooks = new ProxmoxHookCalls((await pve1.host.start()).agent, pve1.root.files);
       const cluster = await pve1.root.files.cluster();
       const guest = hooks.guests.of(cluster.vms[0] ?? assert.fail(), cluster) ?? assert.fail();
       await assert.rejects(hooks.preStart(guest, cluster), /10\.9\.0\.2, which no longer belongs.*ippool force 100/);
@@ -186,7 +186,7 @@ describe('a Proxmox VM whose file has vanished', () => {
     await lists(3);
     await pve1.host.reconnect();
     const { agent } = pve1.host;
-    await new Reconciler(agent, new HookCalls(agent, pve1.root.files), pve1.root.files).pass();
+    await new ProxmoxReconciler(agent, new ProxmoxHookCalls(agent, pve1.root.files), pve1.root.files).pass();
     assert.deepEqual([await addresses(1), await addresses(3)], [[`${macOf(1)} ${IP}`], [`${macOf(3)} 10.9.0.4`]]);
   });
 });
@@ -311,7 +311,7 @@ describe('a Proxmox VM that is forced to start', () => {
     const { host, root } = await (await start(t)).nodeOf('pve2');
     for (const vmid of [100, 110]) root.define(vmid, configOf());
     root.setMembers(['pve2', 'pve3']);
-    const hooks = new HookCalls(host.agent, root.files);
+    const hooks = new ProxmoxHookCalls(host.agent, root.files);
     const cluster = await root.files.cluster();
     const [forced, copy] = cluster.vms.map((config) => hooks.guests.of(config, cluster) ?? assert.fail());
     hooks.force(forced);
@@ -350,7 +350,7 @@ describe('a destroyed Proxmox VM that a restored backup brings back', () => {
     await host.stop();
     for (const event of [...backup, ...app.reducers.afterRestore(app.clock.now)]) app.reducers.apply(event);
     const { agent } = await host.start();
-    const reconciler = new Reconciler(agent, new HookCalls(agent, root.files), root.files);
+    const reconciler = new ProxmoxReconciler(agent, new ProxmoxHookCalls(agent, root.files), root.files);
     const status = () => reconciler.pass().then(() => admin.hosts.get('pve1'));
     await eventually(async () => assert.match((await status()).missing_vms?.[0]?.remedy ?? '', /backup.*vm delete/));
     await admin.vms.delete(uuidOf(1));

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { cpSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
 import { HOOKSCRIPT } from '../../../src/agent/proxmox/config.ts';
-import { HookCalls } from '../../../src/agent/proxmox/hook-calls.ts';
-import { Reconciler } from '../../../src/agent/proxmox/reconciler.ts';
+import { ProxmoxHookCalls } from '../../../src/agent/proxmox/hook-calls.ts';
+import { ProxmoxReconciler } from '../../../src/agent/proxmox/reconciler.ts';
 import { startSite } from '../../service/hosts/site.ts';
 import { eventually, Hypervisor, macOf, withoutProcess } from '../site.ts';
 import { Root } from './root.ts';
@@ -17,7 +17,7 @@ const NEEDS_SERVICE = /Without the service/;
 class Node {
   readonly host: Hypervisor;
   readonly root: Root;
-  hooks!: HookCalls;
+  hooks!: ProxmoxHookCalls;
 
   constructor(host: Hypervisor, root: Root) {
     [this.host, this.root] = [host, root];
@@ -26,12 +26,12 @@ class Node {
   /** Restarts the agent with or without the service. */
   async restart(how: 'reconnect' | 'cutOff'): Promise<void> {
     await this.host[how]();
-    this.hooks = new HookCalls(this.host.agent, this.root.files);
+    this.hooks = new ProxmoxHookCalls(this.host.agent, this.root.files);
     await this.pass();
   }
 
   pass(): Promise<string[]> {
-    return new Reconciler(this.host.agent, this.hooks, this.root.files).pass();
+    return new ProxmoxReconciler(this.host.agent, this.hooks, this.root.files).pass();
   }
 
   /** Starts a VM as Proxmox does. @returns the addresses that dnsmasq serves then */
@@ -257,7 +257,7 @@ describe('an offered address', () => {
   it('stays offered if the first report about the peers fails', async (t) => {
     const { pve1 } = await startCluster(t);
     await pve1.host.reconnect();
-    pve1.hooks = new HookCalls(pve1.host.agent, pve1.root.files);
+    pve1.hooks = new ProxmoxHookCalls(pve1.host.agent, pve1.root.files);
     const report = t.mock.method(pve1.host.agent.reporter, 'report', () => Promise.reject(new Error('timed out')));
     await pve1.pass();
     await pve1.pass();

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Browser } from 'playwright-core';
 import type { PoolEvent } from '../../../src/pool/events/events.ts';
-import { createFolder } from '../../../src/store/journal/create.ts';
+import { createDataFolder } from '../../../src/store/journal/create.ts';
 import { openPage, startChromium } from '../../support/programs/chromium.ts';
 import { Door } from '../connection.ts';
 import type { Options } from '../options.ts';
@@ -48,7 +48,7 @@ async function measure(options: Options, progress: Progress): Promise<Result> {
   const browser = await startChromium();
   const start = async (events: Iterable<PoolEvent>) => {
     const data = servers.makeFolder();
-    await createFolder(data, { families: ['pool'], events }, '2026-01-01T00:00:00.000Z');
+    await createDataFolder(data, { families: ['pool'], events }, '2026-01-01T00:00:00.000Z');
     return servers.start('ippool', { pin: true, data });
   };
   const callsOf = async (server: BenchServer, all: readonly MeasuredPage[]) => {

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
-import { Names } from '../../../src/agent/names.ts';
+import { ServedNames } from '../../../src/agent/names.ts';
 import { Client } from '../../../src/client/client.ts';
 import { nodeFetch } from '../../../src/client/node-fetch.ts';
 import { sleep } from '../../../src/retry.ts';
@@ -112,7 +112,7 @@ export class Site {
 
   /** Gives the stand-ins the digests of the current names. @returns the bytes of the last host's own VMs */
   async learnNames(): Promise<number> {
-    const names = new Names([{ vrf: 'default', cidr: CIDR }], []);
+    const names = new ServedNames([{ vrf: 'default', cidr: CIDR }], []);
     let own = 0;
     for await (const message of this.admin.hosts.feed(this.#hosts.at(-1)!.name)) {
       for (const each of message.names) names.set(each);

@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { Client } from '../../../src/client/client.ts';
 import { nodeFetch } from '../../../src/client/node-fetch.ts';
 import { formatAddress } from '../../../src/net/address.ts';
-import { macOf } from '../../../src/net/mac.ts';
+import { deriveMac } from '../../../src/net/mac.ts';
 import { Servers } from '../servers.ts';
 import { formatNumber } from '../spread.ts';
 import type { Suite } from '../suite.ts';
@@ -87,7 +87,7 @@ function batchesOf(vms: number) {
         network: 'default',
         vm_id: `vm${value}`,
         ip: formatAddress(4, value),
-        mac: macOf(4, value, 0),
+        mac: deriveMac(4, value, 0),
         host: HOST,
       };
     }),

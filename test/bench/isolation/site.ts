@@ -3,7 +3,7 @@ import { statSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { formatAddress } from '../../../src/net/address.ts';
 import type { PoolEvent } from '../../../src/pool/events/events.ts';
-import { Log } from '../../../src/store/journal/log.ts';
+import { JournalLog } from '../../../src/store/journal/log.ts';
 import type { SystemEvent } from '../../../src/system/events.ts';
 import { MAX_FAILED } from '../../../src/system/state.ts';
 import { Door } from '../connection.ts';
@@ -85,7 +85,7 @@ export async function startSite(servers: Servers, site: Site): Promise<SiteServe
 /** @param receiver the URL of the webhook `failing` @returns the size in bytes */
 async function writeJournal(folder: string, site: Site, receiver?: string): Promise<number> {
   const began = Date.now() - AGE_MS;
-  const log = await Log.create(folder, 0, 0, new Date(began).toISOString());
+  const log = await JournalLog.create(folder, 0, 0, new Date(began).toISOString());
   let batch: { events: (PoolEvent | SystemEvent)[] }[] = [];
   let count = 0;
   for (const event of eventsOf(site, began)) {

@@ -3,7 +3,7 @@ import { IMPORT_LIMIT, IMPORT_NETWORKS } from '../../../src/api/schemas/imports.
 import { MAX_SIGHTINGS } from '../../../src/api/schemas/sightings.ts';
 import { formatAddress } from '../../../src/net/address.ts';
 import { parseCidr } from '../../../src/net/cidr.ts';
-import { macOf } from '../../../src/net/mac.ts';
+import { deriveMac } from '../../../src/net/mac.ts';
 import type { Door } from '../connection.ts';
 import { call, list, type Part, until } from './calls.ts';
 import { startReceiver } from './loopback.ts';
@@ -270,7 +270,7 @@ function hostSamples(part: Part, makeNetwork: MakeNetwork): Samples {
     const { cidr, vrf } = await call<{ cidr: string; vrf: string }>(door, 'GET', `/networks/${network}`);
     strangers = list(part(MAX_SIGHTINGS), (n) => {
       const value = parseCidr(cidr)!.base + BigInt(2 + n);
-      return { vrf, ip: formatAddress(4, value), mac: macOf(4, value, 0), source: 'neighbor', age: 0 };
+      return { vrf, ip: formatAddress(4, value), mac: deriveMac(4, value, 0), source: 'neighbor', age: 0 };
     });
     return values;
   };

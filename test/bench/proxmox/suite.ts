@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { macOf } from '../../../src/net/mac.ts';
+import { deriveMac } from '../../../src/net/mac.ts';
 import { makeNode, reconciled } from '../../proxmox/node.ts';
 import { type Hypervisor, missingHypervisor } from '../../support/programs/hypervisor.ts';
 import { formatNumber } from '../spread.ts';
@@ -65,7 +65,7 @@ async function startGuests(node: Hypervisor, existing: number, total: number): P
   }));
   const [cgroups, pidFiles]: string[][] = [[], []];
   for (const { vmid, type } of all.slice(existing)) {
-    const nic = `${macOf(4, BigInt(vmid), 0)},bridge=vmbr0`;
+    const nic = `${deriveMac(4, BigInt(vmid), 0)},bridge=vmbr0`;
     if (type === 'lxc') {
       node.write(`cluster/nodes/pve1/lxc/${vmid}.conf`, `hostname: g${vmid}\nnet0: name=eth0,hwaddr=${nic},ip=dhcp\n`);
       cgroups.push(`/sys/fs/cgroup/lxc/${vmid}`);

@@ -1,7 +1,7 @@
 import { cpSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { journalName } from '../../../src/store/journal/folder.ts';
-import { Log } from '../../../src/store/journal/log.ts';
+import { JournalLog } from '../../../src/store/journal/log.ts';
 import type { PoolEvent } from '../../../src/pool/events/events.ts';
 import type { Options } from '../options.ts';
 import { measureLoad } from '../sample.ts';
@@ -90,7 +90,7 @@ async function measureOne(servers: Servers, kind: Kind, folder: string, options:
 
 /** A folder with a network and its first `count` allocations, in a journal without a snapshot. */
 async function writeJournal(folder: string, count: number): Promise<void> {
-  const log = await Log.create(folder, 0, 0, CREATED);
+  const log = await JournalLog.create(folder, 0, 0, CREATED);
   let batch: PoolEvent[] = [];
   const write = async () => {
     await log.append(batch.map((event) => ({ events: [event] })));

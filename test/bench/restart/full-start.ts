@@ -2,7 +2,7 @@ import { cpSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { formatAddress } from '../../../src/net/address.ts';
 import type { IpAllocated, PoolEvent } from '../../../src/pool/events/events.ts';
-import { createFolder } from '../../../src/store/journal/create.ts';
+import { createDataFolder } from '../../../src/store/journal/create.ts';
 import { cpuMicroseconds, peakMiB, residentMiB } from '../machine.ts';
 import type { Options } from '../options.ts';
 import type { Plot } from '../plot/plot.ts';
@@ -44,7 +44,7 @@ export async function measureHeld(servers: Servers, options: Options, progress: 
   for (const count of (quick ? [1] : [0.01, 0.1, 1]).map((share) => Math.ceil(share * allocations))) {
     progress(`writing ${formatNumber(count, 0)} allocations`);
     const folder = servers.makeFolder();
-    await createFolder(folder, { families: ['pool'], events: heldEvents(count) }, '2026-01-01T00:00:00.000Z');
+    await createDataFolder(folder, { families: ['pool'], events: heldEvents(count) }, '2026-01-01T00:00:00.000Z');
     const samples: Record<Kind, Sample[]> = { lines: [], ippool: [] };
     // The first start is the warm-up, after which the files are in the page cache.
     for (let round = quick ? 1 : 0; round <= rounds; round++) {

@@ -7,7 +7,7 @@ import { Client } from '../../../src/client/client.ts';
 import { nodeFetch } from '../../../src/client/node-fetch.ts';
 import { SEEN_MS } from '../../../src/drift/observed/reading.ts';
 import { formatAddress } from '../../../src/net/address.ts';
-import { macOf } from '../../../src/net/mac.ts';
+import { deriveMac } from '../../../src/net/mac.ts';
 import { type OwnServer, Servers } from '../servers.ts';
 import { formatNumber, formatSpread, spreadOf } from '../spread.ts';
 import type { Suite } from '../suite.ts';
@@ -95,7 +95,7 @@ export const sightings: Suite<{ readonly addresses: number; readonly rows: reado
 
 function deviceOf(number: number): Device {
   const value = BigInt(0x0a000002 + number);
-  return { vrf: 'default', ip: formatAddress(4, value), mac: macOf(4, value, 0) };
+  return { vrf: 'default', ip: formatAddress(4, value), mac: deriveMac(4, value, 0) };
 }
 
 async function populate({ url }: OwnServer, all: readonly Device[]): Promise<{ admin: Client; hosts: Host[] }> {

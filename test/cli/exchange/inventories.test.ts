@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import type { Lease } from '../../../src/cli/observe/lease.ts';
+import type { LeaseFileEntry } from '../../../src/cli/observe/lease.ts';
 import { fileClues, lastLeaseNotes } from '../../../src/cli/setup/adoption/evidence.ts';
 import { fixture } from '../../input/samples.ts';
 import { workbookOf } from '../../input/workbook.ts';
@@ -230,7 +230,7 @@ describe('a lease file that yields nothing', () => {
 
   it('still tells setup the last lease of a stopped VM', async (t) => {
     const file = (await start(t)).write(contentOf('16-expired.leases'));
-    const expired: Lease[] = [];
+    const expired: LeaseFileEntry[] = [];
     const clues = await fileClues(
       [file],
       () => undefined,

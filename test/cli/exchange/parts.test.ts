@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { ExportRecord, ListName } from '../../../src/importer/export-records.ts';
-import { type ImportPart, partsOf } from '../../../src/importer/parts.ts';
+import { exportPartsOf, type ImportPart } from '../../../src/importer/parts.ts';
 
 function* records(list: ListName, count: number, make: (index: number) => object): Generator<ExportRecord> {
   for (let index = 0; index < count; index++) yield { list, line: index + 2, value: make(index) };
@@ -12,7 +12,7 @@ async function collect(...lists: Generator<ExportRecord>[]): Promise<ImportPart[
     for (const list of lists) yield* list;
   })();
   const parts: ImportPart[] = [];
-  for await (const part of partsOf(all)) parts.push(part);
+  for await (const part of exportPartsOf(all)) parts.push(part);
   return parts;
 }
 

@@ -3,7 +3,7 @@ import { appendFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { answersAt, endpointOf } from '../../../src/cli/setup/server/endpoint.ts';
+import { answersAt, serviceEndpointOf } from '../../../src/cli/setup/server/endpoint.ts';
 import { loadConfig } from '../../../src/config/load.ts';
 import { makeChain } from '../../support/programs/certificates.ts';
 import { startService } from '../in-process.ts';
@@ -18,7 +18,7 @@ describe('setup server with a certificate from an intermediate CA', () => {
     const { url, stop } = await startService(flags);
     t.after(stop);
     const endpointWith = (ca: string) =>
-      endpointOf(loadConfig({ ...flags, port: new URL(url).port }, undefined, {}), ca);
+      serviceEndpointOf(loadConfig({ ...flags, port: new URL(url).port }, undefined, {}), ca);
 
     for (const ca of [intermediate, root]) {
       assert.equal(await answersAt({ url, ca: () => ca }), false);

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { factsOf, unboundXml } from '../../../src/cli/setup/libvirt/network-xml.ts';
-import type { Segment } from '../../../src/cli/setup/record.ts';
-import { parseNetwork } from '../../../src/provider/libvirt/definition.ts';
+import { networkFactsOf, unboundXml } from '../../../src/cli/setup/libvirt/network-xml.ts';
+import type { SetupSegment } from '../../../src/cli/setup/record.ts';
+import { parseNetworkXml } from '../../../src/provider/libvirt/definition.ts';
 
 const host = (mac: number, ip: number) => `<host mac="52:54:00:00:00:0${mac}" ip="10.0.0.${ip}"/>`;
 const range = (start: number, end: number) => `<range start="10.0.0.${start}" end="10.0.0.${end}"/>`;
 const ip = (address: string, prefix: number, dhcp = '') =>
   `<ip address="${address}" prefix="${prefix}">${dhcp && `<dhcp>${dhcp}</dhcp>`}</ip>`;
-const SEGMENT: Segment = {
+const SEGMENT: SetupSegment = {
   ...{ libvirt_network: 'lab', bridge: 'virbr0', is_local: true, vrf: 'default', created: [] },
   networks: [{ cidr: '10.0.0.0/24' }],
   former_dhcp: { '10.0.0.1': `<dhcp>${range(100, 199)}${host(1, 11)}</dhcp>` },
@@ -27,9 +27,9 @@ describe('the DHCP that an adopted network gets back', () => {
   for (const [edit, ips, ranges, hosts] of CASES) {
     it(`fits after ${edit}, and is added only once`, () => {
       const xml = unboundXml(`<network><name>lab</name><uuid>a</uuid>${ips}</network>`, SEGMENT);
-      assert.equal(factsOf(xml).ranges.join(), ranges);
+      assert.equal(networkFactsOf(xml).ranges.join(), ranges);
       assert.equal(
-        parseNetwork(xml)
+        parseNetworkXml(xml)
           .hosts.map((each) => each.ip)
           .join(),
         hosts,

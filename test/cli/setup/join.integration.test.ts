@@ -10,8 +10,8 @@ import { describe, it, type TestContext } from 'node:test';
 import { promisify } from 'node:util';
 import { formatJoinSecret, type JoinSecret, parseJoinSecret } from '../../../src/api/join-secret.ts';
 import { Input } from '../../../src/cli/parse/input.ts';
-import { secretIn } from '../../../src/cli/setup/join/flags.ts';
-import { Join } from '../../../src/cli/setup/join/join.ts';
+import { readJoinSecret } from '../../../src/cli/setup/join/flags.ts';
+import { HostJoin } from '../../../src/cli/setup/join/join.ts';
 import { Cluster } from '../../../src/service/cluster/cluster.ts';
 import { startLan } from '../../agent/service.ts';
 import { eventually } from '../../agent/site.ts';
@@ -42,10 +42,10 @@ async function start(t: TestContext, { ca, cert, key }: Certificates, settings =
   const IPPOOL_TOKEN = (await ippool(['token', 'create', 'root', '--role', 'admin', '-q'], { env })).stdout.trim();
   const add = (words: string) => ippool(['host', 'add', ...words.split(' ')], { env: { ...env, IPPOOL_TOKEN } });
   const keyPath = join(folderFor(t), 'join.key');
-  const open = (secret: JoinSecret, more = {}) => Join.open(secret, { tls: {}, machine: [], keyPath, ...more });
+  const open = (secret: JoinSecret, more = {}) => HostJoin.open(secret, { tls: {}, machine: [], keyPath, ...more });
   const { stdout, stderr } = await add('hv2 --network default');
   assert.match(stdout, /^ippool setup libvirt --bridge br0 --join \S+\n$/, stderr);
-  return { url, add, open, keyPath, secret: secretIn(new Input({ join: stdout }, [])) };
+  return { url, add, open, keyPath, secret: readJoinSecret(new Input({ join: stdout }, [])) };
 }
 
 describe('joining', () => {
@@ -159,7 +159,7 @@ describe('joining', () => {
         [`https://node1.test:${ports[0]}`, `https://node2.test:${ports[1]}`],
       );
       const openAt = (url: string) =>
-        Join.open({ ...secret, nodes: [[url]] }, { tls: {}, machine: [], keyPath: join(shared, 'join.key') });
+        HostJoin.open({ ...secret, nodes: [[url]] }, { tls: {}, machine: [], keyPath: join(shared, 'join.key') });
       await (await openAt(urls[1])).firstSteps()[0].run();
       await (await openAt(urls[0])).lastSteps()[0].run();
 
@@ -205,7 +205,7 @@ describe('joining', () => {
       (await ippool([...words.split(' '), '--quiet', '--server', server.url], { env })).stdout.trim();
     const IPPOOL_TOKEN = await run('token create root --role admin');
     const secret = parseJoinSecret(await run(`host add hv2 --network default --url ${server.url}`, { IPPOOL_TOKEN }));
-    const joining = await Join.open(secret, { tls: {}, machine: [], keyPath: join(folderFor(t), 'join.key') });
+    const joining = await HostJoin.open(secret, { tls: {}, machine: [], keyPath: join(folderFor(t), 'join.key') });
     assert.deepEqual(joining.others, []);
   });
 
@@ -225,7 +225,7 @@ describe('joining', () => {
     await open(secret);
 
     const [text, file] = [formatJoinSecret(secret), join(folderFor(t), 'secret')];
-    const read = (flags: object) => secretIn(new Input(flags, []));
+    const read = (flags: object) => readJoinSecret(new Input(flags, []));
     writeFileSync(file, `\uFEFF${text}\r\n`, 'utf16le');
     assert.deepEqual(read({ 'join-file': file }), secret);
     for (const wrong of ['', text.slice(0, -4), secret.token, `${text} ${text}`])

@@ -3,7 +3,7 @@ import { EventEmitter } from 'node:events';
 import { describe, it } from 'node:test';
 import { formatJoinSecret, formatNodeSecret } from '../../../src/api/join-secret.ts';
 import { Input } from '../../../src/cli/parse/input.ts';
-import { secretIn } from '../../../src/cli/setup/join/flags.ts';
+import { readJoinSecret } from '../../../src/cli/setup/join/flags.ts';
 import { compareEtcd } from '../../../src/cli/setup/server/join/checks.ts';
 import { nodeSecretIn } from '../../../src/cli/setup/server/join/flags.ts';
 import { runOrUndo } from '../../../src/cli/setup/server/join/run-or-undo.ts';
@@ -27,7 +27,7 @@ describe("a new node's secret on the command line", () => {
 
   it("is told apart from a hypervisor's secret", () => {
     assert.throws(() => nodeSecretIn(given(formatJoinSecret(OF_HOST))), /hypervisor's secret.*cluster invite/);
-    assert.throws(() => secretIn(given(formatNodeSecret(OF_NODE))), /node's secret.*host add/);
+    assert.throws(() => readJoinSecret(given(formatNodeSecret(OF_NODE))), /node's secret.*host add/);
   });
 
   it('is not made for a name that no node can have', async () => {

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { networkSteps } from '../../../src/cli/setup/networks.ts';
+import { networkSetupSteps } from '../../../src/cli/setup/networks.ts';
 import { startLan } from '../../agent/service.ts';
 
 it('a new network is sticky for seven days, and an existing one keeps its setting', async (t) => {
   const { admin } = await startLan(t);
   const networks = [{ cidr: '10.9.0.0/29' }, { cidr: '10.8.0.0/29' }];
   const segment = { bridge: 'br0', is_local: false, vrf: 'default', created: [], networks };
-  for (const step of networkSteps(segment, await admin.networks.list(), admin)) await step.run();
+  for (const step of networkSetupSteps(segment, await admin.networks.list(), admin)) await step.run();
   const stickyOf = async ({ cidr }) => (await admin.networks.get(cidr)).sticky_seconds;
   assert.deepEqual(await Promise.all(networks.map(stickyOf)), [0, 7 * 86_400]);
 });
@@ -16,7 +16,7 @@ it('a network that gives each VM its own subnet is refused before anything chang
   const { admin } = await startLan(t);
   const network = await admin.networks.add({ cidr: '10.8.0.0/24', subnet_length: 30 });
   const segment = { bridge: 'br0', is_local: false, vrf: 'default', created: [], networks: [{ cidr: network.cidr }] };
-  assert.throws(() => networkSteps(segment, [network], admin), { code: 'usage', message: /its own subnet/ });
+  assert.throws(() => networkSetupSteps(segment, [network], admin), { code: 'usage', message: /its own subnet/ });
 });
 
 it('a repeated setup does not create a network again that has been resized', async (t) => {
@@ -24,6 +24,6 @@ it('a repeated setup does not create a network again that has been resized', asy
   await admin.networks.resize('lan', { cidr: '10.9.0.0/24' });
   const networks = [{ cidr: '10.9.0.0/29' }, { cidr: '10.8.0.0/29' }];
   const segment = { bridge: 'br0', is_local: false, vrf: 'default', created: [], networks };
-  const texts = networkSteps(segment, await admin.networks.list(), admin).map(({ text }) => text);
+  const texts = networkSetupSteps(segment, await admin.networks.list(), admin).map(({ text }) => text);
   assert.deepEqual(texts, ['Create the ippool network 10.8.0.0/29']);
 });

@@ -43,8 +43,11 @@ function formsOf(flag: CommandModule.Command['flags'][number]): string[] {
 
 /** The keys of a settings file. */
 export async function settingsOf(root: string) {
-  const { SETTINGS } = await importSource<typeof SettingsModule>(root, 'settings');
-  const entries = SETTINGS.map(({ name, kind, variable, fallback }) => {
+  // Before 0.4.0, the table was named SETTINGS.
+  const { SETTINGS, SERVE_SETTINGS = SETTINGS } = await importSource<
+    typeof SettingsModule & { SETTINGS: typeof SettingsModule.SERVE_SETTINGS }
+  >(root, 'settings');
+  const entries = SERVE_SETTINGS.map(({ name, kind, variable, fallback }) => {
     return [name, { kind, variable, default: isValue(fallback) ? fallback : undefined }] as const;
   });
   return Object.fromEntries(entries);

@@ -4,9 +4,9 @@ import fc from 'fast-check';
 import type { ListingId, ProviderEvent, SyncEvent } from '../../../src/drift/observed/events.ts';
 import { ProviderReducer } from '../../../src/drift/observed/reducer.ts';
 import { listingKey, observationKey } from '../../../src/drift/observed/key.ts';
-import { blocksOf, partsOf } from '../../../src/drift/observed/parts.ts';
+import { encodeListings, splitForEvents } from '../../../src/drift/observed/parts.ts';
 import { finish } from '../../../src/collections/steps.ts';
-import { type SyncChange, FORGET_MS, isSame, Reading, SEEN_MS } from '../../../src/drift/observed/reading.ts';
+import { type SyncChange, FORGET_MS, isSame, ListingComparison, SEEN_MS } from '../../../src/drift/observed/reading.ts';
 import { lastSuccess, nextSyncAt } from '../../../src/drift/observed/source.ts';
 import type { Resource } from '../../../src/drift/resource.ts';
 
@@ -27,7 +27,7 @@ function start() {
     [...findings].map(({ event }) => (observed.apply(event), event.type));
   /** Reads a listing, and returns the types of the events about its resources. */
   const list = (at: number, resources: Resource[], end: 'complete' | 'abandon' = 'complete') => {
-    const reading = new Reading(source, VMS);
+    const reading = new ListingComparison(source, VMS);
     const types = [...apply(reading.add(resources, at)), ...apply(finish(reading[end](at)))];
     const block = { accounts: [VMS.account], regions: [''], kinds: [VMS.kind] };
     if (end === 'complete')
@@ -102,18 +102,21 @@ describe('observed state', () => {
     const { list, source, apply, reducer, observed } = start();
     list(1, [vm('a'), vm('b'), vm('c')]);
     observed.apply(syncOf(2, 'running'));
-    const first = new Reading(source, VMS);
+    const first = new ListingComparison(source, VMS);
     apply(first.add([vm('a')], 2));
     first.checkpoint = 'behind a';
     apply(first.advance(2));
-    const second = new Reading(restored(reducer.snapshot()).observed.sources.get('lab') ?? assert.fail(), VMS);
+    const second = new ListingComparison(
+      restored(reducer.snapshot()).observed.sources.get('lab') ?? assert.fail(),
+      VMS,
+    );
     assert.equal(second.checkpoint, 'behind a');
     assert.deepEqual(
       [...second.add([vm('c')], 3), ...finish(second.complete(3))].map(({ event }) => event),
       [{ type: 'resources_missed', at: 3, provider: 'lab', ...VMS, ids: ['b'] }],
     );
     observed.apply(syncOf(2, 'cancelled'));
-    assert.equal(new Reading(source, VMS).checkpoint, undefined);
+    assert.equal(new ListingComparison(source, VMS).checkpoint, undefined);
   });
 
   it('has a snapshot of the moment of the call', () => {
@@ -152,7 +155,7 @@ describe('observed state', () => {
 describe('parts of events', () => {
   it('are bounded, and lose nothing', () => {
     const ids = Array.from({ length: 20_000 }, (_, at) => `id-${at}`);
-    const parts = [...partsOf(ids)];
+    const parts = [...splitForEvents(ids)];
     assert.deepEqual(parts.flat(), ids);
     assert.ok(parts.every((part) => JSON.stringify(part).length < 33_000));
   });
@@ -161,7 +164,7 @@ describe('parts of events', () => {
     const names = fc.constantFrom('a', 'b', 'c');
     const listing = fc.record({ account: names, region: names, kind: fc.constantFrom('vm', 'subnet') });
     const property = fc.property(fc.uniqueArray(listing, { selector: listingKey }), (listings) => {
-      const keys = [...blocksOf(listings)].flatMap(({ accounts, regions, kinds }) =>
+      const keys = [...encodeListings(listings)].flatMap(({ accounts, regions, kinds }) =>
         accounts.flatMap((account) =>
           regions.flatMap((region) => kinds.map((kind) => listingKey({ account, region, kind }))),
         ),

@@ -8,7 +8,7 @@ import {
   resolveProposal,
 } from '../../../src/drift/proposals/decide-review.ts';
 import { decideCleanup } from '../../../src/drift/proposals/decide-cleanup.ts';
-import type { Action, Ending } from '../../../src/drift/proposals/events.ts';
+import type { Action, ProposalEnding } from '../../../src/drift/proposals/events.ts';
 import { ProposalTable } from '../../../src/drift/proposals/table.ts';
 import { PoolError } from '../../../src/errors.ts';
 import { begin, commit, deletionOf, draftOf, originAt, PLACE, propose } from './drafts.ts';
@@ -80,7 +80,7 @@ describe('a proposal that has begun', () => {
 });
 
 describe('the state of proposals', () => {
-  const end = (table: ProposalTable, proposal: string, status: Ending, at: number) => {
+  const end = (table: ProposalTable, proposal: string, status: ProposalEnding, at: number) => {
     table.apply({ type: 'proposal_made', ...draftOf(proposal), required: 0, expires_at: DAY_MS, ...originAt(0) });
     if (status !== 'withdrawn') begin(table, proposal);
     table.apply({ type: 'proposal_ended', proposal, status, ...originAt(at) });

@@ -1,5 +1,5 @@
 import type { DeleteSubnet } from '../../../src/drift/action.ts';
-import { decidePropose, type Draft } from '../../../src/drift/proposals/decide-proposal.ts';
+import { decidePropose, type ProposalDraft } from '../../../src/drift/proposals/decide-proposal.ts';
 import type { Action, ProposalEvent } from '../../../src/drift/proposals/events.ts';
 import type { ProposalTable } from '../../../src/drift/proposals/table.ts';
 
@@ -11,7 +11,7 @@ export function deletionOf(subnet: string, more: Partial<DeleteSubnet> = {}): De
   return { kind: 'delete_subnet', ...PLACE, subnet, cidr: '10.0.0.0/24', ...more };
 }
 
-export function draftOf(proposal: string, action: Action = deletionOf(proposal)): Draft {
+export function draftOf(proposal: string, action: Action = deletionOf(proposal)): ProposalDraft {
   return { proposal, action, target: { provider_type: 'aws', settings: {} }, description: '', calls: [], token: '' };
 }
 

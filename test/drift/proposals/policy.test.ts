@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Severity } from '../../../src/drift/kind.ts';
+import type { DriftSeverity } from '../../../src/drift/kind.ts';
 import { decideRemovePolicy, decideSetPolicy } from '../../../src/drift/proposals/decide-policy.ts';
 import type { Policy } from '../../../src/drift/proposals/policy-events.ts';
 import { findPermit, termsOf } from '../../../src/drift/proposals/policy.ts';
@@ -9,7 +9,7 @@ import { begin, commit, deletionOf, originAt, propose } from './drafts.ts';
 
 type Unnamed = Omit<Policy, 'name'>;
 const named = (policies: readonly Unnamed[]) => policies.map((policy, at) => ({ name: `p${at}`, ...policy }));
-const terms = (policies: readonly Unnamed[], severity?: Severity, cidr = '10.0.0.0/24') =>
+const terms = (policies: readonly Unnamed[], severity?: DriftSeverity, cidr = '10.0.0.0/24') =>
   termsOf(named(policies), { action: deletionOf('s', { cidr }), severity }, 1000);
 
 describe('the terms of a proposal', () => {

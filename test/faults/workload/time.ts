@@ -1,7 +1,7 @@
 import fs from 'node:fs';
 import timers from 'node:timers/promises';
 import { PROVIDER_TYPES } from '../../../src/provider/types.ts';
-import { Sender } from '../../../src/webhooks/sender.ts';
+import { WebhookSender } from '../../../src/webhooks/sender.ts';
 import type { Random } from '../random.ts';
 import type { Patches } from './patches.ts';
 import type { Profile } from './profile.ts';
@@ -63,7 +63,7 @@ export class VirtualTime implements Time {
     patches.add(performance, 'now', () => () => this.#elapsed);
     this.#patchTimers(patches);
     this.#patchDisk(patches, () => 1 + random.below(diskTurns));
-    this.#waitFor(patches, Sender.prototype, 'send');
+    this.#waitFor(patches, WebhookSender.prototype, 'send');
     this.#waitFor(patches, PROVIDER_TYPES, 'fake');
     patches.publish();
     this.#schedule();

@@ -8,7 +8,7 @@ import { type OperationId, OPERATIONS_BY_ID } from '../../../src/api/endpoints.t
 import type { NewToken } from '../../../src/api/schemas/tokens.ts';
 import { TokenTable } from '../../../src/access/token-table.ts';
 import { byToken } from '../../../src/http/access.ts';
-import { digestOf, newIdKey } from '../../../src/http/secret.ts';
+import { newIdKey, secretDigestOf } from '../../../src/http/secret.ts';
 import { Cluster } from '../../../src/service/cluster/cluster.ts';
 import { documentOf, operationsOf } from '../../api/document.ts';
 import { assertError } from '../../support/error-response.ts';
@@ -216,7 +216,7 @@ describe('a token', () => {
     const tokens = new TokenTable();
     const add = (name: string, secret: string) =>
       tokens.apply({
-        ...{ type: 'token_added', token: `token-${name}`, name, role: 'viewer', digest: digestOf(secret) },
+        ...{ type: 'token_added', token: `token-${name}`, name, role: 'viewer', digest: secretDigestOf(secret) },
         ...{ id_key: newIdKey(), at: 0, actor: 'root', request_id: 'r-0' },
       });
     add('old', 'ipp_old');

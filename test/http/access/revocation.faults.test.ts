@@ -4,7 +4,7 @@ import { TokenTable } from '../../../src/access/token-table.ts';
 import type { NewToken } from '../../../src/api/schemas/tokens.ts';
 import { byToken } from '../../../src/http/access.ts';
 import { Authenticator } from '../../../src/oidc/authenticator.ts';
-import { Provider } from '../../../src/oidc/provider.ts';
+import { OidcProvider } from '../../../src/oidc/provider.ts';
 import type { PoolEvent } from '../../../src/pool/events/events.ts';
 import { NOW } from '../../support/app.ts';
 import { startProvider } from '../../support/oidc.ts';
@@ -87,7 +87,7 @@ describe('a long response under way', () => {
     t.after(() => provider.stop());
     let now = Date.now();
     const log = { info: () => undefined, warn: () => undefined };
-    const known = new Provider({ issuer: provider.issuer, clientId: provider.clientId }, { log, elapsed: () => 0 });
+    const known = new OidcProvider({ issuer: provider.issuer, clientId: provider.clientId }, { log, elapsed: () => 0 });
     const tokens = new TokenTable();
     const names = { role: 'roles', roles: undefined };
     const authenticator = new Authenticator(known, provider, names, () => now, tokens.signOuts);

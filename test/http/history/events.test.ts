@@ -13,7 +13,7 @@ import { bounded } from '../../../src/http/limits/load.ts';
 import { RateLimits } from '../../../src/http/limits/rate-limits.ts';
 import { OpenStreams } from '../../../src/http/streams/open-streams.ts';
 import { RequestIds } from '../../../src/http/request-id.ts';
-import { refusal } from '../../../src/http/send.ts';
+import { createRefuser } from '../../../src/http/send.ts';
 import type { AppOptions } from '../../support/app.ts';
 import { assertError } from '../../support/error-response.ts';
 import { startSite } from '../../support/site.ts';
@@ -203,7 +203,7 @@ describe('GET /api/v1/events', () => {
   it('does not count open streams as load, so that they keep no hypervisor out', async (t) => {
     const { handler } = await startSite();
     const bounds = { active: 1, queued: 1, waitMs: 100 };
-    const { url } = await serve(t, bounded(handler, refusal(new RequestIds()), bounds));
+    const { url } = await serve(t, bounded(handler, createRefuser(new RequestIds()), bounds));
     const stream = await fetch(`${url}/api/v1/events`, { headers: { Accept: 'text/event-stream' } });
     const { status } = await fetch(`${url}/api/v1/networks`);
     await stream.body?.cancel();

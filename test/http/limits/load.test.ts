@@ -4,7 +4,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { bounded, type LoadBounds } from '../../../src/http/limits/load.ts';
 import { RequestIds } from '../../../src/http/request-id.ts';
-import { refusal } from '../../../src/http/send.ts';
+import { createRefuser } from '../../../src/http/send.ts';
 import { serve } from '../serve-handler.ts';
 
 type Call = readonly [method: string, path: string];
@@ -26,7 +26,7 @@ async function start(t: TestContext, bounds: LoadBounds) {
   const handler = bounded(
     ({ url }: IncomingMessage, response: ServerResponse) =>
       isOver || url === PROBE[1] ? response.end() : active.push(response),
-    refusal(new RequestIds()),
+    createRefuser(new RequestIds()),
     bounds,
   );
   const { url } = await serve(t, (request, response) => {

@@ -4,13 +4,13 @@ import { TokenTable } from '../../../src/access/token-table.ts';
 import type { NewToken } from '../../../src/api/schemas/tokens.ts';
 import { anonymous, type Identify } from '../../../src/http/access.ts';
 import { localCounter } from '../../../src/http/limits/counter.ts';
-import { PROFILES, type Quotas } from '../../../src/http/limits/profiles.ts';
+import { PROFILES, type RateLimitProfile } from '../../../src/http/limits/profiles.ts';
 import { RateLimits } from '../../../src/http/limits/rate-limits.ts';
 import { parseRange, type Range } from '../../../src/net/range.ts';
 import { assertError } from '../../support/error-response.ts';
 import { startSite } from '../../support/site.ts';
 
-const start = (quotas: Quotas, proxies: readonly Range[] = []) => {
+const start = (quotas: RateLimitProfile, proxies: readonly Range[] = []) => {
   const tokens = new TokenTable();
   return startSite({ tokens, limits: new RateLimits({ quotas, counter: localCounter(quotas), proxies, tokens }) });
 };

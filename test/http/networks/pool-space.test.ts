@@ -4,7 +4,7 @@ import type { Network } from '../../../src/api/schemas/networks.ts';
 import type { Summary } from '../../../src/api/schemas/summary.ts';
 import { parseCidr } from '../../../src/net/cidr.ts';
 import { decideAddNetwork } from '../../../src/pool/decide/network.ts';
-import { stateOf } from '../../../src/pool/snapshot/snapshot.ts';
+import { addressSpaceOf } from '../../../src/pool/snapshot/snapshot.ts';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { assertError } from '../../support/error-response.ts';
 import { startSite } from '../../support/site.ts';
@@ -27,7 +27,7 @@ describe('shares of a network', () => {
         for (const gateway of [null, 'first', 'last'] as const) {
           const pools = shares.map((share, index) => ({ name: `p${index}`, share }));
           const spec = { cidr: parseCidr(text) ?? assert.fail(), gateway, pools };
-          const network = stateOf(decideAddNetwork(new AddressSpace(), 'n', spec, origin)).network('n');
+          const network = addressSpaceOf(decideAddNetwork(new AddressSpace(), 'n', spec, origin)).network('n');
           assert.equal(network.pools?.usual, network.pools?.all[0], `${text} ${shares.join()} ${gateway}`);
         }
       }

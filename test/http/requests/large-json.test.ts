@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { MAX_NAMES } from '../../../src/api/limits.ts';
 import { finish } from '../../../src/collections/steps.ts';
-import { hasDuplicateName, parseJson } from '../../../src/http/requests/json.ts';
+import { hasDuplicateName, parseSafeJson } from '../../../src/http/requests/json.ts';
 import { parseStepwise } from '../../../src/http/requests/large-json.ts';
 import { parsedBody } from '../../../src/http/requests/plain-body.ts';
 import { Random, SEED } from '../../faults/random.ts';
@@ -45,7 +45,7 @@ describe('parseStepwise', () => {
       const text = tokens.map((token) => (random.below(10) === 0 ? token + GAP : token)).join('');
       if (text.includes('__proto__') && outcomeOf(() => hasDuplicateName(text, JSON.parse(text))) === true) continue; // a duplicate may hide it
       const expected = outcomeOf(() => {
-        const value = parseJson(text);
+        const value = parseSafeJson(text);
         if (typeof value !== 'object' || value === null) throw new SyntaxError('a scalar');
         return { value, isAmbiguous: hasDuplicateName(text, value) };
       });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Logger } from 'pino';
 import type { NetworkAllocation } from '../../../src/api/schemas/allocations.ts';
-import { cellsOf, COLUMNS } from '../../../src/cli/exchange/columns.ts';
+import { cellsOf, EXPORT_COLUMNS } from '../../../src/cli/exchange/columns.ts';
 import { csvWriter } from '../../../src/cli/exchange/csv.ts';
 import { counterOf } from '../../../src/importer/layout.ts';
 import { rowsOfTables } from '../../../src/importer/table-rows.ts';
@@ -83,11 +83,11 @@ describe('a number beyond 2^53 is text', () => {
     const { get, post } = await start();
     const [allocation = assert.fail()] = (await get<NetworkAllocation[]>('/allocations')).body;
     const cells: Readonly<Record<string, string>> = Object.fromEntries(
-      cellsOf(allocation).map((cell, at) => [COLUMNS[at] ?? '', cell] as const),
+      cellsOf(allocation).map((cell, at) => [EXPORT_COLUMNS[at] ?? '', cell] as const),
     );
-    const row = COLUMNS.map((column) => (column === 'count' ? String(allocation.count) : (cells[column] ?? '')));
-    const write = await csvWriter(COLUMNS);
-    const table = readCsv(write(COLUMNS) + write(row), 'file', counterOf([]));
+    const row = EXPORT_COLUMNS.map((column) => (column === 'count' ? String(allocation.count) : (cells[column] ?? '')));
+    const write = await csvWriter(EXPORT_COLUMNS);
+    const table = readCsv(write(EXPORT_COLUMNS) + write(row), 'file', counterOf([]));
     const choices = { format: undefined, columns: [], sheets: [], dates: {}, vrfs: new Map(), skipsUnnamed: false };
     const rows = await rowsOfTables([table], { file: 'file', purpose: 'import', choices, warn: assert.fail });
     const item = rows.allocations.at(0) as Record<string, unknown>;

@@ -4,7 +4,7 @@ import { TokenTable } from '../../../src/access/token-table.ts';
 import { localCounter } from '../../../src/http/limits/counter.ts';
 import { RateLimits } from '../../../src/http/limits/rate-limits.ts';
 import { addressId, prefixId, rangeId, vrfId } from '../../../src/integration/netbox/ids.ts';
-import { Page } from '../../../src/integration/netbox/page.ts';
+import { NetboxPage } from '../../../src/integration/netbox/page.ts';
 import { TimeSlicer } from '../../../src/time-slicer.ts';
 import { startNetbox } from './site.ts';
 
@@ -252,7 +252,7 @@ describe('the NetBox API', () => {
   it('lets other requests run while it renders a large page', async () => {
     const meter = turnMeter();
     const request = { url: new URL('http://localhost/?limit=0'), select: (view) => view, slicer: new TimeSlicer() };
-    const page = await new Page(request).add(Array.from({ length: 1000 }, () => 1));
+    const page = await new NetboxPage(request).add(Array.from({ length: 1000 }, () => 1));
     await page.view((work) => meter.add(work));
     assert.ok(meter.most > 0 && meter.most <= 100, `${meter.most} rows in one turn`);
   });

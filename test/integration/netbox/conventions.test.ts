@@ -1,7 +1,7 @@
 // What NetBox does with every request, and what its clients rely on.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Page } from '../../../src/integration/netbox/page.ts';
+import { NetboxPage } from '../../../src/integration/netbox/page.ts';
 import { TimeSlicer } from '../../../src/time-slicer.ts';
 import { startNetbox } from './site.ts';
 
@@ -42,7 +42,7 @@ describe('the conventions of NetBox', () => {
 
   it('finds a page of an ordered list that arrives in slices', async () => {
     const url = new URL('http://localhost/?ordering=-n&offset=2&limit=2');
-    const page = new Page<number>({ url, select: (view) => view, slicer: new TimeSlicer() }, { n: (n) => n });
+    const page = new NetboxPage<number>({ url, select: (view) => view, slicer: new TimeSlicer() }, { n: (n) => n });
     for (const first of [1200, 0, 600]) await page.add(Array.from({ length: 600 }, (_, n) => first + n));
     const { count, results } = JSON.parse(await page.view((n) => ({ n })));
     assert.deepEqual([count, results], [1800, [{ n: 1797 }, { n: 1796 }]]);

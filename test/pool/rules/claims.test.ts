@@ -7,7 +7,7 @@ import { decideReserve } from '../../../src/pool/decide/reservation.ts';
 import { decideUpdate } from '../../../src/pool/decide/update.ts';
 import type { PoolEvent } from '../../../src/pool/events/events.ts';
 import { PoolReducer } from '../../../src/pool/reducer.ts';
-import type { Unit } from '../../../src/store/replicated/record.ts';
+import type { CommitUnit } from '../../../src/store/replicated/record.ts';
 import { isAdmissible } from '../../../src/store/replicated/rule.ts';
 import { Random, SEED } from '../../faults/random.ts';
 import { checkUnique, UnitLog } from '../../store/replicated/unit-log.ts';
@@ -22,7 +22,7 @@ describe(`claims, seed ${SEED}`, () => {
     for (let round = 0; round < sized(40, 120); round++) {
       const random = new Random(SEED + round);
       const log = new UnitLog();
-      const late: Unit[] = [];
+      const late: CommitUnit[] = [];
       for (let step = 0; step < 120; step++) {
         const origin = { at: EPOCH + step * 400, actor: 'test', request_id: `q${step}` };
         log.reducer.pool.advance(origin.at);

@@ -9,7 +9,7 @@ import {
   pickRun,
   randomStrategy,
   roundRobin,
-  type Strategy,
+  type SearchStrategy,
   STRATEGY_NAMES,
   strategyNamed,
 } from '../../../src/pool/space/strategy.ts';
@@ -24,7 +24,7 @@ function setOf(members: readonly number[], low = 0n): DenseOffsets {
 }
 
 /** The free offset that a strategy leads to. */
-function picked(strategy: Strategy, free: readonly number[], cursor?: number): number | undefined {
+function picked(strategy: SearchStrategy, free: readonly number[], cursor?: number): number | undefined {
   const start = strategy.start(SPACE, cursor === undefined ? undefined : BigInt(cursor));
   const offset = pickOne(setOf(free), SPACE, start);
   return offset === undefined ? undefined : Number(offset);

@@ -4,11 +4,11 @@ import fc from 'fast-check';
 import { Allocation } from '../../../src/pool/allocation/allocation.ts';
 import { AllocationRecords } from '../../../src/pool/table/allocation-records.ts';
 import { AllocationTable } from '../../../src/pool/table/allocation-table.ts';
-import { factsOf } from '../../../src/pool/table/record-cursor.ts';
+import { factMaskOf } from '../../../src/pool/table/record-cursor.ts';
 import { sized } from '../../support/size.ts';
 
 const SIZE = 3000;
-const NAMED = factsOf('hostname');
+const NAMED = factMaskOf('hostname');
 const offset = fc.integer({ min: 0, max: SIZE - 1 });
 const change = fc.record({ at: offset, more: fc.constantFrom(0, 0, 3, 1100), isNamed: fc.boolean() });
 type Change = typeof change extends fc.Arbitrary<infer T> ? T : never;

@@ -4,7 +4,7 @@ import { finish } from '../../../src/collections/steps.ts';
 import { PoolError } from '../../../src/errors.ts';
 import { BITS } from '../../../src/net/address.ts';
 import { type Cidr, contains, formatCidr, lastAddress, parseCidr, sizeOf } from '../../../src/net/cidr.ts';
-import { BLOCK_STATUSES, type BlockFilter, blocksOf } from '../../../src/pool/tree/blocks.ts';
+import { BLOCK_STATUSES, type BlockFilter, containerBlocksOf } from '../../../src/pool/tree/blocks.ts';
 import type { Container } from '../../../src/pool/tree/container.ts';
 import { decideCarve, PendingBlocks } from '../../../src/pool/decide/carve.ts';
 import { decideAddContainer, decideRemoveContainer } from '../../../src/pool/decide/container.ts';
@@ -103,7 +103,7 @@ function checkBlocks(pool: AddressSpace, container: Container, random: Random): 
     return { cidr: formatCidr({ ...whole, base: whole.base + BigInt(nth * size), prefixLength }), status, holders };
   });
   const list = (filter: BlockFilter, from?: bigint) =>
-    [...blocksOf(pool.tree, container, filter, from)].flatMap((block) =>
+    [...containerBlocksOf(pool.tree, container, filter, from)].flatMap((block) =>
       block ? [{ ...block, cidr: formatCidr(block.cidr), holders: block.holders.map(({ id }) => id) }] : [],
     );
   assert.deepEqual(list({ prefixLength }), expected);

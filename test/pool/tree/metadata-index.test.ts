@@ -3,14 +3,14 @@ import { describe, it } from 'node:test';
 import { parseCidr } from '../../../src/net/cidr.ts';
 import { decideAddNetwork, decideRemoveNetwork, decideUpdateNetwork } from '../../../src/pool/decide/network.ts';
 import type { Metadata } from '../../../src/pool/network/metadata.ts';
-import type { MetadataFilter } from '../../../src/pool/tree/metadata-index.ts';
+import type { MetadataMatch } from '../../../src/pool/tree/metadata-index.ts';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { seededRandom } from '../../support/site.ts';
 
 const origin = { at: 1, actor: 'test', request_id: 'r' };
 
 /** What the index must find. */
-function isMatch({ role, site, labels = {} }: Metadata, filter: MetadataFilter): boolean {
+function isMatch({ role, site, labels = {} }: Metadata, filter: MetadataMatch): boolean {
   return (
     (filter.role ?? role) === role &&
     (filter.site ?? site) === site &&

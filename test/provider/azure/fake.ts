@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { contains, overlaps, parseCidr } from '../../../src/net/cidr.ts';
-import type { NetworkInterface, Subnet, VirtualNetwork } from '../../../src/provider/azure/resources.ts';
+import type { AzureSubnet, NetworkInterface, VirtualNetwork } from '../../../src/provider/azure/resources.ts';
 import { makeCertificates } from '../../support/programs/certificates.ts';
 import { type Reply, serve } from '../fake-server.ts';
 
@@ -147,11 +147,11 @@ export class FakeAzure {
     if (method === 'GET') return subnet ? json(200, subnet) : error(404, 'NotFound', `${path} was not found`);
     if (this.#operations.some(({ end }) => end)) return error(409, 'AnotherOperationInProgress', 'Try again later');
     return method === 'PUT'
-      ? this.#put(network, subnet, name, JSON.parse(body) as Subnet)
+      ? this.#put(network, subnet, name, JSON.parse(body) as AzureSubnet)
       : this.#delete(network, subnet);
   }
 
-  #put(network: VirtualNetwork, before: Subnet | undefined, name: string, { properties }: Subnet): Reply {
+  #put(network: VirtualNetwork, before: AzureSubnet | undefined, name: string, { properties }: AzureSubnet): Reply {
     const { addressSpace, subnets = [] } = network.properties;
     const prefix = parseCidr(properties.addressPrefix ?? '');
     if (!prefix || !addressSpace?.addressPrefixes?.some((cidr) => contains(parseCidr(cidr)!, prefix))) {
@@ -177,7 +177,7 @@ export class FakeAzure {
     );
   }
 
-  #delete({ properties }: VirtualNetwork, subnet: Subnet | undefined): Reply {
+  #delete({ properties }: VirtualNetwork, subnet: AzureSubnet | undefined): Reply {
     if (!subnet) return { status: 204, headers: {}, body: '' };
     if (subnet.properties.ipConfigurations?.length) return error(400, 'InUseSubnetCannotBeDeleted', 'It is in use');
     subnet.properties.provisioningState = 'Deleting';
@@ -189,7 +189,7 @@ export class FakeAzure {
   }
 
   /** @returns the headers that lead to the operation */
-  #begin(subnet: Subnet, succeed: () => unknown): Reply['headers'] {
+  #begin(subnet: AzureSubnet, succeed: () => unknown): Reply['headers'] {
     const { failure } = this;
     this.failure = undefined;
     const operation: Operation = {

@@ -4,13 +4,13 @@ import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import {
-  type Address,
   addressesOfInstance,
+  type GcpAddress,
+  type GcpNetwork,
   type Instance,
-  type Network,
   type Subnetwork,
-  toNetwork,
-  toSubnet,
+  translateGcpNetwork,
+  translateGcpSubnet,
 } from '../../../src/provider/gcp/resources.ts';
 import { compiled } from '../../support/bundle.ts';
 import { missingTools, pathOf } from '../../support/programs/tools.ts';
@@ -19,9 +19,9 @@ import { FakeGoogle, TOKEN } from './fake.ts';
 import { providerOfFake } from './site.ts';
 
 interface Found {
-  readonly networks: Network[];
+  readonly networks: GcpNetwork[];
   readonly subnetworks: Subnetwork[];
-  readonly addresses: Address[];
+  readonly addresses: GcpAddress[];
   readonly instances: Instance[];
   /** Only from the library. */
   readonly changes?: { readonly outcomes: string[]; readonly changed: Subnetwork; readonly left: Subnetwork[] };
@@ -74,7 +74,7 @@ describe('the fake of Google Cloud', () => {
   it("lets Google's library create, patch, and delete, and shows it the error of an operation", { skip }, async () => {
     const { outcomes, changed, left } = (await foundBy('library')).changes!;
     assert.deepEqual([outcomes, left], [['DONE', 'INVALID_USAGE', 'DONE', 'DONE'], []]);
-    const { cidrs, tags } = toSubnet(changed)!;
+    const { cidrs, tags } = translateGcpSubnet(changed)!;
     assert.deepEqual({ cidrs, tags }, { cidrs: ['10.1.0.0/24', '10.2.0.0/16'], tags: { ippool: 'mark' } });
   });
 
@@ -85,9 +85,9 @@ describe('the fake of Google Cloud', () => {
       const ours = async (kind: 'network' | 'subnet' | 'address', project: string, region: string) =>
         resourcesOf(await pagesOf(provider, kind, { account: `gcp:${project}`, region }));
 
-      assert.deepEqual(networks.map(toNetwork), await ours('network', 'host-net', ''));
+      assert.deepEqual(networks.map(translateGcpNetwork), await ours('network', 'host-net', ''));
       assert.deepEqual(
-        subnetworks.flatMap((each) => toSubnet(each) ?? []),
+        subnetworks.flatMap((each) => translateGcpSubnet(each) ?? []),
         await ours('subnet', 'host-net', 'europe-west1'),
       );
       const inShop = (await ours('address', 'shop', 'europe-west1')).filter((each) => each.kind === 'address');

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { parseDomain, parseNetwork } from '../../../src/provider/libvirt/definition.ts';
-import { toAddresses } from '../../../src/provider/libvirt/resources.ts';
+import { parseDomain, parseNetworkXml } from '../../../src/provider/libvirt/definition.ts';
+import { translateLibvirtAddresses } from '../../../src/provider/libvirt/resources.ts';
 
 describe('the resources of libvirt', () => {
   it('include the addresses that the definition of a container has', () => {
-    const network = parseNetwork(
+    const network = parseNetworkXml(
       `<network><name>lab</name><uuid>n</uuid><ip address='10.1.0.1' prefix='24'/></network>`,
     );
     const domain = parseDomain(`<domain type='lxc'><name>box</name><uuid>d</uuid><devices>
@@ -13,7 +13,7 @@ describe('the resources of libvirt', () => {
       <interface type='ethernet'><source><ip address='10.2.0.1'/></source><ip address='10.2.0.2'/></interface>
     </devices></domain>`);
     const own = { kind: 'address', source: 'interface', vm: 'd' };
-    assert.deepEqual(toAddresses([network], new Map(), [domain]), [
+    assert.deepEqual(translateLibvirtAddresses([network], new Map(), [domain]), [
       { ...own, id: 'd/10.1.0.9', ip: '10.1.0.9', network: 'n', subnet: 'n/ipv4-1' },
       { ...own, id: 'd/10.2.0.2', ip: '10.2.0.2' },
     ]);

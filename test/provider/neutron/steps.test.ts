@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import type { Filter, Neutron } from '../../../src/provider/neutron/neutron.ts';
+import type { Neutron, NeutronFilter } from '../../../src/provider/neutron/neutron.ts';
 import { addressSteps } from '../../../src/provider/neutron/steps.ts';
 import { pagesOf } from '../../../src/provider/steps.ts';
 import { collect } from '../reading.ts';
@@ -30,13 +30,13 @@ const COLLECTIONS: Record<string, Record<string, unknown>[]> = {
 };
 
 it("lists every address in a project's networks once, except those that another listed project has", async () => {
-  const all = (name: string, filter: Filter) =>
+  const all = (name: string, filter: NeutronFilter) =>
     COLLECTIONS[name]!.filter((item) =>
       Object.entries(filter).every(([key, values]) => values.includes(String(item[key]))),
     );
   const neutron = {
     all,
-    page: (name: string, filter: Filter) => ({ items: all(name, filter) }),
+    page: (name: string, filter: NeutronFilter) => ({ items: all(name, filter) }),
     hasRouters: () => true,
   };
   const steps = addressSteps(neutron as unknown as Neutron, 'infra', () => Promise.resolve(['infra', 'shop']));

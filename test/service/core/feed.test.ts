@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { PoolEvent } from '../../../src/pool/events/events.ts';
-import { Feed, type Listener } from '../../../src/service/core/feed.ts';
+import { Feed, type FeedListener } from '../../../src/service/core/feed.ts';
 import type { Delivered } from '../../../src/store/delivered.ts';
 import { MemoryStore } from '../../../src/store/memory.ts';
 import { formatPosition } from '../../../src/store/position.ts';
@@ -35,10 +35,10 @@ async function quiet(): Promise<void> {
   for (let turn = 0; turn < 200; turn++) await settled();
 }
 
-function noting(more: Partial<Listener> = {}) {
+function noting(more: Partial<FeedListener> = {}) {
   const seen: number[] = [];
   const ended: unknown[] = [];
-  const listener: Listener = {
+  const listener: FeedListener = {
     name: 'test',
     receive: (delivered) => void seen.push(...numbersOf(delivered)),
     ended: (error) => ended.push((error as { code?: string }).code),

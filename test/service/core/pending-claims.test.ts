@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { INTACT, type Requirement, type Requirements } from '../../../src/claim.ts';
+import { type CommitRequirement, INTACT, type Requirements } from '../../../src/claim.ts';
 import { shapeOf } from '../../../src/pool/rules/claim-keys.ts';
 import { IDS } from '../../../src/pool/rules/claimed-pool.ts';
 import { PendingClaims } from '../../../src/service/core/pending-claims.ts';
 
-const claiming = (...claims: Requirement[]): Requirements => ({ claims, changes: [] });
+const claiming = (...claims: CommitRequirement[]): Requirements => ({ claims, changes: [] });
 const changing = (aspect: string): Requirements => ({ claims: [], changes: [aspect] });
 const commitOf = (requirements: Requirements) => ({ ...requirements, ended: Promise.resolve() });
 

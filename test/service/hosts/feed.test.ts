@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import { Names } from '../../../src/agent/names.ts';
+import { ServedNames } from '../../../src/agent/names.ts';
 import { HostVmViews } from '../../../src/http/views/host-view.ts';
 import { Transactions } from '../../../src/service/core/transactions.ts';
 import { MAX_FEEDS, MAX_FEEDS_PER_HOST } from '../../../src/service/hosts/feed/host-feeds.ts';
@@ -60,7 +60,7 @@ async function start(t) {
 
 /** What hv1 is sent when it connects with these digests, and the digests of the names in that. */
 async function resume({ hv1 }, known) {
-  const names = new Names([{ vrf: 'default', cidr: CIDR }], []);
+  const names = new ServedNames([{ vrf: 'default', cidr: CIDR }], []);
   const sent = { names: [], vms: [], stale: [] };
   for await (const message of hv1.client.hosts.resumeFeed('hv1', known)) {
     for (const each of message.names) names.set(each);

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { type Finding, MAX_SUBJECTS } from '../../../src/plan/check/finding.ts';
-import { nameOf, NameHashes } from '../../../src/plan/check/name-hashes.ts';
-import { type Part, Surveys } from '../../../src/plan/check/survey.ts';
+import { type CheckFinding, MAX_SUBJECTS } from '../../../src/plan/check/finding.ts';
+import { dnsNameOf, NameHashes } from '../../../src/plan/check/name-hashes.ts';
+import { type SurveyPart, Surveys } from '../../../src/plan/check/survey.ts';
 import type { Allocation } from '../../../src/pool/allocation/allocation.ts';
 import { RecordCursor } from '../../../src/pool/table/record-cursor.ts';
 import type { Network } from '../../../src/pool/network/network.ts';
@@ -16,7 +16,7 @@ const isUnowned = ({ vm_id, attributes }: Allocation) => vm_id === '' && attribu
 const isEndless = ({ attributes }: Allocation) => attributes.expires_at === undefined;
 
 /** The findings that come from what is remembered: the id, the first number of the problem, and the addresses. */
-function summaryOf(findings: readonly Finding[]): string[] {
+function summaryOf(findings: readonly CheckFinding[]): string[] {
   const lines = findings.flatMap(({ id, rule, problem, objects }) => {
     const addresses = objects.map(({ at }) => at);
     if (rule === 'duplicate_name') return `${id} ${addresses.length < MAX_SUBJECTS ? addresses.sort().join() : 'many'}`;
@@ -40,7 +40,7 @@ function scan(networks: readonly Network[]): string[] {
     note('no_owner', all.filter(isUnowned));
     if (2 * all.filter(isEndless).length < all.length) note('no_lease', all.filter(isEndless));
     for (const each of all) {
-      const name = nameOf(network, each);
+      const name = dnsNameOf(network, each);
       const [key, ip] = [`${network.vrf}:${name}`, network.ipAt(each.offset)];
       if (name !== undefined) names.set(key, [...(names.get(key) ?? []), { vm_id: each.vm_id, ip }]);
     }
@@ -132,7 +132,7 @@ describe('surveys.partsOf', () => {
       fc.asyncProperty(fc.array(round, { minLength: 8, maxLength: 8 }), async (rounds) => {
         const { pool } = await createTestApp({ cidr: '192.168.0.0/24' });
         const [site, surveys] = [new ChangingSite(pool), new Surveys(new NameHashes(1))];
-        const finish = (steps: ReturnType<Surveys['partsOf']>): Part[] => {
+        const finish = (steps: ReturnType<Surveys['partsOf']>): SurveyPart[] => {
           for (let step = steps.next(); ; step = steps.next()) if (step.done) return step.value;
         };
         for (const [some, end] of rounds) {
@@ -148,7 +148,7 @@ describe('surveys.partsOf', () => {
             const expected = parts.map(({ last }, index) => {
               const first = (parts[index - 1]?.last ?? network.assignable.space.first - 1n) + 1n;
               const own = all.filter(({ offset }) => offset >= first && offset <= last);
-              const names = own.filter((each) => nameOf(network, each) !== undefined);
+              const names = own.filter((each) => dnsNameOf(network, each) !== undefined);
               return [first, own.length, own.filter(isUnowned).length, own.filter(isEndless).length, names.length];
             });
             const actual = parts.map((part) => [

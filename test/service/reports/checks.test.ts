@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { nameOf } from '../../../src/plan/check/name-hashes.ts';
+import { dnsNameOf } from '../../../src/plan/check/name-hashes.ts';
 import type { Allocation } from '../../../src/pool/allocation/allocation.ts';
 import { AllocationRecords } from '../../../src/pool/table/allocation-records.ts';
 import type { IpAllocated } from '../../../src/pool/events/events.ts';
@@ -71,7 +71,7 @@ describe('checks.run', () => {
         for (const { index, n, allocation } of changes) add(index, n, { ...allocation, nic: `eth${n}` });
         for (const { index, n, isReleased } of changes) if (isReleased) release(index, n);
         const names = shared(pool.networks, (network, allocation) => {
-          const name = nameOf(network, allocation);
+          const name = dnsNameOf(network, allocation);
           return name && `duplicate_name:${network.vrf}:${name}`;
         });
         const macs = shared(pool.networks, ({ id }, { attributes: { mac } }) => mac && `duplicate_mac:${id}:${mac}`);

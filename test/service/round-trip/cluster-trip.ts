@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { exportText } from '../../../src/service/transfer/export-text.ts';
-import { createFolder } from '../../../src/store/journal/create.ts';
+import { createDataFolder } from '../../../src/store/journal/create.ts';
 import { load } from '../../../src/store/journal/offline.ts';
 import { reducersOf, poolEvents } from '../../support/reducers.ts';
 import type { Site } from '../../store/etcd/site.ts';
@@ -40,7 +40,7 @@ async function throughFolder(pool: AddressSpace, now: number): Promise<string> {
   const root = mkdtempSync(join(tmpdir(), 'ippool-round-trip-'));
   try {
     const dir = join(root, 'data');
-    await createFolder(dir, reducersOf(pool).snapshot(), new Date(now).toISOString());
+    await createDataFolder(dir, reducersOf(pool).snapshot(), new Date(now).toISOString());
     const folder = await load(dir, reducersOf());
     return [...exportText(folder.export({ now, includes: () => true }))].join('');
   } finally {

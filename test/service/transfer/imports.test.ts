@@ -1,13 +1,17 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { parseCidr } from '../../../src/net/cidr.ts';
-import type { AllocationRow, NetworkRow } from '../../../src/service/transfer/imports.ts';
+import type { ImportedAllocation, ImportedNetwork } from '../../../src/service/transfer/imports.ts';
 import { settled } from '../../support/manual-store.ts';
 import { ipOf, isPending, rejects, SCOPE, startService } from '../../support/service.ts';
 
 async function start() {
   const service = await startService('10.0.0.0/29');
-  const take = async (networks: readonly NetworkRow[], allocations: readonly AllocationRow[], dryRun = false) => {
+  const take = async (
+    networks: readonly ImportedNetwork[],
+    allocations: readonly ImportedAllocation[],
+    dryRun = false,
+  ) => {
     const rows = [
       ...networks.map((row, index) => ({ list: 'networks' as const, index, row })),
       ...allocations.map((row, index) => ({ list: 'allocations' as const, index, row })),
@@ -18,8 +22,8 @@ async function start() {
   return { ...service, take };
 }
 
-const net = (text: string): NetworkRow => ({ cidr: parseCidr(text) ?? assert.fail(text) });
-const row = (vm_id: string, ip?: string): AllocationRow => ({
+const net = (text: string): ImportedNetwork => ({ cidr: parseCidr(text) ?? assert.fail(text) });
+const row = (vm_id: string, ip?: string): ImportedAllocation => ({
   network: ip === undefined ? 'default' : undefined,
   owner: { vm_id, nic: '' },
   attributes: {},

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { summaryOf } from '../../../src/migration/checksum.ts';
+import { stateSummaryOf } from '../../../src/migration/checksum.ts';
 import { readBackup } from '../../../src/store/backup/read.ts';
 import { reducersOf } from '../../support/reducers.ts';
 import { FIXTURE, FIXTURE_SUMMARY } from './fixture.ts';
@@ -21,7 +21,7 @@ describe('a backup of version 1', () => {
       families: ['pool', 'access'],
     });
     assert.deepEqual(counts, { state: 21, history: 19 });
-    assert.deepEqual(summaryOf(reducers), FIXTURE_SUMMARY);
+    assert.deepEqual(stateSummaryOf(reducers), FIXTURE_SUMMARY);
     const expected = ['network_added', 'ip_allocated', 'reservation_added', 'ip_released', 'token_added', 'tenant_set'];
     assert.deepEqual(types, new Set(expected));
   });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { summaryOf } from '../../../src/migration/checksum.ts';
+import { stateSummaryOf } from '../../../src/migration/checksum.ts';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { ClusterState } from '../../../src/migration/cluster-state.ts';
 import { createTestApp } from '../../support/app.ts';
@@ -84,7 +84,8 @@ describe('a commit that nobody waits for any more', { skip: missingEtcd() }, () 
       await Promise.all([own.barrier(), other.barrier()]);
       const reducers = reducersOf();
       await new ClusterState(site.engine(prefix), prefix, 'word').read(reducers);
-      for (const pool of [here.pool, there.pool]) assert.deepEqual(summaryOf(reducersOf(pool)), summaryOf(reducers));
+      for (const pool of [here.pool, there.pool])
+        assert.deepEqual(stateSummaryOf(reducersOf(pool)), stateSummaryOf(reducers));
     };
     const heldThere = (vm_id: string) => there.listing.get(SCOPE, { network: 'default', owner: { vm_id, nic: '' } });
     return { late, again, agree, heldThere, give: (vm_id: string) => ask(there, vm_id) };

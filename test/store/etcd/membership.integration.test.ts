@@ -5,7 +5,7 @@ import { EtcdClient } from '../../../src/store/etcd/client.ts';
 import { EtcdEngine } from '../../../src/store/etcd/engine.ts';
 import { EtcdMembership } from '../../../src/etcd-member/membership.ts';
 import { REMOVED } from '../../../src/store/replicated/fence.ts';
-import { FENCE, JOIN, named, NODE } from '../../../src/store/replicated/names.ts';
+import { escapedName, FENCE, JOIN, NODE } from '../../../src/store/replicated/names.ts';
 import { missingEtcd } from '../../support/programs/etcd-binary.ts';
 import { Site } from './site.ts';
 
@@ -29,7 +29,7 @@ describe('EtcdMembership', { skip: missingEtcd() }, () => {
     const told = { url: 'http://a', version: '1', clock: 7 };
     const values = ['{broken', 'null', '{}', '{"clock":"x"}', '{"clock":1e300}', JSON.stringify(told)];
     for (const [n, value] of values.entries()) {
-      await write(named(NODE, `n${n}`), value);
+      await write(escapedName(NODE, `n${n}`), value);
     }
     assert.deepEqual(await membership.nodes(), [{ node: 'n5', ...told, process: '' }]);
   });
@@ -60,10 +60,10 @@ describe('the members of an etcd', { skip: missingEtcd() }, () => {
 
   it('stay as they are, and may write, when etcd does not let one go', async (t) => {
     const { membership, valueOf, write } = place(t, site);
-    await write(named(FENCE, 'm1'));
+    await write(escapedName(FENCE, 'm1'));
     const { members } = await membership.cluster();
     await assert.rejects(membership.remove(members[0]!.id), { code: 'quorum_at_risk' });
-    assert.equal(await valueOf(named(FENCE, 'm1')), 'x');
+    assert.equal(await valueOf(escapedName(FENCE, 'm1')), 'x');
     assert.equal((await membership.cluster()).members.length, 1);
   });
 
@@ -75,7 +75,7 @@ describe('the members of an etcd', { skip: missingEtcd() }, () => {
     await new MemberCalls(client).remove(BigInt(`0x${id}`).toString()); // the attempt that nobody heard of
     await membership.remove(id);
     assert.equal((await membership.cluster()).members.length, 1);
-    assert.equal(await valueOf(named(JOIN, 'n2')), '127.0.0.1:1', 'for the second half');
+    assert.equal(await valueOf(escapedName(JOIN, 'n2')), '127.0.0.1:1', 'for the second half');
     assert.equal(await membership.fenceOff('n2'), true, 'a node that never wrote is known by its place');
     assert.equal(await membership.fenceOff('n2'), false);
   });
@@ -100,7 +100,7 @@ describe('the members of an etcd', { skip: missingEtcd() }, () => {
 
   it('let a node that is fenced off write no more, and forget where it is', async (t) => {
     const { membership, valueOf, write } = place(t, site);
-    const [fence, node, join] = [named(FENCE, 'n3'), named(NODE, 'n3'), named(JOIN, 'n3')];
+    const [fence, node, join] = [escapedName(FENCE, 'n3'), escapedName(NODE, 'n3'), escapedName(JOIN, 'n3')];
     for (const name of [fence, node, join]) {
       await write(name);
       assert.equal(await membership.fenceOff('n3'), true, name);

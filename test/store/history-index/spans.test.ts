@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { mayInclude, Spans } from '../../../src/store/history-index/spans.ts';
+import { mayInclude, SpanCollector } from '../../../src/store/history-index/spans.ts';
 
 describe('history: the spans of an index', () => {
   it('are merged if they overlap or touch, per family', () => {
-    const spans = new Spans();
+    const spans = new SpanCollector();
     spans.add('10.0.0.16', '10.0.0.31');
     spans.add('fd00::10', 'fd00::1f');
     spans.add('10.0.0.32', '10.0.0.40');
@@ -16,7 +16,7 @@ describe('history: the spans of an index', () => {
   });
 
   it('include exactly their addresses, with both ends', () => {
-    const spans = new Spans();
+    const spans = new SpanCollector();
     spans.add('10.0.0.16', '10.0.0.31');
     spans.add('::a00:40', '::a00:4f');
     const list = spans.list()!;
@@ -29,7 +29,7 @@ describe('history: the spans of an index', () => {
 
   it('are dropped above a thousand different ones, however often each occurs', () => {
     const reported = (count: number) => {
-      const spans = new Spans();
+      const spans = new SpanCollector();
       for (let i = 0; i < 10_000; i++) {
         const n = i % count;
         spans.add(`10.${n >> 7}.${(2 * n) & 255}.0`, `10.${n >> 7}.${(2 * n) & 255}.9`);
@@ -41,7 +41,7 @@ describe('history: the spans of an index', () => {
   });
 
   it('are dropped if one cannot be parsed', () => {
-    const spans = new Spans();
+    const spans = new SpanCollector();
     spans.add('10.0.0.1', '10.0.0.2');
     spans.add('10.0.0.9', 'fd00::1');
     spans.add('10.0.0.3', '10.0.0.4');

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import type { PoolEvent } from '../../../src/pool/events/events.ts';
-import { createFolder } from '../../../src/store/journal/create.ts';
-import { blocksOf } from '../../../src/store/journal/codec/lines.ts';
+import { createDataFolder } from '../../../src/store/journal/create.ts';
+import { readLineBlocks } from '../../../src/store/journal/codec/lines.ts';
 import { LoadProgress } from '../../../src/store/journal/load-progress.ts';
 import { recover } from '../../../src/store/journal/recover.ts';
 
@@ -23,7 +23,7 @@ describe('journal.LoadProgress', () => {
   it('reports the progress every five seconds, and does not block the event loop', async (t) => {
     const dir = mkdtempSync(join(tmpdir(), 'ippool-loading-'));
     t.after(() => rmSync(dir, { recursive: true, force: true }));
-    await createFolder(dir, { families: ['pool'], events: events() }, 'now');
+    await createDataFolder(dir, { families: ['pool'], events: events() }, 'now');
     let now = 0;
     let turns = 0;
     const reported: string[] = [];
@@ -72,7 +72,7 @@ describe('journal.blocksOf', () => {
       writeFileSync(path, text);
       let read = '';
       const lines: string[] = [];
-      for await (const block of blocksOf(path)) {
+      for await (const block of readLineBlocks(path)) {
         assert.equal(block.offset, read.length);
         read += block.bytes.toString();
         for (const line of block) {

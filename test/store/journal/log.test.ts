@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdir } from 'node:fs/promises';
 import { describe, it } from 'node:test';
 import { AppendFile } from '../../../src/store/journal/file.ts';
-import { Log } from '../../../src/store/journal/log.ts';
+import { JournalLog } from '../../../src/store/journal/log.ts';
 import { nextSlice } from '../../../src/time-slicer.ts';
 import { Place } from './place.ts';
 
@@ -10,7 +10,7 @@ describe('journal.Log', () => {
   it('encodes a large batch ahead of other long work, because every later commit waits for it', async (t) => {
     const { dir } = await Place.make(t);
     await mkdir(dir);
-    const log = await Log.create(dir, 0, 0, 'now');
+    const log = await JournalLog.create(dir, 0, 0, 'now');
     t.after(() => log.close());
     let slices = 0;
     const others = Promise.all([1, 2, 3].map(() => nextSlice().then(() => slices++)));

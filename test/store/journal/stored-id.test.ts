@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { findById } from '../../../src/pool/allocation/allocation-id.ts';
 import type { PoolEvent } from '../../../src/pool/events/events.ts';
-import { verify } from '../../../src/store/journal/offline.ts';
+import { verifyDataFolder } from '../../../src/store/journal/offline.ts';
 import { reducersOf } from '../../support/reducers.ts';
 import { added, allocated, ipOf, updated } from './history.ts';
 import { Place, type Session } from './place.ts';
@@ -31,7 +31,7 @@ describe('journal: stored ids', () => {
       found.push(event.type);
     assert.deepEqual(found, ['ip_updated', 'ip_allocated']);
     await last.close();
-    assert.deepEqual((await verify(place.dir, reducersOf())).findings, []);
+    assert.deepEqual((await verifyDataFolder(place.dir, reducersOf())).findings, []);
   });
 
   it('are refused by verify and by a start when two allocations have the same', async (t) => {
@@ -40,7 +40,7 @@ describe('journal: stored ids', () => {
     await session.commit(added);
     await session.commit({ ...allocated(5), id: 'old' }, { ...allocated(6), id: 'old' });
     await session.close();
-    const { findings } = await verify(place.dir, reducersOf());
+    const { findings } = await verifyDataFolder(place.dir, reducersOf());
     assert.equal(findings.filter(({ damage }) => damage).length, 1);
     await assert.rejects(place.open(), { code: 'data_corrupt' });
   });

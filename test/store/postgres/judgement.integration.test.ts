@@ -4,8 +4,8 @@ import { after, before, describe, it } from 'node:test';
 import type { Claim } from '../../../src/claim.ts';
 import type { Document } from '../../../src/store/replicated/engine.ts';
 import { FORMAT } from '../../../src/store/replicated/format.ts';
-import { numbered, numberIn, RECORD, SEGMENT } from '../../../src/store/replicated/names.ts';
-import { parseRecord, recordOf, unitText, type Unit } from '../../../src/store/replicated/record.ts';
+import { numberAfterPrefix, numbered, RECORD, SEGMENT } from '../../../src/store/replicated/names.ts';
+import { parseRecord, encodeLogRecord, unitText, type CommitUnit } from '../../../src/store/replicated/record.ts';
 import { LIMIT_MS } from '../../support/limit.ts';
 import { missingPostgres } from '../../support/programs/postgres-programs.ts';
 import { RandomLog } from '../replicated/random-log.ts';
@@ -17,7 +17,7 @@ interface Line {
   readonly name: string;
   readonly position: number;
   readonly text?: string;
-  readonly units?: readonly Unit[];
+  readonly units?: readonly CommitUnit[];
   readonly admitted?: readonly number[];
 }
 
@@ -44,7 +44,7 @@ describe('the judgement of PostgreSQL', { skip: missingPostgres() }, () => {
         await put([name, value], ['log/fence/n', 'w']);
         continue;
       }
-      const next = numbered(SEGMENT, numberIn(RECORD, name) + 1);
+      const next = numbered(SEGMENT, numberAfterPrefix(RECORD, name) + 1);
       assert.equal(
         await engine.append({ name, value, units: parseRecord(value), fence: ['log/fence/n', 'w'], next }),
         'appended',
@@ -66,7 +66,7 @@ describe('the judgement of PostgreSQL', { skip: missingPostgres() }, () => {
     const parsed = lines.map((line) => JSON.parse(line) as Line);
     const { admitted } = await judged(
       parsed.map(({ name, position, text, units = [] }) => {
-        return { name, position, value: text === undefined ? recordOf(units.map(unitText)) : Buffer.from(text) };
+        return { name, position, value: text === undefined ? encodeLogRecord(units.map(unitText)) : Buffer.from(text) };
       }),
     );
     const expected = parsed.flatMap(({ name, admitted: places }): [string, readonly number[]][] =>
@@ -81,10 +81,10 @@ describe('the judgement of PostgreSQL', { skip: missingPostgres() }, () => {
 
   it('judges a counter without a limit, and an unknown space, as a node does', async () => {
     const claims: Claim[] = [['count', 'x', 1], ['own', 'other/x', 'key']]; // prettier-ignore
-    const units = claims.map((claim): Unit => ({ on: 1024, claims: [claim], changes: [], events: [] }));
+    const units = claims.map((claim): CommitUnit => ({ on: 1024, claims: [claim], changes: [], events: [] }));
     const { admitted } = await judged([
       { name: numbered(SEGMENT, 1), position: 1, value: Buffer.from('w 1') },
-      { name: `${numbered(RECORD, 1)}/n/w/1`, position: 2, value: recordOf(units.map(unitText)) },
+      { name: `${numbered(RECORD, 1)}/n/w/1`, position: 2, value: encodeLogRecord(units.map(unitText)) },
     ]);
     assert.deepEqual([...admitted.values()], [[0]]);
   });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Client } from 'pg';
-import { recordOf } from '../../../src/store/replicated/record.ts';
+import { encodeLogRecord } from '../../../src/store/replicated/record.ts';
 import { LIMIT_MS } from '../../support/limit.ts';
 import { missingPostgres } from '../../support/programs/postgres-programs.ts';
 import { Site } from './site.ts';
@@ -51,7 +51,13 @@ describe('the lock that orders all changes', { skip: missingPostgres() }, () => 
     await settled();
     const client = await frozen(t, schema);
     const fence = ['log/fence/n', 'w'] as const;
-    const appended = engine.append({ name: 'log/record/1/1', value: recordOf([]), units: [], fence, next: 'log/x' });
+    const appended = engine.append({
+      name: 'log/record/1/1',
+      value: encodeLogRecord([]),
+      units: [],
+      fence,
+      next: 'log/x',
+    });
     await site.postgres.sql(
       `INSERT INTO "${schema}".document (name, revision, value) VALUES ('log/other', 1, ''); NOTIFY "${schema}"`,
     );

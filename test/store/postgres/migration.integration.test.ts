@@ -3,13 +3,13 @@ import { readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { Servers } from '../../../src/store/postgres/connection.ts';
-import { migrate, NEWEST } from '../../../src/store/postgres/migration.ts';
+import { migrateSchema, NEWEST_SCHEMA } from '../../../src/store/postgres/migration.ts';
 import { reducersOf } from '../../support/reducers.ts';
 import { missingPostgres } from '../../support/programs/postgres-programs.ts';
 import { Site } from './site.ts';
 
 // Every step of the schema needs a fixture.
-for (let step = 1; step <= NEWEST; step++)
+for (let step = 1; step <= NEWEST_SCHEMA; step++)
   describe(`a database with step ${step} of the schema`, { skip: missingPostgres() }, () => testUpgrade(step));
 
 function testUpgrade(step: number): void {
@@ -26,7 +26,7 @@ function testUpgrade(step: number): void {
     await site.postgres.sql(`SET ROLE owner; ${dump.replaceAll(/,\s+multirange_type_name = [\w.]+/g, '')}`);
     await site.postgres.sql('GRANT USAGE ON SCHEMA ippool TO app; GRANT SELECT ON ippool.schema_info TO app');
     const session = await new Servers(site.postgres.url.replace('postgres@', 'app@')).connect(60_000);
-    unprivileged = migrate(session, 'ippool', 'test').finally(() => session.destroy());
+    unprivileged = migrateSchema(session, 'ippool', 'test').finally(() => session.destroy());
     await Promise.allSettled([unprivileged]);
     for (const engine of [site.engine('ippool'), site.engine('fresh')])
       await engine.open().finally(() => engine.close());
@@ -92,7 +92,7 @@ function testUpgrade(step: number): void {
   });
 
   it('tells a node that may not upgrade it what to run, unless it is up to date', async () => {
-    if (step === NEWEST) await assert.doesNotReject(unprivileged);
+    if (step === NEWEST_SCHEMA) await assert.doesNotReject(unprivileged);
     else await assert.rejects(unprivileged, { code: 'data_mismatch', message: /ippool db migrate/ });
   });
 

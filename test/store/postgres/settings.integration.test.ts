@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { Servers } from '../../../src/store/postgres/connection.ts';
 import { PostgresEngine } from '../../../src/store/postgres/engine.ts';
-import { recordOf } from '../../../src/store/replicated/record.ts';
+import { encodeLogRecord } from '../../../src/store/replicated/record.ts';
 import { missingPostgres } from '../../support/programs/postgres-programs.ts';
 import { Site } from './site.ts';
 
@@ -33,7 +33,7 @@ describe('a PostgreSQL with settings of its own', { skip: missingPostgres() }, (
     await engine.open();
     const value = Buffer.from([0, 1, 0x5c, 0x27, 0x80, 0xff]);
     await engine.change({ put: [[String.raw`log/fence/\'`, 'w'], ['a', value]] }); // prettier-ignore
-    const record = { name: String.raw`log/record/1/\'`, value: recordOf([]), units: [], next: 'log/segment/2' };
+    const record = { name: String.raw`log/record/1/\'`, value: encodeLogRecord([]), units: [], next: 'log/segment/2' };
     assert.equal(await engine.append({ ...record, fence: [String.raw`log/fence/\'`, 'w'] }), 'appended');
     assert.deepEqual((await (await engine.view()).get('a'))?.value, value);
   });

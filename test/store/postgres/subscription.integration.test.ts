@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { Client } from 'pg';
-import { Lane, Session } from '../../../src/store/postgres/connection.ts';
+import { PostgresSession, SessionLane } from '../../../src/store/postgres/connection.ts';
 import type { PostgresEngine } from '../../../src/store/postgres/engine.ts';
 import { PAUSE_MS } from '../../../src/store/postgres/subscription.ts';
-import { recordOf } from '../../../src/store/replicated/record.ts';
+import { encodeLogRecord } from '../../../src/store/replicated/record.ts';
 import { restoredError } from '../../../src/store/unavailable.ts';
 import { missingPostgres } from '../../support/programs/postgres-programs.ts';
 import { Site } from './site.ts';
@@ -13,7 +13,7 @@ const RECORD = 'log/record/1/';
 
 function append(engine: PostgresEngine, name: string): Promise<string> {
   const fence = [`log/fence/${name[0]}`, 'w'] as const;
-  return engine.append({ name: RECORD + name, value: recordOf([]), units: [], fence, next: 'log/segment/2' });
+  return engine.append({ name: RECORD + name, value: encodeLogRecord([]), units: [], fence, next: 'log/segment/2' });
 }
 
 describe('a node of PostgreSQL that writes while others do', { skip: missingPostgres() }, () => {
@@ -44,7 +44,7 @@ describe('a node of PostgreSQL that writes while others do', { skip: missingPost
       return delivered.splice(0);
     };
     await news();
-    const query = t.mock.method(Session.prototype, 'query');
+    const query = t.mock.method(PostgresSession.prototype, 'query');
     /** The messages that the nodes send to the database during some work. */
     const sentBy = async (work: () => Promise<unknown>) => {
       query.mock.resetCalls();
@@ -140,8 +140,8 @@ describe('a node of PostgreSQL that writes while others do', { skip: missingPost
   it('has committed its record, and delivers it once, when the read after it fails', async (t) => {
     const { a, b, news } = await overtaken(t);
     await append(b, 'b1');
-    const { query } = Lane.prototype;
-    const broken = t.mock.method(Lane.prototype, 'query', function (this: Lane, text: string) {
+    const { query } = SessionLane.prototype;
+    const broken = t.mock.method(SessionLane.prototype, 'query', function (this: SessionLane, text: string) {
       return query.call(this, text.replace(/LIMIT \d+$/, 'LIMIT 1 / 0'));
     });
     await assert.rejects(append(a, 'a1'), { failure: 'refused', message: /division by zero/ });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import fc from 'fast-check';
-import { summaryOf } from '../../../src/migration/checksum.ts';
+import { stateSummaryOf } from '../../../src/migration/checksum.ts';
 import { parseCidr } from '../../../src/net/cidr.ts';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { snapshotOf } from '../../../src/pool/snapshot/snapshot.ts';
@@ -73,7 +73,7 @@ describe('cooling and sticky addresses in a shared log', () => {
       const loaded = await afresh();
       // The service's clock goes on a little faster while two changes fall into one millisecond.
       for (const each of [pool, loaded]) each.advance(app.clock.now + 1000);
-      assert.deepEqual(summaryOf(reducersOf(loaded)), summaryOf(reducersOf(pool)), cooldownsOf(loaded, pool));
+      assert.deepEqual(stateSummaryOf(reducersOf(loaded)), stateSummaryOf(reducersOf(pool)), cooldownsOf(loaded, pool));
     };
     return { pool, take, compare, allocations: app.allocations };
   }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import type { Document, Engine, EngineError } from '../../../src/store/replicated/engine.ts';
 import { LIMIT_MS } from '../../support/limit.ts';
-import { recordOf } from '../../../src/store/replicated/record.ts';
+import { encodeLogRecord } from '../../../src/store/replicated/record.ts';
 
 /** Makes an engine on an empty place, and a function that makes further ones on the same place. */
 export interface EnginePlace {
@@ -84,7 +84,7 @@ export function engineConformance({ name, place }: EnginePlace): void {
       const record = (n: number, word = 'w') =>
         ({
           name: `log/record/1/${n}`,
-          value: recordOf([]),
+          value: encodeLogRecord([]),
           units: [],
           fence: ['log/fence/n', word],
           next: 'log/segment/2',

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { parseRecord, recordOf, unitText, type Unit } from '../../../src/store/replicated/record.ts';
+import { parseRecord, encodeLogRecord, unitText, type CommitUnit } from '../../../src/store/replicated/record.ts';
 import { FORMAT } from '../../../src/store/replicated/format.ts';
 import { RECORD } from '../../../src/store/replicated/names.ts';
 import { isHostEvent } from '../../../src/system/hosts/reducer.ts';
@@ -16,7 +16,7 @@ interface Line {
   readonly text?: string;
   /** The digest at the end of the segment before it. */
   readonly digest?: string | undefined;
-  readonly units?: readonly Unit[];
+  readonly units?: readonly CommitUnit[];
   /** Places of the units that took effect. */
   readonly admitted?: readonly number[];
 }
@@ -52,7 +52,7 @@ for (let format = 1; format <= FORMAT; format++) {
         const document = {
           name,
           position,
-          value: text === undefined ? recordOf(units.map(unitText)) : Buffer.from(text),
+          value: text === undefined ? encodeLogRecord(units.map(unitText)) : Buffer.from(text),
         };
         reader.see(document);
         if (text === undefined) assert.deepEqual(reader.admittedIn(document), admitted, name);

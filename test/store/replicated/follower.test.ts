@@ -3,7 +3,7 @@ import { EventEmitter, once } from 'node:events';
 import { describe, it, type TestContext } from 'node:test';
 import type { PoolError } from '../../../src/errors.ts';
 import type { Document } from '../../../src/store/replicated/engine.ts';
-import { Follower } from '../../../src/store/replicated/follower.ts';
+import { LogFollower } from '../../../src/store/replicated/follower.ts';
 import { EngineError } from '../../../src/store/replicated/engine.ts';
 import { MemoryEngine, Shelf } from './memory-engine.ts';
 
@@ -26,7 +26,7 @@ function place(t: TestContext) {
     newest = document;
     delivered.push(document.value.toString());
   };
-  const follower = new Follower({
+  const follower = new LogFollower({
     engine,
     deliver,
     newest: () => newest,

@@ -1,12 +1,12 @@
 import {
-  type Change,
   type Changed,
   type Document,
+  type DocumentChange,
+  type DocumentListener,
+  type DocumentView,
   type Engine,
   EngineError,
-  type Listener,
   type NewRecord,
-  type View,
   WATCHED,
 } from '../../../src/store/replicated/engine.ts';
 
@@ -40,7 +40,7 @@ export class Shelf {
   }
 
   /** Applies a change at once. */
-  change({ when = [], put = [], remove = [] }: Change): Changed {
+  change({ when = [], put = [], remove = [] }: DocumentChange): Changed {
     const found = when.map(([name]) => this.documents.get(name));
     const isDone = when.every(([, value], i) => found[i]?.value.toString() === value);
     if (!isDone) return { isDone, position: this.position, found };
@@ -105,7 +105,7 @@ export class MemoryEngine implements Engine {
     return ended && there?.value.toString() === fence[1] ? 'closed' : 'fenced';
   }
 
-  async change(change: Change): Promise<Changed> {
+  async change(change: DocumentChange): Promise<Changed> {
     const copy = this.#weather.copy?.();
     if (copy !== undefined) this.#shelf.after(copy, () => this.#shelf.isFull || this.#shelf.change(change));
     await this.#weather.pass('request');
@@ -120,7 +120,7 @@ export class MemoryEngine implements Engine {
     return changed;
   }
 
-  async view(): Promise<View> {
+  async view(): Promise<DocumentView> {
     await this.#weather.pass('read');
     const { position, documents: current } = this.#shelf;
     const documents = new Map(current);
@@ -142,7 +142,7 @@ export class MemoryEngine implements Engine {
     };
   }
 
-  watch(after: number, listener: Listener): () => void {
+  watch(after: number, listener: DocumentListener): () => void {
     const shelf = this.#shelf;
     let [next, isOpen, isRunning] = [after, true, false];
     const end = () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { eventsOf } from '../../../src/drift/proposals/proposal.ts';
+import { proposalEventsOf } from '../../../src/drift/proposals/proposal.ts';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { deletionOf } from '../../drift/proposals/drafts.ts';
 import { createTestApp } from '../../support/app.ts';
@@ -44,7 +44,7 @@ describe('when two nodes decide at the same time', () => {
   it('one person counts once', async (t) => {
     const { id, race } = await start(t);
     const approve = ({ reviews }: Node) => reviews.approve(BEA, id);
-    assert.equal(eventsOf(await race(approve, approve), 'proposal_approved').length, 1);
+    assert.equal(proposalEventsOf(await race(approve, approve), 'proposal_approved').length, 1);
   });
 
   it('a rejected proposal is not approved', async (t) => {
@@ -89,6 +89,6 @@ describe('when two nodes decide at the same time', () => {
     for (const node of [a, b]) node.pass(7 * 86_400_000);
     const run = ({ proposalCleanup }: Node) => proposalCleanup.run();
     await race(run, run);
-    assert.equal(eventsOf(await a.reviews.get(SCOPE, id), 'proposal_ended').length, 1);
+    assert.equal(proposalEventsOf(await a.reviews.get(SCOPE, id), 'proposal_ended').length, 1);
   });
 });

@@ -11,7 +11,7 @@ import type { DomainEvent } from '../../../src/store/reducers.ts';
 import type { Document } from '../../../src/store/replicated/engine.ts';
 import { segmentText } from '../../../src/store/replicated/format.ts';
 import { numbered, RECORD, SEGMENT } from '../../../src/store/replicated/names.ts';
-import { recordOf, unitText, type Unit } from '../../../src/store/replicated/record.ts';
+import { encodeLogRecord, unitText, type CommitUnit } from '../../../src/store/replicated/record.ts';
 import { Random } from '../../faults/random.ts';
 import { decideAny } from '../../pool/any-change.ts';
 import { Reader } from './reader.ts';
@@ -40,7 +40,7 @@ export class RandomLog {
   readonly #format: number;
   readonly #random: Random;
   readonly #nodes = [new Reader(), new Reader(), new Reader()];
-  readonly #late: Unit[] = [];
+  readonly #late: CommitUnit[] = [];
   #segment = 0;
   #steps = 0;
 
@@ -57,7 +57,7 @@ export class RandomLog {
     const node = random.pick(this.#nodes);
     const seen = random.below(3) === 0 ? this.documents.length : node.read + random.below(4);
     for (const document of this.documents.slice(node.read, Math.max(1, seen))) node.see(document);
-    const units: Unit[] = [];
+    const units: CommitUnit[] = [];
     for (let count = 1 + random.below(4); count > 0; count--) {
       const unit = node.unit(this.#decide(node));
       if (unit.events.length > 0) (random.below(4) === 0 ? this.#late : units).push(unit);
@@ -66,7 +66,10 @@ export class RandomLog {
     if (this.#late.length > 0 && random.below(3) === 0)
       units.push(...this.#late.splice(random.below(this.#late.length), 1));
     if (units.length > 0)
-      this.#put(`${numbered(RECORD, this.#segment)}/n/w/${this.documents.length}`, recordOf(units.map(unitText)));
+      this.#put(
+        `${numbered(RECORD, this.#segment)}/n/w/${this.documents.length}`,
+        encodeLogRecord(units.map(unitText)),
+      );
   }
 
   #decide(node: Reader): DomainEvent[] {

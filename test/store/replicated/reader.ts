@@ -7,9 +7,9 @@ import { SystemReducer } from '../../../src/system/reducer.ts';
 import { Reducers, type DomainEvent } from '../../../src/store/reducers.ts';
 import type { Document } from '../../../src/store/replicated/engine.ts';
 import { FORMAT } from '../../../src/store/replicated/format.ts';
-import { numberIn, RECORD, SEGMENT } from '../../../src/store/replicated/names.ts';
-import { recordPosition, type Unit, unitOf } from '../../../src/store/replicated/record.ts';
-import type { Ending } from '../../../src/store/replicated/registration.ts';
+import { numberAfterPrefix, RECORD, SEGMENT } from '../../../src/store/replicated/names.ts';
+import { type CommitUnit, recordPosition, unitOf } from '../../../src/store/replicated/record.ts';
+import type { SegmentEnding } from '../../../src/store/replicated/registration.ts';
 import { Replica } from '../../../src/store/replicated/replica.ts';
 
 /** The state at the end of a segment. */
@@ -29,7 +29,7 @@ export class Reader {
   readonly replica: Replica;
   /** Positions of the units that took effect. */
   readonly admitted: number[] = [];
-  readonly endings: Ending[] = [];
+  readonly endings: SegmentEnding[] = [];
   /** How many documents of the log it has read. */
   read = 0;
 
@@ -54,11 +54,11 @@ export class Reader {
   see(document: Document): void {
     this.read++;
     if (document.name.startsWith(RECORD)) this.replica.record(document);
-    else this.replica.begin(numberIn(SEGMENT, document.name), document);
+    else this.replica.begin(numberAfterPrefix(SEGMENT, document.name), document);
   }
 
   /** What a change on the current state would propose. */
-  unit(events: readonly DomainEvent[]): Unit {
+  unit(events: readonly DomainEvent[]): CommitUnit {
     return unitOf(events, this.reducers, this.replica.position);
   }
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { numberIn, SEGMENT } from '../../../src/store/replicated/names.ts';
+import { numberAfterPrefix, SEGMENT } from '../../../src/store/replicated/names.ts';
 import type { Admitted } from '../../../src/store/replicated/tail.ts';
 import { Random, SEED } from '../../faults/random.ts';
 import { sized } from '../../support/size.ts';
@@ -47,7 +47,7 @@ describe(`replica, seed ${SEED}`, () => {
           reader.replica.endArchived(number, states[number - 1]!.digest);
         }
         const begins = log.documents.findIndex(
-          ({ name }) => name.startsWith(SEGMENT) && numberIn(SEGMENT, name) === archived,
+          ({ name }) => name.startsWith(SEGMENT) && numberAfterPrefix(SEGMENT, name) === archived,
         );
         for (const document of log.documents.slice(begins)) reader.see(document);
         reader.see({ ...last, position: last.position + 1 });

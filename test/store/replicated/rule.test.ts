@@ -12,8 +12,8 @@ import { decideReserve } from '../../../src/pool/decide/reservation.ts';
 import { decideUpdate } from '../../../src/pool/decide/update.ts';
 import type { PoolEvent } from '../../../src/pool/events/events.ts';
 import { lowest } from '../../../src/pool/space/strategy.ts';
-import type { Unit } from '../../../src/store/replicated/record.ts';
-import { Changes, isAdmissible } from '../../../src/store/replicated/rule.ts';
+import type { CommitUnit } from '../../../src/store/replicated/record.ts';
+import { isAdmissible, SegmentChanges } from '../../../src/store/replicated/rule.ts';
 import { UnitLog } from './unit-log.ts';
 
 const origin = { at: 1_767_225_600_000, actor: 'test', request_id: 'r' };
@@ -40,7 +40,7 @@ describe('rule', () => {
   const update = (ip: string, hostname: string) => log.unit(decideUpdate(network(), at(ip), { hostname }, origin));
   const holds = (claim: Claim, on = log.position) =>
     isAdmissible({ on, claims: [claim], changes: [], events: [] }, log.reducer.claimed, log.changes);
-  const allAdmitted = (...units: Unit[]) => units.map((unit) => log.admit(unit));
+  const allAdmitted = (...units: CommitUnit[]) => units.map((unit) => log.admit(unit));
 
   beforeEach(() => {
     log = new UnitLog();
@@ -120,17 +120,17 @@ describe('rule', () => {
       isAdmissible(
         { on: 1, claims: [['count', 'tenant/t', wanted]], changes: [], events: [] },
         { allocatedIn: () => undefined, isOwned: () => false, leftOf: () => n },
-        new Changes(0),
+        new SegmentChanges(0),
       );
     assert.deepEqual([left(2, 2), left(2, 3), left(undefined, 1e9), left(0, 0)], [true, false, true, true]);
   });
 
   it('refuses what was decided in an earlier segment, and stops at a claim of a later version', () => {
     const state = log.reducer.claimed;
-    assert.ok(!isAdmissible({ on: 6, claims: [], changes: [], events: [] }, state, new Changes(7)));
-    assert.ok(isAdmissible({ on: 7, claims: [], changes: [], events: [] }, state, new Changes(7)));
+    assert.ok(!isAdmissible({ on: 6, claims: [], changes: [], events: [] }, state, new SegmentChanges(7)));
+    assert.ok(isAdmissible({ on: 7, claims: [], changes: [], events: [] }, state, new SegmentChanges(7)));
     const claims = [['near', 'n', 1] as unknown as Claim];
-    assert.throws(() => isAdmissible({ on: 7, claims, changes: [], events: [] }, state, new Changes(7)), {
+    assert.throws(() => isAdmissible({ on: 7, claims, changes: [], events: [] }, state, new SegmentChanges(7)), {
       code: 'data_mismatch',
     });
   });

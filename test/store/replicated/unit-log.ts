@@ -4,23 +4,23 @@ import type { PoolEvent } from '../../../src/pool/events/events.ts';
 import { PoolReducer } from '../../../src/pool/reducer.ts';
 import type { AddressSpace } from '../../../src/pool/address-space.ts';
 import { Reducers } from '../../../src/store/reducers.ts';
-import { type Unit, unitOf } from '../../../src/store/replicated/record.ts';
-import { Changes, isAdmissible } from '../../../src/store/replicated/rule.ts';
+import { type CommitUnit, unitOf } from '../../../src/store/replicated/record.ts';
+import { isAdmissible, SegmentChanges } from '../../../src/store/replicated/rule.ts';
 
 /** A state that admits units one after the other, as a replica does. */
 export class UnitLog {
   readonly reducer = new PoolReducer();
-  readonly changes = new Changes(0);
+  readonly changes = new SegmentChanges(0);
   position = 0;
   readonly seen = new Set<string>();
 
   /** A change that was decided now. */
-  unit(events: readonly PoolEvent[]): Unit {
+  unit(events: readonly PoolEvent[]): CommitUnit {
     return unitOf(events, new Reducers([this.reducer]), this.position);
   }
 
   /** Applies a unit if its claims hold, and then checks that it agrees with the state. */
-  admit(unit: Unit): boolean {
+  admit(unit: CommitUnit): boolean {
     if (!isAdmissible(unit, this.reducer.claimed, this.changes)) return false;
     this.changes.add(unit, ++this.position);
     for (const event of unit.events as readonly PoolEvent[]) {

@@ -5,12 +5,12 @@ import { choicesOf, MAP_FLAG } from '../../exchange/read-flags.ts';
 import { METADATA_FLAGS, metadataIn } from '../../metadata.ts';
 import { defined } from '../../parse/input.ts';
 import { IGNORE_FLAG, removeEach } from '../../remove.ts';
-import type { Listed } from '../../output/table.ts';
+import type { ListLayout } from '../../output/table.ts';
 import { viewFlags } from '../../output/view.ts';
 
 const TEXTS = ['name', 'provider', 'external_id', 'description', 'platform', 'tier', 'environment'] as const;
 
-const ACCOUNTS: Listed<Account> = {
+const ACCOUNTS: ListLayout<Account> = {
   none: 'No accounts found.',
   nameOf: ({ key }) => key,
   columns: [

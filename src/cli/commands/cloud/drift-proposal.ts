@@ -6,7 +6,7 @@ import { DRIFT_FILTER_FLAGS, driftFilterOf } from '../../drift-filter.ts';
 import { EXIT_REFUSED } from '../../exit.ts';
 import { defined } from '../../parse/input.ts';
 import type { Output } from '../../output/output.ts';
-import { APPLY_FLAGS, confirm } from '../../realization.ts';
+import { APPLY_FLAGS, confirmProposals } from '../../realization.ts';
 import { printable } from '../../output/printable.ts';
 
 const HELP: Readonly<Record<(typeof DRIFT_ACTIONS)[number], string>> = {
@@ -22,7 +22,7 @@ async function print(out: Output, { dry_run, proposed, remaining, results }: Dri
     await out.line(printable(`${id}: ${proposal === null ? description : `${proposal} is open already`}`));
   }
   const made = results.filter(({ outcome }) => outcome === 'proposed');
-  await confirm(out, made, dry_run && proposed > 0);
+  await confirmProposals(out, made, dry_run && proposed > 0);
   if (remaining > 0) await out.line(`${plural(remaining, 'further drift')} must wait for the next run.`);
 }
 

@@ -1,15 +1,15 @@
-import { DRIFT_KINDS, DRIFT_SEVERITIES, DRIFT_STATUSES, shownTagsOf } from '../../../api/drift-words.ts';
+import { DRIFT_KIND_WORDS, DRIFT_SEVERITIES, DRIFT_STATUSES, shownTagsOf } from '../../../api/drift-words.ts';
 import type { Drift } from '../../../client/client.ts';
 import { plural } from '../../../plural.ts';
 import type { Command } from '../../command.ts';
 import { DRIFT_FILTER_FLAGS, driftFilterOf } from '../../drift-filter.ts';
 import { missingInputError } from '../../parse/input.ts';
-import type { Color, Listed } from '../../output/table.ts';
+import type { Color, ListLayout } from '../../output/table.ts';
 import { viewFlags } from '../../output/view.ts';
 
 const COLORS: Readonly<Record<Drift['severity'], Color>> = { critical: 'red', warning: 'yellow', info: 'dim' };
 
-const DRIFTS: Listed<Drift> = {
+const DRIFTS: ListLayout<Drift> = {
   none: 'No drift found.',
   nameOf: ({ id }) => id,
   columns: [
@@ -35,7 +35,7 @@ interface Side {
   readonly planned: string;
 }
 
-const SIDES: Listed<Side> = {
+const SIDES: ListLayout<Side> = {
   none: '',
   nameOf: ({ fact }) => fact,
   columns: [
@@ -102,7 +102,7 @@ const driftSummary: Command = {
     await out.value(
       summary,
       `${plural(total, 'open drift')}${parts.length > 0 ? ` (${parts.join(', ')})` : ''}`,
-      DRIFT_KINDS.filter((kind) => by_kind[kind] > 0).map((kind) => [kind, String(by_kind[kind])]),
+      DRIFT_KIND_WORDS.filter((kind) => by_kind[kind] > 0).map((kind) => [kind, String(by_kind[kind])]),
     );
     return 0;
   },

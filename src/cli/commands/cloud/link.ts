@@ -1,9 +1,9 @@
-import { DRIFT_KINDS, DRIFT_SEVERITIES } from '../../../api/drift-words.ts';
+import { DRIFT_KIND_WORDS, DRIFT_SEVERITIES } from '../../../api/drift-words.ts';
 import type { DriftRule, Link, Mapping } from '../../../client/client.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../../command.ts';
-import { summaryOf } from '../../output/details.ts';
+import { formatDetails } from '../../output/details.ts';
 import { defined, missingInputError } from '../../parse/input.ts';
-import type { Column, Listed } from '../../output/table.ts';
+import type { ListLayout, OutputColumn } from '../../output/table.ts';
 import { viewFlags } from '../../output/view.ts';
 import { futureProviderFlag } from '../../provider-flag.ts';
 
@@ -11,13 +11,13 @@ import { futureProviderFlag } from '../../provider-flag.ts';
 
 const group = 'Discovery';
 
-const PLACE: readonly Column<Link | Mapping>[] = [
+const PLACE: readonly OutputColumn<Link | Mapping>[] = [
   { name: 'provider', head: 'Provider', rank: 5, cell: ({ provider }) => provider },
   { name: 'account', head: 'Account', rank: 6, cell: ({ account }) => account },
   { name: 'region', head: 'Region', rank: 7, cell: ({ region }) => region },
 ];
 
-const LINKS: Listed<Link> = {
+const LINKS: ListLayout<Link> = {
   none: 'No links found.',
   nameOf: ({ network_id }) => network_id,
   columns: [
@@ -29,7 +29,7 @@ const LINKS: Listed<Link> = {
   ],
 };
 
-const MAPPINGS: Listed<Mapping> = {
+const MAPPINGS: ListLayout<Mapping> = {
   none: 'No provider reports a network.',
   nameOf: ({ observation }) => observation,
   columns: [
@@ -41,7 +41,7 @@ const MAPPINGS: Listed<Mapping> = {
   ],
 };
 
-const RULES: Listed<DriftRule> = {
+const RULES: ListLayout<DriftRule> = {
   none: 'No rules found.',
   nameOf: ({ name }) => name,
   columns: [
@@ -50,13 +50,14 @@ const RULES: Listed<DriftRule> = {
       name: 'matches',
       head: 'Matches',
       rank: 3,
-      cell: ({ kind, provider, account, region, tag }) => summaryOf({ kind, provider, account, region, tag }) || 'all',
+      cell: ({ kind, provider, account, region, tag }) =>
+        formatDetails({ kind, provider, account, region, tag }) || 'all',
     },
     {
       name: 'sets',
       head: 'Sets',
       rank: 2,
-      cell: ({ to_vrf, severity, unseen_days }) => summaryOf({ to_vrf, severity, unseen_days }),
+      cell: ({ to_vrf, severity, unseen_days }) => formatDetails({ to_vrf, severity, unseen_days }),
     },
   ],
 };
@@ -169,7 +170,7 @@ const ruleSet: Command = {
   operand: '<name>',
   help: 'Create or replace a rule for VRF mapping, drift severity, or unseen addresses',
   flags: [
-    { name: 'kind', kind: 'text', choices: DRIFT_KINDS, help: 'For drift of this kind' },
+    { name: 'kind', kind: 'text', choices: DRIFT_KIND_WORDS, help: 'For drift of this kind' },
     futureProviderFlag('For this provider'),
     { name: 'account', kind: 'text', help: 'For this account' },
     { name: 'region', kind: 'text', help: 'For this region' },
@@ -187,7 +188,7 @@ const ruleSet: Command = {
     const texts = ['provider', 'account', 'region', 'tag'].map((name) => [name, input.text(name)] as const);
     const facts = defined({
       ...Object.fromEntries(texts),
-      kind: input.oneOf('kind', DRIFT_KINDS),
+      kind: input.oneOf('kind', DRIFT_KIND_WORDS),
       to_vrf: input.text('to-vrf'),
       severity: input.oneOf('severity', DRIFT_SEVERITIES),
       unseen_days: input.whole('unseen-days', 1, 30),

@@ -4,8 +4,8 @@ import { choicesOf, MAP_FLAG } from '../../exchange/read-flags.ts';
 import { EXIT_REFUSED } from '../../exit.ts';
 import type { Warn } from '../../file.ts';
 import { type Input, missingInputError, flagError } from '../../parse/input.ts';
-import { settingsOf } from './provider.ts';
-import { changesOf } from './sync.ts';
+import { readSetFlags } from './provider.ts';
+import { describeSyncChanges } from './sync.ts';
 
 interface Reading {
   readonly listings: readonly {
@@ -53,7 +53,7 @@ export const observe: Command = {
       const sync = await (await client()).discovery.push(request);
       await out.value(sync, `Sync ${sync.sync} of ${provider} (${sync.status})`, [
         ['Resources', String(listings.reduce((sum, { resources }) => sum + resources.length, 0))],
-        ['Changes', changesOf(sync)],
+        ['Changes', describeSyncChanges(sync)],
       ]);
     }
     return problems.length === 0 ? 0 : EXIT_REFUSED;
@@ -80,5 +80,5 @@ async function fromProvider(name: string, type: string, input: Input, env: NodeJ
     throw flagError('type', 'cannot be combined with files: report them separately, with another --name');
   if (input.flags.map !== undefined) throw flagError('map', 'has no effect with --type');
   const { readProvider } = await import('../../../compose/local-provider.ts');
-  return readProvider(name, type, settingsOf(input), { secrets: input.text('secrets'), environment: env });
+  return readProvider(name, type, readSetFlags(input), { secrets: input.text('secrets'), environment: env });
 }

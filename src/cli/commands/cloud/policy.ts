@@ -1,16 +1,16 @@
 import { DRIFT_SEVERITIES } from '../../../api/drift-words.ts';
-import { ACTION_KINDS, APPROVALS } from '../../../api/proposal-words.ts';
+import { ACTION_KINDS, APPROVAL_WORDS } from '../../../api/proposal-words.ts';
 import type { Policy } from '../../../client/client.ts';
 import type { Command } from '../../command.ts';
-import { summaryOf } from '../../output/details.ts';
+import { formatDetails } from '../../output/details.ts';
 import { defined, type Input, flagError } from '../../parse/input.ts';
-import type { Listed } from '../../output/table.ts';
+import type { ListLayout } from '../../output/table.ts';
 import { viewFlags } from '../../output/view.ts';
 import { futureProviderFlag } from '../../provider-flag.ts';
 
 const group = 'Discovery';
 
-const POLICIES: Listed<Policy> = {
+const POLICIES: ListLayout<Policy> = {
   none: 'No policies found: each change of a provider needs one approval.',
   nameOf: ({ name }) => name,
   columns: [
@@ -20,7 +20,7 @@ const POLICIES: Listed<Policy> = {
       head: 'Matches',
       rank: 3,
       cell: ({ provider, account, severity, kind, min_size, max_size }) =>
-        summaryOf({ provider, account, severity, kind, min_size, max_size }) || 'all',
+        formatDetails({ provider, account, severity, kind, min_size, max_size }) || 'all',
     },
     {
       name: 'sets',
@@ -28,7 +28,7 @@ const POLICIES: Listed<Policy> = {
       rank: 2,
       shrinksTo: 30,
       cell: ({ approvals, expires_seconds, may_delete }) =>
-        summaryOf({ approvals, expires_seconds, may_delete: may_delete?.join() }),
+        formatDetails({ approvals, expires_seconds, may_delete: may_delete?.join() }),
     },
   ],
 };
@@ -58,7 +58,12 @@ const policySet: Command = {
     { name: 'kind', kind: 'text', choices: ACTION_KINDS, help: 'For this kind of change, such as delete_subnet' },
     { name: 'min-size', kind: 'text', help: 'For subnets of at least this size: 256, or /24' },
     { name: 'max-size', kind: 'text', help: 'For subnets of at most this size: 256, or /24' },
-    { name: 'approvals', kind: 'text', choices: APPROVALS, help: 'Number of approvals required: none, one, or two' },
+    {
+      name: 'approvals',
+      kind: 'text',
+      choices: APPROVAL_WORDS,
+      help: 'Number of approvals required: none, one, or two',
+    },
     { name: 'expires', kind: 'text', help: 'Time until a proposal expires, such as 12h (default: 7d)' },
     {
       name: 'may-delete',
@@ -78,7 +83,7 @@ const policySet: Command = {
       kind: input.oneOf('kind', ACTION_KINDS),
       min_size: sizeOf(input, 'min-size'),
       max_size: sizeOf(input, 'max-size'),
-      approvals: input.oneOf('approvals', APPROVALS),
+      approvals: input.oneOf('approvals', APPROVAL_WORDS),
       expires_seconds: input.seconds('expires'),
       may_delete: input.list('may-delete'),
     });

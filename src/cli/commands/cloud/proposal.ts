@@ -1,11 +1,11 @@
-import { ACTION_KINDS, PROPOSAL_STATUSES } from '../../../api/proposal-words.ts';
+import { ACTION_KINDS, PROPOSAL_STATUS_WORDS } from '../../../api/proposal-words.ts';
 import type { Proposal, Proposed } from '../../../client/client.ts';
 import type { Command } from '../../command.ts';
 import type { Flag } from '../../parse/flag.ts';
 import { defined, type Input, missingInputError, flagError } from '../../parse/input.ts';
 import type { Output } from '../../output/output.ts';
 import { printable } from '../../output/printable.ts';
-import type { Color, Listed } from '../../output/table.ts';
+import type { Color, ListLayout } from '../../output/table.ts';
 import { viewFlags } from '../../output/view.ts';
 import { providerFlag } from '../../provider-flag.ts';
 
@@ -28,7 +28,7 @@ const COLORS: Readonly<Partial<Record<Proposal['status'], Color>>> = {
   half_done: 'red',
 };
 
-const PROPOSALS: Listed<Proposal> = {
+const PROPOSALS: ListLayout<Proposal> = {
   none: 'No proposals found.',
   nameOf: ({ id }) => id,
   columns: [
@@ -74,7 +74,7 @@ const proposalList: Command = {
   group,
   help: 'List proposals, newest first',
   flags: [
-    { name: 'status', kind: 'list', choices: PROPOSAL_STATUSES, help: 'Only with these statuses, such as pending' },
+    { name: 'status', kind: 'list', choices: PROPOSAL_STATUS_WORDS, help: 'Only with these statuses, such as pending' },
     { name: 'kind', kind: 'list', choices: ACTION_KINDS, help: 'Only of these kinds, such as delete_subnet' },
     providerFlag('Only for this provider'),
     { name: 'account', kind: 'text', help: 'Only for this account' },

@@ -2,10 +2,10 @@ import type { Freeze, LimitsRequest } from '../../../client/client.ts';
 import { minuteOf } from '../../allocation.ts';
 import type { Command } from '../../command.ts';
 import { defined, type Input, flagError } from '../../parse/input.ts';
-import type { Listed } from '../../output/table.ts';
+import type { ListLayout } from '../../output/table.ts';
 import { viewFlags } from '../../output/view.ts';
 
-const FREEZES: Listed<Freeze> = {
+const FREEZES: ListLayout<Freeze> = {
   none: 'No provider is frozen.',
   nameOf: ({ provider }) => provider ?? 'all',
   columns: [

@@ -3,7 +3,7 @@ import { minuteOf } from '../../allocation.ts';
 import type { Command } from '../../command.ts';
 import { defined, type Input, missingInputError, flagError } from '../../parse/input.ts';
 import { IGNORE_FLAG, removeEach } from '../../remove.ts';
-import type { Listed } from '../../output/table.ts';
+import type { ListLayout } from '../../output/table.ts';
 import { viewFlags } from '../../output/view.ts';
 
 const timeColumn = (name: string, head: string, rank: number, read: (provider: Provider) => string | null) => ({
@@ -12,7 +12,7 @@ const timeColumn = (name: string, head: string, rank: number, read: (provider: P
   exact: (provider: Provider) => read(provider) ?? '',
 });
 
-const PROVIDERS: Listed<Provider> = {
+const PROVIDERS: ListLayout<Provider> = {
   none: 'No providers found.',
   nameOf: ({ name }) => name,
   columns: [
@@ -57,7 +57,7 @@ export const providerAdd: Command = {
     const [hosts, grace_seconds] = [input.list('reclaim'), input.seconds('grace')];
     if (!hosts && grace_seconds !== undefined) throw flagError('grace', 'has no effect without --reclaim');
     const request = defined({
-      ...{ name: input.operand ?? '', type, settings: settingsOf(input), interval_seconds: input.seconds('every') },
+      ...{ name: input.operand ?? '', type, settings: readSetFlags(input), interval_seconds: input.seconds('every') },
       reclaim: hosts && defined({ hosts, grace_seconds }),
     });
     const provider = await (await client()).providers.set(request);
@@ -72,7 +72,7 @@ export const providerAdd: Command = {
 };
 
 /** Reads the --set flags. Unlike other lists, they are not split at commas, because a value such as `regions` may contain commas. */
-export function settingsOf({ flags }: Input): Record<string, string> {
+export function readSetFlags({ flags }: Input): Record<string, string> {
   const pairs = [flags.set ?? []].flat().map((text) => {
     const [, name, value = ''] = /^([^=]+)=(.*)$/s.exec(String(text)) ?? [];
     if (name === undefined) throw flagError('set', 'must be NAME=VALUE, such as subnets=5');

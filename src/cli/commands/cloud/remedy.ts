@@ -4,7 +4,7 @@ import { plural } from '../../../plural.ts';
 import type { Command } from '../../command.ts';
 import { DRIFT_FILTER_FLAGS, driftFilterOf } from '../../drift-filter.ts';
 import { EXIT_REFUSED } from '../../exit.ts';
-import type { Color, Listed } from '../../output/table.ts';
+import type { Color, ListLayout } from '../../output/table.ts';
 
 type Remedy = (typeof REMEDIES)[number];
 
@@ -26,7 +26,7 @@ const HELP: Readonly<Record<Remedy, readonly [help: string, example: string]>> =
 
 const COLORS: Readonly<Record<RemedyResult['outcome'], Color>> = { applied: 'green', unchanged: 'dim', failed: 'red' };
 
-function resultsOf(isDryRun: boolean): Listed<RemedyResult> {
+function resultsOf(isDryRun: boolean): ListLayout<RemedyResult> {
   const cell = ({ outcome }: RemedyResult) => (isDryRun && outcome === 'applied' ? 'possible' : outcome);
   return {
     none: 'No drift has this remedy.',

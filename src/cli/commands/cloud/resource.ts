@@ -1,13 +1,13 @@
 import type { DiscoveredResource, Resource } from '../../../client/client.ts';
 import { minuteOf } from '../../allocation.ts';
 import type { Command } from '../../command.ts';
-import type { Listed } from '../../output/table.ts';
+import type { ListLayout } from '../../output/table.ts';
 import { viewFlags } from '../../output/view.ts';
 import { providerFlag } from '../../provider-flag.ts';
 
 const KINDS: readonly Resource['kind'][] = ['network', 'subnet', 'address', 'vm'];
 
-const RESOURCES: Listed<DiscoveredResource> = {
+const RESOURCES: ListLayout<DiscoveredResource> = {
   none: 'No resources found.',
   nameOf: ({ key }) => key,
   columns: [

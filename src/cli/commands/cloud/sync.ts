@@ -5,13 +5,13 @@ import { minuteOf } from '../../allocation.ts';
 import type { Command } from '../../command.ts';
 import type { Output } from '../../output/output.ts';
 import { type Progress, startProgress } from '../../output/progress.ts';
-import type { Listed } from '../../output/table.ts';
+import type { ListLayout } from '../../output/table.ts';
 import { viewFlags } from '../../output/view.ts';
 
 /** The first and the longest delay between two polls of a sync's status, in milliseconds. */
 const [FIRST_POLL_MS, POLL_INTERVAL_MS] = [50, 1000] as const;
 
-const SYNCS: Listed<Sync> = {
+const SYNCS: ListLayout<Sync> = {
   none: 'There was no sync yet.',
   nameOf: ({ sync }) => String(sync),
   columns: [
@@ -31,7 +31,7 @@ const SYNCS: Listed<Sync> = {
       right: true,
       cell: ({ counts }) => `${counts.listed}/${counts.listings}`,
     },
-    { name: 'changes', head: 'Changes', rank: 3, cell: changesOf },
+    { name: 'changes', head: 'Changes', rank: 3, cell: describeSyncChanges },
     { name: 'problem', head: 'Problem', rank: 3, shrinksTo: 16, cell: ({ problems }) => problems[0]?.message ?? '' },
     { name: 'requested_by', head: 'By', rank: 5, cell: ({ requested_by }) => requested_by },
   ],
@@ -50,7 +50,7 @@ export const providerSync: Command = {
     const { status, counts, problems } = sync;
     await out.value(sync, `Sync ${sync.sync} of ${sync.provider} (${status})`, [
       ['Listings', `${counts.listed} of ${counts.listings}`],
-      ['Changes', changesOf(sync)],
+      ['Changes', describeSyncChanges(sync)],
       ...problems.map(({ account, region, kind, message }) => {
         const place = [account, region, kind].filter(Boolean).join(' ');
         return ['Problem', place === '' ? message : `${place}: ${message}`] as const;
@@ -84,7 +84,7 @@ async function endOf(providers: Client['providers'], begun: Sync, out: Output): 
 }
 
 /** Describes the changes of a sync, such as `2 new, 1 stale`. */
-export function changesOf({ counts: { created, updated, stale, reclaimed } }: Sync): string {
+export function describeSyncChanges({ counts: { created, updated, stale, reclaimed } }: Sync): string {
   const counts = Object.entries({ new: created, changed: updated, stale, reclaimed }).filter(([, count]) => count > 0);
   return counts.map(([what, count]) => `${count} ${what}`).join(', ') || 'none';
 }

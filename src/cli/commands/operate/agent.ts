@@ -5,7 +5,7 @@ import type { Device } from '../../../api/schemas/sightings.ts';
 import { setIn } from '../../../config/environment.ts';
 import { PoolError } from '../../../errors.ts';
 import { type Command, type Context, SERVERS_FLAG } from '../../command.ts';
-import type { Listed } from '../../output/table.ts';
+import type { ListLayout } from '../../output/table.ts';
 import { stopProcess } from '../../stop.ts';
 import { defined } from '../../parse/input.ts';
 
@@ -68,7 +68,7 @@ export const agent: Command = {
   },
 };
 
-const DEVICES: Listed<Device> = {
+const DEVICES: ListLayout<Device> = {
   none: 'No device has answered.',
   nameOf: ({ ip }) => ip,
   columns: [
@@ -113,7 +113,7 @@ export const sweep: Command = {
 
 /** Flags take precedence over the file. */
 async function settingsOf({ input, env }: Context): Promise<AgentSettings> {
-  const { checkSettings, DEFAULT_SETTINGS_FILE, readSettingsFile, withDefaults } =
+  const { checkSettings, DEFAULT_SETTINGS_FILE, readAgentSettingsFile, withDefaults } =
     await import('../../../agent/settings.ts');
   const pathOf = (flag: string) => {
     const text = input.text(flag);
@@ -128,7 +128,7 @@ async function settingsOf({ input, env }: Context): Promise<AgentSettings> {
   }
   const file =
     dnsmasq === undefined
-      ? readSettingsFile(config ?? DEFAULT_SETTINGS_FILE)
+      ? readAgentSettingsFile(config ?? DEFAULT_SETTINGS_FILE)
       : { bindings: [binding], state_dir: resolve(dnsmasq, 'state') };
   const variables = defined({ server: setIn(env, 'IPPOOL_SERVER'), ca_file: setIn(env, 'IPPOOL_CACERT') });
   const flags = defined({

@@ -1,11 +1,11 @@
 import { PoolError } from '../../../errors.ts';
 import type { WrittenBackup } from '../../backup/write.ts';
-import { linesOf } from '../../backup/source.ts';
+import { readBackupLines } from '../../backup/source.ts';
 import type { Command, Context } from '../../command.ts';
 import { NODE_FLAGS } from '../../database.ts';
 import { flagError } from '../../parse/input.ts';
 import { sizeText } from '../../output/size.ts';
-import { factsOf } from '../../output/summary.ts';
+import { summaryFactsOf } from '../../output/summary.ts';
 
 export const backup: Command = {
   words: 'backup',
@@ -49,11 +49,11 @@ export const backup: Command = {
         throw new PoolError('usage', 'Cannot write a backup to a terminal: specify a file, or redirect the output', {
           field: 'FILE',
         });
-      await linesOf(context, (lines) => printBackup(out.stdout, lines));
+      await readBackupLines(context, (lines) => printBackup(out.stdout, lines));
     } else if (isSeries) {
       await writeSeries(context, path, every, keep);
     } else {
-      await linesOf(context, async (lines) => print(context, path, await writeBackup(path, lines)));
+      await readBackupLines(context, async (lines) => print(context, path, await writeBackup(path, lines)));
     }
     return 0;
   },
@@ -70,7 +70,7 @@ async function writeSeries(context: Context, folder: string, every?: number, kee
   const now = () => Date.now();
   const write = async () => {
     const file = nextInSeries(folder, now());
-    await linesOf(context, async (lines) => print(context, file, await writeBackup(file, lines)));
+    await readBackupLines(context, async (lines) => print(context, file, await writeBackup(file, lines)));
     if (keep !== undefined) await prune(folder, file, keep, now());
   };
   if (every === undefined) return write();
@@ -89,7 +89,7 @@ async function writeSeries(context: Context, folder: string, every?: number, kee
 async function print({ out }: Context, file: string, { head, counts, size, summary }: WrittenBackup): Promise<void> {
   const { position, created } = head;
   await out.value({ file, size, created, position, history: counts.history, ...summary }, `Backed up to ${file}`, [
-    ...factsOf(summary),
+    ...summaryFactsOf(summary),
     ['History', `${counts.history} changes, up to position ${Number(position)}`],
     ['Size', sizeText(size)],
   ]);

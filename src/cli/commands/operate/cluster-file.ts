@@ -1,5 +1,5 @@
 import {
-  checked,
+  checkClusterFile,
   type ClusterFile,
   DEFAULT_DATA_DIR,
   parseMembers,
@@ -72,7 +72,7 @@ async function write(
   out: Output,
   [title, next]: readonly [string, string],
 ): Promise<number> {
-  const file = checked(values, flagOf);
+  const file = checkClusterFile(values, flagOf);
   const path = writeClusterFile(file);
   await out.value({ ...file, path }, title, factsOf(file, path));
   if (!out.isJson) await out.write(`\n${next}:\n  ippool serve --cluster --config ${path}\n`);

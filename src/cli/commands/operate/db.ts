@@ -24,10 +24,10 @@ async function runOn({ input, out, env }: Context, work: Work = () => Promise.re
   const names = ['postgres', 'postgres-schema'] as const;
   const config = loadConfig(defined(Object.fromEntries(names.map((name) => [name, input.text(name)]))), undefined, env);
   if (config.postgres === undefined) throw new PoolError('usage', MISSING, { field: '--postgres' });
-  const newest = parts.NEWEST;
+  const newest = parts.NEWEST_SCHEMA;
   return parts.withSchema(config, async (session, schema, own) => {
     await work(parts, session, schema, own);
-    const { version, minimum, application } = await parts.stateOf(session, schema);
+    const { version, minimum, application } = await parts.readSchemaState(session, schema);
     const facts = { schema, version, minimum, application, newest };
     await out.value(facts, version === 0 ? `There is no schema ${schema} yet` : `Schema ${schema}`, [
       ['Version', version === 0 ? undefined : `${version}, made by ippool ${application}`],
@@ -63,9 +63,9 @@ export const dbMigrate: Command = {
   examples: ['db migrate --postgres postgresql://owner@db.example.com/ippool --grant ippool'],
   isLocal: true,
   run: (context) =>
-    runOn(context, async ({ migrate, permit }, session, schema, application) => {
+    runOn(context, async ({ migrateSchema, permit }, session, schema, application) => {
       const role = context.input.text('grant');
-      await migrate(session, schema, application);
+      await migrateSchema(session, schema, application);
       if (role !== undefined) await permit(session, schema, role);
     }),
 };
@@ -78,8 +78,8 @@ export const dbCheck: Command = {
   examples: ['db check --postgres postgresql://ippool@db.example.com/ippool'],
   isLocal: true,
   run: (context) =>
-    runOn(context, async ({ refuseOther, stateOf }, session, schema) => {
-      refuseOther(await stateOf(session, schema), schema);
+    runOn(context, async ({ refuseOther, readSchemaState }, session, schema) => {
+      refuseOther(await readSchemaState(session, schema), schema);
     }),
 };
 

@@ -22,7 +22,7 @@ export const doctor: Command = {
   examples: ['doctor --data /var/lib/ippool --backups /var/backups/ippool', 'doctor --json'],
   isLocal: true,
   run: async ({ input, out, env }) => {
-    const [{ examine }, { printFindings }] = await Promise.all([
+    const [{ examine }, { printDiagnoses }] = await Promise.all([
       import('../../doctor/examine.ts'),
       import('../../doctor/print.ts'),
     ]);
@@ -30,7 +30,7 @@ export const doctor: Command = {
     const findings = await examine(flags, env);
     const open = findings.filter(({ level }) => level === 'warning' || level === 'problem').length;
     if (out.isJson) await out.json({ healthy: open === 0, findings });
-    else await printFindings(out, findings, open);
+    else await printDiagnoses(out, findings, open);
     return open === 0 ? 0 : 1;
   },
 };

@@ -1,7 +1,7 @@
 import { roundPercent, utilizationOf } from '../../../api/percent.ts';
 import type { Job, UseOfNetwork } from '../../../client/client.ts';
 import type { Command } from '../../command.ts';
-import type { Column, Listed } from '../../output/table.ts';
+import type { ListLayout, OutputColumn } from '../../output/table.ts';
 import { viewFlags } from '../../output/view.ts';
 
 const countsText = (counts: Readonly<Record<string, number>> = {}) =>
@@ -9,7 +9,7 @@ const countsText = (counts: Readonly<Record<string, number>> = {}) =>
     .map(([name, count]) => `${name} ${count}`)
     .join(', ');
 
-const JOBS: Listed<Job> = {
+const JOBS: ListLayout<Job> = {
   none: 'No jobs found.',
   nameOf: ({ name }) => name,
   columns: [
@@ -64,10 +64,10 @@ function digitsOf(row: Readonly<Record<string, number | string>>, name: string):
   return String(row[`${name}_exact`] ?? row[name]);
 }
 
-const numbers = (names: readonly (readonly [keyof UseOfNetwork, string, number])[]): Column<UseOfNetwork>[] =>
+const numbers = (names: readonly (readonly [keyof UseOfNetwork, string, number])[]): OutputColumn<UseOfNetwork>[] =>
   names.map(([name, head, rank]) => ({ name, head, rank, right: true, cell: (row) => digitsOf(row, name) }));
 
-const REPORT: Listed<UseOfNetwork> = {
+const REPORT: ListLayout<UseOfNetwork> = {
   none: 'No networks found.',
   nameOf: ({ network_id }) => network_id,
   columns: [
@@ -90,7 +90,7 @@ const REPORT: Listed<UseOfNetwork> = {
 };
 
 /** In a terminal, the percentage is rounded as in the web console. A pipe gets the plain number, which scripts rely on. */
-const REPORT_IN_TERMINAL: Listed<UseOfNetwork> = {
+const REPORT_IN_TERMINAL: ListLayout<UseOfNetwork> = {
   ...REPORT,
   columns: REPORT.columns.map((column) =>
     column.name === 'utilization_percent'

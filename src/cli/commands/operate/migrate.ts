@@ -1,9 +1,9 @@
 import { PoolError } from '../../../errors.ts';
 import type { ClusterState } from '../../../migration/cluster-state.ts';
 import type { Command } from '../../command.ts';
-import { configOf, DATABASE_FLAGS, nameOf, type DataLocation, locationsOf } from '../../database.ts';
+import { databaseConfigOf, DATABASE_FLAGS, databaseNameOf, type DataLocation, locationsOf } from '../../database.ts';
 import type { Input } from '../../parse/input.ts';
-import { factsOf } from '../../output/summary.ts';
+import { summaryFactsOf } from '../../output/summary.ts';
 
 export const migrate: Command = {
   words: 'migrate',
@@ -36,18 +36,18 @@ export const migrate: Command = {
       await Promise.all([import('../../../compose/offline.ts'), import('../../../migration/migrate.ts')]);
     const registry = emptyReducers();
     const clusterAt = async <T>(place: DataLocation, work: (cluster: ClusterState) => Promise<T>): Promise<T> =>
-      withClusterState(await configOf(context, place), work);
+      withClusterState(await databaseConfigOf(context, place), work);
     const summary = await (from.kind === 'folder'
       ? clusterAt(to, (cluster) => toCluster(from.value, cluster, registry))
-      : withClusterSource(await configOf(context, from), (cluster) =>
+      : withClusterSource(await databaseConfigOf(context, from), (cluster) =>
           to.kind === 'folder'
             ? fromCluster(cluster, to.value, registry, Date.now())
             : clusterAt(to, (other) => betweenClusters(cluster, other, registry)),
         ));
     await out.value(
       summary,
-      `Moved from ${nameOf(from)} to ${nameOf(to)}. Both have the same content`,
-      factsOf(summary),
+      `Moved from ${databaseNameOf(from)} to ${databaseNameOf(to)}. Both have the same content`,
+      summaryFactsOf(summary),
     );
     return 0;
   },

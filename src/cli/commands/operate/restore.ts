@@ -1,8 +1,8 @@
 import { PoolError } from '../../../errors.ts';
 import { DATABASES } from '../../backup/source.ts';
 import type { Command } from '../../command.ts';
-import { configOf, NODE_FLAGS, nameOf, type DataLocation, locationsOf } from '../../database.ts';
-import { factsOf } from '../../output/summary.ts';
+import { databaseConfigOf, NODE_FLAGS, databaseNameOf, type DataLocation, locationsOf } from '../../database.ts';
+import { summaryFactsOf } from '../../output/summary.ts';
 
 export const restore: Command = {
   words: 'restore',
@@ -68,17 +68,17 @@ export const restore: Command = {
         : undefined;
       const restoreTo = async (target: DataLocation): Promise<void> => {
         if (target.kind === 'folder') return restoreFolder(loaded, target.value, now, keepIn);
-        const config = await configOf(context, target);
+        const config = await databaseConfigOf(context, target);
         const write = () => withClusterState(config, (cluster) => restoreCluster(loaded, cluster));
         return target.kind === 'node' ? withNewMember(config, write) : write();
       };
       const changes = new Set(disarm(loaded, now).map(({ type }) => type));
       if (place && !isDry) await restoreTo(place);
       const { created, position, application } = head;
-      const title = place && !isDry ? `Restored ${file} to ${nameOf(place)}` : `${file} is sound`;
+      const title = place && !isDry ? `Restored ${file} to ${databaseNameOf(place)}` : `${file} is sound`;
       await out.value({ file, created, position, application, history: counts.history, ...summary }, title, [
         ['Created', `${created} by ippool ${application}`],
-        ...factsOf(summary),
+        ...summaryFactsOf(summary),
         ['History', `${counts.history} changes`],
       ]);
       if (place && !isDry && !out.isJson) {

@@ -1,4 +1,4 @@
-import { SETTINGS } from '../../../config/settings.ts';
+import { SERVE_SETTINGS } from '../../../config/settings.ts';
 import type { Cidr } from '../../../net/cidr.ts';
 import type { Command, Context } from '../../command.ts';
 import type { Completed, Flag } from '../../parse/flag.ts';
@@ -33,7 +33,7 @@ export const serve: Command = {
   help: 'Run the service; this is the default command',
   flags: [
     ...OTHER_FLAGS,
-    ...SETTINGS.map((setting): Flag => {
+    ...SERVE_SETTINGS.map((setting): Flag => {
       const completes = COMPLETED[setting.name];
       return completes === undefined ? setting : { ...setting, completes };
     }),

@@ -103,11 +103,11 @@ export const setupLibvirt: Command = {
   isLocal: true,
   run: async (context) => {
     const selected = selectionOf(context.input);
-    const [{ runSetup }, { Libvirt }] = await Promise.all([
+    const [{ runSetup }, { LibvirtSetup }] = await Promise.all([
       import('../../setup/run.ts'),
       import('../../setup/libvirt/libvirt.ts'),
     ]);
-    return runSetup(context, selected, (programs) => new Libvirt(programs));
+    return runSetup(context, selected, (programs) => new LibvirtSetup(programs));
   },
 };
 

@@ -2,12 +2,12 @@ import type { Conflict } from '../../../client/client.ts';
 import { plural } from '../../../plural.ts';
 import type { Command } from '../../command.ts';
 import { missingInputError } from '../../parse/input.ts';
-import type { Color, Listed } from '../../output/table.ts';
+import type { Color, ListLayout } from '../../output/table.ts';
 import { viewFlags } from '../../output/view.ts';
 
 const COLORS: Readonly<Record<Conflict['severity'], Color>> = { high: 'red', medium: 'yellow', low: 'dim' };
 
-const CONFLICTS: Listed<Conflict> = {
+const CONFLICTS: ListLayout<Conflict> = {
   none: 'No conflicts found.',
   nameOf: ({ kind, object }) => `${kind}:${object?.id ?? ''}`,
   columns: [

@@ -6,7 +6,7 @@ import type { Programs } from '../../setup/programs.ts';
 import { dnsRule, firewallAdvice, isProxmoxFirewall } from '../../setup/proxmox/firewall.ts';
 import { type Diagnosis, ok, problem, unknown, warning } from '../diagnosis.ts';
 import { type Dump, readRules } from './rules.ts';
-import { type Answers, isForwarding, type Layout, tryRules } from './trial.ts';
+import { isForwarding, type TrialAnswers, type TrialLayout, tryRules } from './trial.ts';
 
 export const FIREWALL = 'Firewall';
 /**
@@ -20,7 +20,7 @@ const DNS_REDIRECTION = /dport 53\b.*\b(?:dnat|redirect)\b/i;
 /** Matches a rule that blocks the port or the outside address of the test packets, so that their loss says nothing about other traffic. */
 const RULE_AGAINST_TRIAL = /dport 53\b.*\b(?:drop|reject)\b|203\.0\.113\.0\/24/i;
 
-export interface GuestPath extends Layout {
+export interface GuestPath extends TrialLayout {
   /** Whether DHCP names this host as a resolver. */
   readonly usesHostDns: boolean;
 }
@@ -32,7 +32,7 @@ export async function checkFirewall(path: GuestPath, programs: Programs): Promis
     return [problem(FIREWALL, what, 'sysctl -w net.ipv4.ip_forward=1')];
   }
   let rules: Dump[];
-  let answers: Answers;
+  let answers: TrialAnswers;
   try {
     rules = await readRules(programs);
     answers = await tryRules(path, rules, programs);
@@ -56,7 +56,7 @@ export async function checkFirewall(path: GuestPath, programs: Programs): Promis
 
 function dnsFaultsOf(
   { bridge, hostIp, prefixLength, usesHostDns }: GuestPath,
-  { host }: Answers,
+  { host }: TrialAnswers,
   rules: string,
 ): Diagnosis[] {
   if (!usesHostDns || host !== undefined) return [];
@@ -69,7 +69,7 @@ function dnsFaultsOf(
   return [problem(FIREWALL, what, remediesFor(shellWord(bridge), rules).dns)];
 }
 
-function forwardingFaultsOf(path: GuestPath, { neighbor, outside }: Answers, rules: string): Diagnosis[] {
+function forwardingFaultsOf(path: GuestPath, { neighbor, outside }: TrialAnswers, rules: string): Diagnosis[] {
   const { bridge, guestIp, neighborIp, uplink } = path;
   const faults: Diagnosis[] = [];
   if (neighborIp !== undefined && neighbor === undefined) {

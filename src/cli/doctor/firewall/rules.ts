@@ -1,5 +1,5 @@
 // Reads the IPv4 firewall of this host, in a form that iptables, nft, and ipset can load again.
-import { textOf } from '../../setup/files.ts';
+import { readTextIfExists } from '../../setup/files.ts';
 import type { Programs } from '../../setup/programs.ts';
 
 /** A part of the firewall: its rules as `text`, and the command that loads them from standard input. */
@@ -21,7 +21,7 @@ export async function readRules(programs: Programs): Promise<Dump[]> {
 }
 
 async function readLegacy(programs: Programs): Promise<Dump[]> {
-  if (!textOf('/proc/net/ip_tables_names')) return [];
+  if (!readTextIfExists('/proc/net/ip_tables_names')) return [];
   return [{ command: ['iptables-legacy-restore', '--wait'], text: await programs.run('iptables-legacy-save') }];
 }
 

@@ -7,7 +7,7 @@
  *     [neighbor] ──┘
  */
 import { waitWhile } from '../../../retry.ts';
-import { textOf } from '../../setup/files.ts';
+import { readTextIfExists } from '../../setup/files.ts';
 import type { Programs } from '../../setup/programs.ts';
 import { Namespace } from '../namespace.ts';
 import type { Dump } from './rules.ts';
@@ -27,7 +27,7 @@ const FORWARDING = '/proc/sys/net/ipv4/ip_forward';
 const BRIDGE_NETFILTER = '/proc/sys/net/bridge/bridge-nf-call-iptables';
 
 /** The names and addresses that rules may refer to. */
-export interface Layout {
+export interface TrialLayout {
   readonly bridge: string;
   readonly prefixLength: number;
   readonly hostIp: string;
@@ -39,14 +39,14 @@ export interface Layout {
 }
 
 /** For each target whose answer has reached the guest, the source address that the target saw in the guest's packet. */
-export type Answers = Partial<Record<'host' | 'neighbor' | 'outside', string>>;
+export type TrialAnswers = Partial<Record<'host' | 'neighbor' | 'outside', string>>;
 
 export function isForwarding(): boolean {
   return isOn(FORWARDING);
 }
 
 /** Builds the simulated network, loads the rules into it, and returns the answers. @throws Error if the network cannot be built */
-export async function tryRules(layout: Layout, rules: readonly Dump[], programs: Programs): Promise<Answers> {
+export async function tryRules(layout: TrialLayout, rules: readonly Dump[], programs: Programs): Promise<TrialAnswers> {
   const { bridge, prefixLength, hostIp, guestIp, neighborIp, uplink } = layout;
   const opened: Namespace[] = [];
   const open = async (port: number) => {
@@ -66,7 +66,7 @@ export async function tryRules(layout: Layout, rules: readonly Dump[], programs:
       `address add ${hostIp}/${prefixLength} dev ${bridge}`,
     );
     await plug(guest, `name vnet-guest master ${bridge}`, `${guestIp}/${prefixLength}`, hostIp);
-    const targets: [keyof Answers, string][] = [['host', hostIp]];
+    const targets: [keyof TrialAnswers, string][] = [['host', hostIp]];
     if (neighborIp !== undefined) {
       await plug(await open(PORT), `name vnet-neighbor master ${bridge}`, `${neighborIp}/${prefixLength}`, hostIp);
       targets.push(['neighbor', neighborIp]);
@@ -79,7 +79,7 @@ export async function tryRules(layout: Layout, rules: readonly Dump[], programs:
     }
     if (Object.keys(await ask(guest, targets, 'before', FIRST_ATTEMPTS)).length < targets.length)
       throw new Error('the test network does not work even without the rules');
-    if (textOf(BRIDGE_NETFILTER) !== undefined)
+    if (readTextIfExists(BRIDGE_NETFILTER) !== undefined)
       await host.run(['tee', BRIDGE_NETFILTER], isFiltered(bridge) ? '1' : '0');
     for (const { command, text } of rules) await host.run(command, text);
     return await ask(guest, targets, 'after', ATTEMPTS);
@@ -98,14 +98,14 @@ function answerIn({ socket }: Namespace): void {
 /** @param round a tag in each packet, which distinguishes the answers from late answers to an earlier call */
 async function ask(
   { socket }: Namespace,
-  targets: readonly (readonly [keyof Answers, string])[],
+  targets: readonly (readonly [keyof TrialAnswers, string])[],
   round: string,
   attempts: number,
-): Promise<Answers> {
-  const answers: Answers = {};
+): Promise<TrialAnswers> {
+  const answers: TrialAnswers = {};
   socket.on('message', (message) => {
     const [sentIn, name, source = ''] = message.toString().split(' ');
-    if (sentIn === round) answers[name as keyof Answers] = source;
+    if (sentIn === round) answers[name as keyof TrialAnswers] = source;
   });
   const silent = () => targets.filter(([name]) => answers[name] === undefined);
   for (let attempt = 0; attempt < attempts && silent().length > 0; attempt++) {
@@ -118,9 +118,9 @@ async function ask(
 /** Whether traffic between the ports of a bridge goes through the IP firewall. On an Open vSwitch bridge, it never does. */
 function isFiltered(bridge: string): boolean {
   const own = `/sys/class/net/${bridge}/bridge/nf_call_iptables`;
-  return textOf(own) !== undefined && (isOn(own) || isOn(BRIDGE_NETFILTER));
+  return readTextIfExists(own) !== undefined && (isOn(own) || isOn(BRIDGE_NETFILTER));
 }
 
 function isOn(path: string): boolean {
-  return textOf(path)?.trim() === '1';
+  return readTextIfExists(path)?.trim() === '1';
 }

@@ -1,8 +1,8 @@
 /*
  * This folder lets the VMs that are already on a plain bridge keep their addresses. `Adoption.plan` first collects `Clue`s (evidence.ts)
  * from guest agents, VM configurations, the bridge's neighbors, and the old DHCP server's files. findings.ts compares them with ippool's
- * state of each `Subnet`, and makes a `Finding` for each NIC. conflicts.ts marks the findings that cannot be adopted, changes.ts turns the
- * others into steps, and report.ts shows them to the user.
+ * state of each `AdoptionSubnet`, and makes a `NicFinding` for each NIC. conflicts.ts marks the findings that cannot be adopted, changes.ts
+ * turns the others into steps, and report.ts shows them to the user.
  */
 
 import type { Binding } from '../../../agent/settings.ts';
@@ -10,29 +10,29 @@ import { isInRanges } from '../../../net/range.ts';
 import type { Context } from '../../command.ts';
 import { confirm } from '../../confirm.ts';
 import { printable } from '../../output/printable.ts';
-import type { Lease } from '../../observe/lease.ts';
+import type { LeaseFileEntry } from '../../observe/lease.ts';
 import { flagError } from '../../parse/input.ts';
 import type { Hypervisor } from '../hypervisor.ts';
-import { readNeighbors } from '../links.ts';
+import { readRecentNeighbors } from '../links.ts';
 import type { Programs } from '../programs.ts';
-import { labelOf, type Segment } from '../record.ts';
-import { type Plan, refusal } from '../steps.ts';
+import { bindingLabelOf, type SetupSegment } from '../record.ts';
+import { setupRefusal, type StepPlan } from '../steps.ts';
 import { allocationSteps, rangeSteps, reservationSteps, withTokenAdvice } from './changes.ts';
 import { withConflicts } from './conflicts.ts';
 import { type Clue, type ExistingVm, fileClues, lastLeaseNotes, neighborClues } from './evidence.ts';
-import { findAddresses, type Finding } from './findings.ts';
-import { type Neighbor, sweepBridge, sweepUnasked, withSilentNeighbors } from './neighbors.ts';
+import { findAddresses, type NicFinding } from './findings.ts';
+import { type SeenNeighbor, sweepBridge, sweepUnasked, withSilentNeighbors } from './neighbors.ts';
 import {
   type AdoptionRow,
+  adoptionRowOf,
   conflictError,
-  namesOf,
+  findingNamesOf,
   notesOf,
   otherHostNotes,
-  printFindings,
-  rowOf,
+  printNicFindings,
   settingsNotes,
 } from './report.ts';
-import { type Site, Subnet } from './subnet.ts';
+import { type AdoptionSite, AdoptionSubnet } from './subnet.ts';
 
 /** The number of guest agents that are queried at once. Each query starts a process, and may take several seconds. */
 const PARALLEL_GUESTS = 8;
@@ -52,7 +52,7 @@ interface Survey {
 /** The functions that find the VMs and the neighbors on a bridge. */
 interface Host {
   readonly vms: Hypervisor['existingVms'];
-  readonly neighbors: (segment: Segment) => Promise<readonly Neighbor[]>;
+  readonly neighbors: (segment: SetupSegment) => Promise<readonly SeenNeighbor[]>;
   /** Present if setup sweeps the bridge even without --sweep, as it does when joining. */
   readonly sweep?: typeof sweepUnasked;
 }
@@ -77,7 +77,7 @@ export class Adoption {
       ...(sweepsUnasked && { sweep: sweepUnasked }),
       vms: (segment) => hypervisor.existingVms(segment),
       neighbors: (segment) =>
-        context.input.on('sweep') ? sweepBridge(segment) : readNeighbors(programs, segment.bridge),
+        context.input.on('sweep') ? sweepBridge(segment) : readRecentNeighbors(programs, segment.bridge),
     });
   }
 
@@ -93,25 +93,25 @@ export class Adoption {
    *
    * @throws PoolError for a conflict
    */
-  async plan(segment: Segment, site: Site, bindings: readonly Binding[]): Promise<Plan> {
+  async plan(segment: SetupSegment, site: AdoptionSite, bindings: readonly Binding[]): Promise<StepPlan> {
     const { input, out } = this.#context;
     const { bridge, networks, vrf, libvirt_network } = segment;
-    const isServed = bindings.some((each) => labelOf(each) === labelOf(segment));
+    const isServed = bindings.some((each) => bindingLabelOf(each) === bindingLabelOf(segment));
     if (libvirt_network !== undefined || input.on('undo') || (isServed && input.text('bridge') !== bridge))
       return { steps: [], notes: [] };
 
     const survey = this.#surveys.get(bridge) ?? (await this.#survey(segment));
     this.#surveys.set(bridge, survey);
     const { vms, clues } = survey;
-    const subnets = networks.map((request) => new Subnet(request, vrf, site.networks));
+    const subnets = networks.map((request) => new AdoptionSubnet(request, vrf, site.networks));
     if (vms.length + clues.length > 0) for (const subnet of subnets) await subnet.load(site.client, vms);
     const found = subnets.flatMap((subnet) => findAddresses(vms, subnet, clues));
     const findings = withConflicts(found, clues, site.host, survey.isSwept);
-    this.#rows.set(bridge, findings.map(rowOf));
+    this.#rows.set(bridge, findings.map(adoptionRowOf));
 
     if (survey.acceptsNames === undefined) {
       const needsAttention = findings.some((each) => each.isByName || isObstacle(each, isServed));
-      if (input.on('dry-run') || needsAttention) await printFindings(out, findings);
+      if (input.on('dry-run') || needsAttention) await printNicFindings(out, findings);
       survey.acceptsNames = await this.#confirmNames(findings.filter(({ isByName }) => isByName));
     }
     const accepted = findings.filter(({ ip, isByName }) => ip !== undefined && (!isByName || survey.acceptsNames));
@@ -119,15 +119,15 @@ export class Adoption {
     if (obstacles.length > 0) throw conflictError(obstacles);
     const unconfirmed = findings.filter((each) => each.isByName && !accepted.includes(each));
     if (unconfirmed.length > 0 && !isServed && !input.on('dry-run'))
-      throw refusal(
-        `Only the name connects these VMs to their addresses: ${namesOf(unconfirmed)}. Accept that with --match-names, or leave them out with --skip`,
+      throw setupRefusal(
+        `Only the name connects these VMs to their addresses: ${findingNamesOf(unconfirmed)}. Accept that with --match-names, or leave them out with --skip`,
       );
     const lost = findings.filter(
       ({ vm, ip, subnet }) => vm.isRunning && ip === undefined && !subnet.cidr.includes(':'),
     );
     if (survey.obstacle !== undefined && lost.length > 0 && !isServed)
-      throw refusal(
-        `Setup has not found the addresses of these running VMs: ${namesOf(lost)}. ${survey.obstacle}. You can also pass the DHCP server's files with --leases, or add --no-sweep to give these VMs new addresses`,
+      throw setupRefusal(
+        `Setup has not found the addresses of these running VMs: ${findingNamesOf(lost)}. ${survey.obstacle}. You can also pass the DHCP server's files with --leases, or add --no-sweep to give these VMs new addresses`,
       );
 
     const kept = accepted.filter(({ conflict }) => conflict === undefined);
@@ -153,9 +153,9 @@ export class Adoption {
     };
   }
 
-  async #survey(segment: Segment): Promise<Survey> {
+  async #survey(segment: SetupSegment): Promise<Survey> {
     const { input, out } = this.#context;
-    const expired: Lease[] = [];
+    const expired: LeaseFileEntry[] = [];
     const clues = await fileClues(
       input.list('leases') ?? [],
       (text) => out.warn(text),
@@ -179,9 +179,9 @@ export class Adoption {
   }
 
   async #neighborsOf(
-    segment: Segment,
+    segment: SetupSegment,
     vms: readonly ExistingVm[],
-  ): Promise<Pick<Survey, 'isSwept' | 'obstacle'> & { readonly neighbors: readonly Neighbor[] }> {
+  ): Promise<Pick<Survey, 'isSwept' | 'obstacle'> & { readonly neighbors: readonly SeenNeighbor[] }> {
     const neighbors = vms.length === 0 ? [] : await this.#host.neighbors(segment);
     const running = vms.filter(({ isRunning }) => isRunning);
     const answers = running.length > 0 ? await this.#host.sweep?.(segment) : undefined;
@@ -191,13 +191,13 @@ export class Adoption {
     return { neighbors: withSilentNeighbors(answers, own), isSwept: true };
   }
 
-  async #confirmNames(matches: readonly Finding[]): Promise<boolean> {
+  async #confirmNames(matches: readonly NicFinding[]): Promise<boolean> {
     const { input, out } = this.#context;
     if (input.on('match-names')) return true;
     if (matches.length === 0 || input.on('dry-run')) return false;
     return confirm(
       out,
-      printable(`Only the name connects these VMs to their addresses: ${namesOf(matches)}. Use them?`),
+      printable(`Only the name connects these VMs to their addresses: ${findingNamesOf(matches)}. Use them?`),
     );
   }
 }
@@ -206,12 +206,12 @@ export class Adoption {
  * Whether a conflict stops the setup. Once the bridge is served, stopping would protect nothing, and would prevent a repair. A VM that has
  * the gateway's address does not stop it either, because a router configures its own address.
  */
-function isObstacle({ conflict, ip, subnet }: Finding, isServed: boolean): boolean {
+function isObstacle({ conflict, ip, subnet }: NicFinding, isServed: boolean): boolean {
   return conflict !== undefined && !isServed && ip !== subnet.gateway;
 }
 
 /** The addresses in use that belong to no VM. */
-function otherClients(subnet: Subnet, clues: readonly Clue[], kept: readonly Finding[]): Clue[] {
+function otherClients(subnet: AdoptionSubnet, clues: readonly Clue[], kept: readonly NicFinding[]): Clue[] {
   const adopted = new Set(kept.map(({ ip }) => ip));
   return clues.filter(({ ip }) => isInRanges([subnet.cidr], ip) && !adopted.has(ip) && !subnet.allocationAt(ip)?.vm_id);
 }

@@ -1,15 +1,18 @@
 import { ApiError } from '../../../client/client.ts';
 import { nicName } from '../addresses.ts';
 import { limitRanges, recordAddress } from '../outside-ranges.ts';
-import type { Step } from '../steps.ts';
-import { ownerOf } from './conflicts.ts';
+import type { SetupStep } from '../steps.ts';
+import { adoptedVmIdOf } from './conflicts.ts';
 import type { Clue } from './evidence.ts';
-import type { Finding } from './findings.ts';
+import type { NicFinding } from './findings.ts';
 import { setupRequestFor } from '../../../pool/reservation/reservation-kind.ts';
-import type { Site, Subnet } from './subnet.ts';
+import type { AdoptionSite, AdoptionSubnet } from './subnet.ts';
 
 /** Applies `--range` to a network that has no ranges yet. */
-export function rangeSteps({ cidr, vrf, forNewVms, needsLimit }: Subnet, { client }: Site): Step[] {
+export function rangeSteps(
+  { cidr, vrf, forNewVms, needsLimit }: AdoptionSubnet,
+  { client }: AdoptionSite,
+): SetupStep[] {
   const text = `Give new VMs only ${forNewVms.join(', ')}, and keep the rest of ${cidr} for existing addresses`;
   return needsLimit ? [{ text, run: () => limitRanges(client, { network: cidr, vrf }, forNewVms) }] : [];
 }
@@ -19,7 +22,11 @@ export function rangeSteps({ cidr, vrf, forNewVms, needsLimit }: Subnet, { clien
  *
  * @param all all findings that are adopted, none of which has a conflict
  */
-export function allocationSteps(finding: Finding, all: readonly Finding[], { client, host }: Site): Step[] {
+export function allocationSteps(
+  finding: NicFinding,
+  all: readonly NicFinding[],
+  { client, host }: AdoptionSite,
+): SetupStep[] {
   const { vm, mac, ip, subnet, sources } = finding;
   if (ip === undefined) return [];
   const { cidr: network, vrf } = subnet;
@@ -29,7 +36,7 @@ export function allocationSteps(finding: Finding, all: readonly Finding[], { cli
     const run = () => client.allocations.update(holder.id, { mac, hostname });
     return holder.mac === mac ? [] : [{ text: `Add the MAC of ${vm.name} to ${ip}`, run }];
   }
-  const vm_id = ownerOf(finding, all);
+  const vm_id = adoptedVmIdOf(finding, all);
   const reservation = holder ? undefined : subnet.reservationAt(ip);
   // If a stopped VM answers at its address, it is running on another host. Leave the host unset, so that the other host can claim it.
   const isHere = vm.isRunning || !sources.includes('neighbor');
@@ -43,7 +50,11 @@ export function allocationSteps(finding: Finding, all: readonly Finding[], { cli
 }
 
 /** Reserves the addresses of other clients, such as the VMs of other hosts, so that new VMs do not get them. */
-export function reservationSteps(subnet: Subnet, others: readonly Clue[], { client }: Site): Step[] {
+export function reservationSteps(
+  subnet: AdoptionSubnet,
+  others: readonly Clue[],
+  { client }: AdoptionSite,
+): SetupStep[] {
   return others
     .filter(({ ip }) => subnet.isOffered(ip))
     .filter(({ ip }, index, all) => all.findIndex((each) => each.ip === ip) === index)
@@ -58,7 +69,7 @@ export function reservationSteps(subnet: Subnet, others: readonly Clue[], { clie
  * Adds advice to a step's 403 and 409 errors. A host's token cannot change a network, and cannot see imported VMs, so a plan made with it
  * may conflict with them.
  */
-export function withTokenAdvice(step: Step): Step {
+export function withTokenAdvice(step: SetupStep): SetupStep {
   const run = async () => {
     try {
       await step.run?.();

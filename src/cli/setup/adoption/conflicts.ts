@@ -2,18 +2,18 @@ import { parseAddress } from '../../../net/address.ts';
 import { firstHost, lastHost, parseCidr } from '../../../net/cidr.ts';
 import { isInRanges } from '../../../net/range.ts';
 import type { Clue } from './evidence.ts';
-import { type Finding, isNamedAfter } from './findings.ts';
-import { kindOf } from '../../../pool/reservation/reservation-kind.ts';
+import { isNamedAfter, type NicFinding } from './findings.ts';
+import { reservationKindOf } from '../../../pool/reservation/reservation-kind.ts';
 
-type Found = Finding & { readonly ip: string };
+type Found = NicFinding & { readonly ip: string };
 
 /** Sets `conflict` on each finding whose NIC cannot keep its address. @param isSwept whether the neighbors come from a fresh sweep */
 export function withConflicts(
-  findings: readonly Finding[],
+  findings: readonly NicFinding[],
   clues: readonly Clue[],
   host: string,
   isSwept: boolean,
-): Finding[] {
+): NicFinding[] {
   const all = findings.filter((each): each is Found => each.ip !== undefined);
   const conflictOf = (found: Found) =>
     amongVms(found, all) ??
@@ -25,7 +25,7 @@ export function withConflicts(
 }
 
 /** Returns the ID that a VM has in ippool, or will get. All its addresses need the same ID, or its domain cannot be linked to them. */
-export function ownerOf({ vm }: Finding, all: readonly Finding[]): string {
+export function adoptedVmIdOf({ vm }: NicFinding, all: readonly NicFinding[]): string {
   return all.find((each) => each.vm === vm && each.recorded?.vm_id)?.recorded?.vm_id ?? vm.id;
 }
 
@@ -35,7 +35,7 @@ function amongVms(found: Found, all: readonly Found[]): string | undefined {
   if (twin) return `${twin.vm.name} has the same MAC`;
   const rival = all.find((each) => each.ip === ip && each.mac !== mac);
   if (rival) return `${rival.vm.name} has the same address`;
-  const owner = ownerOf(found, all);
+  const owner = adoptedVmIdOf(found, all);
   if ((recorded?.vm_id ?? owner) !== owner) return `ippool has its NICs as two VMs, ${owner} and ${recorded?.vm_id}`;
   const sharer = all.find((each) => each.vm !== vm && each.recorded?.vm_id === owner);
   return sharer && `ippool has this VM and ${sharer.vm.name} as one VM, ${owner}`;
@@ -84,9 +84,12 @@ function inNetwork(found: Found, all: readonly Found[]): string | undefined {
   if (ip === subnet.gateway) return 'it is the gateway';
   if (isInRanges(subnet.excluded, ip) || !isForHosts(subnet.cidr, ip)) return 'the network excludes this address';
   const reservation = subnet.reservationAt(ip);
-  // `kindOf` also handles an older service, which sends no kind.
-  if (!reservation || kindOf({ ...reservation, reservation: reservation.id }) === 'preexisting') return undefined;
-  return reservation.vm_id === ownerOf(found, all) ? undefined : `the reservation ${reservation.id} has this address`;
+  // `reservationKindOf` also handles an older service, which sends no kind.
+  if (!reservation || reservationKindOf({ ...reservation, reservation: reservation.id }) === 'preexisting')
+    return undefined;
+  return reservation.vm_id === adoptedVmIdOf(found, all)
+    ? undefined
+    : `the reservation ${reservation.id} has this address`;
 }
 
 function isForHosts(network: string, ip: string): boolean {

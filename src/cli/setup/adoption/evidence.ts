@@ -2,16 +2,16 @@ import { parseMac } from '../../../net/mac.ts';
 import { canonicalAddress } from '../../../provider/canonical.ts';
 import type { Warn } from '../../file.ts';
 import { readFiles } from '../../observe/files.ts';
-import type { Lease } from '../../observe/lease.ts';
+import type { LeaseFileEntry } from '../../observe/lease.ts';
 import { flagError } from '../../parse/input.ts';
 
-export type Source = 'guest agent' | 'neighbor' | 'ipconfig' | 'lease' | 'static host';
+export type EvidenceSource = 'guest agent' | 'neighbor' | 'ipconfig' | 'lease' | 'static host';
 
 /** A sign that an address is in use. */
 export interface Clue {
   readonly ip: string;
   readonly mac: string | undefined;
-  readonly source: Source;
+  readonly source: EvidenceSource;
   readonly name?: string | undefined;
 }
 
@@ -45,7 +45,7 @@ export function neighborClues(neighbors: readonly { readonly ip: string; readonl
 export async function fileClues(
   files: readonly string[],
   warn: Warn,
-  onExpired?: (lease: Lease) => void,
+  onExpired?: (lease: LeaseFileEntry) => void,
 ): Promise<Clue[]> {
   const { kinds, resources } = await readFiles(files, Date.now(), { warn, onExpired });
   if (kinds.includes('subnet'))
@@ -63,7 +63,7 @@ export async function fileClues(
  */
 export function lastLeaseNotes(
   vms: readonly ExistingVm[],
-  expired: readonly Lease[],
+  expired: readonly LeaseFileEntry[],
   clues: readonly Clue[],
 ): string[] {
   const last = new Map(expired.toSorted((a, b) => a.expiry - b.expiry).map(({ ip, mac = '' }) => [parseMac(mac), ip]));
@@ -78,14 +78,14 @@ export function lastLeaseNotes(
 }
 
 /** An address as a guest agent reports it. */
-export interface GuestAddress {
+export interface GuestAgentAddress {
   readonly mac: string;
   readonly ip: string;
   readonly prefixLength: unknown;
 }
 
 /** A guest can report anything, so only the addresses of its own NICs are accepted. */
-export function guestAgentClues(reported: readonly GuestAddress[], macs: readonly string[]): Clue[] {
+export function guestAgentClues(reported: readonly GuestAgentAddress[], macs: readonly string[]): Clue[] {
   return reported.flatMap((address): Clue[] => {
     const [ip, mac] = [canonicalAddress(address.ip), parseMac(address.mac)];
     if (ip === undefined || mac === undefined || !macs.includes(mac)) return [];

@@ -1,20 +1,20 @@
 import type { NetworkAllocation } from '../../../client/client.ts';
 import { isInRanges } from '../../../net/range.ts';
-import type { Clue, ExistingVm, Source } from './evidence.ts';
-import type { Subnet } from './subnet.ts';
+import type { Clue, EvidenceSource, ExistingVm } from './evidence.ts';
+import type { AdoptionSubnet } from './subnet.ts';
 
 // Decides which address each NIC has. conflicts.ts decides whether it can keep that address.
 
 /** What is known about one NIC in one network. */
-export interface Finding {
+export interface NicFinding {
   readonly vm: ExistingVm;
   readonly mac: string;
-  readonly subnet: Subnet;
+  readonly subnet: AdoptionSubnet;
   /** The NIC's address, or undefined if none was found. */
   readonly ip: string | undefined;
   /** Other addresses for which the evidence is just as good. */
   readonly alternatives: readonly string[];
-  readonly sources: readonly (Source | 'ippool')[];
+  readonly sources: readonly (EvidenceSource | 'ippool')[];
   /** Whether the address was matched only by the VM's name, and not by its MAC. */
   readonly isByName: boolean;
   /** The allocation with this MAC, or else one without a MAC that has the VM's name. Its address may differ from `ip`. */
@@ -23,10 +23,10 @@ export interface Finding {
 }
 
 /** The sources in order of trust. For a running guest, the address in use counts most; for a stopped one, the configured address. */
-const OF_RUNNING: readonly Source[] = ['guest agent', 'neighbor', 'ipconfig', 'lease', 'static host'];
-const OF_STOPPED: readonly Source[] = ['ipconfig', 'static host', 'lease', 'neighbor'];
+const OF_RUNNING: readonly EvidenceSource[] = ['guest agent', 'neighbor', 'ipconfig', 'lease', 'static host'];
+const OF_STOPPED: readonly EvidenceSource[] = ['ipconfig', 'static host', 'lease', 'neighbor'];
 
-export function findAddresses(vms: readonly ExistingVm[], subnet: Subnet, all: readonly Clue[]): Finding[] {
+export function findAddresses(vms: readonly ExistingVm[], subnet: AdoptionSubnet, all: readonly Clue[]): NicFinding[] {
   const { cidr, fixed } = subnet;
   const clues = all.filter(({ ip }) => isInRanges([cidr], ip) && subnet.allocationAt(ip)?.floating !== true);
   return vms.flatMap((vm) => {
@@ -34,7 +34,7 @@ export function findAddresses(vms: readonly ExistingVm[], subnet: Subnet, all: r
     const namedClues = clues.filter(({ mac, name }) => mac === undefined && isNamedAfter(vm, name));
     // Match by name only if the VM has one NIC, because a name does not tell which of several NICs has the address.
     const isOnlyNic = vm.macs.length === 1;
-    return vm.macs.map((mac): Finding => {
+    return vm.macs.map((mac): NicFinding => {
       const ownClues = clues.filter((clue) => clue.mac === mac);
       const ownRows = fixed.filter((each) => each.mac === mac);
       const isByMac = ownClues.length + ownRows.length > 0;

@@ -8,7 +8,7 @@ import { findNetwork } from '../networks.ts';
 import { ifPermitted } from '../service.ts';
 import type { ExistingVm } from './evidence.ts';
 
-export interface Site {
+export interface AdoptionSite {
   readonly client: Client;
   readonly host: string;
   /** The networks that exist in the service. */
@@ -16,7 +16,7 @@ export interface Site {
 }
 
 /** ippool's settings, allocations, and reservations for one network of a bridge. The network need not have been created yet. */
-export class Subnet {
+export class AdoptionSubnet {
   readonly cidr: string;
   readonly vrf: string;
   readonly gateway: string | null | undefined;

@@ -8,38 +8,38 @@ import { shellWord } from '../../../shell-quote.ts';
 import { clientTls } from '../../connect/client-tls.ts';
 import { readText } from '../../file.ts';
 import { defined, flagError, type Input } from '../../parse/input.ts';
-import { SETTINGS_FOLDER, textOf } from '../files.ts';
+import { readTextIfExists, SETTINGS_FOLDER } from '../files.ts';
 import { TOKEN_PATH } from '../service.ts';
-import { refusal } from '../steps.ts';
-import { Join } from './join.ts';
+import { setupRefusal } from '../steps.ts';
+import { HostJoin } from './join.ts';
 
 export const JOIN_KEY_PATH = join(SETTINGS_FOLDER, 'join.key');
 
 /** Opens the join that `--join` or `--join-file` asks for, or returns undefined without these flags. @throws PoolError, ApiError */
-export async function joinOf(input: Input, env: NodeJS.ProcessEnv): Promise<Join | undefined> {
-  const secret = secretIn(input);
+export async function joinOf(input: Input, env: NodeJS.ProcessEnv): Promise<HostJoin | undefined> {
+  const secret = readJoinSecret(input);
   if (!secret) return undefined;
   const former = existsSync(DEFAULT_SETTINGS_FILE) ? readSettings() : undefined;
   if (former && former.host !== secret.host)
-    throw refusal(
+    throw setupRefusal(
       `This host has been set up as ${former.host}, but the join secret is for ${secret.host}. Get one from: ippool host add ${shellWord(former.host)}`,
     );
   const fileOf = (name: string) => input.text(name) ?? setIn(env, `IPPOOL_${name.toUpperCase()}`);
   // If the secret has a fingerprint, ignore IPPOOL_CACERT: it may still name an old CA that the service has lost.
   const cacert = secret.fingerprint === undefined ? fileOf('cacert') : input.text('cacert');
   const files = { cacert, cert: fileOf('cert') ?? former?.cert_file, key: fileOf('key') ?? former?.key_file };
-  return Join.open(secret, {
+  return HostJoin.open(secret, {
     tls: clientTls(defined(files), {}),
     machine: readMachine(),
     keyPath: JOIN_KEY_PATH,
     isSetUp: former !== undefined,
-    storedSecret: textOf(former?.token_file ?? TOKEN_PATH)?.trim(),
+    storedSecret: readTextIfExists(former?.token_file ?? TOKEN_PATH)?.trim(),
     isDryRun: input.on('dry-run'),
   });
 }
 
 /** Reads the join secret from the flags. The text may be the whole command that `host add` prints. @throws PoolError `usage` */
-export function secretIn(input: Input): JoinSecret | undefined {
+export function readJoinSecret(input: Input): JoinSecret | undefined {
   const file = input.text('join-file');
   const text = file === undefined ? input.text('join') : readText(file, '--join-file');
   if (text === undefined) return undefined;

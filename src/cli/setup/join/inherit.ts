@@ -10,7 +10,7 @@ import { obstacleOn } from '../filter.ts';
 import type { Hypervisor } from '../hypervisor.ts';
 import { findNetwork, withCurrentCidrs } from '../networks.ts';
 import type { Programs } from '../programs.ts';
-import { labelOf, type Segment } from '../record.ts';
+import { bindingLabelOf, type SetupSegment } from '../record.ts';
 
 type FilterMode = HostSettings['filter'];
 
@@ -24,7 +24,7 @@ interface Joining {
 }
 
 interface Inherited {
-  readonly segment: Segment;
+  readonly segment: SetupSegment;
   /** The inherited filter mode. If it is undefined, `--filter` or the usual default applies. */
   readonly filter?: FilterMode | undefined;
   readonly notes: readonly string[];
@@ -40,13 +40,17 @@ export function inheritsAllGuests({ input, others, former }: Pick<Joining, 'inpu
  * Applies the other hosts' settings to a new segment. If they disagree, a switch is on if any host has it on, and the filter gets its
  * default mode, `report`.
  */
-export async function inherit(segment: Segment, networks: readonly Network[], joining: Joining): Promise<Inherited> {
+export async function inherit(
+  segment: SetupSegment,
+  networks: readonly Network[],
+  joining: Joining,
+): Promise<Inherited> {
   const { input, hypervisor, former } = joining;
   const ids = withCurrentCidrs(segment, networks).networks.map(
     ({ cidr }) => findNetwork(networks, cidr, segment.vrf)?.id,
   );
   const others = joining.others.filter(({ network_id }) => ids.includes(network_id));
-  if (others.length === 0 || former.bindings.some((each) => labelOf(each) === labelOf(segment)))
+  if (others.length === 0 || former.bindings.some((each) => bindingLabelOf(each) === bindingLabelOf(segment)))
     return { segment, notes: [] };
 
   const keepsDhcp =
@@ -75,7 +79,7 @@ export async function inherit(segment: Segment, networks: readonly Network[], jo
  */
 async function possibleFilter(
   wanted: FilterMode | undefined,
-  segment: Segment,
+  segment: SetupSegment,
   { hypervisor, programs, former }: Joining,
 ): Promise<{ filter: FilterMode | undefined; note?: string }> {
   if (wanted === undefined || wanted === 'off') return { filter: wanted };

@@ -6,9 +6,9 @@ import { packageVersion } from '../../../process/version.ts';
 import { DEFAULT_VRF } from '../../../net/vrf.ts';
 import { shellWord } from '../../../shell-quote.ts';
 import { findNetwork, STICKY_DAYS, withCurrentCidrs } from '../networks.ts';
-import { labelOf, type Segment } from '../record.ts';
-import { refusal, type Step } from '../steps.ts';
-import { locate, type Location } from './locate.ts';
+import { bindingLabelOf, type SetupSegment } from '../record.ts';
+import { setupRefusal, type SetupStep } from '../steps.ts';
+import { locate, type ServiceLocation } from './locate.ts';
 import { isAccepted, MachineKey } from './machine-key.ts';
 
 const TIMEOUT_MS = 30_000;
@@ -31,9 +31,9 @@ interface ThisHost {
  * A claim sends two new secrets: one for the host's token, and one that replaces the join secret. Both are derived from a random key
  * on this machine, which is saved first. Only this machine can therefore repeat a failed setup, even if a response was lost.
  */
-export class Join {
+export class HostJoin {
   readonly host: string;
-  readonly location: Location;
+  readonly location: ServiceLocation;
   readonly #thisHost: ThisHost;
   readonly #key: MachineKey;
   /** The secret that is valid at each stage. */
@@ -41,7 +41,7 @@ export class Join {
   #stage: 'created' | 'claimed' | 'finished' = 'created';
   #others: OtherHosts['hosts'] = [];
 
-  private constructor({ host, token }: JoinSecret, location: Location, thisHost: ThisHost) {
+  private constructor({ host, token }: JoinSecret, location: ServiceLocation, thisHost: ThisHost) {
     this.host = host;
     this.location = location;
     this.#thisHost = thisHost;
@@ -51,8 +51,8 @@ export class Join {
   }
 
   /** Checks the service, and then the secret. @throws PoolError, ApiError, Unreachable */
-  static async open(secret: JoinSecret, thisHost: ThisHost): Promise<Join> {
-    const join = new Join(secret, await locate(secret, thisHost.tls), thisHost);
+  static async open(secret: JoinSecret, thisHost: ThisHost): Promise<HostJoin> {
+    const join = new HostJoin(secret, await locate(secret, thisHost.tls), thisHost);
     await join.#findStage();
     if (!join.isFinished) join.#others = await join.#askAboutOthers();
     return join;
@@ -88,7 +88,7 @@ export class Join {
   }
 
   /** Returns the step that claims the join secret. It must run before any other change, and the caller must plan again afterwards. */
-  firstSteps(): Step[] {
+  firstSteps(): SetupStep[] {
     const run = async () => {
       this.#key.save();
       await this.#claim({ dryRun: false });
@@ -97,7 +97,7 @@ export class Join {
     return this.#stage === 'created' ? [{ text: `Join ${this.location.server} as ${this.host}`, run }] : [];
   }
 
-  lastSteps(): Step[] {
+  lastSteps(): SetupStep[] {
     const run = () => this.#clientWith(this.#secrets.claimed).hosts.revokeJoinSecret(this.host);
     return this.isFinished ? [] : [{ text: 'Revoke the join secret', run }];
   }
@@ -109,17 +109,17 @@ export class Join {
    *
    * @throws PoolError
    */
-  requireNetworks(segment: Segment, covered: readonly Network[]): void {
+  requireNetworks(segment: SetupSegment, covered: readonly Network[]): void {
     const { networks, vrf } = withCurrentCidrs(segment, covered);
     const missing = networks.find(({ cidr }) => !findNetwork(covered, cidr, vrf));
     if (!missing) return;
-    const subject = `${titleOf({ ...missing, vrf })}, which ${labelOf(segment)} needs`;
+    const subject = `${titleOf({ ...missing, vrf })}, which ${bindingLabelOf(segment)} needs`;
     const advice = `Check --bridge and --vrf. If that network does not exist, an admin can run: ${creationOf({ ...missing, vrf })}. Then`;
     throw this.uncoveredError(subject, covered, advice);
   }
 
   uncoveredError(subject: string, covered: readonly Network[], advice = 'Check --bridge and --vrf, or'): Error {
-    return refusal(
+    return setupRefusal(
       `The join secret is for ${covered.map(titleOf).join(' and ') || 'a deleted network'}, not for ${subject}. ` +
         `${advice} get a secret for all networks of this host: ippool host add ${shellWord(this.host)} --network NETWORK,…`,
     );
@@ -173,7 +173,7 @@ export class Join {
 /**
  * Returns the command that creates a network. It includes the ranges, because guests with a static configuration may use other addresses.
  */
-function creationOf({ cidr, vrf, gateway, ranges, domain, dns_servers }: Segment['networks'][number]): string {
+function creationOf({ cidr, vrf, gateway, ranges, domain, dns_servers }: SetupSegment['networks'][number]): string {
   const sticky = `${STICKY_DAYS}d`;
   const values = { vrf, gateway, range: ranges?.join(), domain, 'dns-servers': dns_servers?.join(), sticky };
   const flags = Object.entries(values).flatMap(([name, value]) => (value ? [`--${name}`, value] : []));

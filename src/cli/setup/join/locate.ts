@@ -3,11 +3,11 @@ import { ApiError, Client, Unreachable } from '../../../client/client.ts';
 import { type ClientTls, nodeFetch } from '../../../client/node-fetch.ts';
 import { TlsError } from '../../../client/tls-error.ts';
 import { caWithFingerprint } from '../../connect/fingerprint.ts';
-import { refusal } from '../steps.ts';
+import { setupRefusal } from '../steps.ts';
 
 const TIMEOUT_MS = 10_000;
 
-export interface Location {
+export interface ServiceLocation {
   /** One URL for each node. */
   readonly servers: readonly string[];
   /** The URL of a node that has passed the check. */
@@ -24,7 +24,11 @@ export interface Location {
  *
  * @throws PoolError if no URL passes
  */
-export async function locate(secret: Omit<JoinSecret, 'token'>, tls: ClientTls, advice?: string): Promise<Location> {
+export async function locate(
+  secret: Omit<JoinSecret, 'token'>,
+  tls: ClientTls,
+  advice?: string,
+): Promise<ServiceLocation> {
   const problems: Error[] = [];
   const firstOf = async (urls: readonly string[]) => {
     // All checks start at once, because each unreachable URL takes a timeout.
@@ -43,14 +47,14 @@ export async function locate(secret: Omit<JoinSecret, 'token'>, tls: ClientTls, 
   const remedy = problems.some(({ cause }) => cause instanceof TlsError && cause.fault === 'untrusted')
     ? "If the service has a new CA, get a new secret. For a proxy or a private CA, pass that CA's certificate with --cacert"
     : 'Check that the service runs and that its port is open, or pass its URL with --server';
-  throw refusal(`Could not verify the service, so the join secret was not sent. ${reasons}. ${advice ?? remedy}`);
+  throw setupRefusal(`Could not verify the service, so the join secret was not sent. ${reasons}. ${advice ?? remedy}`);
 }
 
 async function check(
   server: string,
   { fingerprint, ca: included }: Pick<JoinSecret, 'fingerprint' | 'ca'>,
   tls: ClientTls,
-): Promise<Omit<Location, 'servers'> | Error> {
+): Promise<Omit<ServiceLocation, 'servers'> | Error> {
   let ca = tls.ca?.toString() ?? included;
   try {
     if (ca === undefined && fingerprint !== undefined) ca = await caWithFingerprint(server, fingerprint, tls);

@@ -1,6 +1,6 @@
 import { createHmac, randomBytes } from 'node:crypto';
 import { ApiError, type Client } from '../../../client/client.ts';
-import { textOf, writeFile } from '../files.ts';
+import { readTextIfExists, writeSetupFile } from '../files.ts';
 
 /** A random key that stays on this machine. A join derives its new secrets from it, and so can be repeated if a response was lost. */
 export class MachineKey {
@@ -12,7 +12,7 @@ export class MachineKey {
   constructor(path: string, machine: readonly string[]) {
     this.#path = path;
     this.#machine = machine;
-    this.#key = textOf(path)?.trim() || randomBytes(32).toString('hex');
+    this.#key = readTextIfExists(path)?.trim() || randomBytes(32).toString('hex');
   }
 
   /** @param token the secret of the join token */
@@ -24,7 +24,7 @@ export class MachineKey {
 
   /** Call it before a derived secret is sent. */
   save(): void {
-    writeFile(this.#path, `${this.#key}\n`, 0o600);
+    writeSetupFile(this.#path, `${this.#key}\n`, 0o600);
   }
 }
 

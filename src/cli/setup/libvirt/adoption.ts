@@ -1,13 +1,13 @@
 import { isInRanges } from '../../../net/range.ts';
 import { canonicalAddress } from '../../../provider/canonical.ts';
-import { parseNetwork } from '../../../provider/libvirt/definition.ts';
+import { parseNetworkXml } from '../../../provider/libvirt/definition.ts';
 import { DAY_SECONDS } from '../../../time-units.ts';
 import type { UsedAddress } from '../addresses.ts';
 import type { NewSegment } from '../networks.ts';
-import type { Segment } from '../record.ts';
-import { refusal } from '../steps.ts';
+import type { SetupSegment } from '../record.ts';
+import { setupRefusal } from '../steps.ts';
 import type { LibvirtDomain, LibvirtNetwork } from './libvirtd.ts';
-import { factsOf } from './network-xml.ts';
+import { networkFactsOf } from './network-xml.ts';
 
 /** Modes in which libvirt owns the bridge and runs a dnsmasq. */
 const MODES: readonly string[] = ['nat', 'none', 'route', 'open'];
@@ -16,15 +16,15 @@ const LOCAL_MODES: readonly string[] = ['nat', 'none'];
 /** The segment for an existing libvirt network. @throws PoolError if ippool cannot serve it */
 export function adoptedSegment(network: LibvirtNetwork, guests: object): NewSegment {
   const { name, stored, live = stored, isPersistent } = network;
-  const { bridge, prefixes } = parseNetwork(stored);
-  const { forward, domain, hasDns, hasNetworkBoot, dhcp, ranges } = factsOf(stored);
-  const refuse = (reason: string) => refusal(`Cannot adopt the libvirt network ${name}: ${reason}`);
+  const { bridge, prefixes } = parseNetworkXml(stored);
+  const { forward, domain, hasDns, hasNetworkBoot, dhcp, ranges } = networkFactsOf(stored);
+  const refuse = (reason: string) => setupRefusal(`Cannot adopt the libvirt network ${name}: ${reason}`);
   if (!MODES.includes(forward) || bridge === undefined || prefixes.length === 0)
     throw refuse('libvirt runs no dnsmasq for it. If its VMs are on a bridge, pass that with --bridge');
   if (!isPersistent) throw refuse('it is transient. Define it with virsh net-define');
   if (!hasDns) throw refuse(`its DNS is off. Remove <dns enable='no'/> with virsh net-edit`);
   if (hasNetworkBoot) throw refuse('it has <bootp> or <tftp>, which need its own DHCP. Turn them into dnsmasq options');
-  const running = parseNetwork(live);
+  const running = parseNetworkXml(live);
   if (running.bridge !== bridge || JSON.stringify(running.prefixes) !== JSON.stringify(prefixes))
     throw refuse('its bridge or addresses have been edited since it started. Restart it first');
 
@@ -44,7 +44,7 @@ export function adoptedSegment(network: LibvirtNetwork, guests: object): NewSegm
 }
 
 /** The sources that show which addresses of a libvirt network are in use. */
-export interface Evidence {
+export interface LibvirtEvidence {
   /** The XML of the network. */
   readonly xml: string;
   /** libvirt's JSON file of leases. */
@@ -69,9 +69,12 @@ const NEIGHBOR_SECONDS = DAY_SECONDS;
  * Returns the address of each NIC on a segment, and the other addresses that are in use. For a running VM, its lease takes precedence; for
  * a stopped VM, its static `<host>` entry does, because it would get that address at its next start.
  */
-export function usedAddresses(segment: Segment, evidence: Evidence): { used: UsedAddress[]; notes: string[] } {
+export function usedAddresses(
+  segment: SetupSegment,
+  evidence: LibvirtEvidence,
+): { used: UsedAddress[]; notes: string[] } {
   const leases = leasesIn(evidence.leases, evidence.now);
-  const hosts = parseNetwork(evidence.xml).hosts.map((host): Sighting => ({ ...host, source: 'static host' }));
+  const hosts = parseNetworkXml(evidence.xml).hosts.map((host): Sighting => ({ ...host, source: 'static host' }));
   const neighbors = evidence.neighbors.map((each): Sighting => {
     return { ...each, source: 'neighbor', seconds: NEIGHBOR_SECONDS };
   });
@@ -104,7 +107,7 @@ export function usedAddresses(segment: Segment, evidence: Evidence): { used: Use
 }
 
 /** The MACs of a domain's NICs on a segment. */
-export function macsOn({ libvirt_network, bridge }: Segment, { interfaces }: LibvirtDomain): string[] {
+export function macsOn({ libvirt_network, bridge }: SetupSegment, { interfaces }: LibvirtDomain): string[] {
   return interfaces
     .filter((nic) => nic.bridge === bridge || (libvirt_network !== undefined && nic.network === libvirt_network))
     .flatMap(({ mac }) => mac ?? []);

@@ -1,12 +1,12 @@
-import { isTagging, parseNetwork } from '../../../provider/libvirt/definition.ts';
+import { isTagging, parseNetworkXml } from '../../../provider/libvirt/definition.ts';
 import { type ExistingVm, guestAgentClues } from '../adoption/evidence.ts';
-import type { Segment } from '../record.ts';
+import type { SetupSegment } from '../record.ts';
 import type { Libvirtd } from './libvirtd.ts';
 
 /** The domains with an untagged NIC on a plain bridge. */
-export async function existingVms(libvirtd: Libvirtd, segment: Segment): Promise<ExistingVm[]> {
+export async function existingLibvirtVms(libvirtd: Libvirtd, segment: SetupSegment): Promise<ExistingVm[]> {
   const networks = (await libvirtd.networks()).map(({ stored, live = stored }) => ({
-    ...parseNetwork(live),
+    ...parseNetworkXml(live),
     xml: live,
   }));
   // A libvirt network may be only an alias for the bridge. The definition of a stopped domain then names the network, not the bridge.

@@ -2,9 +2,9 @@ import { existsSync, lstatSync, mkdirSync, readdirSync, renameSync, rmSync, stat
 import { dirname, join } from 'node:path';
 import { HOOK_SETTINGS_PATH, hookSettings, installedHookSettings } from '../../../agent/hooks/hook-settings.ts';
 import type { AgentSettings } from '../../../agent/settings.ts';
-import { isWritten, removeSteps, SETTINGS_FOLDER, textOf, writeFile, writeSteps } from '../files.ts';
+import { isWritten, readTextIfExists, removeSteps, SETTINGS_FOLDER, writeSetupFile, writeSteps } from '../files.ts';
 import { LIBVIRT_HOOK } from '../shipped.ts';
-import { type Plan, refusal, type Step } from '../steps.ts';
+import { setupRefusal, type SetupStep, type StepPlan } from '../steps.ts';
 
 const FOLDER = '/etc/libvirt/hooks';
 export const HOOK_PATHS: readonly string[] = [join(FOLDER, 'qemu.d/ippool'), join(FOLDER, 'network.d/ippool')];
@@ -21,13 +21,15 @@ const WRAPPER_LINE = /^\s*(?:#.*|(?:export +)?IPPOOL_\w+.*|(?:exec +)?\S*vm-hook
  * Installs the agent's hook in place of config/vm-hook.sh. With both, a VM would get two allocations, and vm-hook.sh releases its address
  * at every stop.
  */
-export function planHooks(settings: AgentSettings): Plan {
+export function planHooks(settings: AgentSettings): StepPlan {
   const replaced = oldHooks();
-  const mixed = replaced.find((name) => !isOnlyOldHook(textOf(join(FOLDER, name)) ?? ''));
+  const mixed = replaced.find((name) => !isOnlyOldHook(readTextIfExists(join(FOLDER, name)) ?? ''));
   if (mixed !== undefined)
-    throw refusal(`${join(FOLDER, mixed)} calls vm-hook.sh among other things. Remove that call, which setup replaces`);
+    throw setupRefusal(
+      `${join(FOLDER, mixed)} calls vm-hook.sh among other things. Remove that call, which setup replaces`,
+    );
   const install = () => {
-    for (const path of HOOK_PATHS) writeFile(path, LIBVIRT_HOOK, 0o755);
+    for (const path of HOOK_PATHS) writeSetupFile(path, LIBVIRT_HOOK, 0o755);
     reloadDaemons();
   };
   const steps = [
@@ -40,14 +42,15 @@ export function planHooks(settings: AgentSettings): Plan {
   return { steps, notes: replaced.length > 0 ? [note] : [] };
 }
 
-export function hookRemovalSteps(): Step[] {
+export function hookRemovalSteps(): SetupStep[] {
   const replaced = qemuHooksIn(REPLACED);
   const steps = removeSteps(...HOOK_PATHS, HOOK_SETTINGS_PATH);
   if (replaced.length === 0) return steps;
   const taken = replaced
     .map((name) => join(FOLDER, name))
     .find((path) => !HOOK_PATHS.includes(path) && existsSync(path));
-  if (taken !== undefined) throw refusal(`Cannot restore ${taken} from ${REPLACED}: it exists. Remove one of the two`);
+  if (taken !== undefined)
+    throw setupRefusal(`Cannot restore ${taken} from ${REPLACED}: it exists. Remove one of the two`);
   const finish = () => {
     rmSync(REPLACED, { recursive: true });
     reloadDaemons();
@@ -71,7 +74,7 @@ export function isCurrentHook(path: string): boolean {
 export function oldHooks(): string[] {
   return qemuHooksIn(FOLDER).filter((name) => {
     const path = join(FOLDER, name);
-    const text = statSync(path, { throwIfNoEntry: false })?.isFile() ? (textOf(path) ?? '') : '';
+    const text = statSync(path, { throwIfNoEntry: false })?.isFile() ? (readTextIfExists(path) ?? '') : '';
     return COPY.test(text) || /^[^#\n]*vm-hook\.sh/m.test(text);
   });
 }
@@ -87,7 +90,7 @@ function qemuHooksIn(folder: string): string[] {
   return names.filter((name) => lstatSync(join(folder, name), { throwIfNoEntry: false }));
 }
 
-function moveStep(from: string, to: string): Step {
+function moveStep(from: string, to: string): SetupStep {
   const run = () => {
     mkdirSync(dirname(to), { recursive: true });
     renameSync(from, to);
@@ -98,7 +101,7 @@ function moveStep(from: string, to: string): Step {
 /** Sends SIGHUP to libvirt, which looks for new hooks only then and at its start. Running guests are not affected. */
 function reloadDaemons(): void {
   for (const daemon of DAEMONS) {
-    const pid = Number(textOf(`/run/${daemon}.pid`));
-    if (pid > 0 && textOf(`/proc/${pid}/comm`)?.trim() === daemon) process.kill(pid, 'SIGHUP');
+    const pid = Number(readTextIfExists(`/run/${daemon}.pid`));
+    if (pid > 0 && readTextIfExists(`/proc/${pid}/comm`)?.trim() === daemon) process.kill(pid, 'SIGHUP');
   }
 }

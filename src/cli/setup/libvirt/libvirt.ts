@@ -9,28 +9,28 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Network } from '../../../client/client.ts';
 import { formatCidr } from '../../../net/cidr.ts';
 import { plural } from '../../../plural.ts';
-import { parseNetwork } from '../../../provider/libvirt/definition.ts';
+import { parseNetworkXml } from '../../../provider/libvirt/definition.ts';
 import { flagError, type Input } from '../../parse/input.ts';
 import { bridgeNotes, bridgeSegment, guestSettings } from '../bridge.ts';
 import { configUpgradeSteps } from '../dnsmasq-config.ts';
-import { isRunning, needsRestart } from '../dnsmasq.ts';
-import { textOf } from '../files.ts';
+import { isDnsmasqRunning, needsRestart } from '../dnsmasq.ts';
+import { readTextIfExists } from '../files.ts';
 import type { Hypervisor } from '../hypervisor.ts';
-import { readLinks, readNeighbors, readRoutes, reattach } from '../links.ts';
+import { readHostInterfaces, readRecentNeighbors, readRoutes, reattach } from '../links.ts';
 import type { NewSegment } from '../networks.ts';
 import type { Programs } from '../programs.ts';
-import { bindingOf, labelOf, readRecord, type Segment } from '../record.ts';
-import { type Plan, refusal, type Step } from '../steps.ts';
+import { bindingLabelOf, bindingOf, readRecord, type SetupSegment } from '../record.ts';
+import { setupRefusal, type SetupStep, type StepPlan } from '../steps.ts';
 import { refuseSwitchPort } from '../switch-port.ts';
 import { adoptedSegment, macsOn, usedAddresses } from './adoption.ts';
-import { existingVms } from './existing-vms.ts';
+import { existingLibvirtVms } from './existing-vms.ts';
 import { hookRemovalSteps, planHooks } from './hooks.ts';
 import { Libvirtd, type LibvirtDomain, type LibvirtNetwork } from './libvirtd.ts';
-import { boundXml, factsOf, includeOption, newXml, optionsOf, unboundXml } from './network-xml.ts';
+import { boundXml, includeOption, networkFactsOf, newXml, optionsOf, unboundXml } from './network-xml.ts';
 import { DEFAULT_NAME, newNetworkSegment } from './new-network.ts';
 
 /** libvirt's part of the setup. */
-export class Libvirt implements Hypervisor {
+export class LibvirtSetup implements Hypervisor {
   readonly name = 'libvirt';
   readonly planHooks = planHooks;
   readonly hookRemovalSteps = hookRemovalSteps;
@@ -52,8 +52,8 @@ export class Libvirt implements Hypervisor {
       const names = existing.map(({ name }) => name).join(', ') || 'none';
       throw flagError('adopt', `${adopted} is not a libvirt network of this host, which has ${names}`);
     }
-    const [links, routes] = [await readLinks(this.#programs), await readRoutes(this.#programs)];
-    const definitions = existing.map(({ stored }) => parseNetwork(stored));
+    const [links, routes] = [await readHostInterfaces(this.#programs), await readRoutes(this.#programs)];
+    const definitions = existing.map(({ stored }) => parseNetworkXml(stored));
     if (bridge !== undefined) {
       const owner = definitions.find((each) => each.bridge === bridge && each.prefixes.length > 0);
       if (owner) throw flagError('bridge', `${bridge} belongs to a libvirt network: use --adopt ${owner.name}`);
@@ -62,7 +62,9 @@ export class Libvirt implements Hypervisor {
     }
     const name = input.text('name') ?? DEFAULT_NAME;
     if (existing.some((each) => each.name === name))
-      throw refusal(`The libvirt network ${name} exists. Take it over with --adopt ${name}, or choose another --name`);
+      throw setupRefusal(
+        `The libvirt network ${name} exists. Take it over with --adopt ${name}, or choose another --name`,
+      );
     const { segments } = readRecord();
     return newNetworkSegment(input, {
       onHost: [
@@ -80,14 +82,14 @@ export class Libvirt implements Hypervisor {
     });
   }
 
-  async planSegment(segment: Segment): ReturnType<Hypervisor['planSegment']> {
+  async planSegment(segment: SetupSegment): ReturnType<Hypervisor['planSegment']> {
     const { libvirt_network: name, bridge, former_dhcp } = segment;
     if (name === undefined) return { steps: [], used: [], notes: bridgeNotes(segment) };
 
     const network = await this.#find(name);
     const [start, autostart] = [this.#startStep(name), this.#autostartStep(name)];
     if (!network) {
-      if (former_dhcp) throw refusal(`The libvirt network ${name} is gone. Forget it with --undo --adopt ${name}`);
+      if (former_dhcp) throw setupRefusal(`The libvirt network ${name} is gone. Forget it with --undo --adopt ${name}`);
       const run = () => this.#libvirtd.define(newXml(segment));
       const define = { text: `Define the libvirt network ${name}, with NAT on the bridge ${bridge}`, run };
       return { steps: [define, start, autostart], used: [], notes: [] };
@@ -103,7 +105,7 @@ export class Libvirt implements Hypervisor {
       return { steps: [start, ...last], used: [], notes: isUsed ? [note] : [] };
     }
     const upgrades = configUpgradeSteps(bindingOf(segment), stored);
-    if (isCurrent && upgrades.length === 0 && isRunning(bindingOf(segment)) && !needsRestart(bindingOf(segment)))
+    if (isCurrent && upgrades.length === 0 && isDnsmasqRunning(bindingOf(segment)) && !needsRestart(bindingOf(segment)))
       return { steps: last, used: [], notes: [] };
 
     const text = `Let ippool serve DHCP in the libvirt network ${name}`;
@@ -112,15 +114,15 @@ export class Libvirt implements Hypervisor {
     if (isServed) return { steps, used: [], notes: [] };
     const evidence = {
       xml: live ?? stored,
-      leases: textOf(bindingOf(segment).leases_file ?? '') ?? '',
-      neighbors: await readNeighbors(this.#programs, bridge),
+      leases: readTextIfExists(bindingOf(segment).leases_file ?? '') ?? '',
+      neighbors: await readRecentNeighbors(this.#programs, bridge),
       domains: await this.#libvirtd.domains(),
       now: Date.now() / 1000,
     };
     return { steps, ...usedAddresses(segment, evidence) };
   }
 
-  async planRemoval(segment: Segment): Promise<Plan> {
+  async planRemoval(segment: SetupSegment): Promise<StepPlan> {
     const { libvirt_network: name, bridge, former_dhcp } = segment;
     const network = name === undefined ? undefined : await this.#find(name);
     if (former_dhcp) {
@@ -137,8 +139,8 @@ export class Libvirt implements Hypervisor {
     const running = users.filter((domain) => domain.isRunning);
     const force = name === undefined ? '. If another DHCP server serves them again, add --force' : '';
     if (running.length > 0)
-      throw refusal(
-        `Running VMs would lose their addresses on ${labelOf(segment)}. Stop them first: ${names(running)}${force}`,
+      throw setupRefusal(
+        `Running VMs would lose their addresses on ${bindingLabelOf(segment)}. Stop them first: ${names(running)}${force}`,
       );
     if (!network) return { steps: [], notes: [] };
     const run = async () => {
@@ -149,11 +151,11 @@ export class Libvirt implements Hypervisor {
     return { steps: [{ text: `Delete the libvirt network ${network.name}`, run }], notes };
   }
 
-  existingVms(segment: Segment): ReturnType<Hypervisor['existingVms']> {
-    return existingVms(this.#libvirtd, segment);
+  existingVms(segment: SetupSegment): ReturnType<Hypervisor['existingVms']> {
+    return existingLibvirtVms(this.#libvirtd, segment);
   }
 
-  async #vmsOn(segment: Segment): Promise<LibvirtDomain[]> {
+  async #vmsOn(segment: SetupSegment): Promise<LibvirtDomain[]> {
     return (await this.#libvirtd.domains()).filter((domain) => macsOn(segment, domain).length > 0);
   }
 
@@ -161,11 +163,11 @@ export class Libvirt implements Hypervisor {
     return (await this.#libvirtd.networks()).find((network) => network.name === name);
   }
 
-  #startStep(name: string): Step {
+  #startStep(name: string): SetupStep {
     return { text: `Start the libvirt network ${name}`, run: () => this.#libvirtd.change('net-start', name) };
   }
 
-  #autostartStep(name: string): Step {
+  #autostartStep(name: string): SetupStep {
     const run = () => this.#libvirtd.change('net-autostart', name);
     return { text: `Enable the libvirt network ${name} at boot`, run };
   }
@@ -180,9 +182,9 @@ export class Libvirt implements Hypervisor {
     { name, live, stored }: LibvirtNetwork,
     xml: string,
     bridge: string,
-  ): Promise<Step> {
+  ): Promise<SetupStep> {
     if (live === undefined) return { text, run: () => this.#libvirtd.define(xml) };
-    const readPorts = async () => (await readLinks(this.#programs)).filter((link) => link.bridge === bridge);
+    const readPorts = async () => (await readHostInterfaces(this.#programs)).filter((link) => link.bridge === bridge);
     const run = async () => {
       const ports = await readPorts();
       await this.#libvirtd.define(xml);
@@ -199,7 +201,7 @@ export class Libvirt implements Hypervisor {
         throw error;
       } finally {
         // A guest may have stopped meanwhile.
-        const present = new Set((await readLinks(this.#programs)).map((link) => link.name));
+        const present = new Set((await readHostInterfaces(this.#programs)).map((link) => link.name));
         for (const port of ports)
           if (present.has(port.name) && present.has(bridge)) await reattach(this.#programs, port, bridge);
       }
@@ -210,18 +212,21 @@ export class Libvirt implements Hypervisor {
   }
 }
 
-function isIncluded(xml: string, segment: Segment): boolean {
-  return factsOf(xml).options.includes(includeOption(bindingOf(segment).dnsmasq));
+function isIncluded(xml: string, segment: SetupSegment): boolean {
+  return networkFactsOf(xml).options.includes(includeOption(bindingOf(segment).dnsmasq));
 }
 
-function hasOptions(xml: string, segment: Segment): boolean {
-  return optionsOf(segment).every((option) => factsOf(xml).options.includes(option));
+function hasOptions(xml: string, segment: SetupSegment): boolean {
+  return optionsOf(segment).every((option) => networkFactsOf(xml).options.includes(option));
 }
 
-function isRestored(xml: string, segment: Segment): boolean {
-  return !isIncluded(xml, segment) && isDeepStrictEqual(factsOf(xml).dhcp, factsOf(unboundXml(xml, segment)).dhcp);
+function isRestored(xml: string, segment: SetupSegment): boolean {
+  return (
+    !isIncluded(xml, segment) &&
+    isDeepStrictEqual(networkFactsOf(xml).dhcp, networkFactsOf(unboundXml(xml, segment)).dhcp)
+  );
 }
 
-function isBound(xml: string, segment: Segment): boolean {
-  return isIncluded(xml, segment) && !parseNetwork(xml).hasDhcp;
+function isBound(xml: string, segment: SetupSegment): boolean {
+  return isIncluded(xml, segment) && !parseNetworkXml(xml).hasDhcp;
 }

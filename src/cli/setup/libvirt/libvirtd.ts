@@ -1,7 +1,7 @@
-import { type DomainDefinition, parseDomain, parseNetwork } from '../../../provider/libvirt/definition.ts';
+import { type DomainDefinition, parseDomain, parseNetworkXml } from '../../../provider/libvirt/definition.ts';
 import { Virsh } from '../../../provider/libvirt/virsh.ts';
-import type { GuestAddress } from '../adoption/evidence.ts';
-import { type Programs, TIMEOUT_MS } from '../programs.ts';
+import type { GuestAgentAddress } from '../adoption/evidence.ts';
+import { PROGRAM_TIMEOUT_MS, type Programs } from '../programs.ts';
 
 const URI = 'qemu:///system';
 
@@ -40,7 +40,7 @@ export class Libvirtd {
     ]);
     const live = await this.#each('net-dumpxml', active);
     return [...(await this.#each('net-dumpxml --inactive', all))].map(([uuid, stored]) => ({
-      name: parseNetwork(stored).name,
+      name: parseNetworkXml(stored).name,
       live: live.get(uuid),
       stored,
       isPersistent: persistent.includes(uuid),
@@ -71,7 +71,7 @@ export class Libvirtd {
   }
 
   /** The addresses that the guest agent of a running domain reports; empty if it has no agent. */
-  async guestAddresses(uuid: string): Promise<GuestAddress[]> {
+  async guestAddresses(uuid: string): Promise<GuestAgentAddress[]> {
     // This command needs a read-write connection. Unlike qemu-agent-command, it does not mark the domain as tainted.
     const command = ['domifaddr', uuid, '--source', 'agent', '--full'];
     const { stdout } = await this.#programs.attempt('virsh', '--quiet', '--connect', URI, ...command);
@@ -95,5 +95,5 @@ export class Libvirtd {
 }
 
 function deadline(): AbortSignal {
-  return AbortSignal.timeout(TIMEOUT_MS);
+  return AbortSignal.timeout(PROGRAM_TIMEOUT_MS);
 }

@@ -6,7 +6,7 @@ import { parseXml, XmlElement, XmlText } from '@rgrove/parse-xml';
 import { formatAddress } from '../../../net/address.ts';
 import { firstHost, parseCidr } from '../../../net/cidr.ts';
 import { below, escape } from '../../../provider/libvirt/definition.ts';
-import { bindingOf, type Segment } from '../record.ts';
+import { bindingOf, type SetupSegment } from '../record.ts';
 import { restoreDhcp } from './former-dhcp.ts';
 
 const NAMESPACE = 'http://libvirt.org/schemas/network/dnsmasq/1.0';
@@ -14,7 +14,7 @@ const NAMESPACE = 'http://libvirt.org/schemas/network/dnsmasq/1.0';
 /** Without this option, libvirt tells guests only to autoconfigure IPv6 addresses (SLAAC), and most of them never ask DHCPv6. */
 export const ANNOUNCE_DHCPV6 = 'enable-ra';
 
-/** What setup needs to know beyond the provider's `parseNetwork`. */
+/** What setup needs to know beyond the provider's `parseNetworkXml`. */
 export interface NetworkFacts {
   /** The forward mode, or `none` for an isolated network. */
   readonly forward: string;
@@ -29,7 +29,7 @@ export interface NetworkFacts {
   readonly options: readonly string[];
 }
 
-export function factsOf(xml: string): NetworkFacts {
+export function networkFactsOf(xml: string): NetworkFacts {
   const root = parse(xml);
   const [forward] = below(root, 'forward');
   const dhcp = below(root, 'ip').flatMap((ip) => {
@@ -52,7 +52,7 @@ export function includeOption(folder: string): string {
 }
 
 /** Returns the XML of a new, bound NAT network. The host gets the first address of each subnet. */
-export function newXml(segment: Segment): string {
+export function newXml(segment: SetupSegment): string {
   const { libvirt_network: name = '', bridge, networks } = segment;
   const domain = networks[0]?.domain;
   const cidrs = networks.flatMap(({ cidr }) => parseCidr(cidr) ?? []);
@@ -78,7 +78,7 @@ export function newXml(segment: Segment): string {
 }
 
 /** Removes a network's own DHCP settings from its XML, and makes its dnsmasq read the agent's files. Everything else is kept. */
-export function boundXml(xml: string, segment: Segment): string {
+export function boundXml(xml: string, segment: SetupSegment): string {
   const root = parse(unboundXml(xml, { ...segment, former_dhcp: {} }));
   for (const ip of below(root, 'ip')) remove(ip, below(ip, 'dhcp'));
   root.attributes['xmlns:dnsmasq'] = NAMESPACE;
@@ -90,7 +90,7 @@ export function boundXml(xml: string, segment: Segment): string {
 }
 
 /** Reverses {@link boundXml}, and keeps any edits that were made since. */
-export function unboundXml(xml: string, segment: Segment): string {
+export function unboundXml(xml: string, segment: SetupSegment): string {
   const root = parse(xml);
   for (const options of below(root, 'dnsmasq:options')) {
     const all = below(options, 'dnsmasq:option');
@@ -105,7 +105,7 @@ export function unboundXml(xml: string, segment: Segment): string {
 }
 
 /** The options that a bound network gives its dnsmasq. */
-export function optionsOf(segment: Segment): string[] {
+export function optionsOf(segment: SetupSegment): string[] {
   const hasIpv6 = segment.networks.some(({ cidr }) => cidr.includes(':'));
   return [includeOption(bindingOf(segment).dnsmasq), ...(hasIpv6 ? [ANNOUNCE_DHCPV6] : [])];
 }

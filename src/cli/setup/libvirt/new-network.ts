@@ -1,7 +1,7 @@
 import { formatCidr, parseCidr } from '../../../net/cidr.ts';
 import { flagError, type Input } from '../../parse/input.ts';
 import { guestSettings } from '../bridge.ts';
-import { isOverlap, type NewSegment } from '../networks.ts';
+import { doCidrsOverlap, type NewSegment } from '../networks.ts';
 
 export const DEFAULT_NAME = 'ippool';
 /** ICANN reserves .internal for private use. */
@@ -26,7 +26,7 @@ export function newNetworkSegment(input: Input, { onHost, inService, bridges }: 
     if (!cidr) throw flagError('cidr', `must be a network such as 10.20.0.0/24, not ${text}`);
     if (cidr.family === 4 ? cidr.prefixLength > 30 : cidr.prefixLength !== 64)
       throw flagError('cidr', `must be a /30 or larger for IPv4, and a /64 for IPv6, not ${text}`);
-    const other = onHost.find((each) => isOverlap(each, text));
+    const other = onHost.find((each) => doCidrsOverlap(each, text));
     if (other !== undefined) throw flagError('cidr', `${text} overlaps ${other}, which this host uses: choose another`);
     return cidr;
   });
@@ -49,7 +49,7 @@ function freeSubnet(taken: readonly string[]): string {
   const candidates = ['10.20', '172.30', '192.168'].flatMap((start) => {
     return Array.from({ length: 256 }, (_, third) => `${start}.${third}.0/24`);
   });
-  const free = candidates.find((cidr) => !taken.some((other) => isOverlap(other, cidr)));
+  const free = candidates.find((cidr) => !taken.some((other) => doCidrsOverlap(other, cidr)));
   if (free === undefined) throw flagError('cidr', 'is missing, and the default subnets are in use: pass a free one');
   return free;
 }

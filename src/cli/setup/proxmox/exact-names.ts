@@ -1,21 +1,21 @@
 // Before version 0.4.0, the agent did not serve a NIC that reaches a VLAN by another name, as through an SDN vnet. Such a guest has its
 // address from somewhere else, and an upgrade must not change that.
 import { ProxmoxFiles } from '../../../agent/proxmox/cluster.ts';
-import { boundNics, isIgnored, isTemplate, labelOf } from '../../../agent/proxmox/config.ts';
-import { DEFAULT_SETTINGS_FILE, readSettingsFile, withDefaults } from '../../../agent/settings.ts';
+import { boundNics, guestLabelOf, isIgnored, isTemplate } from '../../../agent/proxmox/config.ts';
+import { DEFAULT_SETTINGS_FILE, readAgentSettingsFile, withDefaults } from '../../../agent/settings.ts';
 import { shellWord } from '../../../shell-quote.ts';
 import { readAgentStatus } from '../agent-status.ts';
 import { jsonText, writeSteps } from '../files.ts';
-import { type Plan, planOf } from '../steps.ts';
+import { planOf, type StepPlan } from '../steps.ts';
 
 /** Sets `exact_name` on each binding that would give such a guest a new address. The steps must run before the agent restarts. */
-export function planExactNames(): Promise<Plan> {
+export function planExactNames(): Promise<StepPlan> {
   // The upgrade of the hooks reads the same files, and reports what is wrong with them.
   return plan().catch(() => planOf([]));
 }
 
-async function plan(): Promise<Plan> {
-  const settings = readSettingsFile(DEFAULT_SETTINGS_FILE);
+async function plan(): Promise<StepPlan> {
+  const settings = readAgentSettingsFile(DEFAULT_SETTINGS_FILE);
   if (settings.hypervisor !== 'proxmox') return planOf([]);
   const status = await readAgentStatus(withDefaults(settings).socket);
   if (!status || !/^0\.[0-3]\./.test(status.agent.version ?? '0.1.0')) return planOf([]);
@@ -30,7 +30,7 @@ async function plan(): Promise<Plan> {
     const kept = boundNics(options, exact, files.vlans).map(({ device }) => device);
     return boundNics(options, settings.bindings, files.vlans)
       .filter(({ device, dhcpFamilies }) => !kept.includes(device) && (kind === 'VM' || dhcpFamilies.length > 0))
-      .map(({ binding }) => ({ binding, guest: labelOf(config) }));
+      .map(({ binding }) => ({ binding, guest: guestLabelOf(config) }));
   });
   if (newlyServed.length === 0) return planOf([]);
 

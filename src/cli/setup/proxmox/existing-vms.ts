@@ -1,10 +1,17 @@
 import type { Process } from '../../../agent/proxmox/cluster.ts';
-import { boundNics, HOOKSCRIPT, isIgnored, isTemplate, nameOf, type VmConfig } from '../../../agent/proxmox/config.ts';
+import {
+  boundNics,
+  guestNameOf,
+  HOOKSCRIPT,
+  isIgnored,
+  isTemplate,
+  type VmConfig,
+} from '../../../agent/proxmox/config.ts';
 import type { Vlans } from '../../../agent/proxmox/vlans.ts';
 import { isObject } from '../../../input/json.ts';
-import { type Clue, type ExistingVm, type GuestAddress, guestAgentClues } from '../adoption/evidence.ts';
+import { type Clue, type ExistingVm, type GuestAgentAddress, guestAgentClues } from '../adoption/evidence.ts';
 import type { Programs } from '../programs.ts';
-import { bindingOf, type Segment } from '../record.ts';
+import { bindingOf, type SetupSegment } from '../record.ts';
 
 interface Node {
   readonly configs: readonly VmConfig[];
@@ -15,9 +22,9 @@ interface Node {
 }
 
 /** The guests with a NIC on a bridge. Unless all are served, a container counts only if it has a hookscript. */
-export function existingVms(
+export function existingProxmoxVms(
   { configs, processes, vlans, servesAll }: Node,
-  segment: Segment,
+  segment: SetupSegment,
   programs: Programs,
 ): ExistingVm[] {
   return configs.flatMap((config) => {
@@ -39,11 +46,11 @@ export function existingVms(
       ...(isRunning ? guestAgentClues(await askGuest(config, programs), macs) : []),
     ];
     const missingHook = lacksHook ? `qm set ${vmid} --hookscript ${HOOKSCRIPT}` : undefined;
-    return { id, vmid, name: nameOf(config), isRunning, macs, clues, missingHook };
+    return { id, vmid, name: guestNameOf(config), isRunning, macs, clues, missingHook };
   });
 }
 
-async function askGuest({ kind, vmid, options }: VmConfig, programs: Programs): Promise<GuestAddress[]> {
+async function askGuest({ kind, vmid, options }: VmConfig, programs: Programs): Promise<GuestAgentAddress[]> {
   if (kind === 'VM') {
     if (options.agent === undefined) return [];
     return guestAddressesIn((await programs.attempt('qm', 'guest', 'cmd', vmid, 'network-get-interfaces')).stdout);
@@ -71,7 +78,7 @@ async function askGuest({ kind, vmid, options }: VmConfig, programs: Programs): 
 }
 
 /** Reads the result of `guest-network-get-interfaces`; see qemu-ga-ref(7). */
-function guestAddressesIn(json: string): GuestAddress[] {
+function guestAddressesIn(json: string): GuestAgentAddress[] {
   return objectsIn(jsonIn(json)).flatMap((nic) =>
     objectsIn(nic['ip-addresses']).map((address) => ({
       mac: textIn(nic['hardware-address']),

@@ -1,6 +1,6 @@
 import { type Vlan, vlanInName } from '../../../agent/proxmox/vlans.ts';
 import { flagError } from '../../parse/input.ts';
-import type { Link } from '../links.ts';
+import type { HostInterface } from '../links.ts';
 
 /**
  * Returns the bridge and the VLAN tag that the link `wanted` is connected to. The link is either that VLAN's interface, or a bridge that
@@ -10,7 +10,7 @@ import type { Link } from '../links.ts';
  *
  * @throws PoolError if `wanted` names a VLAN, but would not reach the guests that have its tag
  */
-export function vlanOf(links: readonly Link[], wanted: string): Vlan | undefined {
+export function vlanOf(links: readonly HostInterface[], wanted: string): Vlan | undefined {
   const bridgeNamed = (name: string | undefined) => links.find((link) => link.name === name && link.isBridge);
   const link = links.find(({ name }) => name === wanted);
   if (link?.isBridge) {

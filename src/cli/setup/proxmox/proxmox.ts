@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { HOOK_SETTINGS_PATH, hookSettings, installedHookSettings } from '../../../agent/hooks/hook-settings.ts';
-import { type Cluster, type Process, ProxmoxFiles } from '../../../agent/proxmox/cluster.ts';
+import { type Process, type ProxmoxCluster, ProxmoxFiles } from '../../../agent/proxmox/cluster.ts';
 import { boundNics, HOOKSCRIPT, IGNORE_TAG, isIgnored, type VmConfig } from '../../../agent/proxmox/config.ts';
 import { sharedFolderOf } from '../../../agent/proxmox/shared-files.ts';
 import { vlanInName, type Vlans } from '../../../agent/proxmox/vlans.ts';
@@ -8,22 +8,22 @@ import type { AgentSettings } from '../../../agent/settings.ts';
 import type { Network } from '../../../client/client.ts';
 import { flagError, type Input } from '../../parse/input.ts';
 import { bridgeNotes, bridgeSegment } from '../bridge.ts';
-import { isWritten, removeSteps, writeFile, writeSteps } from '../files.ts';
+import { isWritten, removeSteps, writeSetupFile, writeSteps } from '../files.ts';
 import type { Hypervisor } from '../hypervisor.ts';
-import { readLinks, readRoutes } from '../links.ts';
+import { readHostInterfaces, readRoutes } from '../links.ts';
 import type { NewSegment } from '../networks.ts';
 import type { Programs } from '../programs.ts';
-import { bindingOf, labelOf, type Segment } from '../record.ts';
+import { bindingLabelOf, bindingOf, type SetupSegment } from '../record.ts';
 import { PROXMOX_HOOK } from '../shipped.ts';
-import { type Plan, refusal, type Step } from '../steps.ts';
+import { setupRefusal, type SetupStep, type StepPlan } from '../steps.ts';
 import { switchVlanOf } from '../switch-port.ts';
-import { existingVms } from './existing-vms.ts';
+import { existingProxmoxVms } from './existing-vms.ts';
 import { vlanOf } from './links.ts';
 
 /** Proxmox VE's part of the setup. */
 export class Proxmox implements Hypervisor {
   readonly name = 'proxmox';
-  readonly cluster: Cluster;
+  readonly cluster: ProxmoxCluster;
   readonly vlans: Vlans;
   /** The path of the hookscript. */
   readonly hook: string;
@@ -33,7 +33,7 @@ export class Proxmox implements Hypervisor {
 
   private constructor(
     programs: Programs,
-    { cluster, vlans, processes }: { cluster: Cluster; vlans: Vlans; processes: readonly Process[] },
+    { cluster, vlans, processes }: { cluster: ProxmoxCluster; vlans: Vlans; processes: readonly Process[] },
     hook: string,
     servesAll: boolean,
   ) {
@@ -50,7 +50,7 @@ export class Proxmox implements Hypervisor {
     for (const program of ['qm', 'pvesm', 'dnsmasq', 'curl', 'ip'] as const) programs.require(program);
     const files = new ProxmoxFiles();
     const cluster = await files.cluster().catch((error: unknown) => {
-      throw refusal((error as Error).message);
+      throw setupRefusal((error as Error).message);
     });
     const hook = (await programs.run('pvesm', 'path', HOOKSCRIPT)).trim();
     return new Proxmox(programs, { cluster, vlans: files.vlans, processes: await files.processes() }, hook, servesAll);
@@ -68,7 +68,7 @@ export class Proxmox implements Hypervisor {
   async newSegment(input: Input, networks: readonly Network[]): Promise<NewSegment> {
     const bridge = input.text('bridge');
     if (bridge === undefined) throw flagError('bridge', 'is missing: pass the bridge of the VMs, such as vmbr0');
-    const [links, routes] = [await readLinks(this.#programs), await readRoutes(this.#programs)];
+    const [links, routes] = [await readHostInterfaces(this.#programs), await readRoutes(this.#programs)];
     const vlan = (await switchVlanOf(this.#programs, links, bridge)) ?? vlanOf(links, bridge);
     const servable = links.map((link) => (vlan && link.name === bridge ? { ...link, isBridge: true } : link));
     const segment = bridgeSegment(bridge, input, { links: servable, routes, networks });
@@ -76,16 +76,16 @@ export class Proxmox implements Hypervisor {
     return vlan && !isDeepStrictEqual(vlan, vlanInName(bridge)) ? { ...segment, vlan } : segment;
   }
 
-  planSegment(segment: Segment): ReturnType<Hypervisor['planSegment']> {
+  planSegment(segment: SetupSegment): ReturnType<Hypervisor['planSegment']> {
     const note = this.#servesAll
       ? `Every VM and container on ${segment.bridge} gets an address. To leave one out, give it the tag ${IGNORE_TAG}.`
       : `Only guests with the hookscript get addresses. Add --all-guests, or set it on each VM or template: qm set VMID --hookscript ${HOOKSCRIPT}`;
     return Promise.resolve({ steps: [], used: [], notes: bridgeNotes(segment, note) });
   }
 
-  existingVms(segment: Segment): ReturnType<Hypervisor['existingVms']> {
+  existingVms(segment: SetupSegment): ReturnType<Hypervisor['existingVms']> {
     return Promise.resolve(
-      existingVms(
+      existingProxmoxVms(
         { configs: this.vms, processes: this.#processes, vlans: this.vlans, servesAll: this.#servesAll },
         segment,
         this.#programs,
@@ -93,7 +93,7 @@ export class Proxmox implements Hypervisor {
     );
   }
 
-  planRemoval(segment: Segment): Promise<Plan> {
+  planRemoval(segment: SetupSegment): Promise<StepPlan> {
     const running = this.vms.filter((config) => {
       const { vmid, options } = config;
       const isWanted = options.hookscript !== undefined || (this.#servesAll && !isIgnored(config));
@@ -102,12 +102,12 @@ export class Proxmox implements Hypervisor {
     });
     if (running.length === 0) return Promise.resolve({ steps: [], notes: [] });
     const vmids = running.map(({ vmid }) => vmid).join(', ');
-    throw refusal(
-      `Running VMs would lose their addresses on ${labelOf(segment)}. Stop or migrate them first: ${vmids}. If another DHCP server serves them again, add --force`,
+    throw setupRefusal(
+      `Running VMs would lose their addresses on ${bindingLabelOf(segment)}. Stop or migrate them first: ${vmids}. If another DHCP server serves them again, add --force`,
     );
   }
 
-  planHooks(settings: AgentSettings): Plan {
+  planHooks(settings: AgentSettings): StepPlan {
     const { node } = this.cluster;
     // The agent recognizes the other nodes of its cluster by host names of the form NODE or NODE.DOMAIN.
     if (!`${settings.host}.`.startsWith(`${node}.`))
@@ -115,7 +115,7 @@ export class Proxmox implements Hypervisor {
         'host',
         `must be ${node}, the name of this node, or ${node}.DOMAIN with one domain for the cluster`,
       );
-    const install = { text: `Install ${this.hook}`, run: () => writeFile(this.hook, PROXMOX_HOOK, 0o755) };
+    const install = { text: `Install ${this.hook}`, run: () => writeSetupFile(this.hook, PROXMOX_HOOK, 0o755) };
     const steps = [
       ...writeSteps(HOOK_SETTINGS_PATH, hookSettings(settings, installedHookSettings())),
       ...(this.hasCurrentHook ? [] : [install]),
@@ -123,12 +123,12 @@ export class Proxmox implements Hypervisor {
     return { steps, notes: [] };
   }
 
-  stateRemovalSteps(): Step[] {
+  stateRemovalSteps(): SetupStep[] {
     return removeSteps(sharedFolderOf(this.cluster.node));
   }
 
   /** Removes the hookscript from the guests before deleting its file, because Proxmox refuses to start a VM whose hookscript is missing. */
-  hookRemovalSteps(): Step[] {
+  hookRemovalSteps(): SetupStep[] {
     const detachments = this.vms
       .filter(({ options }) => options.hookscript === HOOKSCRIPT)
       .map(({ kind, vmid }) => ({

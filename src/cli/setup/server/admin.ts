@@ -5,10 +5,10 @@ import { nodeFetch } from '../../../client/node-fetch.ts';
 import { setIn } from '../../../config/environment.ts';
 import { newSecret } from '../../../http/secret.ts';
 import { servedCertificate } from '../../doctor/certificates.ts';
-import { SETTINGS_FOLDER, textOf, writeFile } from '../files.ts';
+import { readTextIfExists, SETTINGS_FOLDER, writeSetupFile } from '../files.ts';
 import { ifPermitted } from '../service.ts';
-import { refusal, type Step } from '../steps.ts';
-import { autoCaOf, isThisService, PUBLIC_CA_PATH, TIMEOUT_MS, urlOf } from './endpoint.ts';
+import { setupRefusal, type SetupStep } from '../steps.ts';
+import { autoCaOf, ENDPOINT_TIMEOUT_MS, isThisService, PUBLIC_CA_PATH, serviceUrlOf } from './endpoint.ts';
 import { rootLogin } from './root-login.ts';
 import type { ServiceSettings } from './settings.ts';
 
@@ -25,7 +25,7 @@ export class Admin {
   readonly #connect: Connect;
 
   private constructor(connect: Connect, tokens: readonly string[], secret?: string) {
-    const saved = secretIn(ADMIN_TOKEN_PATH);
+    const saved = savedSecretIn(ADMIN_TOKEN_PATH);
     this.#connect = connect;
     this.tokens = tokens;
     this.secret = secret ?? saved ?? newSecret();
@@ -33,7 +33,7 @@ export class Admin {
 
   /** Returns a stand-in for a dry run, which does not start the service and assumes that it has no tokens. */
   static ofStoppedService({ host, users }: ServiceSettings): Admin {
-    return new Admin((token) => new Client({ server: urlOf('http', host, users.port), token }), []);
+    return new Admin((token) => new Client({ server: serviceUrlOf('http', host, users.port), token }), []);
   }
 
   /** @throws PoolError if the service requires a token and no admin token is at hand; Unreachable */
@@ -43,7 +43,7 @@ export class Admin {
     const { port, adminToken } = settings.users;
     const login = rootLogin(env);
     const saved = login && (await isThisService(login.server, port)) ? login.token : undefined;
-    for (const secret of new Set([saved, secretIn(ADMIN_TOKEN_PATH), setIn(env, 'IPPOOL_TOKEN'), adminToken])) {
+    for (const secret of new Set([saved, savedSecretIn(ADMIN_TOKEN_PATH), setIn(env, 'IPPOOL_TOKEN'), adminToken])) {
       const tokens = SECRET.test(secret ?? '') && (await ifPermitted(connect(secret).tokens.list()));
       if (tokens)
         return new Admin(
@@ -52,7 +52,7 @@ export class Admin {
           secret,
         );
     }
-    throw refusal(
+    throw setupRefusal(
       `The service requires a token, and neither IPPOOL_TOKEN nor ${ADMIN_TOKEN_PATH} has a valid admin token. Set IPPOOL_TOKEN to one`,
     );
   }
@@ -67,14 +67,14 @@ export class Admin {
     const hosts = await (this.tokens.length > 0 ? this.client : this.#connect()).hosts.list();
     const names = hosts.filter(({ name, status }) => status === 'online' && name !== own).map(({ name }) => name);
     if (names.length > 0)
-      throw refusal(
+      throw setupRefusal(
         `These hosts would lose their connection, and could not start new VMs: ${names.join(', ')}. ${remedy}`,
       );
   }
 
-  firstTokenSteps(): Step[] {
+  firstTokenSteps(): SetupStep[] {
     const run = () => {
-      writeFile(ADMIN_TOKEN_PATH, `${this.secret}\n`, 0o600);
+      writeSetupFile(ADMIN_TOKEN_PATH, `${this.secret}\n`, 0o600);
       return this.#connect().tokens.create({ name: 'admin', role: 'admin', secret: this.secret });
     };
     return this.tokens.length > 0 ? [] : [{ text: `Create the token admin in ${ADMIN_TOKEN_PATH}`, run }];
@@ -100,8 +100,8 @@ export class Admin {
   }
 }
 
-export function secretIn(path: string): string | undefined {
-  return SECRET.exec(textOf(path)?.trim() ?? '')?.[0];
+export function savedSecretIn(path: string): string | undefined {
+  return SECRET.exec(readTextIfExists(path)?.trim() ?? '')?.[0];
 }
 
 /**
@@ -110,11 +110,18 @@ export function secretIn(path: string): string | undefined {
  */
 async function connectorOf(settings: ServiceSettings): Promise<Connect> {
   const { host, users } = settings;
-  const hasTls = (await servedCertificate(urlOf('https', host, users.port), TIMEOUT_MS)) !== undefined;
+  const hasTls = (await servedCertificate(serviceUrlOf('https', host, users.port), ENDPOINT_TIMEOUT_MS)) !== undefined;
   const current = users.tls?.current.cert ?? autoCaOf(settings.configWith(settings.tlsVariables([])));
-  const ca = [current, textOf(PUBLIC_CA_PATH)].filter((pem) => pem !== undefined);
+  const ca = [current, readTextIfExists(PUBLIC_CA_PATH)].filter((pem) => pem !== undefined);
   const tls = { ca, allowPartialTrustChain: true, checkServerIdentity: () => undefined };
-  const server = urlOf(hasTls ? 'https' : 'http', host, users.port);
+  const server = serviceUrlOf(hasTls ? 'https' : 'http', host, users.port);
   return (token) =>
-    new Client({ server, token, actor: 'root', fetch: nodeFetch(undefined, tls), timeout: TIMEOUT_MS, strict: true });
+    new Client({
+      server,
+      token,
+      actor: 'root',
+      fetch: nodeFetch(undefined, tls),
+      timeout: ENDPOINT_TIMEOUT_MS,
+      strict: true,
+    });
 }

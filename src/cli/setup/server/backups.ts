@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { parseEnv } from 'node:util';
 import { seriesIn } from '../../backup/series.ts';
-import { SETTINGS_FOLDER, textOf, writeFile } from '../files.ts';
+import { readTextIfExists, SETTINGS_FOLDER, writeSetupFile } from '../files.ts';
 import type { Programs } from '../programs.ts';
 import { BACKUP_TIMER, BACKUP_UNIT } from '../shipped.ts';
-import type { Step } from '../steps.ts';
-import { Unit } from '../systemd.ts';
+import type { SetupStep } from '../steps.ts';
+import { SystemdUnit } from '../systemd.ts';
 import type { Admin } from './admin.ts';
 import { textWith, type Variables, writeOrRemove } from './variables.ts';
 
@@ -13,22 +13,22 @@ import { textWith, type Variables, writeOrRemove } from './variables.ts';
 export const BACKUP_FOLDER = '/var/lib/ippool-backups';
 const BACKUP_SETTINGS = join(SETTINGS_FOLDER, 'backup.env');
 
-export function backupUnits(programs: Programs): { readonly service: Unit; readonly timer: Unit } {
+export function backupUnits(programs: Programs): { readonly service: SystemdUnit; readonly timer: SystemdUnit } {
   return {
-    service: new Unit('ippool-backup.service', BACKUP_UNIT, programs),
-    timer: new Unit('ippool-backup.timer', BACKUP_TIMER, programs),
+    service: new SystemdUnit('ippool-backup.service', BACKUP_UNIT, programs),
+    timer: new SystemdUnit('ippool-backup.timer', BACKUP_TIMER, programs),
   };
 }
 
-export async function backupTokenSteps(admin: Admin): Promise<Step[]> {
-  const former = textOf(BACKUP_SETTINGS) ?? '';
+export async function backupTokenSteps(admin: Admin): Promise<SetupStep[]> {
+  const former = readTextIfExists(BACKUP_SETTINGS) ?? '';
   const variables: NodeJS.ProcessEnv = parseEnv(former);
   if (await admin.accepts(variables.IPPOOL_TOKEN)) return [];
   // Choose an unused name, because an existing backup token may be in use on another machine.
   let name = 'backup';
   for (let number = 2; admin.tokens.includes(name); number++) name = `backup-${number}`;
   const others = former.replaceAll(/^\s*IPPOOL_TOKEN=.*\n?/gm, '');
-  const save = (secret: string) => writeFile(BACKUP_SETTINGS, `IPPOOL_TOKEN=${secret}\n${others}`, 0o600);
+  const save = (secret: string) => writeSetupFile(BACKUP_SETTINGS, `IPPOOL_TOKEN=${secret}\n${others}`, 0o600);
   return [
     {
       text: `Create the token ${name} in ${BACKUP_SETTINGS}`,
@@ -42,7 +42,7 @@ export async function backupTokenSteps(admin: Admin): Promise<Step[]> {
  *
  * @param variables the variables with which the backup reaches the service
  */
-export async function backupSteps(variables: Variables, admin: Admin, programs: Programs): Promise<Step[]> {
+export async function backupSteps(variables: Variables, admin: Admin, programs: Programs): Promise<SetupStep[]> {
   const { service, timer } = backupUnits(programs);
   const changes = [...settingsSteps(variables), ...service.installSteps(), ...timer.installSteps()];
   const starts = await timer.startSteps(false);
@@ -53,7 +53,7 @@ export async function backupSteps(variables: Variables, admin: Admin, programs: 
 }
 
 /** @param hasTimer whether setup has enabled the timer; the user's own timer keeps running */
-export async function backupRemovalSteps(hasTimer: boolean, programs: Programs): Promise<Step[]> {
+export async function backupRemovalSteps(hasTimer: boolean, programs: Programs): Promise<SetupStep[]> {
   const { service, timer } = backupUnits(programs);
   const removals = hasTimer
     ? [...(await timer.stopSteps()), ...timer.uninstallSteps(), ...service.uninstallSteps()]
@@ -61,8 +61,8 @@ export async function backupRemovalSteps(hasTimer: boolean, programs: Programs):
   return [...removals, ...settingsSteps({})];
 }
 
-function settingsSteps(variables: Variables): Step[] {
-  if (textWith(BACKUP_SETTINGS, variables) === (textOf(BACKUP_SETTINGS) ?? '')) return [];
+function settingsSteps(variables: Variables): SetupStep[] {
+  if (textWith(BACKUP_SETTINGS, variables) === (readTextIfExists(BACKUP_SETTINGS) ?? '')) return [];
   const run = () => writeOrRemove(BACKUP_SETTINGS, textWith(BACKUP_SETTINGS, variables));
   return [{ text: `Update ${BACKUP_SETTINGS}`, run }];
 }

@@ -6,13 +6,13 @@ import type { Context } from '../../command.ts';
 import { isSameServer } from '../../connect/login.ts';
 import { readText } from '../../file.ts';
 import { Input } from '../../parse/input.ts';
-import { textOf } from '../files.ts';
+import { readTextIfExists } from '../files.ts';
 import { serviceUnit, tlsConfigOf } from '../local-service.ts';
 import { Programs } from '../programs.ts';
 import { readRecord } from '../record.ts';
 import { environmentOf } from '../service-data.ts';
-import { ADMIN_TOKEN_PATH, secretIn } from './admin.ts';
-import { endpointOf, PUBLIC_CA_PATH } from './endpoint.ts';
+import { ADMIN_TOKEN_PATH, savedSecretIn } from './admin.ts';
+import { PUBLIC_CA_PATH, serviceEndpointOf } from './endpoint.ts';
 import { readAgent } from './local-agent.ts';
 import { rootLogin } from './root-login.ts';
 
@@ -35,7 +35,7 @@ export async function withOwnServer(context: Context): Promise<Context> {
   const named = flags.server ?? setIn(env, 'IPPOOL_SERVER') ?? readAgent()?.server ?? url;
   if (!isSameServer(String(named), url) || (port !== undefined && port !== new URL(url).port)) return context;
   const login = rootLogin(env);
-  const token = login && isSameServer(login.server, url) ? login.token : secretIn(ADMIN_TOKEN_PATH);
+  const token = login && isSameServer(login.server, url) ? login.token : savedSecretIn(ADMIN_TOKEN_PATH);
   const variables = {
     IPPOOL_SERVER: url,
     IPPOOL_CACERT: setIn(env, 'IPPOOL_CACERT') ?? caFile,
@@ -57,9 +57,9 @@ async function configuredServer({ input, env }: Context): Promise<OwnServer | un
   const config = isNamed || input.on('undo') ? undefined : tlsConfigOf(unit);
   if (!config) return undefined;
   const given = input.text('cacert') ?? setIn(env, 'IPPOOL_CACERT');
-  const { url, ca } = await endpointOf(config, given && readText(given, '--cacert'));
+  const { url, ca } = await serviceEndpointOf(config, given && readText(given, '--cacert'));
   if (ca() === undefined) return { url, caFile: undefined };
-  if (ca() === textOf(PUBLIC_CA_PATH)) return { url, caFile: PUBLIC_CA_PATH };
+  if (ca() === readTextIfExists(PUBLIC_CA_PATH)) return { url, caFile: PUBLIC_CA_PATH };
   return {
     url,
     caFile: config.autoTls ? join(config.autoTls.dir, CA_CERTIFICATE) : environmentOf(unit).IPPOOL_TLS_CERT,

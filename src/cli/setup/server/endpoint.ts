@@ -12,16 +12,16 @@ import { machineAddresses } from '../../../config/machine-names.ts';
 import { isLoopback } from '../../../config/setting-parsers.ts';
 import { certificatesIn } from '../../../process/certificates.ts';
 import { flagError } from '../../parse/input.ts';
-import { SETTINGS_FOLDER, textOf } from '../files.ts';
+import { readTextIfExists, SETTINGS_FOLDER } from '../files.ts';
 import { CA_PATH } from '../service.ts';
-import { refusal } from '../steps.ts';
+import { setupRefusal } from '../steps.ts';
 
 /** A copy of the CA's certificate that every user can read. */
 export const PUBLIC_CA_PATH = join(SETTINGS_FOLDER, 'server-ca.pem');
 export const LOOPBACK = '127.0.0.1';
-export const TIMEOUT_MS = 30_000;
+export const ENDPOINT_TIMEOUT_MS = 30_000;
 
-export interface Endpoint {
+export interface ServiceEndpoint {
   readonly url: string;
   /** Returns the CA's certificate. There is none for HTTP, for a public CA, and before the service has created its CA. */
   readonly ca: () => string | undefined;
@@ -34,28 +34,28 @@ export interface Endpoint {
  *
  * @throws PoolError if clients would not accept the user's certificate
  */
-export async function endpointOf(config: Config, givenCa?: string): Promise<Endpoint> {
+export async function serviceEndpointOf(config: Config, givenCa?: string): Promise<ServiceEndpoint> {
   const { tls, host, port } = config;
   const chain = certificatesIn(tls?.current.cert?.toString());
   const [leaf] = chain;
-  if (!leaf) return { url: urlOf(tls ? 'https' : 'http', host, port), ca: () => autoCaOf(config) };
+  if (!leaf) return { url: serviceUrlOf(tls ? 'https' : 'http', host, port), ca: () => autoCaOf(config) };
   if (Date.parse(leaf.validTo) < Date.now())
-    throw refusal(`The certificate in IPPOOL_TLS_CERT expired on ${leaf.validTo}. Renew it first`);
+    throw setupRefusal(`The certificate in IPPOOL_TLS_CERT expired on ${leaf.validTo}. Renew it first`);
   const ca = authorityOf(chain, givenCa);
-  return { url: urlOf('https', await localNameOf(leaf, config), port), ca: () => ca };
+  return { url: serviceUrlOf('https', await localNameOf(leaf, config), port), ca: () => ca };
 }
 
 export function autoCaOf({ autoTls }: Config): string | undefined {
-  return autoTls && textOf(join(autoTls.dir, CA_CERTIFICATE));
+  return autoTls && readTextIfExists(join(autoTls.dir, CA_CERTIFICATE));
 }
 
-export function urlOf(scheme: 'http' | 'https', host: string, port: number): string {
+export function serviceUrlOf(scheme: 'http' | 'https', host: string, port: number): string {
   const name = isAny(host) ? LOOPBACK : host;
   return `${scheme}://${isIPv6(name) ? `[${name}]` : name}:${port}`;
 }
 
-export async function answersAt({ url, ca }: Endpoint): Promise<boolean> {
-  const client = new Client({ server: url, fetch: nodeFetch(undefined, { ca: ca() }), timeout: TIMEOUT_MS });
+export async function answersAt({ url, ca }: ServiceEndpoint): Promise<boolean> {
+  const client = new Client({ server: url, fetch: nodeFetch(undefined, { ca: ca() }), timeout: ENDPOINT_TIMEOUT_MS });
   return client.health().then(
     () => true,
     () => false,
@@ -64,10 +64,10 @@ export async function answersAt({ url, ca }: Endpoint): Promise<boolean> {
 
 /** Whether a URL leads to this port of this machine. */
 export async function isThisService(url: string, port: number): Promise<boolean> {
-  return URL.canParse(url) && new URL(url).port === String(port) && leadsHere(hostnameOf(url));
+  return URL.canParse(url) && new URL(url).port === String(port) && leadsHere(urlHostnameOf(url));
 }
 
-export function hostnameOf(url: string): string {
+export function urlHostnameOf(url: string): string {
   return new URL(url).hostname.replace(/^\[|\]$/g, '');
 }
 
@@ -80,7 +80,7 @@ async function leadsHere(name: string, host = '::'): Promise<boolean> {
 }
 
 /** The names and addresses in a certificate, without wildcards. */
-export function namesIn({ subjectAltName = '' }: X509Certificate): string[] {
+export function certificateNames({ subjectAltName = '' }: X509Certificate): string[] {
   return subjectAltName
     .split(', ')
     .map((entry) => entry.replace(/^(?:DNS|IP Address):/, ''))
@@ -96,7 +96,7 @@ function isAny(host: string): boolean {
 }
 
 async function localNameOf(leaf: X509Certificate, { host, allowedHosts }: Config): Promise<string> {
-  const names = [LOOPBACK, 'localhost', ...namesIn(leaf), ...allowedHosts].filter(
+  const names = [LOOPBACK, 'localhost', ...certificateNames(leaf), ...allowedHosts].filter(
     (name) => isCertifiable(name) && covers(leaf, name),
   );
   for (const name of names) if (await leadsHere(name, host)) return name;
@@ -104,7 +104,7 @@ async function localNameOf(leaf: X509Certificate, { host, allowedHosts }: Config
   const remedy = name
     ? `Add this line to /etc/hosts: ${isAny(host) ? LOOPBACK : host} ${name}`
     : 'Name the service with ippool setup server --name NAME';
-  throw refusal(`The certificate in IPPOOL_TLS_CERT has no name that leads to the service on ${host}. ${remedy}`);
+  throw setupRefusal(`The certificate in IPPOOL_TLS_CERT has no name that leads to the service on ${host}. ${remedy}`);
 }
 
 function authorityOf(chain: readonly X509Certificate[], givenCa: string | undefined): string | undefined {
@@ -117,7 +117,7 @@ function authorityOf(chain: readonly X509Certificate[], givenCa: string | undefi
     );
   }
   const selfSigned = chain.find(({ issuer, subject }) => issuer === subject)?.toString();
-  const known = [textOf(PUBLIC_CA_PATH), textOf(CA_PATH), selfSigned].find(hasSigned);
+  const known = [readTextIfExists(PUBLIC_CA_PATH), readTextIfExists(CA_PATH), selfSigned].find(hasSigned);
   if (known !== undefined || rootCertificates.some(hasSigned)) return known;
   throw flagError('cacert', 'is missing: pass the certificate of the private CA that has signed IPPOOL_TLS_CERT');
 }

@@ -3,22 +3,22 @@ import { existsSync, rmSync } from 'node:fs';
 import { type AgentSettings, DEFAULT_SETTINGS_FILE, readSettings, serversOf } from '../../../agent/settings.ts';
 import { defined } from '../../parse/input.ts';
 import { agentUnit, connectionStep, hasOldSettings, restartRunningAgent } from '../agent.ts';
-import { jsonText, textOf, writeFile } from '../files.ts';
+import { jsonText, readTextIfExists, writeSetupFile } from '../files.ts';
 import { serviceUnit } from '../local-service.ts';
 import { withCurrentCidrs } from '../networks.ts';
 import type { Programs } from '../programs.ts';
-import { bindingOf, labelOf, type SetupRecord } from '../record.ts';
+import { bindingLabelOf, bindingOf, type SetupRecord } from '../record.ts';
 import { CA_PATH, TOKEN_PATH } from '../service.ts';
-import { type Plan, planOf, refusal, type Step } from '../steps.ts';
-import { type Admin, secretIn } from './admin.ts';
-import { type Endpoint, isThisService } from './endpoint.ts';
+import { planOf, setupRefusal, type SetupStep, type StepPlan } from '../steps.ts';
+import { type Admin, savedSecretIn } from './admin.ts';
+import { isThisService, type ServiceEndpoint } from './endpoint.ts';
 
 export function readAgent(): AgentSettings | undefined {
   return existsSync(DEFAULT_SETTINGS_FILE) ? readSettings() : undefined;
 }
 
 /** The agent's settings, if it uses only the service on this port of this machine. */
-export async function localAgent(port: number): Promise<AgentSettings | undefined> {
+export async function agentOfLocalService(port: number): Promise<AgentSettings | undefined> {
   const agent = readAgent();
   const [server = '', other] = agent ? serversOf(agent) : [];
   return other === undefined && (await isThisService(server, port)) ? agent : undefined;
@@ -33,19 +33,19 @@ export async function agentTokenSteps(
   admin: Admin,
   record: SetupRecord,
   programs: Programs,
-): Promise<Step[]> {
+): Promise<SetupStep[]> {
   const { host, token_file = TOKEN_PATH } = agent;
-  if (await admin.accepts(secretIn(token_file))) return [];
+  if (await admin.accepts(savedSecretIn(token_file))) return [];
   const exists = admin.tokens.includes(host);
   if (exists && !record.has_token)
-    throw refusal(
+    throw setupRefusal(
       `The agent needs the secret of the existing token ${host}. Save it in ${token_file}, or revoke that token`,
     );
   const run = async () => {
     const networks = await networksOf(agent, record, admin);
     if (exists) await admin.client.tokens.revoke(host);
     const request = defined({ name: host, role: 'allocator', own: true, networks });
-    await admin.createToken(request, (secret) => writeFile(token_file, `${secret}\n`, 0o600));
+    await admin.createToken(request, (secret) => writeSetupFile(token_file, `${secret}\n`, 0o600));
     writeSettings({ ...agent, token_file });
     await restartRunningAgent(programs);
   };
@@ -53,17 +53,22 @@ export async function agentTokenSteps(
   return [{ text, run }];
 }
 
-export function isConnected(agent: AgentSettings, { url, ca }: Endpoint): boolean {
+export function isConnected(agent: AgentSettings, { url, ca }: ServiceEndpoint): boolean {
   const isOutdated = existsSync(agent.socket) && hasOldSettings(agent);
-  return agent.server === url && agent.token_file !== undefined && textOf(agent.ca_file ?? '') === ca() && !isOutdated;
+  return (
+    agent.server === url &&
+    agent.token_file !== undefined &&
+    readTextIfExists(agent.ca_file ?? '') === ca() &&
+    !isOutdated
+  );
 }
 
-export async function planReconnection(endpoint: Endpoint, programs: Programs): Promise<Plan> {
+export async function planReconnection(endpoint: ServiceEndpoint, programs: Programs): Promise<StepPlan> {
   const unit = agentUnit(programs);
   const shouldRun = (await unit.shouldRun()) || (await unit.isEnabled());
   const run = async () => {
     const ca = endpoint.ca();
-    if (ca !== undefined) writeFile(CA_PATH, ca);
+    if (ca !== undefined) writeSetupFile(CA_PATH, ca);
     const { token_file = existsSync(TOKEN_PATH) ? TOKEN_PATH : undefined, ...former } = readSettings();
     writeSettings(defined({ ...former, server: endpoint.url, ca_file: ca && CA_PATH, token_file }));
     if (ca === undefined) rmSync(CA_PATH, { force: true });
@@ -76,7 +81,7 @@ export async function planReconnection(endpoint: Endpoint, programs: Programs): 
 }
 
 /** Plans the agent's move to other nodes of the same cluster, which have the same CA and tokens. */
-export async function planRedirection(urls: readonly string[], programs: Programs): Promise<Plan> {
+export async function planRedirection(urls: readonly string[], programs: Programs): Promise<StepPlan> {
   const isRunning = await agentUnit(programs).shouldRun();
   const run = async () => {
     const [url = '', ...others] = urls;
@@ -89,7 +94,7 @@ export async function planRedirection(urls: readonly string[], programs: Program
 
 /** Writes the keys in the same order as the hypervisor's setup, which would otherwise see a change and write the file again. */
 function writeSettings({ token_file, bindings, ...rest }: AgentSettings): void {
-  writeFile(DEFAULT_SETTINGS_FILE, jsonText({ ...rest, token_file, bindings }));
+  writeSetupFile(DEFAULT_SETTINGS_FILE, jsonText({ ...rest, token_file, bindings }));
 }
 
 /** The IDs of the agent's networks, or undefined if it serves a whole VRF. */
@@ -101,7 +106,7 @@ async function networksOf(
   const existing = await client.networks.list();
   const ids = new Set<string>();
   for (const binding of bindings) {
-    const segment = segments.find((each) => labelOf(each) === labelOf(binding));
+    const segment = segments.find((each) => bindingLabelOf(each) === bindingLabelOf(binding));
     const { networks, vrf = 'default' } = segment ? bindingOf(withCurrentCidrs(segment, existing)) : binding;
     if (!networks) return undefined;
     for (const name of networks) ids.add((await client.networks.get(name, { vrf })).id);

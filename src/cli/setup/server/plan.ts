@@ -7,15 +7,24 @@ import { isLoopback } from '../../../config/setting-parsers.ts';
 import type { Context } from '../../command.ts';
 import { readText } from '../../file.ts';
 import { flagError, type Input } from '../../parse/input.ts';
-import { removeSteps, textOf, writeFile } from '../files.ts';
-import { isOurService, planServiceLaunch, SETTINGS, trialServerAt } from '../local-service.ts';
+import { readTextIfExists, removeSteps, writeSetupFile } from '../files.ts';
+import { isOurService, planServiceLaunch, SERVICE_ENV_FILE, trialServerAt } from '../local-service.ts';
 import type { Programs } from '../programs.ts';
 import { readRecord, recordSteps } from '../record.ts';
-import { joined, type Plan, planOf, refusal, type Step } from '../steps.ts';
+import { joinPlans, planOf, setupRefusal, type SetupStep, type StepPlan } from '../steps.ts';
 import { Admin } from './admin.ts';
 import { backupSteps, backupTokenSteps, backupUnits } from './backups.ts';
-import { answersAt, covers, type Endpoint, endpointOf, namesIn, LOOPBACK, PUBLIC_CA_PATH, urlOf } from './endpoint.ts';
-import { agentTokenSteps, isConnected, localAgent, planReconnection, readAgent } from './local-agent.ts';
+import {
+  answersAt,
+  covers,
+  type ServiceEndpoint,
+  serviceEndpointOf,
+  certificateNames,
+  LOOPBACK,
+  PUBLIC_CA_PATH,
+  serviceUrlOf,
+} from './endpoint.ts';
+import { agentOfLocalService, agentTokenSteps, isConnected, planReconnection, readAgent } from './local-agent.ts';
 import { isLoggedIn, loginStep } from './root-login.ts';
 import { ServiceSettings } from './settings.ts';
 import type { Variables } from './variables.ts';
@@ -27,7 +36,7 @@ export interface Goal {
   readonly names: readonly string[];
   readonly variables: Variables;
   readonly config: Config;
-  readonly endpoint: Endpoint;
+  readonly endpoint: ServiceEndpoint;
   /** Whether clients need a CA file, as opposed to trusting a public CA. */
   readonly hasCa: boolean;
 }
@@ -50,23 +59,26 @@ export async function goalOf(input: Input, programs: Programs): Promise<Goal> {
   if (cacert !== undefined && !own)
     throw flagError(
       'cacert',
-      `is only for your own certificate: first set IPPOOL_TLS_CERT and IPPOOL_TLS_KEY in ${SETTINGS}`,
+      `is only for your own certificate: first set IPPOOL_TLS_CERT and IPPOOL_TLS_KEY in ${SERVICE_ENV_FILE}`,
     );
 
-  const variables = { ...settings.tlsVariables([...names, ...(own ? namesIn(own) : [])]), ...settings.openVariables() };
+  const variables = {
+    ...settings.tlsVariables([...names, ...(own ? certificateNames(own) : [])]),
+    ...settings.openVariables(),
+  };
   const config = { ...settings.configWith(variables), port: input.whole('port', 1024, 65_535) ?? settings.users.port };
-  const endpoint = await endpointOf(config, cacert && readText(cacert, '--cacert'));
+  const endpoint = await serviceEndpointOf(config, cacert && readText(cacert, '--cacert'));
   return { settings, names, variables, config, endpoint, hasCa: !own || endpoint.ca() !== undefined };
 }
 
 /** The URL of the service for other machines. */
 export function publicUrlOf({ names, config: { autoTls, port }, endpoint }: Goal): string {
   const name = names[0] ?? autoTls?.names[0] ?? autoTls?.machineNames[0];
-  return name === undefined ? endpoint.url : urlOf('https', name, port);
+  return name === undefined ? endpoint.url : serviceUrlOf('https', name, port);
 }
 
 /** Starts a stopped service, but only on loopback, because it may have no token. */
-export async function planStart({ settings, names, config: { port } }: Goal, programs: Programs): Promise<Plan> {
+export async function planStart({ settings, names, config: { port } }: Goal, programs: Programs): Promise<StepPlan> {
   const { unit, users } = settings;
   if (await unit.isActive()) {
     if (port === users.port) return planOf(await unit.startSteps(false));
@@ -74,28 +86,28 @@ export async function planStart({ settings, names, config: { port } }: Goal, pro
   }
   const { server } = readRecord();
   const agent = readAgent();
-  if (agent && !server && !(await localAgent(users.port)))
-    throw refusal(
+  if (agent && !server && !(await agentOfLocalService(users.port)))
+    throw setupRefusal(
       `This host uses the service at ${serversOf(agent).join(' and ')}, and a second service would give out the same addresses. Run this command on that machine. If it has failed for good, recover the service with ippool setup server --restore FOLDER; see docs/guides/host-failure.md`,
     );
-  const trial = await trialServerAt(urlOf('http', LOOPBACK, port), programs);
+  const trial = await trialServerAt(serviceUrlOf('http', LOOPBACK, port), programs);
   if (trial !== undefined)
-    throw refusal(`${trial}. Stop it first. Setup starts a permanent service with separate data`);
+    throw setupRefusal(`${trial}. Stop it first. Setup starts a permanent service with separate data`);
   const variables = { ...(server && settings.tlsVariables(names)), ...settings.loopbackVariables() };
-  return joined(
+  return joinPlans(
     planOf(settings.writeSteps(variables, `Listen only on ${LOOPBACK} until the tokens are checked`)),
     await planServiceLaunch(port, programs, settings.environmentWith(variables)),
   );
 }
 
 /** Plans everything after {@link planStart}. @throws PoolError, ApiError, Unreachable */
-export async function planServer(goal: Goal, { input, env }: Context, programs: Programs): Promise<Plan> {
+export async function planServer(goal: Goal, { input, env }: Context, programs: Programs): Promise<StepPlan> {
   const { names, variables, config, endpoint, hasCa } = goal;
   // Read the settings again, because the steps of `planStart` may have changed the port.
   const settings = new ServiceSettings(programs);
   const isRunning = !input.on('dry-run') || (await settings.unit.isActive());
   const admin = isRunning ? await Admin.connect(settings, env) : Admin.ofStoppedService(settings);
-  const agent = (await localAgent(goal.settings.users.port)) ?? (await localAgent(config.port));
+  const agent = (await agentOfLocalService(goal.settings.users.port)) ?? (await agentOfLocalService(config.port));
   const isServed = isRunning && (await answersAt(endpoint));
   // After an undo, hosts still count as online for a while. They are not lost, because they reconnect with their existing CA and tokens.
   const isReopening = isLoopback(settings.host) && endpoint.ca() !== undefined;
@@ -117,7 +129,7 @@ export async function planServer(goal: Goal, { input, env }: Context, programs: 
   };
   const isCurrent = isServed && settings.has(variables);
   const backup = { IPPOOL_SERVER: endpoint.url, ...(hasCa && { IPPOOL_CACERT: PUBLIC_CA_PATH }) };
-  return joined(
+  return joinPlans(
     planOf([...recordSteps(record), ...admin.firstTokenSteps(), ...agentToken, ...(await backupTokenSteps(admin))]),
     isCurrent
       ? planOf([])
@@ -131,12 +143,12 @@ export async function planServer(goal: Goal, { input, env }: Context, programs: 
   );
 }
 
-function publicCaSteps({ ca }: Endpoint): Step[] {
-  if (ca() !== undefined && ca() === textOf(PUBLIC_CA_PATH)) return [];
+function publicCaSteps({ ca }: ServiceEndpoint): SetupStep[] {
+  if (ca() !== undefined && ca() === readTextIfExists(PUBLIC_CA_PATH)) return [];
   const run = () => {
     const text = ca();
     if (text === undefined) throw new Error('The service has not created its CA; see journalctl -u ippool');
-    writeFile(PUBLIC_CA_PATH, text);
+    writeSetupFile(PUBLIC_CA_PATH, text);
   };
   return [{ text: `Copy the CA's certificate to ${PUBLIC_CA_PATH}`, run }];
 }

@@ -1,11 +1,11 @@
 import { statSync } from 'node:fs';
 import { userInfo } from 'node:os';
-import { isSameServer, type Login, readLogin, removeLogin, saveLogin } from '../../connect/login.ts';
-import type { Step } from '../steps.ts';
-import type { Endpoint } from './endpoint.ts';
+import { isSameServer, type LoginDetails, readLogin, removeLogin, saveLogin } from '../../connect/login.ts';
+import type { SetupStep } from '../steps.ts';
+import type { ServiceEndpoint } from './endpoint.ts';
 
 /** A damaged login counts as none, because setup replaces it. */
-export function rootLogin(env: NodeJS.ProcessEnv): Login | undefined {
+export function rootLogin(env: NodeJS.ProcessEnv): LoginDetails | undefined {
   try {
     return readLogin(rootEnvironment(env));
   } catch {
@@ -13,12 +13,12 @@ export function rootLogin(env: NodeJS.ProcessEnv): Login | undefined {
   }
 }
 
-export function isLoggedIn({ url, ca }: Endpoint, token: string, env: NodeJS.ProcessEnv): boolean {
+export function isLoggedIn({ url, ca }: ServiceEndpoint, token: string, env: NodeJS.ProcessEnv): boolean {
   const login = rootLogin(env);
   return login !== undefined && isSameServer(login.server, url) && login.token === token && login.ca === ca();
 }
 
-export function loginStep({ url, ca }: Endpoint, token: string | undefined, env: NodeJS.ProcessEnv): Step {
+export function loginStep({ url, ca }: ServiceEndpoint, token: string | undefined, env: NodeJS.ProcessEnv): SetupStep {
   const former = rootLogin(env)?.server ?? url;
   return {
     text: `Log root in to ${url}${isSameServer(former, url) ? '' : ` instead of ${former}`}`,
@@ -26,7 +26,7 @@ export function loginStep({ url, ca }: Endpoint, token: string | undefined, env:
   };
 }
 
-export function logoutStep(env: NodeJS.ProcessEnv): Step {
+export function logoutStep(env: NodeJS.ProcessEnv): SetupStep {
   return { text: 'Log root out', run: () => removeLogin(rootEnvironment(env)) };
 }
 

@@ -1,18 +1,18 @@
 /*
  * This folder implements `ippool setup server`, which opens this machine's service to other hosts with TLS, tokens, and nightly backups.
  * plan.ts derives a `Goal` from the flags and the user's settings. `planStart` then starts the service on loopback, and `planServer`
- * creates the tokens through `Admin`, restarts the service with its new `ServiceSettings`, and reconnects the local agent. `Endpoint` is
- * the URL and the CA that local programs use, and undo.ts reverses the setup. node/ makes the service a node of a cluster, and
- * join/ adds further nodes. restore/ recovers a failed service from its copies.
+ * creates the tokens through `Admin`, restarts the service with its new `ServiceSettings`, and reconnects the local agent.
+ * `ServiceEndpoint` is the URL and the CA that local programs use, and undo.ts reverses the setup. node/ makes the service a node of a
+ * cluster, and join/ adds further nodes. restore/ recovers a failed service from its copies.
  */
 
 import { X509Certificate } from 'node:crypto';
 import { clusterBackend } from '../../../config/cluster-backend.ts';
 import type { Context } from '../../command.ts';
 import { Programs } from '../programs.ts';
-import { Progress } from '../progress.ts';
+import { SetupProgress } from '../progress.ts';
 import { requireRoot } from '../run.ts';
-import { refusal } from '../steps.ts';
+import { setupRefusal } from '../steps.ts';
 import { hasSystemd } from '../systemd.ts';
 import { BACKUP_FOLDER } from './backups.ts';
 import { PUBLIC_CA_PATH } from './endpoint.ts';
@@ -28,11 +28,11 @@ import { planServerUndo } from './undo.ts';
 export async function runServerSetup(context: Context): Promise<number> {
   requireRoot();
   if (!hasSystemd())
-    throw refusal(
+    throw setupRefusal(
       'This host does not run systemd. Have your service manager run: ippool serve --tls-auto --host 0.0.0.0 --admin-token-file FILE',
     );
   const programs = new Programs(context.env);
-  const progress = new Progress(context);
+  const progress = new SetupProgress(context);
   const copies = context.input.text('restore');
   if (copies !== undefined) return runRecovery(copies, context, programs, progress);
   if (context.input.on('undo')) {

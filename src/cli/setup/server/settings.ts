@@ -4,18 +4,18 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Config } from '../../../config/config.ts';
 import { machineAddresses } from '../../../config/machine-names.ts';
 import { isLoopback } from '../../../config/setting-parsers.ts';
-import { textOf } from '../files.ts';
-import { SETTINGS, serviceUnit } from '../local-service.ts';
+import { readTextIfExists } from '../files.ts';
+import { SERVICE_ENV_FILE, serviceUnit } from '../local-service.ts';
 import type { Programs } from '../programs.ts';
-import { configOf, environmentOf, planDataCopy } from '../service-data.ts';
-import { type Plan, refusal, type Step } from '../steps.ts';
-import { type Unit, valuesIn } from '../systemd.ts';
+import { environmentOf, planDataCopy, serviceConfigOf } from '../service-data.ts';
+import { setupRefusal, type SetupStep, type StepPlan } from '../steps.ts';
+import { type SystemdUnit, valuesIn } from '../systemd.ts';
 import { requireRunnable } from '../unit-program.ts';
 import { LOOPBACK } from './endpoint.ts';
 import { textWith, type Variables, writeOrRemove } from './variables.ts';
 
 export class ServiceSettings {
-  readonly unit: Unit;
+  readonly unit: SystemdUnit;
   /** The user's own settings, without the lines that setup has added. */
   readonly users: Config;
   readonly #programs: Programs;
@@ -30,14 +30,20 @@ export class ServiceSettings {
     const [, flag] = /\s(--(?:host|port|address|socket|cluster|memory|tls-[\w-]+)|-[Hpa])\b/.exec(command) ?? [];
     const byHand = 'or set up the service by hand, as docs/operate/security.md describes';
     if (flag !== undefined)
-      throw refusal(`${name} runs ippool with ${flag}, which overrides ${SETTINGS}. Remove the flag, ${byHand}`);
+      throw setupRefusal(
+        `${name} runs ippool with ${flag}, which overrides ${SERVICE_ENV_FILE}. Remove the flag, ${byHand}`,
+      );
     if (this.environmentWith({ IPPOOL_HOST: 'probe' }).IPPOOL_HOST !== 'probe')
-      throw refusal(`${name} ignores or overrides ${SETTINGS}. Make that its last EnvironmentFile, ${byHand}`);
+      throw setupRefusal(
+        `${name} ignores or overrides ${SERVICE_ENV_FILE}. Make that its last EnvironmentFile, ${byHand}`,
+      );
     const { socket, memory, tls } = this.users;
     const unsupported = { IPPOOL_SOCKET: socket, IPPOOL_MEMORY: memory, IPPOOL_TLS_CLIENT_CA: tls?.current.ca };
     const [setting] = Object.entries(unsupported).find(([, value]) => Boolean(value)) ?? [];
     if (setting !== undefined)
-      throw refusal(`Setup cannot manage a service with ${setting}. Remove it from ${SETTINGS}, ${byHand}`);
+      throw setupRefusal(
+        `Setup cannot manage a service with ${setting}. Remove it from ${SERVICE_ENV_FILE}, ${byHand}`,
+      );
   }
 
   /** The address on which the service listens according to its current settings files, including setup's lines. */
@@ -72,7 +78,7 @@ export class ServiceSettings {
   }
 
   configWith(variables: Variables): Config {
-    return configOf(this.unit, this.environmentWith(variables));
+    return serviceConfigOf(this.unit, this.environmentWith(variables));
   }
 
   has(variables: Variables): boolean {
@@ -80,32 +86,32 @@ export class ServiceSettings {
   }
 
   /** Returns the step that writes the variables without a restart, for a stopped service. */
-  writeSteps(variables: Variables, purpose: string): Step[] {
-    const run = () => writeOrRemove(SETTINGS, textWith(SETTINGS, variables));
-    return this.has(variables) ? [] : [{ text: `${purpose}: change ${SETTINGS}`, run }];
+  writeSteps(variables: Variables, purpose: string): SetupStep[] {
+    const run = () => writeOrRemove(SERVICE_ENV_FILE, textWith(SERVICE_ENV_FILE, variables));
+    return this.has(variables) ? [] : [{ text: `${purpose}: change ${SERVICE_ENV_FILE}`, run }];
   }
 
   /** Plans a restart of the running service with new variables. If it fails to start with them, the former settings are restored. */
-  async planRestart(variables: Variables, purpose: string): Promise<Plan> {
+  async planRestart(variables: Variables, purpose: string): Promise<StepPlan> {
     const { unit } = this;
     await requireRunnable(unit, this.#programs);
     const copy = await planDataCopy(unit, this.#programs, this.environmentWith(variables));
     const run = async () => {
-      const former = textOf(SETTINGS) ?? '';
+      const former = readTextIfExists(SERVICE_ENV_FILE) ?? '';
       // Stop first, so that an interruption cannot leave the service running with settings that differ from the file.
       await unit.pauseStep().run();
       try {
-        writeOrRemove(SETTINGS, textWith(SETTINGS, variables));
+        writeOrRemove(SERVICE_ENV_FILE, textWith(SERVICE_ENV_FILE, variables));
         await unit.launchStep('Start').run();
       } catch (error) {
-        if ((textOf(SETTINGS) ?? '') !== former) writeOrRemove(SETTINGS, former);
+        if ((readTextIfExists(SERVICE_ENV_FILE) ?? '') !== former) writeOrRemove(SERVICE_ENV_FILE, former);
         // Ignore a failure of this start, so that the original error is reported.
         await Promise.allSettled([unit.launchStep('Start').run()]);
         throw error;
       }
     };
     const copying = copy.steps.length === 0 ? [] : [unit.pauseStep(), ...copy.steps];
-    const restart = { text: `${purpose}: change ${SETTINGS}, and restart ${unit.name}`, run };
+    const restart = { text: `${purpose}: change ${SERVICE_ENV_FILE}, and restart ${unit.name}`, run };
     return { steps: [...unit.updateSteps(), ...copying, restart], notes: copy.notes };
   }
 
@@ -117,6 +123,8 @@ export class ServiceSettings {
   }
 
   environmentWith(variables: Variables): NodeJS.ProcessEnv {
-    return environmentOf(this.unit, (path) => (path === SETTINGS ? textWith(path, variables) : textOf(path)));
+    return environmentOf(this.unit, (path) =>
+      path === SERVICE_ENV_FILE ? textWith(path, variables) : readTextIfExists(path),
+    );
   }
 }

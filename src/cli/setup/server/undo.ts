@@ -2,25 +2,25 @@ import type { Context } from '../../command.ts';
 import { removeSteps } from '../files.ts';
 import type { Programs } from '../programs.ts';
 import { readRecord, RECORD_PATH, recordSteps } from '../record.ts';
-import { joined, type Plan, planOf } from '../steps.ts';
+import { joinPlans, planOf, type StepPlan } from '../steps.ts';
 import { Admin } from './admin.ts';
 import { BACKUP_FOLDER, backupRemovalSteps } from './backups.ts';
-import { endpointOf, hostnameOf, isThisService, LOOPBACK, PUBLIC_CA_PATH } from './endpoint.ts';
-import { localAgent, planReconnection } from './local-agent.ts';
+import { isThisService, LOOPBACK, PUBLIC_CA_PATH, serviceEndpointOf, urlHostnameOf } from './endpoint.ts';
+import { agentOfLocalService, planReconnection } from './local-agent.ts';
 import { loginStep, rootLogin } from './root-login.ts';
 import { ServiceSettings } from './settings.ts';
 
 /** Closes the service to other hosts first, and changes the record last, so that a failed undo can be repeated. */
-export async function planServerUndo({ input, env }: Context, programs: Programs): Promise<Plan> {
+export async function planServerUndo({ input, env }: Context, programs: Programs): Promise<StepPlan> {
   const { server, ...record } = readRecord();
   if (!server) return planOf([]);
   const settings = new ServiceSettings(programs);
   const { unit, users } = settings;
   // With the user's own certificate, local programs keep using one of its names.
-  const localName = users.tls?.current.cert && settings.tlsVariables([hostnameOf(server.url)]);
+  const localName = users.tls?.current.cert && settings.tlsVariables([urlHostnameOf(server.url)]);
   const variables = { ...localName, ...settings.loopbackVariables() };
-  const endpoint = await endpointOf(settings.configWith(variables));
-  const agent = await localAgent(users.port);
+  const endpoint = await serviceEndpointOf(settings.configWith(variables));
+  const agent = await agentOfLocalService(users.port);
   const isActive = await unit.isActive();
   const isClosed = isActive && settings.has(variables);
   if (isActive && !isClosed && !input.on('force')) {
@@ -35,7 +35,7 @@ export async function planServerUndo({ input, env }: Context, programs: Programs
     `The service remains for this machine at ${endpoint.url}, and still requires a token. You can close port ${users.port} in your firewall.`,
     `The tokens, the CA, and the backups in ${BACKUP_FOLDER} remain.`,
   ];
-  return joined(
+  return joinPlans(
     !isClosed && (await unit.shouldRun())
       ? await settings.planRestart(variables, purpose)
       : planOf(settings.writeSteps(variables, purpose)),

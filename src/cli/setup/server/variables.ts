@@ -1,6 +1,6 @@
 // Setup's own lines in an environment file of systemd. They come last, so they override the user's lines without changing them.
 import { rmSync } from 'node:fs';
-import { rewriteFile, textOf } from '../files.ts';
+import { readTextIfExists, rewriteFile } from '../files.ts';
 
 const BEGIN = '# Begin of ippool setup server, which rewrites these lines. Put your settings above them.';
 const END = '# End of ippool setup server';
@@ -11,7 +11,7 @@ export type Variables = Readonly<Record<string, string>>;
 
 /** Returns a file's text with setup's block replaced by these variables. Lines that the user has added inside the block move above it. */
 export function textWith(path: string, variables: Variables): string {
-  const users = (textOf(path) ?? '')
+  const users = (readTextIfExists(path) ?? '')
     .replace(BLOCK, (_, lines: string) => lines.replaceAll(new RegExp(OWN_LINE, 'gm'), ''))
     .replace(/(?<=[^\n])$/, '\n');
   const lines = Object.entries(variables).map(([name, value]) => `${name}=${value}\n`);

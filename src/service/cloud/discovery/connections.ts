@@ -1,8 +1,8 @@
 import { type ProviderSpec, PUSH } from '../../../drift/observed/events.ts';
 import { PoolError } from '../../../errors.ts';
-import { type CallLimits, type CallOutcome, Calls } from '../../../provider/calls.ts';
+import { CallLimiter, type CallLimits, type CallOutcome } from '../../../provider/calls.ts';
 import type { Provider, ProviderContext, ProviderType } from '../../../provider/provider.ts';
-import { readSecret } from '../../../provider/secrets.ts';
+import { readSecretFile } from '../../../provider/secrets.ts';
 import { PROVIDER_TYPES, type ProviderTypes } from '../../../provider/types.ts';
 
 /** How this process reaches providers. */
@@ -25,7 +25,7 @@ const PUSHED: TypeFacts = { name: PUSH, settings: {} };
 const USER_INFO = /:\/\/[^/?#]*:[^/?#]*@/;
 
 /** Creates one provider for each spec and caches it, so that its tokens and its call limits last as long as the spec. */
-export class Connections {
+export class ProviderConnections {
   readonly #access: ProviderAccess;
   readonly #types: ProviderTypes;
   readonly #now: () => number;
@@ -63,7 +63,7 @@ export class Connections {
     return provider;
   }
 
-  /** Sends a request that must not be retried, with a timeout, metrics, and tracing. @throws the errors of `Calls.call` */
+  /** Sends a request that must not be retried, with a timeout, metrics, and tracing. @throws the errors of `CallLimiter.call` */
   callOnce<T>(
     spec: ProviderSpec,
     operation: string,
@@ -80,9 +80,9 @@ export class Connections {
     throw new PoolError('invalid_request', `type is invalid: ${name} is not one of ${names}`, { field: 'type' });
   }
 
-  #callsOf(name: string, stricter?: Partial<CallLimits>): Calls {
+  #callsOf(name: string, stricter?: Partial<CallLimits>): CallLimiter {
     const { limits, observe } = this.#access;
-    return new Calls({
+    return new CallLimiter({
       ...limits,
       ...stricter,
       random: this.#random,
@@ -98,7 +98,7 @@ export class Connections {
       environment,
       now: this.#now,
       call: (operation, signal, send) => calls.call(operation, signal, send),
-      readSecret: (file) => readSecret(secrets, file),
+      readSecret: (file) => readSecretFile(secrets, file),
     };
   }
 }

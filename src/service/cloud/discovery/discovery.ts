@@ -9,10 +9,10 @@ import {
 import { type ListingId, PUSH, type SyncEvent } from '../../../drift/observed/events.ts';
 import { groupsOf, inOrder } from '../../../drift/observed/parts.ts';
 import { listingKey } from '../../../drift/observed/key.ts';
-import { Reading } from '../../../drift/observed/reading.ts';
+import { ListingComparison } from '../../../drift/observed/reading.ts';
 import type { Observation, Resource, ResourceKind } from '../../../drift/resource.ts';
 import { PoolError } from '../../../errors.ts';
-import { isAnyPlaced, type Placement } from '../../../net/placement.ts';
+import { type AddressFilter, isAnyPlaced } from '../../../net/placement.ts';
 import { hasMetadata } from '../../../pool/network/metadata.ts';
 import { regionMatcherOf } from '../../core/network-filter.ts';
 import { requireWholeSite, type Scope } from '../../core/scope.ts';
@@ -23,8 +23,8 @@ import { Recorder, type RecorderOptions } from './recorder.ts';
  * Discovery reads the resources of clouds and hypervisors into the observed state. A listing is the set of resources of one kind in one
  * account and region, and a sync reads the listings of one provider.
  *
- * `Providers` manages the providers, and `Connections` creates their clients. `Syncs` starts the syncs that are due, a `SyncRun` reads
- * the listings, and a `Recorder` commits the changes that were found. `Discovery`, in this file, lists the observed resources, and
+ * `Providers` manages the providers, and `ProviderConnections` creates their clients. `Syncs` starts the syncs that are due, a `SyncRun`
+ * reads the listings, and a `Recorder` commits the changes that were found. `Discovery`, in this file, lists the observed resources, and
  * records the listings that external programs push.
  */
 
@@ -38,7 +38,7 @@ export interface PushedListing extends ListingId {
 }
 
 /** A resource must match all fields that are set. */
-export interface ResourceFilter extends Placement {
+export interface ResourceCriteria extends AddressFilter {
   readonly provider?: string | undefined;
   readonly account?: string | undefined;
   /** A comma-separated list of regions, any of which may match. */
@@ -86,8 +86,8 @@ export class Discovery {
     throw new PoolError('resource_not_found', text, { key: key.slice(0, 64) });
   }
 
-  /** Lists resources, sorted by provider, account, region, kind, and ID. @param after starts after this {@link positionOf} value */
-  list(scope: Scope, filter: ResourceFilter, after = ''): AsyncGenerator<Discovered[]> {
+  /** Lists resources, sorted by provider, account, region, kind, and ID. @param after starts after this {@link resourcePositionOf} value */
+  list(scope: Scope, filter: ResourceCriteria, after = ''): AsyncGenerator<Discovered[]> {
     requireWholeSite(scope, 'providers');
     return this.#slices(filter, after);
   }
@@ -110,7 +110,7 @@ export class Discovery {
       await recorder.begin(accounts, listings);
       const { now } = this.#options;
       for (const listing of listings) {
-        const reading = new Reading(recorder.source, listing);
+        const reading = new ListingComparison(recorder.source, listing);
         for (let at = 0; at < listing.resources.length; at += SLICE) {
           await nextSlice();
           recorder.add(reading.add(listing.resources.slice(at, at + SLICE), now()));
@@ -148,7 +148,7 @@ export class Discovery {
     return new Recorder(this.#options, resolveSource(observed, provider), events.at(-1) as SyncEvent);
   }
 
-  async *#slices(filter: ResourceFilter, after: string): AsyncGenerator<Discovered[]> {
+  async *#slices(filter: ResourceCriteria, after: string): AsyncGenerator<Discovered[]> {
     const matches = matcherOf(filter);
     const isInRegion = regionMatcherOf(filter.region);
     const slicer = new TimeSlicer();
@@ -178,7 +178,7 @@ export class Discovery {
 }
 
 /** Returns the sort key of a resource, for pagination. The key remains usable after the resource is gone. */
-export function positionOf({ provider, account, region, resource: { kind, id } }: Observation): string {
+export function resourcePositionOf({ provider, account, region, resource: { kind, id } }: Observation): string {
   return `${provider}\0${listingKey({ account, region, kind })}\0${id}`;
 }
 
@@ -188,7 +188,7 @@ function matcherOf({
   text,
   label,
   ...placement
-}: ResourceFilter): (observation: Observation) => boolean {
+}: ResourceCriteria): (observation: Observation) => boolean {
   const part = text?.toLowerCase();
   return ({ resource, stale_since }) =>
     (status === undefined || (status === 'stale') === (stale_since !== undefined)) &&

@@ -7,18 +7,18 @@ import {
 } from '../../../drift/observed/decide.ts';
 import type { ProviderSpec, SyncEvent, SyncProblem } from '../../../drift/observed/events.ts';
 import { inOrder } from '../../../drift/observed/parts.ts';
-import { runningSync, type Source } from '../../../drift/observed/source.ts';
+import { type ProviderSource, runningSync } from '../../../drift/observed/source.ts';
 import { ProviderError } from '../../../provider/error.ts';
 import type { Capability } from '../../../provider/provider.ts';
 import { requireWholeSite, type Scope } from '../../core/scope.ts';
 import { requirePolled, type TypeFacts } from './connections.ts';
-import { problemOf } from './sync-run.ts';
+import { syncProblemOf } from './sync-run.ts';
 import type { Syncs } from './syncs.ts';
 import type { CloudOptions } from '../options.ts';
 
 export { type ProviderSpec, PUSH, type SyncEvent } from '../../../drift/observed/events.ts';
 export { inOrder } from '../../../drift/observed/parts.ts';
-export { type KnownListing, lastSuccess, nextSyncAt, type Source } from '../../../drift/observed/source.ts';
+export { type KnownListing, lastSuccess, nextSyncAt, type ProviderSource } from '../../../drift/observed/source.ts';
 
 /** The result of testing a provider: the identity under which it knows ippool, or the problem. */
 export interface ProviderTrial {
@@ -46,19 +46,19 @@ export class Providers {
   }
 
   /** Returns the providers, sorted by name. */
-  list(scope: Scope): Source[] {
+  list(scope: Scope): ProviderSource[] {
     requireWholeSite(scope, 'providers');
     return inOrder(this.#options.observed.sources);
   }
 
-  async get(scope: Scope, name: string): Promise<Source> {
+  async get(scope: Scope, name: string): Promise<ProviderSource> {
     requireWholeSite(scope, 'providers');
     await this.#options.transactions.latest();
     return resolveSource(this.#options.observed, name);
   }
 
   /** Adds a provider or replaces its spec, without calling the provider. @throws PoolError `invalid_request`, `provider_conflict` */
-  async set(scope: Scope, spec: ProviderSpec): Promise<{ readonly source: Source; readonly isNew: boolean }> {
+  async set(scope: Scope, spec: ProviderSpec): Promise<{ readonly source: ProviderSource; readonly isNew: boolean }> {
     requireWholeSite(scope, 'providers');
     const { observed, changes, connections } = this.#options;
     refuseReservedName(spec.provider);
@@ -90,7 +90,7 @@ export class Providers {
     try {
       return { capabilities, identity: await provider.validate(signal) };
     } catch (error) {
-      if (error instanceof ProviderError) return { capabilities, problem: problemOf(error) };
+      if (error instanceof ProviderError) return { capabilities, problem: syncProblemOf(error) };
       if (!signal.aborted) throw error;
       const message = `No attempt succeeded within ${TEST_MS / 1000} s: check that this node can reach the provider`;
       return { capabilities, problem: { failure: 'transient', message } };
@@ -117,7 +117,7 @@ export class Providers {
   }
 
   /** Ends the sync that is running, if there is one. */
-  async cancel(scope: Scope, name: string): Promise<Source> {
+  async cancel(scope: Scope, name: string): Promise<ProviderSource> {
     requireWholeSite(scope, 'providers');
     const { observed, changes } = this.#options;
     await changes.run(scope, ({ at }) => decideCancelSync(resolveSource(observed, name), at));

@@ -7,9 +7,9 @@ import type {
   SyncProblem,
   SyncStatus,
 } from '../../../drift/observed/events.ts';
-import { blocksOf, partsOf } from '../../../drift/observed/parts.ts';
+import { encodeListings, splitForEvents } from '../../../drift/observed/parts.ts';
 import type { SyncChange } from '../../../drift/observed/reading.ts';
-import { runningSync, type Source } from '../../../drift/observed/source.ts';
+import { type ProviderSource, runningSync } from '../../../drift/observed/source.ts';
 import { PoolError } from '../../../errors.ts';
 import type { ProviderAccount } from '../../../provider/provider.ts';
 import { decideSetAccount } from '../../../system/decide-account.ts';
@@ -35,7 +35,7 @@ const MAX_MESSAGE_LENGTH = 500;
  * so far.
  */
 export class Recorder {
-  readonly source: Source;
+  readonly source: ProviderSource;
   /** The sync as it was when this process started to work on it. */
   readonly sync: SyncEvent;
   readonly #options: RecorderOptions;
@@ -49,7 +49,7 @@ export class Recorder {
   #waiting = 0;
   #flushedAt: number;
 
-  constructor(options: RecorderOptions, source: Source, sync: SyncEvent) {
+  constructor(options: RecorderOptions, source: ProviderSource, sync: SyncEvent) {
     this.#options = options;
     this.source = source;
     this.sync = sync;
@@ -67,7 +67,7 @@ export class Recorder {
   async begin(accounts: readonly ProviderAccount[], listings: readonly ListingId[]): Promise<void> {
     const { changes, system } = this.#options;
     this.#listings = listings;
-    for (const some of partsOf(accounts.filter(({ key }) => !system.accounts.has(key)).flatMap(toAccountSpec))) {
+    for (const some of splitForEvents(accounts.filter(({ key }) => !system.accounts.has(key)).flatMap(toAccountSpec))) {
       await changes.run(this.#scope, (origin) =>
         some.flatMap((spec) => (system.accounts.has(spec.key) ? [] : decideSetAccount(system, spec, origin))),
       );
@@ -105,13 +105,13 @@ export class Recorder {
    */
   flush(): Promise<void> {
     const { sync, began_at: listed_at, provider, at } = this.sync;
-    const completed = [...blocksOf(this.#completed)].map((block): SyncChange => {
+    const completed = [...encodeListings(this.#completed)].map((block): SyncChange => {
       return { event: { type: 'listings_completed', at, provider, sync, listed_at, ...block } };
     });
     const findings = [...this.#findings, ...completed];
     [this.#findings, this.#completed, this.#waiting, this.#flushedAt] = [[], [], 0, this.#options.now()];
     this.#flushed = this.#flushed.then(async () => {
-      for (const batch of partsOf(findings, COMMIT_LENGTH)) await this.#commit(batch, (running) => running);
+      for (const batch of splitForEvents(findings, COMMIT_LENGTH)) await this.#commit(batch, (running) => running);
     });
     return this.#flushed;
   }

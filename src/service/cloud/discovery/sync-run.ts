@@ -1,7 +1,7 @@
 import type { ListingId, SyncProblem } from '../../../drift/observed/events.ts';
 import { listingKey } from '../../../drift/observed/key.ts';
-import { Reading } from '../../../drift/observed/reading.ts';
-import type { Source } from '../../../drift/observed/source.ts';
+import { ListingComparison } from '../../../drift/observed/reading.ts';
+import type { ProviderSource } from '../../../drift/observed/source.ts';
 import { PoolError } from '../../../errors.ts';
 import { isTemporary, ProviderError } from '../../../provider/error.ts';
 import { kindsOf, listPages } from '../../../provider/listing.ts';
@@ -31,7 +31,7 @@ export class SyncRun {
   readonly #slicer = new TimeSlicer();
   readonly #controller = new AbortController();
   /** The listings that have been started and are not finished yet. */
-  readonly #readings = new Set<Reading>();
+  readonly #readings = new Set<ListingComparison>();
 
   constructor(options: SyncRunOptions, recorder: Recorder) {
     this.#options = options;
@@ -62,7 +62,7 @@ export class SyncRun {
         await recorder.flush();
         return;
       }
-      await recorder.fail(problemOf(error));
+      await recorder.fail(syncProblemOf(error));
       if (!(error instanceof ProviderError || error instanceof PoolError)) throw error;
     }
   }
@@ -85,19 +85,19 @@ export class SyncRun {
     // Retry once, because the provider may have recovered. The order is reversed, so that listings that were skipped come first.
     const again = failed.map(({ reading }) => reading).reverse();
     for (const { reading, error } of await this.#readEach(provider, again.values())) {
-      await this.#abandon(reading, problemOf(error));
+      await this.#abandon(reading, syncProblemOf(error));
     }
     const present = new Set(listings.map(listingKey));
     for (const [key, listing] of [...source.listings]) {
       if (present.has(key) || !isWanted(listing.account)) continue;
-      recorder.add(await this.#slicer.run(new Reading(source, listing).vanish(this.#options.now())));
+      recorder.add(await this.#slicer.run(new ListingComparison(source, listing).vanish(this.#options.now())));
       await recorder.keepUp();
     }
   }
 
   /** @returns the readings that failed with a temporary error */
-  async #readEach(provider: Provider, readings: IterableIterator<Reading>) {
-    const failed: { reading: Reading; error: ProviderError }[] = [];
+  async #readEach(provider: Provider, readings: IterableIterator<ListingComparison>) {
+    const failed: { reading: ListingComparison; error: ProviderError }[] = [];
     const outages = new Outages();
     const work = async () => {
       // The workers share the iterator. A `for of` loop would close it for all of them as soon as one worker throws.
@@ -108,7 +108,7 @@ export class SyncRun {
         if (isTemporary(error)) failed.push({ reading, error });
         else {
           this.#readings.delete(reading);
-          if (error) await this.#abandon(reading, problemOf(error));
+          if (error) await this.#abandon(reading, syncProblemOf(error));
         }
         await this.#recorder.keepUp();
       }
@@ -123,7 +123,7 @@ export class SyncRun {
   }
 
   /** @returns the error that interrupted the listing, or undefined if it was read to the end */
-  async #read(provider: Provider, reading: Reading, outages: Outages): Promise<ProviderError | undefined> {
+  async #read(provider: Provider, reading: ListingComparison, outages: Outages): Promise<ProviderError | undefined> {
     const isContinued = reading.checkpoint !== undefined;
     let isSample: boolean;
     try {
@@ -151,7 +151,7 @@ export class SyncRun {
   }
 
   /** @returns whether the listing is a sample, which means that it is incomplete by design, like a neighbor table */
-  async #readPages(provider: Provider, reading: Reading): Promise<boolean> {
+  async #readPages(provider: Provider, reading: ListingComparison): Promise<boolean> {
     const { now, throttle } = this.#options;
     const { signal } = this.#controller;
     const { kind, account, region } = reading.listing;
@@ -177,15 +177,15 @@ export class SyncRun {
     return isSample;
   }
 
-  async #abandon(reading: Reading, problem: SyncProblem): Promise<void> {
+  async #abandon(reading: ListingComparison, problem: SyncProblem): Promise<void> {
     this.#recorder.add(await this.#slicer.run(reading.abandon(this.#options.now())));
     this.#recorder.report({ ...reading.listing, ...problem });
   }
 }
 
 /** Creates the readings lazily, so that only the readings in progress use memory. */
-function* readingsOf(source: Source, listings: readonly ListingId[]): Generator<Reading> {
-  for (const listing of listings) yield new Reading(source, listing);
+function* readingsOf(source: ProviderSource, listings: readonly ListingId[]): Generator<ListingComparison> {
+  for (const listing of listings) yield new ListingComparison(source, listing);
 }
 
 function isOfStore(error: unknown): boolean {
@@ -193,7 +193,7 @@ function isOfStore(error: unknown): boolean {
 }
 
 /** Describes an error for users. The message of an unexpected error is hidden, because it may contain a credential. */
-export function problemOf(error: unknown): SyncProblem {
+export function syncProblemOf(error: unknown): SyncProblem {
   if (error instanceof ProviderError) return { failure: error.failure, message: error.message };
   return { failure: 'denied', message: error instanceof PoolError ? error.message : 'Internal error: see the log' };
 }

@@ -1,6 +1,6 @@
 import { decideBeginSync, decideCancelSync } from '../../../drift/observed/decide.ts';
 import { type ProviderSpec, PUSH } from '../../../drift/observed/events.ts';
-import { nextSyncAt, runningSync, type Source } from '../../../drift/observed/source.ts';
+import { nextSyncAt, type ProviderSource, runningSync } from '../../../drift/observed/source.ts';
 import { sleep } from '../../../retry.ts';
 import type { Scope } from '../../core/scope.ts';
 import { Recorder, type RecorderOptions } from './recorder.ts';
@@ -38,10 +38,10 @@ const PUSH_MS = 300_000;
  */
 export class Syncs {
   readonly #options: RecorderOptions & SyncRunOptions;
-  readonly #runs = new Map<Source, { readonly run: SyncRun; readonly ended: Promise<void> }>();
+  readonly #runs = new Map<ProviderSource, { readonly run: SyncRun; readonly ended: Promise<void> }>();
   readonly #watches = new Map<ProviderSpec, Watch>();
   /** The earliest time at which an interrupted sync is resumed, in milliseconds since 1970. */
-  readonly #retryAt = new WeakMap<Source, number>();
+  readonly #retryAt = new WeakMap<ProviderSource, number>();
   #place: SyncPlace | undefined;
   #polling: Promise<void> | undefined;
 
@@ -115,7 +115,7 @@ export class Syncs {
     }
   }
 
-  #decide(source: Source, at: number) {
+  #decide(source: ProviderSource, at: number) {
     const running = runningSync(source);
     if (source.spec.provider_type === PUSH) {
       return running && at - running.at >= PUSH_MS ? decideCancelSync(source, at) : [];
@@ -128,7 +128,7 @@ export class Syncs {
     return decideBeginSync(source, origin, noticed.length > MAX_NOTICED ? undefined : noticed);
   }
 
-  #takeUp(source: Source): void {
+  #takeUp(source: ProviderSource): void {
     const sync = runningSync(source);
     if (!sync) return;
     const run = new SyncRun(this.#options, new Recorder(this.#options, source, sync));

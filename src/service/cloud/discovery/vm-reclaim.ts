@@ -1,7 +1,7 @@
 import type { ListingId, SyncEvent } from '../../../drift/observed/events.ts';
 import { listingKey } from '../../../drift/observed/key.ts';
 import type { Observed } from '../../../drift/observed/observed.ts';
-import type { KnownListing, Source } from '../../../drift/observed/source.ts';
+import type { KnownListing, ProviderSource } from '../../../drift/observed/source.ts';
 import { PoolError } from '../../../errors.ts';
 import type { Reclaim } from '../../allocations/reclaim.ts';
 
@@ -31,7 +31,7 @@ export class VmReclaim {
    *
    * @param listings the listings that the sync had to read
    */
-  async run(source: Source, sync: SyncEvent, listings: readonly ListingId[]): Promise<Reclaimed> {
+  async run(source: ProviderSource, sync: SyncEvent, listings: readonly ListingId[]): Promise<Reclaimed> {
     const { reclaim: rule, provider } = source.spec;
     if (!rule || sync.accounts !== undefined) return {};
     const known = [...source.listings.values()].filter((listing) => vmsIn(listing).length > 0);
@@ -64,7 +64,7 @@ export class VmReclaim {
   }
 }
 
-function vmsOf({ listings }: Source): string[] {
+function vmsOf({ listings }: ProviderSource): string[] {
   return [...listings.values()].flatMap(vmsIn);
 }
 

@@ -1,8 +1,8 @@
 import type { Drift } from '../../../drift/diff/drift.ts';
-import { problemOf } from '../../../drift/diff/problem.ts';
+import { describeDrift } from '../../../drift/diff/problem.ts';
 import type { DriftEvent } from '../../../drift/records/events.ts';
 import type { Scope } from '../../core/scope.ts';
-import { slicesOf } from './drifts.ts';
+import { pausedSlicesOf } from './drifts.ts';
 import type { DriftOptions } from './options.ts';
 
 const SELF: Scope = { actor: 'ippool', requestId: 'drift' };
@@ -68,7 +68,7 @@ export class DriftAnnouncer {
     const { records, changes, transactions } = this.#options;
     const gone = new Set(records.announced.keys());
     const found = { critical: [] as Drift[], warning: [] as Drift[] };
-    for await (const slice of slicesOf(drifts)) {
+    for await (const slice of pausedSlicesOf(drifts)) {
       const now = transactions.now();
       for (const drift of slice) {
         if (gone.delete(drift.id) || drift.severity === 'info' || records.findIgnored(drift.id, now)) continue;
@@ -88,7 +88,7 @@ export class DriftAnnouncer {
           const { id: drift, kind, severity, subject } = each;
           return known
             ? []
-            : [{ type: 'drift_found', drift, kind, severity, subject, problem: problemOf(each), ...origin }];
+            : [{ type: 'drift_found', drift, kind, severity, subject, problem: describeDrift(each), ...origin }];
         }),
       );
     }

@@ -1,7 +1,7 @@
 import { VM_ID } from '../../../api/vm-id.ts';
 import { subtractSpans } from '../../../collections/span.ts';
 import type { Drift } from '../../../drift/diff/drift.ts';
-import { digestOf } from '../../../drift/digest.ts';
+import { shortDigestOf } from '../../../drift/digest.ts';
 import type { Remedy } from '../../../drift/kind.ts';
 import type { Observation, ObservedAddress } from '../../../drift/resource.ts';
 import { type Address, parseAddress } from '../../../net/address.ts';
@@ -17,7 +17,7 @@ import { isSameVm, storedOwner } from '../../../pool/owner/normalize.ts';
 import { strategyNamed } from '../../../pool/space/strategy.ts';
 import type { Affected } from '../../core/decision.ts';
 import { ownerLockKey } from '../../core/inflight.ts';
-import { type Change, exclusionsOf, toRange } from './decide-link.ts';
+import { exclusionsOf, type RemedyChange, toRange } from './decide-link.ts';
 import type { DriftOptions } from './options.ts';
 
 /** IDs and host names that a provider reports may be invalid in our API, so they are checked. */
@@ -67,7 +67,7 @@ export class AddressRemedy {
   }
 
   /** @returns undefined if the drift is resolved or has changed @throws PoolError if the change of the allocation is refused */
-  decide(remedy: Remedy, origin: Origin): Change | undefined {
+  decide(remedy: Remedy, origin: Origin): RemedyChange | undefined {
     const [network, allocation, use] = [this.#network, this.#allocation, this.#use];
     const { kind, subject: ip } = this.#drift;
     if (kind === 'declined') return this.#lift(origin);
@@ -91,17 +91,19 @@ export class AddressRemedy {
     const vm_id = this.#use?.resource.vm;
     if (vm_id === undefined || !VM_ID.test(vm_id)) return NOBODY;
     const first = storedOwner(this.#network, { vm_id, nic: '' });
-    return this.#network.byOwner(first) ? { ...first, nic: `ip-${digestOf(this.#drift.subject).slice(0, 8)}` } : first;
+    return this.#network.byOwner(first)
+      ? { ...first, nic: `ip-${shortDigestOf(this.#drift.subject).slice(0, 8)}` }
+      : first;
   }
 
-  #allocate({ resource }: Observation<ObservedAddress>, origin: Origin): Change {
+  #allocate({ resource }: Observation<ObservedAddress>, origin: Origin): RemedyChange {
     const { pool, random, strangers } = this.#options;
     const spec = { owner: this.#user, ip: resource.ip, attributes: attributesOf(resource) };
     const events = decideAllocate(pool, this.#network, spec, strategyNamed('lowest', random), origin, strangers);
     return { events, result: `Allocate ${resource.ip}${spec.owner === NOBODY ? '' : ` to ${spec.owner.vm_id}`}` };
   }
 
-  #adopt(allocation: Allocation, { resource }: Observation<ObservedAddress>, origin: Origin): Change {
+  #adopt(allocation: Allocation, { resource }: Observation<ObservedAddress>, origin: Origin): RemedyChange {
     const { ip, mac = '', vm, hostname } = resource;
     const owner = this.#user;
     // Hooks may know a VM by its name, and its provider by its UUID.
@@ -124,7 +126,7 @@ export class AddressRemedy {
   #decline(
     { provider, resource: { ip: address, mac } }: Observation<ObservedAddress>,
     origin: Origin,
-  ): Change | undefined {
+  ): RemedyChange | undefined {
     const excluded = [...exclusionsOf(this.#network), toRange(this.#address)];
     const events = decideUpdateNetwork(this.#options.pool, this.#network, { excluded }, origin);
     if (events.length === 0) return undefined;
@@ -132,7 +134,7 @@ export class AddressRemedy {
     return { events, also: [{ type: 'address_declined', ...facts, ...origin }], result: `Hold ${address} back` };
   }
 
-  #lift(origin: Origin): Change | undefined {
+  #lift(origin: Origin): RemedyChange | undefined {
     const { pool, records } = this.#options;
     const [block, address] = [this.#network.id, this.#drift.subject];
     if (!records.findDeclined(block, address)) return undefined;

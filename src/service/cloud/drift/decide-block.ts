@@ -1,5 +1,5 @@
-import { blockKindOf, type Drift, type Prefix } from '../../../drift/diff/drift.ts';
-import { labelsOf, namesOf } from '../../../drift/diff/naming.ts';
+import { blockKindOf, type Drift, type ObservedPrefix } from '../../../drift/diff/drift.ts';
+import { candidateNamesOf, labelsOf } from '../../../drift/diff/naming.ts';
 import type { Remedy } from '../../../drift/kind.ts';
 import type { DriftEvent } from '../../../drift/records/events.ts';
 import { PoolError } from '../../../errors.ts';
@@ -16,14 +16,14 @@ import type { Block } from '../../../pool/tree/tree.ts';
 import { newId } from '../../core/id.ts';
 import { requireWholeSite, type Scope } from '../../core/scope.ts';
 import {
-  type Change,
   decideLink,
   exclusionsOf,
   findLinkable,
   type Linkable,
   relink,
-  reservedIn,
+  type RemedyChange,
   statusFor,
+  subnetReservationsOf,
   toRange,
   unlink,
 } from './decide-link.ts';
@@ -45,7 +45,7 @@ export class BlockRemedies {
   }
 
   /** @returns undefined if the drift is resolved @throws PoolError if the change of the network or container is refused */
-  decide(remedy: Remedy, drift: Drift): Change | undefined {
+  decide(remedy: Remedy, drift: Drift): RemedyChange | undefined {
     const { desired, records } = this.#options;
     const { observation: seen, subject, link } = drift;
     if (remedy === 'unlink') requireWholeSite(this.#scope, 'links');
@@ -79,11 +79,11 @@ export class BlockRemedies {
   }
 
   /** Adds and links a network or container for each prefix. A prefix that already exists in the plan is only linked. */
-  #import(prefixes: readonly Prefix[], vrf: string): Change {
+  #import(prefixes: readonly ObservedPrefix[], vrf: string): RemedyChange {
     const { desired, pool, random, visibility } = this.#options;
     visibility.requireVrf(this.#scope, vrf);
     const names = new Set<string | undefined>();
-    const changes = prefixes.flatMap(({ observation: { key }, text }): Change[] => {
+    const changes = prefixes.flatMap(({ observation: { key }, text }): RemedyChange[] => {
       const [observation, cidr] = [findLinkable(this.#options, key), parseCidr(text)];
       if (!cidr || !observation?.resource.cidrs.includes(text)) return [];
       const kind = blockKindOf(observation);
@@ -93,7 +93,7 @@ export class BlockRemedies {
       const name = this.#freeNames(observation, text, vrf).find((each) => !names.has(each));
       names.add(name);
       const meta = { ...placeOf(observation), labels: Object.fromEntries(labelsOf(observation.resource)) };
-      const { gateway, reserved: excluded } = reservedIn(observation, cidr);
+      const { gateway, reserved: excluded } = subnetReservationsOf(observation, cidr);
       const events =
         kind === 'container'
           ? decideAddContainer(pool, id, { cidr, vrf, name, meta }, this.#origin)
@@ -115,7 +115,7 @@ export class BlockRemedies {
     };
   }
 
-  #correct({ kind, subject, link }: Drift, observation: Linkable, block: Block): Change | undefined {
+  #correct({ kind, subject, link }: Drift, observation: Linkable, block: Block): RemedyChange | undefined {
     const relinked = () => relink(this.#options, observation, block.id, this.#origin);
     switch (kind) {
       case 'cidr_mismatch': {
@@ -147,13 +147,13 @@ export class BlockRemedies {
     }
   }
 
-  #resize(observation: Linkable, block: Block, cidr: Cidr, text: string): Change {
+  #resize(observation: Linkable, block: Block, cidr: Cidr, text: string): RemedyChange {
     const { pool, records, random, visibility } = this.#options;
     const origin = this.#origin;
     if (block.kind === 'container' || !contains(block.cidr, cidr)) visibility.requireVrf(this.#scope, block.vrf);
     const result = `Change ${nameOf(block)} to ${text}`;
     if (block.kind === 'network') {
-      const { gateway: observed, reserved } = reservedIn(observation, cidr);
+      const { gateway: observed, reserved } = subnetReservationsOf(observation, cidr);
       const inside = exclusionsOf(block).flatMap(({ family, first, last }) => {
         const end = lastAddress(cidr);
         const range = { family, first: first > cidr.base ? first : cidr.base, last: last < end ? last : end };
@@ -195,7 +195,7 @@ export class BlockRemedies {
 
   /** Returns the candidate names for a resource that no other network or container uses, best first. */
   #freeNames(observation: Linkable, cidr: string, vrf: string, own?: Block): string[] {
-    return namesOf(observation, cidr).filter((name) => !findNamesake(this.#options.pool, own, vrf, name));
+    return candidateNamesOf(observation, cidr).filter((name) => !findNamesake(this.#options.pool, own, vrf, name));
   }
 }
 

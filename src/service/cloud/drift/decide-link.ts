@@ -1,5 +1,5 @@
 import { labelsOf } from '../../../drift/diff/naming.ts';
-import type { DriftEvent, Link } from '../../../drift/records/events.ts';
+import type { DriftEvent, ResourceLink } from '../../../drift/records/events.ts';
 import type { Observation, ObservedNetwork, ObservedSubnet } from '../../../drift/resource.ts';
 import { type Address, parseAddress } from '../../../net/address.ts';
 import { type Cidr, firstHost, lastHost } from '../../../net/cidr.ts';
@@ -13,7 +13,7 @@ import type { DriftOptions } from './options.ts';
 export type Linkable = Observation<ObservedNetwork | ObservedSubnet>;
 
 /** The changes of one remedy, which are committed together. */
-export interface Change {
+export interface RemedyChange {
   readonly events: readonly PoolEvent[];
   readonly also?: readonly DriftEvent[];
   /** A description of the change, in the imperative. */
@@ -28,10 +28,10 @@ export function findLinkable({ observed }: DriftOptions, key: string | undefined
 }
 
 /** Links a block to an observed resource. In a network, it also excludes the addresses that the provider reserves for itself. */
-export function decideLink(options: DriftOptions, observation: Linkable, block: Block, origin: Origin): Change {
+export function decideLink(options: DriftOptions, observation: Linkable, block: Block, origin: Origin): RemedyChange {
   const events: PoolEvent[] = [];
   if (block.kind === 'network') {
-    const { gateway, reserved } = reservedIn(observation, block.cidr);
+    const { gateway, reserved } = subnetReservationsOf(observation, block.cidr);
     const kept = gateway && gateway.value !== block.gateway ? [...reserved, toRange(gateway)] : reserved;
     const status = block.settings.drain ? undefined : statusFor(observation);
     events.push(
@@ -60,12 +60,15 @@ export function relink(options: DriftOptions, observation: Linkable, block: stri
   ];
 }
 
-export function unlink(links: readonly Link[], origin: Origin): DriftEvent[] {
+export function unlink(links: readonly ResourceLink[], origin: Origin): DriftEvent[] {
   return links.map(({ block, observation }) => ({ type: 'link_removed', block, observation, ...origin }));
 }
 
 /** Returns the gateway and the reserved addresses of a subnet, keeping only host addresses of `cidr`. */
-export function reservedIn({ resource }: Linkable, cidr: Cidr): { gateway: Address | undefined; reserved: Range[] } {
+export function subnetReservationsOf(
+  { resource }: Linkable,
+  cidr: Cidr,
+): { gateway: Address | undefined; reserved: Range[] } {
   if (resource.kind === 'network') return { gateway: undefined, reserved: [] };
   const hostsOf = (...texts: readonly string[]) =>
     texts

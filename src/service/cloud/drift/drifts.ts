@@ -1,14 +1,14 @@
 import type { Drift } from '../../../drift/diff/drift.ts';
-import { DRIFT_KINDS, type DriftKind, SEVERITIES, type Severity } from '../../../drift/kind.ts';
+import { DRIFT_KINDS, DRIFT_SEVERITY_ORDER, type DriftKind, type DriftSeverity } from '../../../drift/kind.ts';
 import type { DriftIgnored } from '../../../drift/records/events.ts';
 import type { Observation } from '../../../drift/resource.ts';
 import { PoolError } from '../../../errors.ts';
-import { isAnyPlaced, type Placement } from '../../../net/placement.ts';
+import { type AddressFilter, isAnyPlaced } from '../../../net/placement.ts';
 import { nextSlice } from '../../../time-slicer.ts';
 import { type MetadataFilter, metadataMatcherOf, regionMatcherOf } from '../../core/network-filter.ts';
 import { isLimited, type Scope } from '../../core/scope.ts';
 import type { DriftOptions } from './options.ts';
-import type { Listed } from './reports.ts';
+import type { PositionedDrift } from './reports.ts';
 
 /*
  * This folder serves drift: the differences between the plan (ippool's networks, containers, and allocations) and the resources that
@@ -19,16 +19,16 @@ import type { Listed } from './reports.ts';
  * resources are matched and rated. To change the provider instead, see ../realization/drift-proposals.ts.
  */
 
-export { problemOf } from '../../../drift/diff/problem.ts';
+export { describeDrift } from '../../../drift/diff/problem.ts';
 export type { Drift, Observation };
 
 /**
  * Selects drifts; unset fields match everything. The account and the region are compared with the location at which the drift was observed.
  * All other metadata is compared with the drift's network in ippool.
  */
-export interface DriftFilter extends MetadataFilter, Placement {
+export interface DriftCriteria extends MetadataFilter, AddressFilter {
   readonly kind?: readonly DriftKind[] | undefined;
-  readonly severity?: readonly Severity[] | undefined;
+  readonly severity?: readonly DriftSeverity[] | undefined;
   readonly provider?: string | undefined;
   readonly vrf?: string | undefined;
   /** Id, name, or CIDR of a network or container. */
@@ -40,7 +40,7 @@ export interface DriftFilter extends MetadataFilter, Placement {
 export interface DriftCounts {
   readonly total: number;
   readonly ignored: number;
-  readonly by_severity: Record<Severity, number>;
+  readonly by_severity: Record<DriftSeverity, number>;
   readonly by_kind: Record<DriftKind, number>;
 }
 
@@ -62,16 +62,16 @@ export class Drifts {
    *
    * @throws PoolError `network_not_found`, `ambiguous_vrf`
    */
-  async *list(scope: Scope, filter: DriftFilter, after?: string): AsyncGenerator<Listed[]> {
+  async *list(scope: Scope, filter: DriftCriteria, after?: string): AsyncGenerator<PositionedDrift[]> {
     const { reports } = this.#options;
     const all = await (after === undefined ? reports.list() : reports.listAgain());
     const isSelected = this.#selector(scope, filter);
-    for await (const slice of slicesOf(all))
+    for await (const slice of pausedSlicesOf(all))
       yield slice.filter(({ drift, position }) => position > (after ?? '') && isSelected(drift));
   }
 
   /** @throws PoolError as {@link list} */
-  async count(scope: Scope, filter: DriftFilter): Promise<DriftCounts> {
+  async count(scope: Scope, filter: DriftCriteria): Promise<DriftCounts> {
     const { drifts } = await this.#options.reports.latest();
     return this.#count(drifts, this.#selector(scope, { ...filter, status: 'all' }));
   }
@@ -83,15 +83,16 @@ export class Drifts {
   }
 
   /** Counts the open critical drifts in the last diff, so that reading the summary does not trigger a new diff. */
-  async countLastCritical(scope: Scope, filter: Pick<DriftFilter, 'vrf' | 'account'>): Promise<number> {
+  async countLastCritical(scope: Scope, filter: Pick<DriftCriteria, 'vrf' | 'account'>): Promise<number> {
     return (await this.#count(this.#options.reports.lastCritical, this.#selector(scope, filter))).total;
   }
 
   /** Returns the open conflicts, where two devices use one address, among the drifts that {@link countLastCritical} counts. */
-  async lastConflicts(scope: Scope, filter: Pick<DriftFilter, 'vrf' | 'account'>): Promise<Drift[]> {
+  async lastConflicts(scope: Scope, filter: Pick<DriftCriteria, 'vrf' | 'account'>): Promise<Drift[]> {
     const isSelected = this.#selector(scope, { ...filter, kind: ['mac_mismatch'] });
     const found: Drift[] = [];
-    for await (const slice of slicesOf(this.#options.reports.lastCritical)) found.push(...slice.filter(isSelected));
+    for await (const slice of pausedSlicesOf(this.#options.reports.lastCritical))
+      found.push(...slice.filter(isSelected));
     return found;
   }
 
@@ -148,7 +149,7 @@ export class Drifts {
     return current !== undefined && this.#options.visibility.canSee(scope, current);
   }
 
-  #selector(scope: Scope, filter: DriftFilter): (drift: Drift) => boolean {
+  #selector(scope: Scope, filter: DriftCriteria): (drift: Drift) => boolean {
     const { kind, severity, provider, account, region, vrf, network, status = 'open', ...others } = filter;
     const [isInRegion, hasMetadata] = [regionMatcherOf(region), metadataMatcherOf(others)];
     const id = network === undefined ? undefined : this.#options.visibility.resolveBlock(scope, network, vrf).id;
@@ -172,8 +173,8 @@ export class Drifts {
   }
 
   async #count(drifts: readonly Drift[], isSelected: (drift: Drift) => boolean): Promise<DriftCounts> {
-    const counts = { total: 0, ignored: 0, by_severity: zeros(SEVERITIES), by_kind: zeros(DRIFT_KINDS) };
-    for await (const slice of slicesOf(drifts)) {
+    const counts = { total: 0, ignored: 0, by_severity: zeros(DRIFT_SEVERITY_ORDER), by_kind: zeros(DRIFT_KINDS) };
+    for await (const slice of pausedSlicesOf(drifts)) {
       for (const drift of slice.filter(isSelected)) {
         if (this.findIgnored(drift)) counts.ignored++;
         else {
@@ -192,7 +193,7 @@ function zeros<Name extends string>(names: readonly Name[]): Record<Name, number
 }
 
 /** Yields the entries in slices, and lets other requests run between slices. */
-export async function* slicesOf<T>(entries: readonly T[]): AsyncGenerator<T[]> {
+export async function* pausedSlicesOf<T>(entries: readonly T[]): AsyncGenerator<T[]> {
   for (let first = 0; first < entries.length; first += SLICE) {
     if (first > 0) await nextSlice();
     yield entries.slice(first, first + SLICE);

@@ -1,25 +1,25 @@
 import type { MappedDomain } from '../../../drift/diff/domain.ts';
 import { blockKindOf } from '../../../drift/diff/drift.ts';
-import type { Link } from '../../../drift/records/events.ts';
+import type { ResourceLink } from '../../../drift/records/events.ts';
 import { PoolError } from '../../../errors.ts';
 import { parseCidr } from '../../../net/cidr.ts';
 import type { Block } from '../../../pool/tree/tree.ts';
 import { TimeSlicer } from '../../../time-slicer.ts';
 import { requireWholeSite, type Scope } from '../../core/scope.ts';
 import { decideLink, findLinkable, type Linkable, unlink } from './decide-link.ts';
-import { slicesOf } from './drifts.ts';
+import { pausedSlicesOf } from './drifts.ts';
 import type { DriftOptions } from './options.ts';
 
 export interface LocatedLink {
   readonly block: Block;
-  readonly link: Link;
+  readonly link: ResourceLink;
 }
 
 /** An observed network with its VRF. */
-export type Mapping = MappedDomain & { readonly network: NonNullable<MappedDomain['network']> };
+export type VrfMapping = MappedDomain & { readonly network: NonNullable<MappedDomain['network']> };
 
 /** Manages the manual ties between observed resources and the plan: links to blocks, and mappings of observed networks to VRFs. */
-export class Links {
+export class DriftLinks {
   readonly #options: DriftOptions;
 
   constructor(options: DriftOptions) {
@@ -30,7 +30,9 @@ export class Links {
   async *list(scope: Scope): AsyncGenerator<LocatedLink[]> {
     const { transactions, visibility, records } = this.#options;
     await transactions.latest();
-    for await (const blocks of slicesOf(await new TimeSlicer(scope.isAbandoned).run(visibility.listBlocks(scope))))
+    for await (const blocks of pausedSlicesOf(
+      await new TimeSlicer(scope.isAbandoned).run(visibility.listBlocks(scope)),
+    ))
       yield blocks.flatMap((block) => (records.links.get(block.id) ?? []).map((link) => ({ block, link })));
   }
 
@@ -89,11 +91,11 @@ export class Links {
   }
 
   /** The observed networks with their VRFs, in slices. @throws PoolError `forbidden` */
-  async *mappings(scope: Scope): AsyncGenerator<Mapping[]> {
+  async *mappings(scope: Scope): AsyncGenerator<VrfMapping[]> {
     requireWholeSite(scope, 'links and mappings');
-    for await (const domains of slicesOf((await this.#options.reports.latest()).domains))
+    for await (const domains of pausedSlicesOf((await this.#options.reports.latest()).domains))
       yield domains.filter(
-        (domain): domain is Mapping => domain.network !== undefined && domain.network.stale_since === undefined,
+        (domain): domain is VrfMapping => domain.network !== undefined && domain.network.stale_since === undefined,
       );
   }
 
@@ -104,7 +106,7 @@ export class Links {
    *
    * @throws PoolError `forbidden`; `invalid_request` if the key does not name a network, or the network is linked into another VRF
    */
-  async map(scope: Scope, key: string, vrf: string | undefined): Promise<Mapping> {
+  async map(scope: Scope, key: string, vrf: string | undefined): Promise<VrfMapping> {
     const { changes, records } = this.#options;
     const before = await this.#mappingOf(scope, key);
     if (before.mappedBy === 'link' && (vrf ?? before.vrf) !== before.vrf) {
@@ -119,7 +121,7 @@ export class Links {
     return this.#mappingOf(scope, key);
   }
 
-  async #mappingOf(scope: Scope, key: string): Promise<Mapping> {
+  async #mappingOf(scope: Scope, key: string): Promise<VrfMapping> {
     for await (const slice of this.mappings(scope)) {
       const found = slice.find(({ network }) => network.key === key);
       if (found) return found;

@@ -1,5 +1,5 @@
 import { Mutex } from 'async-mutex';
-import { type Domain, findDomains, mapDomain } from '../../../drift/diff/domain.ts';
+import { findDomains, mapDomain, type RoutingDomain } from '../../../drift/diff/domain.ts';
 import type { DiffInput } from '../../../drift/diff/drift.ts';
 import { resolveLinks } from '../../../drift/diff/linked.ts';
 import { cidrsOf } from '../../../drift/diff/overlaps.ts';
@@ -10,7 +10,7 @@ import { nextSlice } from '../../../time-slicer.ts';
 
 /** An observed network, with the blocks that it uses. */
 interface Occupant {
-  readonly domain: Domain;
+  readonly domain: RoutingDomain;
   /**
    * The CIDRs of the provider's network, such as a VPC. They count as occupied only in a container that is strictly larger. A container
    * that is the VPC itself, or a part of it, can still be carved into subnets.
@@ -60,7 +60,7 @@ export class OccupiedBlocks implements Occupancy {
   }
 
   /** Links, mappings, and rules change without a sync, so the VRF is not cached. */
-  #vrfOf(domain: Domain): string {
+  #vrfOf(domain: RoutingDomain): string {
     const { network, subnets } = domain;
     const links = (network ? [network, ...subnets] : subnets).flatMap(({ key }) => this.#input.records.linksOf(key));
     const vrfs = new Set(resolveLinks(this.#input, links).map(({ block }) => block.vrf));

@@ -1,6 +1,6 @@
 import type { Unplanned } from '../../../drift/diff/addresses.ts';
 import type { Drift } from '../../../drift/diff/drift.ts';
-import { digestOf } from '../../../drift/digest.ts';
+import { shortDigestOf } from '../../../drift/digest.ts';
 import type { Remedy } from '../../../drift/kind.ts';
 import { type ErrorCode, PoolError } from '../../../errors.ts';
 import { formatAddress } from '../../../net/address.ts';
@@ -13,15 +13,15 @@ import { describeRelease, type Permit } from '../../access/destructions.ts';
 import type { Scope } from '../../core/scope.ts';
 import { AddressRemedy } from './decide-address.ts';
 import { BlockRemedies } from './decide-block.ts';
-import type { Change } from './decide-link.ts';
+import type { RemedyChange } from './decide-link.ts';
 import { DesiredPool } from './desired.ts';
-import { type DriftFilter, type Drifts, slicesOf } from './drifts.ts';
+import { type DriftCriteria, type Drifts, pausedSlicesOf } from './drifts.ts';
 import type { DriftOptions } from './options.ts';
-import { RemedyReport, type RemedyResult } from './remedy-report.ts';
+import { type RemedyOutcome, RemedyTally } from './remedy-report.ts';
 
-export interface RemedyRequest {
+export interface DriftsToRemedy {
   readonly remedy: Remedy;
-  readonly filter: DriftFilter;
+  readonly filter: DriftCriteria;
   /** Selects only these drifts, even if they are ignored. By default, selects all open drifts to which the remedy applies. */
   readonly ids?: readonly string[] | undefined;
   /** The maximum number of remedies to apply, and of results to list for each outcome. */
@@ -48,8 +48,8 @@ export class Remedies {
   }
 
   /** Decides the remedy for each drift independently, and commits nothing. @throws the errors of {@link Drifts.list} */
-  async preview(scope: Scope, request: RemedyRequest): Promise<RemedyReport> {
-    const report = new RemedyReport(request.limit);
+  async preview(scope: Scope, request: DriftsToRemedy): Promise<RemedyTally> {
+    const report = new RemedyTally(request.limit);
     const added = new AddressSpace();
     const drifts = await this.#select(scope, request, report);
     for (const [index, drift] of drifts.entries()) {
@@ -65,17 +65,17 @@ export class Remedies {
    * Applies a remedy, to containers and networks before addresses. An import then lists the drifts again, to find the addresses that
    * are in use in the networks that it has added.
    *
-   * @throws the errors of {@link Drifts.list}, and of `Destructions.run` for a release; PoolError `store_unavailable` or
+   * @throws the errors of {@link Drifts.list}, and of `DestructionApprovals.run` for a release; PoolError `store_unavailable` or
    * `storage_full`, in which case the remedies applied so far stay in effect
    */
-  apply(scope: Scope, request: RemedyRequest): Promise<RemedyReport> {
+  apply(scope: Scope, request: DriftsToRemedy): Promise<RemedyTally> {
     return this.#options.destructions.run(scope, (permit) => this.#apply(scope, request, permit));
   }
 
-  async #apply(scope: Scope, request: RemedyRequest, permit: Permit): Promise<RemedyReport> {
+  async #apply(scope: Scope, request: DriftsToRemedy, permit: Permit): Promise<RemedyTally> {
     const { remedy, limit, ids } = request;
     const { transactions } = this.#options;
-    const report = new RemedyReport(limit);
+    const report = new RemedyTally(limit);
     const tried = new Set<string>();
     let deadline: number | undefined;
     for (let applied = -1; applied < report.applied && report.remaining === 0;) {
@@ -102,7 +102,7 @@ export class Remedies {
   }
 
   /** Returns the selected drifts in the order in which to remedy them. Unknown or inapplicable IDs go straight into the report. */
-  async #select(scope: Scope, { remedy, filter, ids }: RemedyRequest, report: RemedyReport): Promise<Drift[]> {
+  async #select(scope: Scope, { remedy, filter, ids }: DriftsToRemedy, report: RemedyTally): Promise<Drift[]> {
     const unknown = new Set(ids);
     const phases: [missing: Drift[], blocks: Drift[], addresses: Drift[]] = [[], [], []];
     for await (const slice of this.#drifts.list(scope, { ...filter, status: ids ? 'all' : 'open' })) {
@@ -119,7 +119,7 @@ export class Remedies {
   }
 
   /** Decides a remedy without committing it. @param onDecided receives the events that the remedy would commit */
-  #try(scope: Scope, remedy: Remedy, drift: Drift, onDecided?: (events: readonly PoolEvent[]) => void): RemedyResult {
+  #try(scope: Scope, remedy: Remedy, drift: Drift, onDecided?: (events: readonly PoolEvent[]) => void): RemedyOutcome {
     const { transactions, visibility, checks } = this.#options;
     try {
       const origin = { at: transactions.now(), actor: scope.actor, request_id: scope.requestId };
@@ -132,7 +132,7 @@ export class Remedies {
     }
   }
 
-  async #commit(scope: Scope, remedy: Remedy, drift: Drift): Promise<RemedyResult> {
+  async #commit(scope: Scope, remedy: Remedy, drift: Drift): Promise<RemedyOutcome> {
     const { transactions } = this.#options;
     // Try a dry run first, so that a refused remedy neither waits for exclusive access nor makes allocations wait.
     const tried = this.#try(scope, remedy, drift);
@@ -145,10 +145,10 @@ export class Remedies {
     return committed.catch((error: unknown) => failure(drift, error));
   }
 
-  #decide(scope: Scope, remedy: Remedy, drift: Drift, origin: Origin): Decision<RemedyResult> {
+  #decide(scope: Scope, remedy: Remedy, drift: Drift, origin: Origin): Decision<RemedyOutcome> {
     const { desired, visibility } = this.#options;
     const block = drift.block && desired.find(drift.block.id);
-    let change: Change | undefined;
+    let change: RemedyChange | undefined;
     if (block && !visibility.canSee(scope, block)) change = undefined;
     else if (isOfAddress(drift)) change = AddressRemedy.of(this.#options, drift)?.decide(remedy, origin);
     else change = new BlockRemedies(this.#options, scope, origin).decide(remedy, drift);
@@ -161,7 +161,7 @@ export class Remedies {
 /** Asks for permission to release the unseen addresses. An approval covers exactly this set of drifts. */
 function permitRelease(permit: Permit, drifts: readonly Drift[]): void {
   const unseen = drifts.filter(({ kind }) => kind === 'unseen');
-  const subject = `drift ${digestOf(
+  const subject = `drift ${shortDigestOf(
     unseen
       .map(({ id }) => id)
       .sort()
@@ -180,12 +180,12 @@ function isOfAddress({ kind, observation }: Drift): boolean {
   return kind === 'in_use_but_free' || kind === 'mac_mismatch' || kind === 'unseen' || kind === 'declined';
 }
 
-function unchanged({ id, subject }: Pick<RemedyResult, 'id' | 'subject'>): RemedyResult {
+function unchanged({ id, subject }: Pick<RemedyOutcome, 'id' | 'subject'>): RemedyOutcome {
   return { id, subject, outcome: 'unchanged', description: 'Drift not found; it may have been resolved' };
 }
 
 /** Converts the refusal of one drift's remedy into a result. @throws any other error, such as a failure of the store */
-function failure({ id, subject }: Drift, error: unknown): RemedyResult {
+function failure({ id, subject }: Drift, error: unknown): RemedyOutcome {
   if (!(error instanceof PoolError) || OUTAGES.has(error.code)) throw error;
   return { id, subject, outcome: 'failed', description: error.message, code: error.code };
 }
@@ -203,10 +203,10 @@ function addNetworks(pool: AddressSpace, events: readonly PoolEvent[]): void {
 }
 
 /** Counts the distinct observed addresses that match the filter and are free in the networks of `pool`. */
-async function countFree(pool: AddressSpace, addresses: readonly Unplanned[], filter: DriftFilter): Promise<number> {
+async function countFree(pool: AddressSpace, addresses: readonly Unplanned[], filter: DriftCriteria): Promise<number> {
   const desired = new DesiredPool(pool);
   const free = new Set<string>();
-  for await (const slice of slicesOf(addresses)) {
+  for await (const slice of pausedSlicesOf(addresses)) {
     for (const { observation, vrf, address } of slice) {
       if (PLACE.some((name) => (filter[name] ?? observation[name]) !== observation[name])) continue;
       const network = desired.findNetworkAt(address, vrf);

@@ -1,6 +1,6 @@
 import type { ErrorCode } from '../../../errors.ts';
 
-export interface RemedyResult {
+export interface RemedyOutcome {
   /** The ID of the drift. */
   readonly id: string;
   /** Undefined if the drift was not found. */
@@ -12,7 +12,7 @@ export interface RemedyResult {
 }
 
 /** The results of applying a remedy to many drifts, or of a dry run. */
-export class RemedyReport {
+export class RemedyTally {
   applied = 0;
   unchanged = 0;
   failed = 0;
@@ -20,7 +20,7 @@ export class RemedyReport {
   remaining = 0;
   /** In the dry run of an import, the number of addresses in use in the networks that it would add. */
   further_addresses = 0;
-  readonly results: RemedyResult[] = [];
+  readonly results: RemedyOutcome[] = [];
   readonly #limit: number;
 
   /** @param limit how many results of each outcome are listed */
@@ -28,7 +28,7 @@ export class RemedyReport {
     this.#limit = limit;
   }
 
-  add(result: RemedyResult): void {
+  add(result: RemedyOutcome): void {
     if (++this[result.outcome] <= this.#limit) this.results.push(result);
   }
 }

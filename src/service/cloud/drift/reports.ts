@@ -1,14 +1,14 @@
 import { Mutex } from 'async-mutex';
 import { type Diff, diff } from '../../../drift/diff/diff.ts';
 import type { DiffInput, Drift } from '../../../drift/diff/drift.ts';
-import { SEVERITIES } from '../../../drift/kind.ts';
+import { DRIFT_SEVERITY_ORDER } from '../../../drift/kind.ts';
 import { enclosingNetwork } from '../../../net/cidr.ts';
 import { nextSlice, TimeSlicer } from '../../../time-slicer.ts';
 import { sleep } from '../../../retry.ts';
 import type { Core } from '../../core/core.ts';
 
 /** A drift with its sort key, which lets the next page continue the list even from a newer report. */
-export interface Listed {
+export interface PositionedDrift {
   readonly drift: Drift;
   readonly position: string;
 }
@@ -20,7 +20,7 @@ interface Report extends Diff {
   /** Milliseconds since 1970. */
   readonly at: number;
   critical?: readonly Drift[];
-  listed?: Promise<readonly Listed[]>;
+  listed?: Promise<readonly PositionedDrift[]>;
 }
 
 /** How long a report is reused while nothing is committed, in milliseconds. It must expire, because a cool-down ends without an event. */
@@ -75,16 +75,16 @@ export class DriftReports {
   }
 
   /** All drifts: the most severe first, and then by VRF and address. */
-  async list(): Promise<readonly Listed[]> {
+  async list(): Promise<readonly PositionedDrift[]> {
     return this.#listed(await this.latest());
   }
 
   /** Like {@link list}, for a subsequent page. It reuses the last report, which may be as old as the first page. */
-  async listAgain(): Promise<readonly Listed[]> {
+  async listAgain(): Promise<readonly PositionedDrift[]> {
     return this.#listed(this.#last ?? (await this.latest()));
   }
 
-  #listed(report: Report): Promise<readonly Listed[]> {
+  #listed(report: Report): Promise<readonly PositionedDrift[]> {
     return (report.listed ??= this.#sort(report.drifts));
   }
 
@@ -102,9 +102,9 @@ export class DriftReports {
     }
   }
 
-  async #sort(drifts: readonly Drift[]): Promise<Listed[]> {
+  async #sort(drifts: readonly Drift[]): Promise<PositionedDrift[]> {
     const slicer = new TimeSlicer();
-    const listed: Listed[] = [];
+    const listed: PositionedDrift[] = [];
     await slicer.each(drifts, (drift) => listed.push({ drift, position: positionOf(drift) }), POSITION);
     return slicer.sort(listed, (a, b) => (a.position < b.position ? -1 : 1));
   }
@@ -114,5 +114,7 @@ export class DriftReports {
 function positionOf({ severity, vrf, subject, id }: Drift): string {
   const cidr = enclosingNetwork(subject.includes('/') ? subject : `${subject}/${subject.includes(':') ? 128 : 32}`);
   const address = cidr?.base.toString(16).padStart(cidr.family === 4 ? 8 : 32, '0');
-  return [SEVERITIES.indexOf(severity), vrf, cidr?.family, address, 100 + (cidr?.prefixLength ?? 0), id].join(' ');
+  return [DRIFT_SEVERITY_ORDER.indexOf(severity), vrf, cidr?.family, address, 100 + (cidr?.prefixLength ?? 0), id].join(
+    ' ',
+  );
 }

@@ -1,9 +1,9 @@
-import type { DriftRule, Effects, Match } from '../../../drift/records/events.ts';
+import type { DriftRuleMatch, Effects, StoredDriftRule } from '../../../drift/records/events.ts';
 import { PoolError } from '../../../errors.ts';
 import { requireWholeSite, type Scope } from '../../core/scope.ts';
 import type { DriftOptions } from './options.ts';
 
-export interface RuleSpec extends Match, Effects {
+export interface RuleSpec extends DriftRuleMatch, Effects {
   readonly name: string;
 }
 
@@ -30,7 +30,7 @@ export class DriftRules {
     requireWholeSite(scope, 'rules');
     refuseIdle(spec);
     const { changes, records } = this.#options;
-    await changes.run(scope, (origin): DriftRule[] => {
+    await changes.run(scope, (origin): StoredDriftRule[] => {
       const known = records.rules.find(({ name }) => name === spec.name);
       if (!known && records.rules.length >= MAX_RULES)
         throw new PoolError(
@@ -65,7 +65,7 @@ function refuseIdle({ kind, to_vrf, severity, unseen_days }: RuleSpec): void {
   throw new PoolError('invalid_request', text, { field: 'kind' });
 }
 
-function toSpec({ type: _, at: __, actor: ___, request_id: ____, ...spec }: DriftRule): RuleSpec {
+function toSpec({ type: _, at: __, actor: ___, request_id: ____, ...spec }: StoredDriftRule): RuleSpec {
   return spec;
 }
 

@@ -1,6 +1,6 @@
 import { DriftAnnouncer } from './announcer.ts';
 import { Drifts } from './drifts.ts';
-import { Links } from './links.ts';
+import { DriftLinks } from './links.ts';
 import type { DriftOptions } from './options.ts';
 import { Remedies } from './remedies.ts';
 import { DriftRules } from './rules.ts';
@@ -9,7 +9,7 @@ import { DriftRules } from './rules.ts';
 export interface DriftUseCases {
   readonly drifts: Drifts;
   readonly remedies: Remedies;
-  readonly links: Links;
+  readonly links: DriftLinks;
   readonly driftRules: DriftRules;
 }
 
@@ -23,7 +23,7 @@ export function driftUseCases(options: DriftOptions): DriftUseCases & DriftTasks
   return {
     drifts,
     remedies: new Remedies(options, drifts),
-    links: new Links(options),
+    links: new DriftLinks(options),
     driftRules: new DriftRules(options),
     announcer: new DriftAnnouncer(options),
   };

@@ -1,12 +1,12 @@
 import { attemptsOf } from '../../../drift/execution/attempts.ts';
-import { Holds } from '../../../drift/execution/holds.ts';
+import { ExecutionHolds } from '../../../drift/execution/holds.ts';
 import { countUnattended } from '../../../drift/execution/neighbors.ts';
 import { waitAfter } from '../../../drift/execution/step.ts';
 import { isAtProvider, type Proposal, type ProviderProposal, statusAt } from '../../../drift/proposals/proposal.ts';
 import type { SyncPlace } from '../discovery/syncs.ts';
 import type { ExecutionOptions } from './options.ts';
 import { Run } from './run.ts';
-import type { Fence } from './sender.ts';
+import type { ExecutionFence } from './sender.ts';
 
 /** The delay before a step is retried after the store has failed, in milliseconds. */
 const RETRY_MS = 5000;
@@ -18,7 +18,7 @@ const GRACE_MS = 2000;
  * Each provider has a lane that runs one step at a time: a slow provider does not delay other providers, and a waiting proposal delays
  * only the proposals for the same subnet.
  *
- * A `Run` decides the next step of one proposal, and its `Sender` records each call before and after sending it.
+ * A `Run` decides the next step of one proposal, and its `ProposalSender` records each call before and after sending it.
  */
 export class Executor {
   readonly #options: ExecutionOptions;
@@ -28,13 +28,13 @@ export class Executor {
   readonly #lanes = new Map<string, Promise<void>>();
   readonly #reads = new AbortController();
   readonly #sends = new AbortController();
-  readonly #fence: Fence = {
+  readonly #fence: ExecutionFence = {
     isLeader: () => !this.#reads.signal.aborted && (this.#place?.isLeader() ?? false),
     reads: this.#reads.signal,
     sends: this.#sends.signal,
   };
   /** The reasons why proposals must wait. They are cached until the next microtask, so that all proposals of one response share them. */
-  #shown: Holds | undefined;
+  #shown: ExecutionHolds | undefined;
   #place: SyncPlace | undefined;
 
   constructor(options: ExecutionOptions) {
@@ -51,7 +51,7 @@ export class Executor {
     const { table, clock } = this.#options;
     for (const id of this.#runs.keys()) if (!table.open.has(id)) this.#runs.delete(id);
     if (table.open.size === 0 || !this.#fence.isLeader()) return;
-    const holds = new Holds(table, clock.now());
+    const holds = new ExecutionHolds(table, clock.now());
     for (const proposal of table.atProviders) {
       const { provider } = proposal.made.action;
       if (this.#lanes.has(provider) || !this.#runOf(proposal).isReady(proposal, holds)) continue;
@@ -76,7 +76,7 @@ export class Executor {
     if (!['approved', 'running'].includes(statusAt(proposal, clock.now()))) return undefined;
     if (!isAtProvider(proposal)) return 'It takes effect when the original request is repeated';
     if (!this.#shown) queueMicrotask(() => (this.#shown = undefined));
-    this.#shown ??= new Holds(table, clock.now());
+    this.#shown ??= new ExecutionHolds(table, clock.now());
     const last = attemptsOf(proposal).at(-1);
     const known = this.#fence.isLeader() ? this.#runs.get(proposal.made.proposal)?.waitsFor : undefined;
     return this.#shown.find(proposal) ?? known ?? (last && waitAfter(last));
@@ -118,7 +118,7 @@ export class Executor {
   /** Returns the ready proposal that has waited longest, or the oldest new one, so that none starves and few are in progress at once. */
   #findReady(provider: string): ProviderProposal | undefined {
     const { table, clock } = this.#options;
-    const holds = new Holds(table, clock.now());
+    const holds = new ExecutionHolds(table, clock.now());
     return table.atProviders
       .filter(({ made }) => made.action.provider === provider)
       .sort((a, b) => this.#runOf(a).notBefore - this.#runOf(b).notBefore)

@@ -1,8 +1,8 @@
 import type { ChangeLimits, FreezeSet } from '../../../drift/execution/control-events.ts';
 import { decideFreeze, decideSetLimits, decideUnfreeze } from '../../../drift/execution/decide-control.ts';
-import { DEFAULT_CHANGES_PER_HOUR, Holds } from '../../../drift/execution/holds.ts';
+import { DEFAULT_CHANGES_PER_HOUR, ExecutionHolds } from '../../../drift/execution/holds.ts';
 import { resolveSource } from '../../../drift/observed/decide.ts';
-import { statusOf } from '../../../drift/proposals/proposal.ts';
+import { proposalStatusOf } from '../../../drift/proposals/proposal.ts';
 import { PoolError } from '../../../errors.ts';
 import { present } from '../../../provider/present.ts';
 import type { ProposalResult, Proposals } from '../proposals/proposals.ts';
@@ -15,13 +15,13 @@ export interface InterventionOptions extends CloudOptions {
   readonly reviews: Reviews;
 }
 
-export interface Freeze extends FreezeSet {
+export interface ActiveFreeze extends FreezeSet {
   /** The IDs of the proposals that the freeze has paused midway. Each may still have a call in progress. */
   readonly running: readonly string[];
 }
 
 /** The limits on changes at a provider, and the number of changes in the last hour. */
-export interface ProviderLimits extends ChangeLimits {
+export interface ProviderLimitUse extends ChangeLimits {
   readonly provider: string;
   readonly changes_per_hour: number;
   readonly changes_last_hour: number;
@@ -36,11 +36,11 @@ export class Interventions {
   }
 
   /** Returns the active freezes, oldest first. */
-  async freezes(scope: Scope): Promise<Freeze[]> {
+  async freezes(scope: Scope): Promise<ActiveFreeze[]> {
     requireWholeSite(scope, 'providers');
     const { table, transactions } = this.#options;
     await transactions.latest();
-    const running = [...table.open.values()].filter((proposal) => statusOf(proposal) === 'running');
+    const running = [...table.open.values()].filter((proposal) => proposalStatusOf(proposal) === 'running');
     return [...table.controls.freezes.values()].map((freeze) => ({
       ...freeze,
       running: running
@@ -50,32 +50,32 @@ export class Interventions {
   }
 
   /** Freezes changes. Once this resolves, no node begins another call to a frozen provider. @throws the errors of {@link decideFreeze} */
-  async freeze(scope: Scope, request: Pick<FreezeSet, 'provider' | 'reason'>): Promise<Freeze[]> {
+  async freeze(scope: Scope, request: Pick<FreezeSet, 'provider' | 'reason'>): Promise<ActiveFreeze[]> {
     requireWholeSite(scope, 'providers');
     await this.#options.changes.run(scope, (origin) => decideFreeze(this.#options, request, origin));
     return this.freezes(scope);
   }
 
   /** @param provider undefined means all providers @throws the errors of {@link decideUnfreeze} */
-  async unfreeze(scope: Scope, provider: string | undefined): Promise<Freeze[]> {
+  async unfreeze(scope: Scope, provider: string | undefined): Promise<ActiveFreeze[]> {
     requireWholeSite(scope, 'providers');
     await this.#options.changes.run(scope, (origin) => decideUnfreeze(this.#options, provider, origin));
     return this.freezes(scope);
   }
 
   /** @throws PoolError `provider_not_found` */
-  async limits(scope: Scope, provider: string): Promise<ProviderLimits> {
+  async limits(scope: Scope, provider: string): Promise<ProviderLimitUse> {
     requireWholeSite(scope, 'providers');
     const { table, observed, transactions } = this.#options;
     await transactions.latest();
     resolveSource(observed, provider);
     const { changes_per_hour = DEFAULT_CHANGES_PER_HOUR, quiet_hours } = table.controls.limits.get(provider) ?? {};
-    const changes_last_hour = new Holds(table, transactions.now()).countChanges(provider);
+    const changes_last_hour = new ExecutionHolds(table, transactions.now()).countChanges(provider);
     return { provider, changes_per_hour, changes_last_hour, ...present({ quiet_hours }) };
   }
 
   /** @throws PoolError as {@link decideSetLimits} */
-  async setLimits(scope: Scope, provider: string, limits: ChangeLimits): Promise<ProviderLimits> {
+  async setLimits(scope: Scope, provider: string, limits: ChangeLimits): Promise<ProviderLimitUse> {
     requireWholeSite(scope, 'providers');
     await this.#options.changes.run(scope, (origin) => decideSetLimits(this.#options, provider, limits, origin));
     return this.limits(scope, provider);
@@ -93,7 +93,7 @@ export class Interventions {
     const proposal = await reviews.get(scope, id);
     const { action, drift, severity, plan } = proposal.made;
     const conflict = (text: string) => new PoolError('proposal_conflict', text, { proposal: id });
-    const status = statusOf(proposal);
+    const status = proposalStatusOf(proposal);
     if (action.provider === undefined || (status !== 'failed' && status !== 'half_done')) {
       throw conflict(`The proposal ${id} is ${status}: only a failed or half-done proposal can be retried`);
     }

@@ -1,25 +1,25 @@
 import type { ProviderAction } from '../../../drift/action.ts';
-import { type Attempt, attemptsOf, countCallEvents, mayHaveChanged } from '../../../drift/execution/attempts.ts';
-import type { Holds } from '../../../drift/execution/holds.ts';
+import { attemptsOf, type CallAttempt, countCallEvents, mayHaveChanged } from '../../../drift/execution/attempts.ts';
+import type { ExecutionHolds } from '../../../drift/execution/holds.ts';
 import { aftermathOf } from '../../../drift/execution/neighbors.ts';
-import { abandon, decideStep, type End, inverseOf, type Step } from '../../../drift/execution/step.ts';
+import { abandon, decideStep, type End, type ExecutionStep, inverseOf } from '../../../drift/execution/step.ts';
 import { LAG_MS, READ_BACK_MS } from '../../../drift/execution/timing.ts';
 import type { ProviderSpec } from '../../../drift/observed/events.ts';
 import { isSameTarget } from '../../../drift/proposals/conflict.ts';
 import type { ProposalEnded } from '../../../drift/proposals/events.ts';
 import { termsOf } from '../../../drift/proposals/policy.ts';
-import { approvalsOf, hasBegun, type ProviderProposal, statusOf } from '../../../drift/proposals/proposal.ts';
+import { approvalsOf, hasBegun, proposalStatusOf, type ProviderProposal } from '../../../drift/proposals/proposal.ts';
 import { PoolError } from '../../../errors.ts';
 import { isTemporary, ProviderError } from '../../../provider/error.ts';
-import type { Call } from '../../../provider/writer.ts';
+import type { ProviderCall } from '../../../provider/writer.ts';
 import type { ExecutionOptions } from './options.ts';
-import { type Fence, scopeOf, Sender } from './sender.ts';
+import { type ExecutionFence, executionScopeOf, ProposalSender } from './sender.ts';
 import { backoffMs } from '../../../retry.ts';
 
 /** The next step, with the call to send for it. */
 interface Plan {
-  readonly step: Exclude<Step, { to: 'undo' }>;
-  readonly call?: Call | undefined;
+  readonly step: Exclude<ExecutionStep, { to: 'undo' }>;
+  readonly call?: ProviderCall | undefined;
   readonly undoes?: string;
 }
 
@@ -40,25 +40,25 @@ export class Run {
   /** The earliest time of the next step, in milliseconds of the monotonic clock. */
   notBefore = 0;
   readonly #options: ExecutionOptions;
-  readonly #fence: Fence;
+  readonly #fence: ExecutionFence;
   readonly #id: string;
-  readonly #sender: Sender;
+  readonly #sender: ProposalSender;
   /** The number of call events that this node last saw, and the monotonic time at which it first saw that number. */
   #seen = { count: -1, since: 0 };
   #failingSince: number | undefined;
 
-  constructor(options: ExecutionOptions, fence: Fence, id: string) {
+  constructor(options: ExecutionOptions, fence: ExecutionFence, id: string) {
     this.#options = options;
     this.#fence = fence;
     this.#id = id;
-    this.#sender = new Sender(options, fence, id);
+    this.#sender = new ProposalSender(options, fence, id);
   }
 
   /** Whether a step would do something now. */
-  isReady(proposal: ProviderProposal, holds: Holds): boolean {
+  isReady(proposal: ProviderProposal, holds: ExecutionHolds): boolean {
     if (this.#options.clock.elapsed() < this.notBefore) return false;
     if (this.#sender.hasUnrecorded || this.#findEnd(proposal)) return true;
-    if (statusOf(proposal) === 'pending') return false;
+    if (proposalStatusOf(proposal) === 'pending') return false;
     // A proposal that was frozen midway may still read the provider, to verify its earlier calls.
     return holds.find(proposal) === undefined || mayHaveChanged(proposal);
   }
@@ -98,7 +98,7 @@ export class Run {
     if (!writer) throw new ProviderError('denied', `The provider ${spec.provider} can only be read`);
     const { action } = proposal.made;
     const aftermath = aftermathOf(table, action, clock.now());
-    const decide = async (goal: ProviderAction, attempts: readonly Attempt[], more = {}) => {
+    const decide = async (goal: ProviderAction, attempts: readonly CallAttempt[], more = {}) => {
       const reading = await writer.inspect(goal, this.#fence.reads);
       this.#failingSince = undefined;
       const situation = { action: goal, attempts, ageMs, policies: table.policies, ...aftermath, ...more };
@@ -149,7 +149,7 @@ export class Run {
       const change = spec ? 'has other settings than when this was proposed' : 'has been removed';
       return abandon(attemptsOf(proposal), `The provider ${provider} ${change}`);
     }
-    if (statusOf(proposal) === 'pending' || mayHaveChanged(proposal)) return undefined;
+    if (proposalStatusOf(proposal) === 'pending' || mayHaveChanged(proposal)) return undefined;
     if (clock.now() >= made.expires_at) return { status: 'expired' };
     // A proposal that has begun cannot return to pending, even if its calls had no effect, so it is withdrawn instead.
     if (hasBegun(proposal) && termsOf(table.policies, made, made.at).required > approvalsOf(proposal).length)
@@ -161,7 +161,7 @@ export class Run {
   /** Ends the proposal, unless a call event has been recorded since `proposal` was read. */
   async #end(proposal: ProviderProposal, endOf: (newest: ProviderProposal) => End | undefined): Promise<void> {
     const { table, changes, syncs } = this.#options;
-    const events = await changes.run(scopeOf(this.#id), (origin): ProposalEnded[] => {
+    const events = await changes.run(executionScopeOf(this.#id), (origin): ProposalEnded[] => {
       const newest = table.findAtProvider(this.#id);
       const end = newest && countCallEvents(newest) === countCallEvents(proposal) ? endOf(newest) : undefined;
       return end ? [{ type: 'proposal_ended', proposal: this.#id, ...end, ...origin }] : [];
@@ -178,7 +178,7 @@ export class Run {
 }
 
 /** Returns the final status of a failed creation: `failed` if its subnet was deleted again, and `half_done` otherwise. */
-function endOfUndo(attempts: readonly Attempt[], subnet: string, deletion: End | undefined): End {
+function endOfUndo(attempts: readonly CallAttempt[], subnet: string, deletion: End | undefined): End {
   const last = attempts.findLast(({ undoes }) => undoes === undefined);
   const cause = `${last?.operation} has failed${last?.reason === undefined ? '' : ` (${last.reason})`}`;
   if (deletion?.status === 'done') return { status: 'failed', reason: `${cause}, and ${subnet} was deleted again` };

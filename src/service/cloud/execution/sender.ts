@@ -1,17 +1,22 @@
-import { Holds } from '../../../drift/execution/holds.ts';
+import { ExecutionHolds } from '../../../drift/execution/holds.ts';
 import { INTENT_MS } from '../../../drift/execution/timing.ts';
 import type { ProviderSpec } from '../../../drift/observed/events.ts';
 import type { CallBegun, CallEnded } from '../../../drift/proposals/events.ts';
-import { callsOf, eventsOf, type ProviderProposal, statusOf } from '../../../drift/proposals/proposal.ts';
+import {
+  begunCallsOf,
+  proposalEventsOf,
+  proposalStatusOf,
+  type ProviderProposal,
+} from '../../../drift/proposals/proposal.ts';
 import { ProviderError } from '../../../provider/error.ts';
 import { present } from '../../../provider/present.ts';
-import type { Call } from '../../../provider/writer.ts';
+import type { ProviderCall } from '../../../provider/writer.ts';
 import { newUuid, numbersFrom } from '../../core/id.ts';
 import type { Scope } from '../../core/scope.ts';
 import type { ExecutionOptions } from './options.ts';
 
 /** The conditions under which a node must stop calling providers. */
-export interface Fence {
+export interface ExecutionFence {
   /** Whether this node is currently the leader, which carries out proposals. */
   readonly isLeader: () => boolean;
   /** Cancels reads of the provider. It is aborted when the process begins to stop. */
@@ -22,7 +27,7 @@ export interface Fence {
 
 interface Intent {
   readonly spec: ProviderSpec;
-  readonly call: Call;
+  readonly call: ProviderCall;
   readonly undoes: string | undefined;
   /** Whether the read that led to the call is still valid for the newest state of the proposal. */
   readonly isWanted: (newest: ProviderProposal) => boolean;
@@ -34,18 +39,18 @@ type Outcome = Pick<CallEnded, 'outcome' | 'provider_request_id' | 'reason'> & {
 const MAX_TEXT = 500;
 
 /** The scope of the events that ippool itself records for a proposal. The proposal's ID is the request ID, so audit queries find them. */
-export function scopeOf(proposal: string): Scope {
+export function executionScopeOf(proposal: string): Scope {
   return { actor: 'ippool', requestId: proposal };
 }
 
 /** Sends the calls of one proposal. It records an intent (`call_begun`) before each call, and the outcome (`call_ended`) after it. */
-export class Sender {
+export class ProposalSender {
   readonly #options: ExecutionOptions;
-  readonly #fence: Fence;
+  readonly #fence: ExecutionFence;
   readonly #id: string;
   #unrecorded: { readonly begun: CallBegun; readonly outcome: Outcome } | undefined;
 
-  constructor(options: ExecutionOptions, fence: Fence, id: string) {
+  constructor(options: ExecutionOptions, fence: ExecutionFence, id: string) {
     this.#options = options;
     this.#fence = fence;
     this.#id = id;
@@ -64,12 +69,12 @@ export class Sender {
     // Use `now` instead of the monotonic clock: it is never slower, and it also counts the time for which the machine was suspended.
     const validUntil = clock.now() + INTENT_MS;
     let token = '';
-    const [begun] = await changes.run(scopeOf(this.#id), (origin): CallBegun[] => {
+    const [begun] = await changes.run(executionScopeOf(this.#id), (origin): CallBegun[] => {
       const newest = table.findAtProvider(this.#id);
-      if (!newest || statusOf(newest) === 'pending' || !isWanted(newest) || !this.#fence.isLeader()) return [];
-      if (new Holds(table, origin.at).find(newest) !== undefined) return [];
+      if (!newest || proposalStatusOf(newest) === 'pending' || !isWanted(newest) || !this.#fence.isLeader()) return [];
+      if (new ExecutionHolds(table, origin.at).find(newest) !== undefined) return [];
       token = newUuid(numbersFrom(`${newest.made.token} ${operation} ${undoes ?? ''}`));
-      const facts = { call: callsOf(newest).length + 1, provider, operation, ...present({ undoes }) };
+      const facts = { call: begunCallsOf(newest).length + 1, provider, operation, ...present({ undoes }) };
       return [{ type: 'call_begun', proposal: this.#id, ...facts, ...origin }];
     });
     if (!begun) return undefined;
@@ -91,9 +96,9 @@ export class Sender {
     const { table, changes } = this.#options;
     const { proposal, call, provider, operation } = this.#unrecorded.begun;
     const { retryAfterMs: _, ...outcome } = this.#unrecorded.outcome;
-    await changes.run(scopeOf(proposal), (origin): CallEnded[] => {
+    await changes.run(executionScopeOf(proposal), (origin): CallEnded[] => {
       const newest = table.all.get(proposal);
-      if (newest && eventsOf(newest, 'call_ended').some((each) => each.call === call)) return [];
+      if (newest && proposalEventsOf(newest, 'call_ended').some((each) => each.call === call)) return [];
       return [{ type: 'call_ended', proposal, call, provider, operation, ...outcome, ...origin }];
     });
     this.#unrecorded = undefined;
@@ -108,7 +113,7 @@ export class Sender {
     return table.controls.findFreeze(provider) && 'The provider was frozen';
   }
 
-  async #call(spec: ProviderSpec, call: Call, token: string): Promise<Outcome> {
+  async #call(spec: ProviderSpec, call: ProviderCall, token: string): Promise<Outcome> {
     const { connections } = this.#options;
     const facts = (requestId: string | undefined, reason?: string) =>
       present({ provider_request_id: requestId?.slice(0, MAX_TEXT), reason: reason?.slice(0, MAX_TEXT) });

@@ -4,7 +4,7 @@ import { requireWholeSite, type Scope } from '../../core/scope.ts';
 import type { ProposalOptions } from './options.ts';
 
 /** Manages the policies that set the approvals that a proposal needs. Each method throws PoolError `forbidden` for a limited scope. */
-export class Policies {
+export class ProposalPolicies {
   readonly #options: ProposalOptions;
 
   constructor(options: ProposalOptions) {

@@ -1,6 +1,6 @@
 import { MARK_TAG, type ProviderAction } from '../../../drift/action.ts';
 import { resolveSource } from '../../../drift/observed/decide.ts';
-import { decidePropose, type Draft } from '../../../drift/proposals/decide-proposal.ts';
+import { decidePropose, type ProposalDraft } from '../../../drift/proposals/decide-proposal.ts';
 import { descriptionOf } from '../../../drift/proposals/describe.ts';
 import type { Action, ProposalMade } from '../../../drift/proposals/events.ts';
 import type { Proposal } from '../../../drift/proposals/proposal.ts';
@@ -12,12 +12,12 @@ import { resolveAction, type SubnetChange } from './subnet-change.ts';
 
 /*
  * A proposal is a change that awaits approval, such as the creation of a subnet at a provider. `Proposals`, in this file, drafts and
- * stores proposals, `Policies` sets the approvals that they need, `Reviews` lists, approves, and rejects them, and `ProposalCleanup`
- * expires them. The decisions are in src/drift/proposals/, and ../execution/ carries out approved proposals.
+ * stores proposals, `ProposalPolicies` sets the approvals that they need, `Reviews` lists, approves, and rejects them, and
+ * `ProposalCleanup` expires them. The decisions are in src/drift/proposals/, and ../execution/ carries out approved proposals.
  */
 
 /** The action to propose, and the drift, plan, or reason that led to it. */
-export type ProposalRequest = Pick<ProposalMade<ProviderAction>, 'action' | 'drift' | 'severity' | 'plan' | 'reason'>;
+export type ActionToPropose = Pick<ProposalMade<ProviderAction>, 'action' | 'drift' | 'severity' | 'plan' | 'reason'>;
 
 export interface ProposalResult {
   /** In a dry run, this is the proposal that would be created, with a meaningless ID, unless an identical proposal is already open. */
@@ -39,7 +39,7 @@ export class Proposals {
    *
    * @throws the errors of {@link drafter} and `decidePropose`
    */
-  async propose(scope: Scope, request: ProposalRequest, isDryRun: boolean): Promise<ProposalResult> {
+  async propose(scope: Scope, request: ActionToPropose, isDryRun: boolean): Promise<ProposalResult> {
     const { table, changes } = this.#options;
     const draft = (await this.drafter(scope, request.action.provider))(request);
     let result: ProposalResult | undefined;
@@ -84,7 +84,7 @@ export class Proposals {
    * @throws PoolError `provider_not_found`, `provider_conflict`. The returned function throws `provider_conflict` for an action that
    * the provider does not support, and `invalid_request` for an action that the provider would refuse.
    */
-  async drafter(scope: Scope, provider: string): Promise<(request: ProposalRequest) => Draft> {
+  async drafter(scope: Scope, provider: string): Promise<(request: ActionToPropose) => ProposalDraft> {
     requireWholeSite(scope, 'proposals');
     const { observed, connections, transactions, random } = this.#options;
     await transactions.latest();

@@ -2,21 +2,21 @@ import { isSameTarget } from '../../../drift/proposals/conflict.ts';
 import { decideApprove, decideComment, decideDrop, resolveProposal } from '../../../drift/proposals/decide-review.ts';
 import type { ProposalEvent } from '../../../drift/proposals/events.ts';
 import { type Proposal, type ProposalStatus, statusAt } from '../../../drift/proposals/proposal.ts';
-import type { Origin } from '../../../drift/records/events.ts';
+import type { DriftOrigin } from '../../../drift/records/events.ts';
 import { PoolError } from '../../../errors.ts';
-import { isAnyPlaced, type Placement } from '../../../net/placement.ts';
+import { type AddressFilter, isAnyPlaced } from '../../../net/placement.ts';
 import { type MetadataFilter, metadataMatcherOf, regionMatcherOf } from '../../core/network-filter.ts';
 import { isLimited, requireWholeSite, type Scope } from '../../core/scope.ts';
 import type { ProposalOptions } from './options.ts';
 
-export { endOf, eventsOf } from '../../../drift/proposals/proposal.ts';
+export { proposalEndOf, proposalEventsOf } from '../../../drift/proposals/proposal.ts';
 export type { Proposal };
 
 /**
  * Selects proposals; unset fields match everything. The account, the region, and the addresses are compared with the proposed action. All
  * other metadata is compared with the action's network in ippool.
  */
-export interface ProposalFilter extends MetadataFilter, Placement {
+export interface ProposalCriteria extends MetadataFilter, AddressFilter {
   readonly status?: readonly ProposalStatus[] | undefined;
   readonly kind?: readonly string[] | undefined;
   readonly provider?: string | undefined;
@@ -25,7 +25,7 @@ export interface ProposalFilter extends MetadataFilter, Placement {
 }
 
 /** Returns a sort key that is compared as a string. Older proposals sort first. */
-export function positionOf({ made }: Proposal): string {
+export function proposalPositionOf({ made }: Proposal): string {
   return `${String(made.at).padStart(16, '0')} ${made.proposal}`;
 }
 
@@ -47,7 +47,7 @@ export class Reviews {
    *
    * @throws PoolError `forbidden`
    */
-  async list(scope: Scope, filter: ProposalFilter, after?: string): Promise<Proposal[]> {
+  async list(scope: Scope, filter: ProposalCriteria, after?: string): Promise<Proposal[]> {
     requireWholeSite(scope, 'proposals');
     await this.#options.transactions.latest();
     const { status, kind, provider, account, region, drift, plan, ...others } = filter;
@@ -67,12 +67,12 @@ export class Reviews {
         hasMetadata(this.#options.pool.find(block)?.settings.meta) &&
         (drift === undefined || drift === made.drift) &&
         (plan === undefined || plan === made.plan) &&
-        (after === undefined || positionOf(proposal) < after)
+        (after === undefined || proposalPositionOf(proposal) < after)
       );
     };
     return [...this.#options.table.all.values()]
       .filter(isSelected)
-      .sort((a, b) => (positionOf(a) < positionOf(b) ? 1 : -1));
+      .sort((a, b) => (proposalPositionOf(a) < proposalPositionOf(b) ? 1 : -1));
   }
 
   /** Counts the proposals that await approval, from this node's local state. Returns 0 for a limited scope. */
@@ -129,7 +129,7 @@ export class Reviews {
     return this.#change(scope, id, (proposal, origin) => decideComment(proposal, text, origin));
   }
 
-  #decideApprove({ person }: Scope, proposal: Proposal, origin: Origin): ProposalEvent[] {
+  #decideApprove({ person }: Scope, proposal: Proposal, origin: DriftOrigin): ProposalEvent[] {
     const events = decideApprove(proposal, person, origin);
     const { made } = proposal;
     const { provider } = made.action;
@@ -142,7 +142,7 @@ export class Reviews {
   async #change(
     scope: Scope,
     id: string,
-    decide: (proposal: Proposal, origin: Origin) => ProposalEvent[],
+    decide: (proposal: Proposal, origin: DriftOrigin) => ProposalEvent[],
   ): Promise<Proposal> {
     requireWholeSite(scope, 'proposals');
     const { table, changes } = this.#options;

@@ -1,5 +1,5 @@
 import type { ProposalOptions } from './options.ts';
-import { Policies } from './policies.ts';
+import { ProposalPolicies } from './policies.ts';
 import { Proposals } from './proposals.ts';
 import { Reviews } from './reviews.ts';
 import { ProposalCleanup } from './cleanup.ts';
@@ -8,7 +8,7 @@ import { ProposalCleanup } from './cleanup.ts';
 export interface ProposalUseCases {
   readonly proposals: Proposals;
   readonly reviews: Reviews;
-  readonly policies: Policies;
+  readonly policies: ProposalPolicies;
 }
 
 export interface ProposalTasks {
@@ -20,7 +20,7 @@ export function proposalUseCases(options: ProposalOptions): ProposalUseCases & P
   return {
     proposals: new Proposals(options),
     reviews: new Reviews(options),
-    policies: new Policies(options),
+    policies: new ProposalPolicies(options),
     proposalCleanup: new ProposalCleanup(options),
   };
 }

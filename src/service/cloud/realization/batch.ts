@@ -1,36 +1,36 @@
 import type { ProviderAction } from '../../../drift/action.ts';
 import type { MappedDomain } from '../../../drift/diff/domain.ts';
-import { decidePropose, type Draft } from '../../../drift/proposals/decide-proposal.ts';
+import { decidePropose, type ProposalDraft } from '../../../drift/proposals/decide-proposal.ts';
 import type { ProposalEvent } from '../../../drift/proposals/events.ts';
 import type { Proposal } from '../../../drift/proposals/proposal.ts';
 import { resolveSource } from '../../../drift/observed/decide.ts';
-import type { Origin } from '../../../drift/records/events.ts';
-import type { Realization } from '../../../drift/realizations/events.ts';
+import type { DriftOrigin } from '../../../drift/records/events.ts';
+import type { StoredRealization } from '../../../drift/realizations/events.ts';
 import { PoolError } from '../../../errors.ts';
-import type { Writer } from '../../../provider/writer.ts';
-import type { ProposalRequest } from '../proposals/proposals.ts';
+import type { ProviderWriter } from '../../../provider/writer.ts';
+import type { ActionToPropose } from '../proposals/proposals.ts';
 import type { Scope } from '../../core/scope.ts';
 import { Destinations, missing } from './destinations.ts';
 import type { RealizationOptions } from './options.ts';
 
 /** The drift, plan, or reason that led to a proposal. */
-export type Cause = Omit<ProposalRequest, 'action'>;
+export type Cause = Omit<ActionToPropose, 'action'>;
 
 /** A realization that does not have the ID of its proposal yet. */
-export type Intent = Omit<Realization, 'type' | 'proposed_in' | 'outcome' | keyof Origin>;
+export type Intent = Omit<StoredRealization, 'type' | 'proposed_in' | 'outcome' | keyof DriftOrigin>;
 
 /** The parts of a provider that a decision needs. They are loaded beforehand, because decisions are synchronous. */
 export interface LoadedProvider {
-  readonly writer: Writer;
+  readonly writer: ProviderWriter;
   readonly destinations: Destinations;
-  readonly draft: (request: ProposalRequest) => Draft;
+  readonly draft: (request: ActionToPropose) => ProposalDraft;
 }
 
 export type LoadedProviders = ReadonlyMap<string, LoadedProvider>;
 
 /** A realization that a commit sets, together with its proposal. */
 export interface Proposing {
-  readonly realization: Realization;
+  readonly realization: StoredRealization;
   readonly proposal: Proposal;
   /** Set if nobody can approve the proposal, and explains why. */
   readonly warning: string | undefined;
@@ -63,11 +63,11 @@ export async function loadProviders(
 }
 
 /** The proposals of one commit, each with the realization that it belongs to. */
-export class Batch {
+export class ProposalBatch {
   readonly #options: RealizationOptions;
   readonly #providers: LoadedProviders;
   readonly #cause: Cause;
-  readonly #entries: { readonly intent: Intent; readonly draft: Draft }[] = [];
+  readonly #entries: { readonly intent: Intent; readonly draft: ProposalDraft }[] = [];
 
   constructor(options: RealizationOptions, providers: LoadedProviders, cause: Cause) {
     this.#options = options;
@@ -94,7 +94,7 @@ export class Batch {
   }
 
   /** @throws PoolError as {@link decidePropose} */
-  decide(origin: Origin): { readonly also: ProposalEvent[]; readonly proposing: Proposing[] } {
+  decide(origin: DriftOrigin): { readonly also: ProposalEvent[]; readonly proposing: Proposing[] } {
     const drafts = this.#entries.map(({ draft }) => draft);
     const { proposals, events } = decidePropose(this.#options.table, drafts, origin);
     const proposing = this.#entries.map(({ intent }, nth): Proposing => {

@@ -1,8 +1,8 @@
 import { mayHaveChanged } from '../../../drift/execution/attempts.ts';
 import type { ProviderEvent } from '../../../drift/observed/events.ts';
 import type { ProposalEvent } from '../../../drift/proposals/events.ts';
-import type { Realization, SubnetId } from '../../../drift/realizations/events.ts';
-import { hasLeftovers, isUnderWay, mayExist, subnetOf } from '../../../drift/realizations/realization.ts';
+import type { StoredRealization, SubnetId } from '../../../drift/realizations/events.ts';
+import { hasLeftovers, isRealizationUnderWay, mayExist, subnetOf } from '../../../drift/realizations/realization.ts';
 import { subnetKey } from '../../../drift/realizations/table.ts';
 import type { DriftEvent } from '../../../drift/records/events.ts';
 import { invalid, PoolError } from '../../../errors.ts';
@@ -11,16 +11,16 @@ import { plural } from '../../../plural.ts';
 import { decideRemoveNetwork, decideUpdateNetwork, type NetworkSpec } from '../../../pool/decide/network.ts';
 import type { Origin, PoolEvent } from '../../../pool/events/events.ts';
 import type { Network } from '../../../pool/network/network.ts';
-import { statusOf } from '../../../pool/network/network-status.ts';
-import { networkAdded, stateOf } from '../../../pool/snapshot/snapshot.ts';
+import { networkStatusOf } from '../../../pool/network/network-status.ts';
+import { addressSpaceOf, networkAdded } from '../../../pool/snapshot/snapshot.ts';
 import { findLinkable, unlink } from '../drift/decide-link.ts';
-import type { Batch, Intent } from './batch.ts';
-import { decideCreation, findSubnet, hostOf, type RealizationRequest } from './decide-creation.ts';
+import type { Intent, ProposalBatch } from './batch.ts';
+import { decideCreation, findSubnet, hostAddressIn, type RealizationSpec } from './decide-creation.ts';
 import { isWithheld } from './guard.ts';
 import type { RealizationOptions } from './options.ts';
 
-/** The events of one commit, in addition to the events of its {@link Batch}. */
-export interface Step {
+/** The events of one commit, in addition to the events of its {@link ProposalBatch}. */
+export interface RealizationCommit {
   readonly events: readonly PoolEvent[];
   readonly also: readonly (ProposalEvent | DriftEvent | ProviderEvent)[];
 }
@@ -30,7 +30,7 @@ export class RealizationChange {
   readonly #options: RealizationOptions;
   readonly #network: Network;
   readonly #origin: Origin;
-  readonly #known: Realization | undefined;
+  readonly #known: StoredRealization | undefined;
 
   constructor(options: RealizationOptions, network: Network, origin: Origin) {
     this.#options = options;
@@ -46,20 +46,21 @@ export class RealizationChange {
    *
    * @throws the errors of {@link decideCreation}; PoolError `network_realized` while the subnet is being deleted
    */
-  realize(batch: Batch, request: RealizationRequest, spec: NetworkSpec): Step {
+  realize(batch: ProposalBatch, request: RealizationSpec, spec: NetworkSpec): RealizationCommit {
     const { pool, observed } = this.#options;
     const [network, known] = [this.#network, this.#known];
     const own = decideUpdateNetwork(pool, network, spec, this.#origin);
     const exists = known !== undefined && mayExist(observed, known, network.cidrText);
     if (exists) this.#refuseElsewhere(known, request);
     const isCreating = known?.phase === 'creating';
-    if (exists && (isCreating ? isUnderWay(known) : known.phase === 'realized')) return { events: own, also: [] };
+    if (exists && (isCreating ? isRealizationUnderWay(known) : known.phase === 'realized'))
+      return { events: own, also: [] };
     const withdrawn = this.#withdraw('The network is to keep its subnet');
-    const changed = stateOf([networkAdded(network), ...own]).network(network.id);
+    const changed = addressSpaceOf([networkAdded(network), ...own]).network(network.id);
     const kept = known ? exists && !isCreating && !hasLeftovers(known) && intentOf(known) : this.#adopt(changed);
     if (kept) {
       const isDrained =
-        known && statusOf(network.settings) === 'deprecated' && (spec.status ?? spec.drain) === undefined;
+        known && networkStatusOf(network.settings) === 'deprecated' && (spec.status ?? spec.drain) === undefined;
       const events = this.#update(isDrained ? { ...spec, status: 'active' } : spec);
       return { events, also: [...withdrawn, { type: 'realization_set', ...kept, phase: 'realized', ...this.#origin }] };
     }
@@ -70,7 +71,7 @@ export class RealizationChange {
   }
 
   /** Stops managing the subnet, but keeps it and its link. @throws PoolError `network_realized` while the subnet is being changed */
-  letGo(spec: NetworkSpec): Step {
+  letGo(spec: NetworkSpec): RealizationCommit {
     if (!this.#known)
       return { events: decideUpdateNetwork(this.#options.pool, this.#network, spec, this.#origin), also: [] };
     return {
@@ -84,19 +85,19 @@ export class RealizationChange {
    *
    * @throws PoolError `invalid_request` if the network is not realized; `network_in_use`, `network_realized`, `renumbering_conflict`
    */
-  decommission(batch: Batch): Step {
+  decommission(batch: ProposalBatch): RealizationCommit {
     const { observed, table, renumberings } = this.#options;
     const [{ id, count, cidrText: cidr }, known] = [this.#network, this.#known];
     if (!known)
       throw invalid('network', `${id} is not realized; delete it like any other network (ippool network delete ${id})`);
-    if (known.phase === 'deleting' && isUnderWay(known)) return { events: [], also: [] };
+    if (known.phase === 'deleting' && isRealizationUnderWay(known)) return { events: [], also: [] };
     if (count > 0) {
       const text = `Network ${id} has ${plural(count, 'allocation')}: release them first`;
       throw new PoolError('network_in_use', text, { network: id });
     }
     refuseRenumbering(renumberings, [id]);
     const withdrawn = this.#withdraw('The network is deleted');
-    const after: Realization = withdrawn.length > 0 ? { ...known, outcome: { status: 'withdrawn' } } : known;
+    const after: StoredRealization = withdrawn.length > 0 ? { ...known, outcome: { status: 'withdrawn' } } : known;
     if (!mayExist(observed, after, cidr)) {
       const { events, also } = this.remove();
       return { events, also: [...withdrawn, ...also] };
@@ -113,7 +114,7 @@ export class RealizationChange {
   }
 
   /** Deletes a network whose subnet is gone. If an import has added allocations in the meantime, the network is kept. */
-  remove(): Step {
+  remove(): RealizationCommit {
     const { records, keepDeletedMs } = this.#options;
     const [network, known] = [this.#network, this.#known];
     const id = known && subnetOf(known);
@@ -140,7 +141,7 @@ export class RealizationChange {
 
   /** Withdraws the network's open proposal, if any. @throws PoolError `network_realized` if the provider may already have been changed */
   #withdraw(reason: string): ProposalEvent[] {
-    if (!this.#known || !isUnderWay(this.#known)) return [];
+    if (!this.#known || !isRealizationUnderWay(this.#known)) return [];
     const { proposed_in: proposal = '' } = this.#known;
     const open = this.#options.table.open.get(proposal);
     if (!open || mayHaveChanged(open))
@@ -171,13 +172,13 @@ export class RealizationChange {
     const { zone } = resource;
     const reserved = [resource.gateway ?? [], resource.reserved ?? []].flat();
     const settings = { ...changed.settings, gateway: changed.gatewayText };
-    const free = reserved.filter((ip) => hostOf(changed, ip) && !isWithheld(ip, settings));
+    const free = reserved.filter((ip) => hostAddressIn(changed, ip) && !isWithheld(ip, settings));
     if (free.length > 0)
       throw this.#refusal(`would allocate addresses that the provider reserves: exclude ${free.join(', ')}`);
     return { block, ...id, mark, phase: 'realized', reserved, ...(zone !== undefined && { zone }) };
   }
 
-  #refuseElsewhere(known: Realization, request: RealizationRequest): void {
+  #refuseElsewhere(known: StoredRealization, request: RealizationSpec): void {
     const field = (['provider', 'zone'] as const).find((name) => (request[name] ?? known[name]) !== known[name]);
     if (field)
       throw invalid(
@@ -205,7 +206,7 @@ export class RealizationChange {
 }
 
 /** Returns the fields of a realization that carry over to the network's next realization. */
-export function intentOf(realization: Realization): Intent {
+export function intentOf(realization: StoredRealization): Intent {
   const { proposed_in: _, outcome: __, ...intent } = realization;
   return hasLeftovers(realization) ? { ...intent, has_leftovers: true } : intent;
 }

@@ -1,6 +1,6 @@
 import { type CreateSubnet, MARK_TAG } from '../../../drift/action.ts';
 import type { DesiredBlock } from '../../../drift/diff/desired.ts';
-import type { Realization, SubnetId } from '../../../drift/realizations/events.ts';
+import type { StoredRealization, SubnetId } from '../../../drift/realizations/events.ts';
 import { hasLeftovers, isAwaited, subnetOf } from '../../../drift/realizations/realization.ts';
 import { invalid, PoolError } from '../../../errors.ts';
 import { userLabelsOf } from '../../../marks.ts';
@@ -9,16 +9,16 @@ import { firstHost, lastAddress, lastHost } from '../../../net/cidr.ts';
 import { refuseRenumbering } from '../../../plan/renumbering/decide.ts';
 import type { NetworkSpec } from '../../../pool/decide/network.ts';
 import type { Network } from '../../../pool/network/network.ts';
-import { statusOf } from '../../../pool/network/network-status.ts';
+import { networkStatusOf } from '../../../pool/network/network-status.ts';
 import { exclusionsOf, findLinkable, toRange } from '../drift/decide-link.ts';
 import { newUuid } from '../../core/id.ts';
 import { DEFAULT_NETWORK_ID } from '../../networks/networks.ts';
-import type { Batch } from './batch.ts';
-import { missing, type Placement } from './destinations.ts';
+import type { ProposalBatch } from './batch.ts';
+import { missing, type SubnetPlacement } from './destinations.ts';
 import { type RealizationOptions, SELF } from './options.ts';
 
 /** How to realize a network. Unset fields are taken from the previous attempt, or inferred from the plan. */
-export interface RealizationRequest extends Placement {
+export interface RealizationSpec extends SubnetPlacement {
   /** The ID, name, or CIDR of another network in the same VRF. This network is then added to that network's subnet as a range. */
   readonly rangeOf?: string | undefined;
   /** How many addresses the provider must leave for the VMs of a planned network. */
@@ -39,9 +39,9 @@ const META_LENGTH = 64;
  */
 export function decideCreation(
   options: RealizationOptions,
-  batch: Batch,
+  batch: ProposalBatch,
   network: Network,
-  request: RealizationRequest,
+  request: RealizationSpec,
 ): NetworkSpec {
   const { id, settings } = network;
   if (id === DEFAULT_NETWORK_ID)
@@ -54,7 +54,7 @@ export function decideCreation(
     wanted.rangeOf === undefined
       ? decideSubnet(options, batch, network, wanted, known)
       : decideRange(options, batch, network, wanted.rangeOf, known);
-  return { ...spec, status: statusOf(settings) === 'blocked' ? 'blocked' : 'reserved' };
+  return { ...spec, status: networkStatusOf(settings) === 'blocked' ? 'blocked' : 'reserved' };
 }
 
 /** Returns the subnet that a network is realized as or linked to, or undefined if there is none yet. */
@@ -68,15 +68,15 @@ export function findSubnet(options: RealizationOptions, block: string): SubnetId
 }
 
 /** Returns the user's labels of a network as tags for its subnet. A label that is named like {@link MARK_TAG} is left out. */
-export function tagsOf({ settings }: DesiredBlock): [name: string, value: string][] {
+export function providerTagsOf({ settings }: DesiredBlock): [name: string, value: string][] {
   return Object.entries(userLabelsOf(settings.meta)).filter(([name]) => name.toLowerCase() !== MARK_TAG);
 }
 
-function requestOf({ provider, parent, zone, range_of }: Realization): RealizationRequest {
+function requestOf({ provider, parent, zone, range_of }: StoredRealization): RealizationSpec {
   return { provider, parent, zone, rangeOf: range_of };
 }
 
-function withDefaults(request: RealizationRequest, known: Realization | undefined): RealizationRequest {
+function withDefaults(request: RealizationSpec, known: StoredRealization | undefined): RealizationSpec {
   if (!known || (request.provider ?? known.provider) !== known.provider) return request;
   const { parent = known.parent, zone = known.zone, rangeOf = request.parent ? undefined : known.range_of } = request;
   return { provider: known.provider, parent, zone, rangeOf };
@@ -84,10 +84,10 @@ function withDefaults(request: RealizationRequest, known: Realization | undefine
 
 function decideSubnet(
   { pool, random }: RealizationOptions,
-  batch: Batch,
+  batch: ProposalBatch,
   network: Network,
-  request: RealizationRequest,
-  known: Realization | undefined,
+  request: RealizationSpec,
+  known: StoredRealization | undefined,
 ): NetworkSpec {
   if (request.provider === undefined) throw missing('provider', 'see ippool provider list');
   const { id: block, cidr, cidrText, gatewayText, settings } = network;
@@ -98,7 +98,7 @@ function decideSubnet(
     );
   const { writer, destinations } = batch.provider(request.provider);
   const destination = destinations.resolve(network, request, !writer.isParentless);
-  const tags = writer.actions.includes('tag_subnet') ? tagsOf(network) : [];
+  const tags = writer.actions.includes('tag_subnet') ? providerTagsOf(network) : [];
   const left = known && hasLeftovers(known) ? known : undefined;
   const action: CreateSubnet = {
     kind: 'create_subnet',
@@ -111,7 +111,7 @@ function decideSubnet(
     ...(tags.length > 0 && { tags: Object.fromEntries(tags) }),
   };
   const { gateway, reserved = [] } = writer.reservedIn(action);
-  const own = [...new Set([gateway ?? [], reserved].flat())].filter((ip) => hostOf(network, ip));
+  const own = [...new Set([gateway ?? [], reserved].flat())].filter((ip) => hostAddressIn(network, ip));
   const taken = own.find((ip) => pool.find(block)?.byOffset((parseAddress(ip)?.value ?? 0n) - network.origin));
   if (taken !== undefined) {
     const text = `${request.provider} reserves ${taken} for itself, but that address is allocated: release it first`;
@@ -124,16 +124,16 @@ function decideSubnet(
   };
   batch.add({ block, ...destination, phase: 'creating', reserved: own, ...facts }, action);
   const inside = exclusionsOf(network).filter(({ first, last }) => first >= cidr.base && last <= lastAddress(cidr));
-  const excluded = own.flatMap((ip) => (ip === gateway ? [] : (hostOf(network, ip) ?? []))).map(toRange);
-  return { gateway: hostOf(network, gateway), excluded: [...inside, ...excluded], meta: metaOf(destination) };
+  const excluded = own.flatMap((ip) => (ip === gateway ? [] : (hostAddressIn(network, ip) ?? []))).map(toRange);
+  return { gateway: hostAddressIn(network, gateway), excluded: [...inside, ...excluded], meta: metaOf(destination) };
 }
 
 function decideRange(
   options: RealizationOptions,
-  batch: Batch,
+  batch: ProposalBatch,
   { id: block, vrf, cidrText: cidr, settings }: Network,
   text: string,
-  known: Realization | undefined,
+  known: StoredRealization | undefined,
 ): NetworkSpec {
   const { realizations } = options.table;
   const base = options.visibility.resolveNetwork(SELF, text, vrf); // SELF is safe: the caller's scope is unlimited too
@@ -149,7 +149,7 @@ function decideRange(
 }
 
 /** Parses `ip`, and returns undefined unless it is a host address of the network. */
-export function hostOf({ cidr }: Network, ip: string | undefined): Address | undefined {
+export function hostAddressIn({ cidr }: Network, ip: string | undefined): Address | undefined {
   const address = parseAddress(ip ?? '');
   const isHost = address?.family === cidr.family && address.value >= firstHost(cidr) && address.value <= lastHost(cidr);
   return isHost ? address : undefined;

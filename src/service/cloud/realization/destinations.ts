@@ -8,7 +8,7 @@ import type { Network } from '../../../pool/network/network.ts';
 import type { RealizationOptions } from './options.ts';
 
 /** The requested location of a subnet. Unset fields are inferred from the plan and from the provider's reported resources. */
-export interface Placement {
+export interface SubnetPlacement {
   readonly provider?: string | undefined;
   /** The provider's ID or name of the network, such as a VPC, that contains the subnet. */
   readonly parent?: string | undefined;
@@ -41,7 +41,7 @@ export class Destinations {
    *
    * @throws PoolError `invalid_request`, which names the field to set
    */
-  resolve(network: Network, { parent: name, zone }: Placement, hasParents: boolean): Destination {
+  resolve(network: Network, { parent: name, zone }: SubnetPlacement, hasParents: boolean): Destination {
     const locations = this.#locationsOf(network);
     const domains = this.#domains.filter((domain) => locations.some((location) => isIn(location, domain)));
     const inferred = () => (hasParents ? this.#inferParent(network, domains) : undefined);

@@ -7,9 +7,9 @@ import type { Proposal } from '../../../drift/proposals/proposal.ts';
 import type { SubnetId } from '../../../drift/realizations/events.ts';
 import { type ErrorCode, PoolError, invalid } from '../../../errors.ts';
 import { findLinkable } from '../drift/decide-link.ts';
-import type { DriftFilter, Drifts } from '../drift/drifts.ts';
+import type { DriftCriteria, Drifts } from '../drift/drifts.ts';
 import { isLimited, requireWholeSite, type Scope } from '../../core/scope.ts';
-import { type RealizationRequest, tagsOf } from './decide-creation.ts';
+import { providerTagsOf, type RealizationSpec } from './decide-creation.ts';
 import type { RealizationOptions } from './options.ts';
 import type { Realizations } from './realizations.ts';
 
@@ -17,9 +17,9 @@ import type { Realizations } from './realizations.ts';
 const ACTIONS = { missing: 'create_subnet', unmanaged: 'delete_subnet', tag_mismatch: 'tag_subnet' } as const;
 export type DriftAction = (typeof ACTIONS)[keyof typeof ACTIONS];
 
-export interface DriftProposalRequest {
+export interface DriftsToPropose {
   readonly action: DriftAction;
-  readonly filter: DriftFilter;
+  readonly filter: DriftCriteria;
   /** Selects only these drifts, even if they are ignored. By default, selects all open drifts to which the action applies. */
   readonly ids?: readonly string[] | undefined;
   readonly reason?: string | undefined;
@@ -28,7 +28,7 @@ export interface DriftProposalRequest {
   readonly limit: number;
 }
 
-export interface DriftProposalResult {
+export interface DriftProposalOutcome {
   /** The ID of the drift. */
   readonly id: string;
   /** Undefined if the drift was not found. */
@@ -41,8 +41,8 @@ export interface DriftProposalResult {
   readonly error?: PoolError;
 }
 
-export interface DriftProposalReport extends Record<DriftProposalResult['outcome'] | 'remaining', number> {
-  readonly results: DriftProposalResult[];
+export interface ProposedDrifts extends Record<DriftProposalOutcome['outcome'] | 'remaining', number> {
+  readonly results: DriftProposalOutcome[];
 }
 
 /** Returns the action at the provider that could resolve a drift, and the ID of the drift's open proposal. */
@@ -84,11 +84,11 @@ export class DriftProposals {
    * @throws the errors of {@link Drifts.list}; PoolError `forbidden`; `store_unavailable` or `storage_full`, in which case the
    * proposals made so far are kept
    */
-  async propose(scope: Scope, request: DriftProposalRequest): Promise<DriftProposalReport> {
+  async propose(scope: Scope, request: DriftsToPropose): Promise<ProposedDrifts> {
     requireWholeSite(scope, 'proposals');
     const { action, filter, ids, limit } = request;
-    const report: DriftProposalReport = { proposed: 0, unchanged: 0, failed: 0, remaining: 0, results: [] };
-    const add = (result: DriftProposalResult) => {
+    const report: ProposedDrifts = { proposed: 0, unchanged: 0, failed: 0, remaining: 0, results: [] };
+    const add = (result: DriftProposalOutcome) => {
       const warning = result.proposal && this.#options.proposals.findWarning(result.proposal);
       if (++report[result.outcome] <= limit) report.results.push({ ...result, warning });
     };
@@ -108,7 +108,7 @@ export class DriftProposals {
     return report;
   }
 
-  async #propose(scope: Scope, { action, reason, isDryRun }: DriftProposalRequest, drift: Drift) {
+  async #propose(scope: Scope, { action, reason, isDryRun }: DriftsToPropose, drift: Drift) {
     if (this.#actionOf(drift) !== action) throw invalid('action', `${action} does not apply to this ${drift.kind}`);
     const cause = { drift: drift.id, severity: drift.severity, ...(reason !== undefined && { reason }) };
     if (action === 'create_subnet') {
@@ -139,7 +139,7 @@ export class DriftProposals {
    * Chooses where to create a missing subnet: where the linked subnet was or, without a link, at the only provider that lists the
    * network's account and region.
    */
-  #creationOf({ block, link, observation }: Drift): RealizationRequest {
+  #creationOf({ block, link, observation }: Drift): RealizationSpec {
     const { observed, records, table, pool } = this.#options;
     if (table.realizations.all.has(block?.id ?? '')) return {};
     if (link) {
@@ -178,7 +178,7 @@ export class DriftProposals {
 
   #taggingOf(drift: Drift): TagSubnet {
     const { block, observation } = drift;
-    const labels = new Map(block && tagsOf(block));
+    const labels = new Map(block && providerTagsOf(block));
     const tags = [...labels].filter(([name, value]) => observation?.resource.tags?.[name] !== value);
     const untags = (observation ? labelsOf(observation.resource) : []).flatMap(([name]) =>
       labels.has(name) ? [] : name,

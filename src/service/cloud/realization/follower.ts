@@ -1,17 +1,17 @@
 import type { ProviderEvent } from '../../../drift/observed/events.ts';
 import { observationKey } from '../../../drift/observed/key.ts';
 import { FORGET_MS } from '../../../drift/observed/reading.ts';
-import type { MarkForgotten, Realization, SubnetId } from '../../../drift/realizations/events.ts';
+import type { MarkForgotten, StoredRealization, SubnetId } from '../../../drift/realizations/events.ts';
 import { subnetOf } from '../../../drift/realizations/realization.ts';
 import { subnetKey } from '../../../drift/realizations/table.ts';
-import type { Link } from '../../../drift/records/events.ts';
+import type { ResourceLink } from '../../../drift/records/events.ts';
 import { decideUpdateNetwork } from '../../../pool/decide/network.ts';
 import type { Origin } from '../../../pool/events/events.ts';
 import type { Network } from '../../../pool/network/network.ts';
-import { statusOf } from '../../../pool/network/network-status.ts';
+import { networkStatusOf } from '../../../pool/network/network-status.ts';
 import { DAY_MS } from '../../../time-units.ts';
 import { findLinkable, unlink } from '../drift/decide-link.ts';
-import { intentOf, RealizationChange, type Step } from './decide-change.ts';
+import { intentOf, RealizationChange, type RealizationCommit } from './decide-change.ts';
 import { type RealizationOptions, SELF } from './options.ts';
 
 /** How often the stored marks of deleted subnets are cleaned up, in milliseconds. A mark identifies a subnet that ippool created. */
@@ -60,7 +60,7 @@ export class RealizationFollower {
     this.#forgotAt = transactions.now();
   }
 
-  #decide(block: string, origin: Origin): Step {
+  #decide(block: string, origin: Origin): RealizationCommit {
     const { pool, table } = this.#options;
     const realization = table.realizations.due.has(block) ? table.realizations.all.get(block) : undefined;
     if (!realization) return { events: [], also: [] }; // another node has already handled it
@@ -72,12 +72,12 @@ export class RealizationFollower {
   }
 
   /** Links a network to its new subnet and activates it. A status that an operator has set in the meantime is kept. */
-  #activate(network: Network, realization: Realization, id: SubnetId, origin: Origin): Step {
+  #activate(network: Network, realization: StoredRealization, id: SubnetId, origin: Origin): RealizationCommit {
     const { pool, records, renumberings } = this.#options;
     const { has_leftovers: _, ...intent } = intentOf(realization);
     const { block, range_of, tag_names } = realization;
     const { subnet: resource_id, ...place } = id;
-    const link: Link = {
+    const link: ResourceLink = {
       ...{ type: 'link_set', block, observation: subnetKey(id), ...place, resource_kind: 'subnet', resource_id },
       is_new: true,
       ...(range_of !== undefined && { is_range: true }),
@@ -87,7 +87,7 @@ export class RealizationFollower {
     const replaced = (records.links.get(block) ?? []).filter(
       (each) => each.observation !== link.observation && !findLinkable(this.#options, each.observation),
     );
-    const isWaiting = statusOf(network.settings) === 'reserved' && !renumberings.partners.has(block);
+    const isWaiting = networkStatusOf(network.settings) === 'reserved' && !renumberings.partners.has(block);
     return {
       events: isWaiting ? decideUpdateNetwork(pool, network, { status: 'active' }, origin) : [],
       also: [{ type: 'realization_set', ...intent, phase: 'realized', ...origin }, ...unlink(replaced, origin), link],
@@ -98,7 +98,12 @@ export class RealizationFollower {
    * Records the deletion, which the executor has verified, in the observed state. Otherwise, it would show as drift until the next
    * sync.
    */
-  #unobserve({ cidrText }: Network, { range_of, parent }: Realization, id: SubnetId, { at }: Origin): ProviderEvent[] {
+  #unobserve(
+    { cidrText }: Network,
+    { range_of, parent }: StoredRealization,
+    id: SubnetId,
+    { at }: Origin,
+  ): ProviderEvent[] {
     const { provider, account, region } = id;
     const resource = findLinkable(this.#options, subnetKey(id))?.resource;
     if (resource?.kind !== 'subnet') return [];

@@ -1,6 +1,6 @@
 import type { ProposalTable } from '../../../drift/proposals/table.ts';
-import type { Realization, RealizationRemoved } from '../../../drift/realizations/events.ts';
-import { isUnderWay, mayExist, subnetOf } from '../../../drift/realizations/realization.ts';
+import type { RealizationRemoved, StoredRealization } from '../../../drift/realizations/events.ts';
+import { isRealizationUnderWay, mayExist, subnetOf } from '../../../drift/realizations/realization.ts';
 import { isRealizationEvent, subnetKey } from '../../../drift/realizations/table.ts';
 import type { DriftRecords } from '../../../drift/records/records.ts';
 import type { ObservedState } from '../../../drift/resource.ts';
@@ -75,23 +75,23 @@ export class RealizationGuard {
     }
   }
 
-  #judge(realization: Realization, network: Network, event: PoolEvent): Refusal | undefined {
+  #judge(realization: StoredRealization, network: Network, event: PoolEvent): Refusal | undefined {
     const { id } = network;
     if (event.type === 'network_updated') return this.#judgeUpdate(realization, network, event);
     if (event.type === 'networks_reshaped') return ['be split, merged, or moved', `first ${letGo(id)}`];
     if (!mayExist(this.#options.observed, realization, network.cidrText)) return undefined;
     const remedy =
-      realization.phase === 'deleting' && isUnderWay(realization)
+      realization.phase === 'deleting' && isRealizationUnderWay(realization)
         ? `it is deleted when the proposal ${realization.proposed_in} is done`
         : `delete both (POST /api/v1/networks/${id}/decommission, or ippool network decommission ${id}), or ${letGo(id)}`;
     return ['be deleted or replaced without its subnet', remedy];
   }
 
-  #judgeUpdate(realization: Realization, network: Network, event: NetworkUpdated): Refusal | undefined {
+  #judgeUpdate(realization: StoredRealization, network: Network, event: NetworkUpdated): Refusal | undefined {
     const { id, settings, cidrText } = network;
     if (!event.drain && realization.phase !== 'realized') {
       const remedy =
-        realization.phase === 'creating' && isUnderWay(realization)
+        realization.phase === 'creating' && isRealizationUnderWay(realization)
           ? `it becomes active when the proposal ${realization.proposed_in} is done`
           : `realize it again ("realize":true, or ippool network update ${id} --realize), or ${letGo(id)}`;
       return ['be made active yet', remedy];
@@ -115,7 +115,7 @@ export class RealizationGuard {
   }
 
   /** Whether the subnet already has this CIDR at the provider, in which case the change only brings the plan up to date. */
-  #hasCidr(realization: Realization, cidr: string): boolean {
+  #hasCidr(realization: StoredRealization, cidr: string): boolean {
     const id = realization.phase === 'realized' ? subnetOf(realization) : undefined;
     const resource = id && this.#options.observed.find(subnetKey(id))?.resource;
     return resource !== undefined && 'cidrs' in resource && resource.cidrs.includes(cidr);

@@ -1,34 +1,34 @@
 import type { MappedDomain } from '../../../drift/diff/domain.ts';
 import { PoolError } from '../../../errors.ts';
-import type { Realization } from '../../../drift/realizations/events.ts';
+import type { StoredRealization } from '../../../drift/realizations/events.ts';
 import { decideUpdateNetwork, type NetworkSpec } from '../../../pool/decide/network.ts';
 import type { NetworkAdded, Origin, PoolEvent } from '../../../pool/events/events.ts';
 import type { Network } from '../../../pool/network/network.ts';
-import { networkAdded, stateOf } from '../../../pool/snapshot/snapshot.ts';
+import { addressSpaceOf, networkAdded } from '../../../pool/snapshot/snapshot.ts';
 import type { Block } from '../../../pool/tree/tree.ts';
 import type { Decision } from '../../core/decision.ts';
 import type { Precondition } from '../../core/precondition.ts';
 import { isLimited, requireWholeSite, type Scope } from '../../core/scope.ts';
-import { Batch, type Cause, loadProviders, type LoadedProviders, type Proposing } from './batch.ts';
-import { RealizationChange, type Step } from './decide-change.ts';
-import { decideCreation, findSubnet, type RealizationRequest } from './decide-creation.ts';
+import { ProposalBatch, type Cause, loadProviders, type LoadedProviders, type Proposing } from './batch.ts';
+import { RealizationChange, type RealizationCommit } from './decide-change.ts';
+import { decideCreation, findSubnet, type RealizationSpec } from './decide-creation.ts';
 import type { RealizationOptions } from './options.ts';
 
 /*
- * To realize a network is to create a matching subnet at a provider, and to keep the two consistent. A `Realization` records the
+ * To realize a network is to create a matching subnet at a provider, and to keep the two consistent. A `StoredRealization` records the
  * network's subnet and its phase: creating, realized, or deleting.
  *
- * `Realizations`, in this file, takes the requests. decide-creation.ts and decide-change.ts decide them, and a `Batch` commits the
+ * `Realizations`, in this file, takes the requests. decide-creation.ts and decide-change.ts decide them, and a `ProposalBatch` commits the
  * proposals together with the network's events. After ../execution/ has carried out a proposal, `RealizationFollower` activates or
  * deletes the network. `RealizationGuard` refuses changes that the subnet could not follow, and veto.ts stops proposals that the plan
  * no longer needs.
  */
 
 export { stateOfRealization } from '../../../drift/realizations/realization.ts';
-export type { Proposing, Realization, RealizationRequest };
+export type { Proposing, RealizationSpec, StoredRealization };
 
 /** The options that are common to all requests that may create proposals. */
-export interface Terms extends Cause {
+export interface ProposingOptions extends Cause {
   /** If undefined, a request that would create a proposal is a dry run, and any other request is committed. */
   readonly isDryRun?: boolean | undefined;
 }
@@ -59,7 +59,7 @@ export class Realizations {
   }
 
   /** Returns the network's realization, or undefined if it has none or the scope is limited. */
-  find(scope: Scope, { id }: Pick<Block, 'id'>): Realization | undefined {
+  find(scope: Scope, { id }: Pick<Block, 'id'>): StoredRealization | undefined {
     return isLimited(scope) ? undefined : this.#options.table.realizations.all.get(id);
   }
 
@@ -70,14 +70,14 @@ export class Realizations {
    *
    * @param requestOf returns how to realize the network with this ID, or undefined to add it without a subnet
    *
-   * @throws the errors of `decide`, {@link decideCreation}, and {@link Batch.decide}
+   * @throws the errors of `decide`, {@link decideCreation}, and {@link ProposalBatch.decide}
    */
   async add<T>(
     scope: Scope,
-    terms: Terms,
-    requests: readonly RealizationRequest[],
+    terms: ProposingOptions,
+    requests: readonly RealizationSpec[],
     decide: (origin: Origin) => Decision<T>,
-    requestOf: (id: string) => RealizationRequest | undefined = () => requests[0],
+    requestOf: (id: string) => RealizationSpec | undefined = () => requests[0],
   ): Promise<Realized<T>> {
     const providers = await this.#load(scope, () => requests.flatMap((request) => this.#providersOf(scope, request)));
     return this.#commit(
@@ -106,8 +106,8 @@ export class Realizations {
     scope: Scope,
     choice: NetworkChoice,
     spec: NetworkSpec,
-    request: RealizationRequest,
-    terms: Terms,
+    request: RealizationSpec,
+    terms: ProposingOptions,
     domains?: readonly MappedDomain[],
   ): Promise<Realized> {
     const names = () => {
@@ -131,13 +131,13 @@ export class Realizations {
   }
 
   /** Changes a network, and stops managing its subnet. @throws the errors of {@link RealizationChange.letGo} */
-  async letGo(scope: Scope, choice: NetworkChoice, spec: NetworkSpec, terms: Terms): Promise<Realized> {
+  async letGo(scope: Scope, choice: NetworkChoice, spec: NetworkSpec, terms: ProposingOptions): Promise<Realized> {
     requireWholeSite(scope, 'providers');
     return this.#change(scope, choice, terms, new Map(), (change) => change.letGo(spec));
   }
 
   /** Deletes the subnet of a network, and then the network. @throws PoolError as {@link RealizationChange.decommission} */
-  async decommission(scope: Scope, choice: NetworkChoice, terms: Terms): Promise<Realized> {
+  async decommission(scope: Scope, choice: NetworkChoice, terms: ProposingOptions): Promise<Realized> {
     requireWholeSite(scope, 'providers');
     await this.#options.transactions.latest();
     const providers = await loadProviders(
@@ -178,13 +178,13 @@ export class Realizations {
    * Returns the providers that a request may need. A range uses the provider of the network that `rangeOf` names. The VRF is not known yet,
    * so several networks may match that name, and the provider of each is returned.
    */
-  #providersOf(scope: Scope, { provider, rangeOf }: RealizationRequest): (string | undefined)[] {
+  #providersOf(scope: Scope, { provider, rangeOf }: RealizationSpec): (string | undefined)[] {
     if (rangeOf === undefined) return [provider];
     return this.#options.visibility.named(scope, rangeOf).map(({ id }) => findSubnet(this.#options, id)?.provider);
   }
 
-  #reserve(batch: Batch, added: NetworkAdded, request: RealizationRequest, origin: Origin): PoolEvent {
-    const state = stateOf([added]);
+  #reserve(batch: ProposalBatch, added: NetworkAdded, request: RealizationSpec, origin: Origin): PoolEvent {
+    const state = addressSpaceOf([added]);
     const network = state.network(added.network);
     const [update] = decideUpdateNetwork(
       state,
@@ -202,9 +202,9 @@ export class Realizations {
   #change(
     scope: Scope,
     choice: NetworkChoice,
-    terms: Terms,
+    terms: ProposingOptions,
     providers: LoadedProviders,
-    decide: (change: RealizationChange, batch: Batch, network: Network, origin: Origin) => Step,
+    decide: (change: RealizationChange, batch: ProposalBatch, network: Network, origin: Origin) => RealizationCommit,
   ): Promise<Realized> {
     return this.#commit(
       scope,
@@ -226,15 +226,15 @@ export class Realizations {
   /** Blocks the executor during the commit, so that the executor cannot start a proposal that the decision withdraws. */
   #commit<T>(
     scope: Scope,
-    { isDryRun: isRequested, ...cause }: Terms,
+    { isDryRun: isRequested, ...cause }: ProposingOptions,
     providers: LoadedProviders,
     id: () => string,
-    decide: (batch: Batch, origin: Origin) => Decision<T>,
+    decide: (batch: ProposalBatch, origin: Origin) => Decision<T>,
   ): Promise<Realized<T>> {
     const { changes, transactions, pool } = this.#options;
     return changes.exclusively(() =>
       transactions.commitExclusive(scope, id, (origin) => {
-        const batch = new Batch(this.#options, providers, cause);
+        const batch = new ProposalBatch(this.#options, providers, cause);
         const { events, also: own = [], result } = decide(batch, origin);
         const { also, proposing } = batch.decide(origin);
         const isDryRun = isRequested ?? proposing.length > 0;
@@ -242,7 +242,7 @@ export class Realizations {
         const before = changed.flatMap((event) =>
           event.type === 'network_updated' ? networkAdded(pool.network(event.network)) : [],
         );
-        const networks = new Map([...stateOf([...before, ...changed]).networks].map((each) => [each.id, each]));
+        const networks = new Map([...addressSpaceOf([...before, ...changed]).networks].map((each) => [each.id, each]));
         return { events, also: [...own, ...also], isDryRun, result: { result, isDryRun, networks, proposing } };
       }),
     );
@@ -252,7 +252,7 @@ export class Realizations {
 const NOBODY: Origin = { at: 0, actor: '', request_id: '' };
 
 function refuseFewerHosts(added: NetworkAdded, hosts: number): void {
-  const { available } = stateOf([added]).network(added.network);
+  const { available } = addressSpaceOf([added]).network(added.network);
   if (available >= hosts) return;
   const text =
     `The provider leaves ${available} addresses of ${added.cidr} for VMs, but min_hosts is ${hosts}: ` +

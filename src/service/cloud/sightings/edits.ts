@@ -1,6 +1,6 @@
 import { agentListing, AGENTS } from '../../../drift/observed/agents.ts';
 import type { ListingEvent } from '../../../drift/observed/events.ts';
-import { groupsOf, partsOf } from '../../../drift/observed/parts.ts';
+import { groupsOf, splitForEvents } from '../../../drift/observed/parts.ts';
 import type { Observation, Resource } from '../../../drift/resource.ts';
 
 /** A change of one stored sighting. */
@@ -15,15 +15,15 @@ export function forget({ region, resource }: Observation): Edit {
 }
 
 /** @param at milliseconds since 1970 */
-export function eventsOf(edits: readonly Edit[], at: number): ListingEvent[] {
+export function listingEventsOf(edits: readonly Edit[], at: number): ListingEvent[] {
   return groupsOf(edits, ({ type, vrf, resource }) => `${type} ${vrf} ${resource.kind}`).flatMap(
     (group): ListingEvent[] => {
       const [{ type, vrf, resource }] = group;
       const subject = { at, provider: AGENTS, ...agentListing(vrf, resource.kind) };
       const all = group.map((edit) => edit.resource);
       return type === 'resources_observed'
-        ? [...partsOf(all)].map((resources) => ({ type, ...subject, resources }))
-        : [...partsOf(all.map(({ id }) => id))].map((ids) => ({ type, ...subject, ids }));
+        ? [...splitForEvents(all)].map((resources) => ({ type, ...subject, resources }))
+        : [...splitForEvents(all.map(({ id }) => id))].map((ids) => ({ type, ...subject, ids }));
     },
   );
 }

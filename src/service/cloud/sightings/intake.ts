@@ -14,16 +14,16 @@ const MAX_MACS = 4;
 /** Allows for the rounding of a sighting's age and for the time that a report takes to reach the service; milliseconds. */
 const TRANSIT_MS = 5000;
 
-export interface Guest {
+export interface SightedGuest {
   readonly vrf: string;
   readonly mac: string;
 }
 
-export interface Device extends Guest {
+export interface SightedDevice extends SightedGuest {
   readonly ip: string;
 }
 
-export interface Seen extends Device {
+export interface SeenDevice extends SightedDevice {
   readonly source: 'neighbor' | 'lease' | 'interface';
   /** The age of the sighting when it was reported, in seconds. */
   readonly age: number;
@@ -42,7 +42,7 @@ export interface Witness {
 export class Intake {
   readonly edits: Edit[] = [];
   /** The devices whose sightings may predate the address's last change of owner. A sighting counts only if the device answers again. */
-  readonly unsure: Device[] = [];
+  readonly unsure: SightedDevice[] = [];
   readonly #options: SightingOptions;
   readonly #witness: Witness;
   /** The number of new MACs seen in this batch, by VRF and address. */
@@ -56,7 +56,7 @@ export class Intake {
     this.#witness = witness;
   }
 
-  seen(seen: Seen): void {
+  seen(seen: SeenDevice): void {
     const { pool, observed } = this.#options;
     const { host, networks, at } = this.#witness;
     const { vrf, ip, mac, source } = seen;
@@ -99,7 +99,7 @@ export class Intake {
   }
 
   /** Only the host that saw a device can report that it is gone, because another host may be on a different segment. */
-  gone({ vrf, ip, mac }: Device): void {
+  gone({ vrf, ip, mac }: SightedDevice): void {
     const known = this.#options.observed.sightedAt(vrf, ip).find(({ resource }) => resource.mac === mac);
     const tags = known?.resource.tags;
     if (!known || tags?.host !== this.#witness.host || tags.expected !== 'no') return;
@@ -128,7 +128,7 @@ export class Intake {
   }
 
   /** Whether an allocation with this MAC is already placed on the reporting host. */
-  #isPlacedHere({ vrf, mac }: Guest): boolean {
+  #isPlacedHere({ vrf, mac }: SightedGuest): boolean {
     const { host, networks } = this.#witness;
     const key = `${vrf} ${mac}`;
     const hasIt = (network: Network) =>
@@ -143,7 +143,7 @@ export class Intake {
    *
    * @param rivals the address's other unexpected MACs; undefined for an expected MAC, which displaces the oldest expected MAC
    */
-  #admit(seen: Seen, rivals: readonly AgentSighting[] | undefined): boolean {
+  #admit(seen: SeenDevice, rivals: readonly AgentSighting[] | undefined): boolean {
     const key = `${seen.vrf} ${seen.ip}`;
     const added = this.#added.get(key) ?? 0;
     this.#added.set(key, added + 1);
@@ -159,7 +159,7 @@ export class Intake {
    * then accepts a sighting at a free address, which keeps that address from being allocated, but not a sighting that would be a conflict
    * at an allocated address.
    */
-  #mayBeOutdated({ vrf, ip, mac, age }: Seen, { allocation }: Spot): boolean {
+  #mayBeOutdated({ vrf, ip, mac, age }: SeenDevice, { allocation }: Spot): boolean {
     if (allocation?.attributes.mac === mac) return false;
     const { ownerChanges } = this.#options;
     const since = allocation ? Math.max(allocation.allocated_at, ownerChanges.since) : 0;

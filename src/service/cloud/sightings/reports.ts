@@ -6,8 +6,8 @@ import type { Sighting } from '../../../drift/observed/source.ts';
 import type { Network } from '../../../pool/network/network.ts';
 import { nextSlice, TimeSlicer } from '../../../time-slicer.ts';
 import type { Scope } from '../../core/scope.ts';
-import { eventsOf, forget } from './edits.ts';
-import { type Device, type Guest, Intake, type Seen, type Witness } from './intake.ts';
+import { forget, listingEventsOf } from './edits.ts';
+import { Intake, type SeenDevice, type SightedDevice, type SightedGuest, type Witness } from './intake.ts';
 import type { SightingOptions } from './options.ts';
 import { awaitsReturn, findSpot, isManaged } from './spot.ts';
 
@@ -21,9 +21,9 @@ const MAX_CHECKS = 256;
 const EXPIRY_MS = 300_000;
 
 interface Report {
-  readonly seen: readonly Seen[];
-  readonly gone: readonly Device[];
-  readonly guests: readonly Guest[];
+  readonly seen: readonly SeenDevice[];
+  readonly gone: readonly SightedDevice[];
+  readonly guests: readonly SightedGuest[];
 }
 
 /** Stores new sightings from the reports of agents, and removes expired sightings. */
@@ -47,7 +47,7 @@ export class SightingReports {
     host: string,
     networks: readonly Network[],
     { seen, gone, guests }: Report,
-  ): Promise<Device[]> {
+  ): Promise<SightedDevice[]> {
     const { ownerChanges, now } = this.#options;
     const witness = { host, networks: new Set(networks), at: now() };
     ownerChanges.follow(witness.at);
@@ -78,7 +78,7 @@ export class SightingReports {
     while (old.length > 0) {
       const batch = old.splice(-BATCH);
       await changes.run(SELF, ({ at }) =>
-        eventsOf(batch.filter((each) => observed.find(each.key) === each).map(forget), at),
+        listingEventsOf(batch.filter((each) => observed.find(each.key) === each).map(forget), at),
       );
     }
   }
@@ -94,9 +94,9 @@ export class SightingReports {
     witness: Witness,
     all: readonly T[],
     add: (intake: Intake, each: T) => void,
-  ): Promise<Device[]> {
+  ): Promise<SightedDevice[]> {
     const { observed, changes } = this.#options;
-    const unsure: Device[] = [];
+    const unsure: SightedDevice[] = [];
     for (let first = 0; first < all.length; first += BATCH) {
       await nextSlice();
       const decide = () => {
@@ -109,7 +109,7 @@ export class SightingReports {
       if (intake.edits.length > 0) {
         await changes.run(scope, (origin) => {
           intake = decide();
-          return [...decideSetProvider(observed, SPEC, origin), ...eventsOf(intake.edits, origin.at)];
+          return [...decideSetProvider(observed, SPEC, origin), ...listingEventsOf(intake.edits, origin.at)];
         });
       }
       unsure.push(...intake.unsure);
@@ -121,7 +121,7 @@ export class SightingReports {
    * Returns the devices that a host should look for: the unexpected devices that it reported or that no host has confirmed recently,
    * oldest first, and then the previous owners of addresses.
    */
-  #checksFor({ host, networks, at }: Witness): Device[] {
+  #checksFor({ host, networks, at }: Witness): SightedDevice[] {
     const { pool, observed, ownerChanges } = this.#options;
     return [...observed.unexpected]
       .filter(({ region, resource: { ip, tags }, seen_at }) => {

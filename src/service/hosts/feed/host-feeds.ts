@@ -9,7 +9,7 @@ import type { DomainEvent } from '../../../store/reducers.ts';
 import { isExemptionEvent } from '../../../system/hosts/filter.ts';
 import { isHostEvent } from '../../../system/hosts/reducer.ts';
 import { Lane, TimeSlicer } from '../../../time-slicer.ts';
-import type { Subscription } from '../../core/feed.ts';
+import type { FeedSubscription } from '../../core/feed.ts';
 import type { Scope } from '../../core/scope.ts';
 import { placedOn } from '../../holds/serving-hosts.ts';
 import { requireRegistered } from '../access.ts';
@@ -71,7 +71,7 @@ export class HostFeeds {
    */
   readonly #knownIdle = new Map<string, string>();
   /** The subscription and the heartbeat timer are active only while there are feeds. */
-  #subscription: Subscription | undefined;
+  #subscription: FeedSubscription | undefined;
   #heartbeat: NodeJS.Timeout | undefined;
 
   constructor(options: HostOptions, guarded: GuardedRanges) {

@@ -1,10 +1,10 @@
 import type { NamedAddress } from '../../../api/name-blocks.ts';
-import type { LocalVm } from '../local-vm.ts';
+import type { VmOnHost } from '../local-vm.ts';
 
 /** The current state of some addresses and VMs. Feeds that send the same content share one object, so that it is encoded once. */
 export interface FeedMessage {
   readonly names: readonly NamedAddress[];
-  readonly vms: readonly LocalVm[];
+  readonly vms: readonly VmOnHost[];
   /** The digests that the agent has sent and that match no block of names. */
   readonly stale?: readonly string[];
   /** Whether the messages so far have covered the whole initial state. */

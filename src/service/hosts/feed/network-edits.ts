@@ -1,7 +1,7 @@
 import { isPlanEvent } from '../../../plan/reducer.ts';
 import type { Renumbering } from '../../../plan/renumbering/events.ts';
 import type { NetworkUpdated } from '../../../pool/events/events.ts';
-import { type NetworkSettings, settingsOf } from '../../../pool/network/network-settings.ts';
+import { type NetworkSettings, networkSettingsOf } from '../../../pool/network/network-settings.ts';
 import type { Network } from '../../../pool/network/network.ts';
 import { isPoolEvent } from '../../../pool/reducer.ts';
 import type { DomainEvent } from '../../../store/reducers.ts';
@@ -56,7 +56,7 @@ function essentialsOf({
   return JSON.stringify({
     cidr,
     gateway,
-    ...settingsOf({ ...settings, meta }),
+    ...networkSettingsOf({ ...settings, meta }),
     description: undefined,
     tags: undefined,
     retired: undefined,

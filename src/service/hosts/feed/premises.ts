@@ -2,7 +2,7 @@ import { isForDhcp } from '../../../pool/network/network-settings.ts';
 import type { HostEvent } from '../../../system/hosts/events.ts';
 import type { Host } from '../../../system/hosts/table.ts';
 import type { Scope } from '../../core/scope.ts';
-import { disputesIn } from '../../holds/disputed-addresses.ts';
+import { hostDisputesIn } from '../../holds/disputed-addresses.ts';
 import { keepsDhcp } from '../../holds/idle-addresses.ts';
 import type { LocalVms } from '../local-vm.ts';
 import type { HostOptions } from '../options.ts';
@@ -63,7 +63,7 @@ export class Premises {
   #currentDisputes(): string {
     const { hosts } = this.#options;
     if (!hosts.hasDisputes) return '';
-    const disputes = this.#local.served.all.flatMap((network) => disputesIn(hosts, network));
+    const disputes = this.#local.served.all.flatMap((network) => hostDisputesIn(hosts, network));
     return disputes.map(({ host, vm_id, ip }) => `${host} ${vm_id} ${ip}`).join();
   }
 }

@@ -1,7 +1,7 @@
 import type { Steps } from '../../../collections/steps.ts';
 import { foldVm } from '../../../pool/owner/uuid.ts';
 import type { Lane } from '../../../time-slicer.ts';
-import type { LocalVm, LocalVms } from '../local-vm.ts';
+import type { LocalVms, VmOnHost } from '../local-vm.ts';
 import type { Directories, NameListener } from './directories.ts';
 import type { Directory } from './directory.ts';
 import type { FeedMessage, FeedSink } from './message.ts';
@@ -151,8 +151,8 @@ export class Reader implements NameListener {
   }
 
   /** Removes the first VMs from a map, and looks them up. */
-  #take(ids: Map<string, string>): LocalVm[] {
-    const vms: LocalVm[] = [];
+  #take(ids: Map<string, string>): VmOnHost[] {
+    const vms: VmOnHost[] = [];
     for (const [key, id] of ids) {
       if (vms.length === VMS_PER_MESSAGE) break;
       ids.delete(key);

@@ -1,6 +1,6 @@
 import { SetMap } from '../../../collections/set-map.ts';
 import { foldVm } from '../../../pool/owner/uuid.ts';
-import type { LocalVm, LocalVms } from '../local-vm.ts';
+import type { LocalVms, VmOnHost } from '../local-vm.ts';
 
 /** Remembers which VMs each feed has sent, so that an event finds the feeds that it concerns without asking all of them. */
 export class VmWatches<Feed extends { readonly local: LocalVms }> {
@@ -23,7 +23,7 @@ export class VmWatches<Feed extends { readonly local: LocalVms }> {
   }
 
   /** Records that a feed has sent a VM. Call it for every VM that is sent. */
-  update(feed: Feed, id: string, { vm: { nics, host, migratingTo }, held }: LocalVm): void {
+  update(feed: Feed, id: string, { vm: { nics, host, migratingTo }, held }: VmOnHost): void {
     this.#change(nics.length + held.length > 0 ? 'add' : 'delete', feed, foldVm(id));
     if (host !== undefined && host !== feed.local.name && migratingTo === undefined) this.#contested.add(feed, id);
     else this.#contested.delete(feed, id);

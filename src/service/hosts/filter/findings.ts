@@ -6,11 +6,11 @@ import { isOfGuest } from '../../../pool/owner/link.ts';
 import type { Network } from '../../../pool/network/network.ts';
 import { isSameHost } from '../../../pool/owner/normalize.ts';
 import type { HostReported } from '../../../system/hosts/events.ts';
-import type { FilterFinding, FilterTriggered } from '../../../system/hosts/filter.ts';
-import type { ConfiguredGuest } from '../../../system/hosts/inventory.ts';
+import type { FilterTriggered, StoredFilterFinding } from '../../../system/hosts/filter.ts';
+import type { InventoryGuest } from '../../../system/hosts/inventory.ts';
 import { describeGuest } from '../../holds/static-addresses.ts';
 
-export interface ExplainedFinding extends FilterFinding {
+export interface ExplainedFinding extends StoredFilterFinding {
   /** The ID of the VM that has the address or MAC. */
   readonly owner?: string;
   /** The explanation. It names other VMs and hosts, so limited tokens must not see it. */
@@ -20,12 +20,12 @@ export interface ExplainedFinding extends FilterFinding {
 type Reporter = Pick<HostReported, 'name' | 'inventory'>;
 
 /** The Proxmox guest that a finding is about. An agent reports a running copy by its VMID. */
-export function senderOf({ vm_id }: FilterFinding, { name, inventory }: Reporter): ConfiguredGuest | undefined {
+export function senderOf({ vm_id }: StoredFilterFinding, { name, inventory }: Reporter): InventoryGuest | undefined {
   return inventory?.find((guest) => guest.host === name && (guest.vm_id === vm_id || guest.vmid === vm_id));
 }
 
 /** Explains which guest used which address or MAC, who owns it, and whether it was blocked. @param networks the host's networks */
-export function explain(finding: FilterFinding, host: Reporter, networks: readonly Network[]): ExplainedFinding {
+export function explain(finding: StoredFilterFinding, host: Reporter, networks: readonly Network[]): ExplainedFinding {
   const { vm_id, kind, vrf } = finding;
   const [own] = networks.flatMap((network) => [...network.linkedTo(vm_id), ...network.ofVm(vm_id)]);
   const { owner, whose } = ownerOf(
@@ -38,16 +38,16 @@ export function explain(finding: FilterFinding, host: Reporter, networks: readon
   const sender = guest
     ? describeGuest(guest).replace(/^container/, 'Container')
     : `VM ${own ? nameOf(own) : vm_id} on ${host.name}`;
-  const text = `${sender} ${deed}. ${outcomeOf(finding)}`;
+  const text = `${sender} ${deed}. ${filterOutcomeOf(finding)}`;
   return { ...finding, ...(owner && { owner }), text };
 }
 
-export function deedOf({ kind, mac, ip = '' }: FilterFinding): string {
+export function deedOf({ kind, mac, ip = '' }: StoredFilterFinding): string {
   if (kind === 'server') return 'sent DHCP offers or router advertisements';
   return kind === 'mac' ? `used the MAC ${mac}` : `used ${ip}`;
 }
 
-export function outcomeOf({ blocked, past }: FilterFinding): string {
+export function filterOutcomeOf({ blocked, past }: StoredFilterFinding): string {
   const outcome = blocked ? 'The port filter blocked it' : 'It was not blocked, because the port filter only reports';
   return past ? `${outcome}. That has not happened again for more than a minute` : outcome;
 }
@@ -58,7 +58,7 @@ export function outcomeOf({ blocked, past }: FilterFinding): string {
  * @param networks the IDs of the host's networks
  */
 export function isCredible(
-  { vm_id }: FilterFinding,
+  { vm_id }: StoredFilterFinding,
   pool: AddressSpace,
   host: string,
   networks: readonly string[],
@@ -77,7 +77,8 @@ export function decideTriggers(
   networks: readonly Network[],
   origin: Origin,
 ): FilterTriggered[] {
-  const keyOf = ({ vm_id, kind, vrf, mac, ip, blocked }: FilterFinding) => [vm_id, kind, vrf, mac, ip, blocked].join();
+  const keyOf = ({ vm_id, kind, vrf, mac, ip, blocked }: StoredFilterFinding) =>
+    [vm_id, kind, vrf, mac, ip, blocked].join();
   const known = new Set(before?.filter?.map(keyOf));
   return filter
     .filter((finding) => !known.has(keyOf(finding)))
@@ -95,7 +96,7 @@ interface Ownership {
 
 /** @param sender the name of the VM that has sent the packets */
 function ownerOf(
-  { vm_id, kind, mac, ip = '' }: FilterFinding,
+  { vm_id, kind, mac, ip = '' }: StoredFilterFinding,
   networks: readonly Network[],
   sender: string | undefined,
 ): Ownership {

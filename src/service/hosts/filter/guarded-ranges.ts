@@ -4,7 +4,7 @@ import { formatRange, normalizeRanges, parseRange, type Range } from '../../../n
 import type { Allocation } from '../../../pool/allocation/allocation.ts';
 import type { Network } from '../../../pool/network/network.ts';
 import { rangesOf } from '../../../pool/network/ranges.ts';
-import { factsOf, type RecordPredicate } from '../../../pool/table/record-cursor.ts';
+import { factMaskOf, type RecordPredicate } from '../../../pool/table/record-cursor.ts';
 import type { HostTable } from '../../../system/hosts/table.ts';
 import { isIdle } from '../../holds/idle-addresses.ts';
 
@@ -77,7 +77,7 @@ export class GuardedRanges {
   }
 
   #follow(network: Network): Followed {
-    const floating = factsOf('floating');
+    const floating = factMaskOf('floating');
     const mayBeGap: RecordPredicate = (cursor) => (cursor.facts & floating) !== 0 || cursor.isRange;
     const changed = new Set<bigint>();
     for (const found of network.scan(mayBeGap)) if (typeof found !== 'number') changed.add(found.offset);

@@ -17,7 +17,7 @@ interface Piece {
 }
 
 /** Lines of a journal, with the number and the crc of their last record. */
-export interface Lines {
+export interface EncodedLines {
   readonly bytes: Buffer;
   readonly seq: number;
   readonly crc: number;
@@ -51,7 +51,11 @@ export function* encodeCommit(events: readonly DomainEvent[]): Steps<EncodedComm
  *
  * @param before the number and CRC of the record before the commit
  */
-export function* sealCommit(commit: EncodedCommit, before: Omit<Lines, 'bytes'>, g: number): Generator<Lines> {
+export function* sealCommit(
+  commit: EncodedCommit,
+  before: Omit<EncodedLines, 'bytes'>,
+  g: number,
+): Generator<EncodedLines> {
   let { seq, crc } = before;
   const last = commit.reduce((sum, { ends }) => sum + ends.length, seq);
   const [tail, lastTail] = [recordTail(true, g), recordTail(false, g)];

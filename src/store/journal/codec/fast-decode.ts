@@ -1,6 +1,6 @@
 import type { AllocationEvent } from './allocation-event.ts';
 import type { JournalRecord } from './format.ts';
-import type { Line } from './lines.ts';
+import type { FileLine } from './lines.ts';
 
 /*
  * Nearly every line of a large folder has the form of allocation-event.ts, perhaps with a MAC. A start and the history read these
@@ -62,7 +62,7 @@ export class FastDecoder {
   readonly #requestId = new RepeatedText();
 
   /** Decodes the event in a snapshot line, which may end with a comma. Returns undefined if the line has another form. */
-  event(line: Line): AllocationEvent | undefined {
+  event(line: FileLine): AllocationEvent | undefined {
     if (!this.#open(line)) return undefined;
     const event = this.#allocated();
     if (this.#bytes[this.#at] === COMMA) this.#at++;
@@ -70,7 +70,7 @@ export class FastDecoder {
   }
 
   /** Decodes the record in a journal line. Returns undefined if the line has another form. */
-  record(line: Line): FastRecord | undefined {
+  record(line: FileLine): FastRecord | undefined {
     if (!this.#open(line) || !this.#is(SEQ)) return undefined;
     const seq = this.#whole();
     if (seq === undefined || !this.#is(EVENT)) return undefined;
@@ -86,7 +86,7 @@ export class FastDecoder {
   }
 
   /** Starts reading a line. Returns false unless its block is all ASCII, so that byte offsets equal character offsets. */
-  #open({ block, start }: Line): boolean {
+  #open({ block, start }: FileLine): boolean {
     const { text, bytes } = block;
     if (text === undefined) return false;
     this.#text = text;

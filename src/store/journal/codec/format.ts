@@ -42,7 +42,7 @@ const CRC_FIELD = ',"crc":"';
 export const SEAL_LENGTH = CRC_FIELD.length + 8 + 2;
 const OPENING_BRACE = 0x7b;
 
-export interface Header {
+export interface JournalHeader {
   readonly v: number;
   readonly journal: 'ippool';
   readonly base: number;
@@ -70,7 +70,7 @@ export function sealOf(crc: number): string {
 
 /** The first line of a journal. */
 export function encodeHeader(base: number, prev: number, created: string): { line: string; crc: number } {
-  const header: Header = { v: FORMAT_VERSION, journal: 'ippool', base, prev: hex32(prev), created };
+  const header: JournalHeader = { v: FORMAT_VERSION, journal: 'ippool', base, prev: hex32(prev), created };
   return seal(JSON.stringify(header).slice(0, -1), prev);
 }
 
@@ -134,8 +134,11 @@ export function isRecord(value: Record<string, unknown>): value is Record<string
 }
 
 /** Whether a line has the form of a header that this program can read. @throws PoolError `data_mismatch` for a newer version */
-export function isHeader(value: Record<string, unknown>, file: string): value is Record<string, unknown> & Header {
-  if (typeof value.v === 'number' && value.v > FORMAT_VERSION) throw newerVersionError(file, value.v);
+export function isHeader(
+  value: Record<string, unknown>,
+  file: string,
+): value is Record<string, unknown> & JournalHeader {
+  if (typeof value.v === 'number' && value.v > FORMAT_VERSION) throw newerJournalError(file, value.v);
   const { v, journal, base, prev } = value;
   const chained = typeof prev === 'string' && /^[0-9a-f]{8}$/.test(prev);
   const isKnown = Number.isInteger(v) && Number(v) >= 1 && Number(v) <= FORMAT_VERSION;
@@ -143,7 +146,7 @@ export function isHeader(value: Record<string, unknown>, file: string): value is
 }
 
 /** The error for a file that a later release wrote. The file is left unchanged. */
-export function newerVersionError(file: string, version: number): PoolError {
+export function newerJournalError(file: string, version: number): PoolError {
   return new PoolError(
     'data_mismatch',
     `${file} has format version ${version}, but this program supports only up to ${FORMAT_VERSION}: use the newer ippool that wrote it`,

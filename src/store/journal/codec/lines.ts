@@ -6,7 +6,7 @@ const NEWLINE = 0x0a;
 const CHUNK = 64 * 1024;
 
 /** Consecutive lines of a file. All are complete, except for a last line of the file without a newline. */
-export class Block {
+export class LineBlock {
   /** The byte offset of the block in the file. */
   readonly offset: number;
   /** The block's bytes, including newlines. The buffer is reused once the next block is requested. */
@@ -25,24 +25,24 @@ export class Block {
     return this.#text;
   }
 
-  *[Symbol.iterator](): Generator<Line, void, void> {
+  *[Symbol.iterator](): Generator<FileLine, void, void> {
     const { bytes } = this;
     for (let start = 0, end; start < bytes.length; start = end + 1) {
       const newline = bytes.indexOf(NEWLINE, start);
       end = newline < 0 ? bytes.length : newline;
-      yield new Line(this, start, end);
+      yield new FileLine(this, start, end);
     }
   }
 }
 
 /** A line of a file, kept as bytes. Decoding it would hide invalid UTF-8, and text readers accept line endings other than 0x0a. */
-export class Line {
-  readonly block: Block;
+export class FileLine {
+  readonly block: LineBlock;
   /** The line's start and end offsets in the block. Its newline is at `end`. */
   readonly start: number;
   readonly end: number;
 
-  constructor(block: Block, start: number, end: number) {
+  constructor(block: LineBlock, start: number, end: number) {
     this.block = block;
     this.start = start;
     this.end = end;
@@ -73,7 +73,7 @@ export class Line {
  * A file in blocks of about 64 KiB, or of one line where that is longer. The next block is read while the current one is
  * processed, and the event loop turns between two blocks.
  */
-export async function* blocksOf(path: string): AsyncGenerator<Block> {
+export async function* readLineBlocks(path: string): AsyncGenerator<LineBlock> {
   const handle = await open(path, 'r');
   let reading = readBehind(handle, Buffer.allocUnsafeSlow(CHUNK), 0, 0);
   try {
@@ -87,7 +87,7 @@ export async function* blocksOf(path: string): AsyncGenerator<Block> {
       if (spare.length < 2 * rest) spare = Buffer.allocUnsafeSlow(4 * rest);
       buffer.copy(spare, 0, end, length);
       reading = isLast ? Promise.resolve(NOTHING) : readBehind(handle, spare, rest, offset + length);
-      if (end > 0) yield new Block(offset, buffer.subarray(0, end));
+      if (end > 0) yield new LineBlock(offset, buffer.subarray(0, end));
       offset += end;
       spare = buffer;
     }
@@ -118,6 +118,6 @@ function readBehind(handle: FileHandle, buffer: Buffer, filled: number, position
 const nothing = () => undefined;
 
 /** The lines of a file in order. Only the byte 0x0a ends a line. A line is valid until the next one is requested. */
-export async function* linesOf(path: string): AsyncGenerator<Line> {
-  for await (const block of blocksOf(path)) yield* block;
+export async function* readFileLines(path: string): AsyncGenerator<FileLine> {
+  for await (const block of readLineBlocks(path)) yield* block;
 }

@@ -2,7 +2,7 @@ import type { FileHandle } from 'node:fs/promises';
 import { nextSlice } from '../../../time-slicer.ts';
 import { FastDecoder } from '../codec/fast-decode.ts';
 import { isRecord, type JournalRecord, unseal } from '../codec/format.ts';
-import { Block, Line } from '../codec/lines.ts';
+import { FileLine, LineBlock } from '../codec/lines.ts';
 
 const NEWLINE = 0x0a;
 const WINDOW = 8 * 1024;
@@ -26,16 +26,19 @@ export interface Backwards {
  * Parses the record in a line, or returns undefined if it is unreadable. JSON.parse is the last resort: it interns short strings, such as
  * addresses, in V8's string table, and in a long history rebuilding that table blocks the event loop for hundreds of milliseconds.
  */
-export function recordOf(line: Line, decoder: FastDecoder): JournalRecord | undefined {
+export function parseJournalRecord(line: FileLine, decoder: FastDecoder): JournalRecord | undefined {
   const fast = decoder.record(line)?.record;
   if (fast) return fast;
   const value = unseal(line.bytes)?.value;
   return value && isRecord(value) ? value : undefined;
 }
 
-/** Like {@link recordOf}. The line gets a block of its own, because a record's strings keep the text of their whole block in memory. */
+/**
+ * Like {@link parseJournalRecord}. The line gets a block of its own, because a record's strings keep the text of their whole block in
+ * memory.
+ */
 export function recordIn(line: Buffer, decoder: FastDecoder): JournalRecord | undefined {
-  return recordOf(new Line(new Block(0, line), 0, line.length), decoder);
+  return parseJournalRecord(new FileLine(new LineBlock(0, line), 0, line.length), decoder);
 }
 
 /** The records of a journal, newest first. Reads lazily; skips what cannot be read. */

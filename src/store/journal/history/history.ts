@@ -4,7 +4,7 @@ import { Delivery, type Delivered } from '../../delivered.ts';
 import { formatPosition, parsePosition, positionGoneError } from '../../position.ts';
 import {
   type History,
-  type HistoryQuery,
+  type HistorySearch,
   isRecordNumber,
   matches,
   numberedId,
@@ -53,7 +53,7 @@ export class JournalHistory implements History {
     this.#indexes = new Indexes(dir);
   }
 
-  async *search(query: HistoryQuery, isAbandoned?: IsAbandoned): AsyncGenerator<Recorded> {
+  async *search(query: HistorySearch, isAbandoned?: IsAbandoned): AsyncGenerator<Recorded> {
     const committed = await this.#committed();
     if (!committed) return;
     const before = query.after === undefined ? Number.POSITIVE_INFINITY : Number(query.after);
@@ -152,7 +152,7 @@ export class JournalHistory implements History {
     }
   }
 
-  async *#inFile({ handle, size, stretches }: Opened, query: HistoryQuery, before: number): AsyncGenerator<Recorded> {
+  async *#inFile({ handle, size, stretches }: Opened, query: HistorySearch, before: number): AsyncGenerator<Recorded> {
     const needles = needlesOf(query);
     const isRare = (query.ip ?? query.vm_id ?? query.about?.ip ?? query.about?.id) !== undefined;
     const chunk = isRare ? CHUNK_TO_SEARCH : CHUNK_TO_READ;
@@ -211,7 +211,7 @@ function partOf({ from, last_seq, use }: SegmentIndex): PartOfUse {
 }
 
 /** Returns strings of which every matching line contains at least one. They cannot match inside a JSON string, where quotes are escaped. */
-function needlesOf(query: HistoryQuery): string[] | undefined {
+function needlesOf(query: HistorySearch): string[] | undefined {
   const needles = ownNeedlesOf(query);
   // A move does not name its allocations, and a merge lists the networks that it absorbs in an array.
   const mayMissReshapes = query.withMoves ?? (query.network ?? query.about?.network) !== undefined;
@@ -226,7 +226,7 @@ function ownNeedlesOf({
   about,
   actor = '',
   request_id,
-}: HistoryQuery): string[] | undefined {
+}: HistorySearch): string[] | undefined {
   if (request_id !== undefined) return [needle('request_id', request_id)];
   if (ip !== undefined) return addressNeedles(ip);
   if (vm_id !== undefined) return spellingsOf(vm_id).map((spelling) => needle('vm_id', spelling));

@@ -9,10 +9,10 @@ import type { DomainEvent } from '../../reducers.ts';
 import { indexName, ioError, type Numbered, publish } from '../folder.ts';
 import { REPLACING } from '../file.ts';
 import { crcMatches, seal, unseal } from '../codec/format.ts';
-import { linesOf } from '../codec/lines.ts';
+import { readFileLines } from '../codec/lines.ts';
 import { FastDecoder } from '../codec/fast-decode.ts';
 import { addEvent } from './byte-ranges.ts';
-import { recordOf } from './file.ts';
+import { parseJournalRecord } from './file.ts';
 
 /*
  * The index of a segment of the history, so that most searches need not open the segment. Lines of JSON, sealed like records:
@@ -163,12 +163,12 @@ export async function indexOf({ path, seq }: Numbered, signal?: AbortSignal): Pr
   const places = new BlockIndex();
   let commit: { readonly from: number; readonly events: DomainEvent[] } | undefined;
   let [last_seq, bytes, count, created] = [seq, 0, 0, 0];
-  for await (const line of linesOf(path)) {
+  for await (const line of readFileLines(path)) {
     if (++count % LINES_A_TURN === 0) await nextSlice();
     signal?.throwIfAborted();
     bytes = line.offset + line.size;
     if (line.offset === 0) created = Date.parse(String(unseal(line.bytes)?.value.created)) || 0;
-    const record = recordOf(line, decoder);
+    const record = parseJournalRecord(line, decoder);
     if (!record) continue;
     last_seq = record.seq;
     indexer.add(record.event);

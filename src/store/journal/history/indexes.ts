@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { mayBeOfTime, mayHold } from '../../history-index/history-index.ts';
 import { BlockIndexCache } from '../../history-index/block-index-cache.ts';
 import type { BlockIndex } from '../../history-index/block-index.ts';
-import type { HistoryQuery } from '../../history.ts';
+import type { HistorySearch } from '../../history.ts';
 import { journalName, listFolder, type Numbered, segmentName } from '../folder.ts';
 import { indexOf, readIndex, readIndexHead, type SegmentIndex } from './index-file.ts';
 import { type ByteRange, byteRangesOf } from './byte-ranges.ts';
@@ -52,7 +52,7 @@ export class Indexes {
     return file && indexOf(file);
   }
 
-  async toRead(base: number, query: HistoryQuery, { base: newest, places }: Committed): Promise<ToRead> {
+  async toRead(base: number, query: HistorySearch, { base: newest, places }: Committed): Promise<ToRead> {
     const { after: _, ...narrowing } = query;
     if (Object.keys(narrowing).length === 0) return {};
     const isForFew = (query.network ?? query.within) !== undefined;

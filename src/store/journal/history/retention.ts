@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { PoolError } from '../../../errors.ts';
 import { DAY_MS } from '../../../time-units.ts';
 import type { DomainEvent } from '../../reducers.ts';
-import { indexName, isOutOfDescriptors, listFolder, type Numbered, segmentName, syncFolder } from '../folder.ts';
+import { indexName, isOutOfDescriptors, listFolder, type Numbered, segmentName, syncDataFolder } from '../folder.ts';
 import { recordsBackwards } from './file.ts';
 import { makeIndex, readIndex, type SegmentIndex, writeIndex } from './index-file.ts';
 
@@ -109,10 +109,10 @@ async function archiveOldGenerations(dir: string): Promise<void> {
   const oldest = snapshots.at(-2)?.seq ?? 0;
   const old = journals.filter(({ seq }) => seq < oldest);
   for (const { path, seq } of old) await rename(path, join(dir, segmentName(seq)));
-  if (old.length > 0) await syncFolder(dir);
+  if (old.length > 0) await syncDataFolder(dir);
   const states = snapshots.filter(({ seq }) => seq < oldest);
   for (const { path } of states) await unlink(path);
-  if (states.length > 0) await syncFolder(dir);
+  if (states.length > 0) await syncDataFolder(dir);
 }
 
 /**

@@ -2,7 +2,7 @@ import { rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { JournalRecord } from '../codec/format.ts';
 import { segmentName } from '../folder.ts';
-import { Log, type LogCommit } from '../log.ts';
+import { JournalLog, type LogCommit } from '../log.ts';
 import type { DomainEvent } from '../../reducers.ts';
 
 /** Records that are written at once. */
@@ -12,7 +12,7 @@ const BATCH = 5000;
 export class HistoryWriter {
   readonly #dir: string;
   readonly #created: string;
-  #log: Log | undefined;
+  #log: JournalLog | undefined;
   #pending: LogCommit[] = [];
   /** The number of the last record, written or pending, and the checksum of the last written one. */
   #seq: number;
@@ -31,7 +31,7 @@ export class HistoryWriter {
     let events: DomainEvent[] | undefined;
     for (const { seq, event } of records) {
       if (!this.#log || seq !== this.#seq + 1) {
-        this.#log = await Log.create(this.#dir, seq - 1, await this.end(seq - 1), this.#created);
+        this.#log = await JournalLog.create(this.#dir, seq - 1, await this.end(seq - 1), this.#created);
         events = undefined;
       }
       if (!events) this.#pending.push({ events: (events = []) });

@@ -1,8 +1,8 @@
 import { hex32 } from '../../../net/hex.ts';
 import { PoolError } from '../../../errors.ts';
-import type { Contents, Numbered } from '../folder.ts';
-import { type Header, missingRecords, unseal } from '../codec/format.ts';
-import { linesOf } from '../codec/lines.ts';
+import type { FolderContents, Numbered } from '../folder.ts';
+import { type JournalHeader, missingRecords, unseal } from '../codec/format.ts';
+import { readFileLines } from '../codec/lines.ts';
 import { scanJournal } from '../scan.ts';
 
 /** Reports the place and the kind of damage in a history segment. */
@@ -12,10 +12,10 @@ type Note = (file: string, offset: number, rule: string, what: string) => void;
  * Checks that each segment of the history is complete and continues the one before it. A start does not read them, so damage
  * here is a note and stops nothing. Returns the number of records.
  */
-export async function verifyHistory({ segments, journals }: Contents, note: Note): Promise<number> {
+export async function verifyHistory({ segments, journals }: FolderContents, note: Note): Promise<number> {
   let records = 0;
   let before: { seq: number; crc: number } | undefined;
-  const continues = (file: string, { base, prev }: Header) => {
+  const continues = (file: string, { base, prev }: JournalHeader) => {
     // Only the CRC chain must match: a repair that accepts a loss skips record numbers, but continues the chain.
     if (!before || prev === hex32(before.crc)) return;
     if (base > before.seq) note(file, 0, 'history', missingRecords(before.seq + 1, base, ' of the history'));
@@ -49,7 +49,8 @@ export async function verifyHistory({ segments, journals }: Contents, note: Note
 }
 
 /** Reads a journal's header without checking it, because it is verified elsewhere. Returns undefined if it cannot be parsed. */
-export async function headerOf({ path }: Numbered): Promise<Header | undefined> {
-  for await (const { bytes } of linesOf(path)) return unseal(bytes)?.value as unknown as Header | undefined;
+export async function headerOf({ path }: Numbered): Promise<JournalHeader | undefined> {
+  for await (const { bytes } of readFileLines(path))
+    return unseal(bytes)?.value as unknown as JournalHeader | undefined;
   return undefined;
 }

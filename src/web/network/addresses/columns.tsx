@@ -1,14 +1,14 @@
 import type { Client, ListedAddress, NetworkAllocation } from '../../../client/client.ts';
 import { Age } from '../../age.tsx';
 import { withSameOwner } from '../../allocations/same-owner.ts';
-import { counted, isPlenty, Time } from '../../parts.tsx';
+import { counted, isPlenty, LocalTime } from '../../parts.tsx';
 import { linkTo } from '../../route.ts';
-import type { Column } from '../../table/column.ts';
+import type { TableColumn } from '../../table/column.ts';
 import { Editable } from '../../table/editable.tsx';
 import { HostLink, VmLink } from '../../vms/vm-link.tsx';
 
 /** The title of each state. */
-export const STATES = {
+export const STATE_TITLES = {
   allocated: 'In use',
   free: 'Free',
   cooling: 'Cooling',
@@ -27,7 +27,7 @@ const EXCLUSIONS = {
 } as const satisfies Record<NonNullable<ListedAddress['exclusion']>, string>;
 
 /** Formats a row as `10.1.0.7` or `10.1.0.8-10.1.0.11`. */
-export function rangeOf({ ip, end_ip }: ListedAddress): string {
+export function formatListedRange({ ip, end_ip }: ListedAddress): string {
   return end_ip === undefined ? ip : `${ip}-${end_ip}`;
 }
 
@@ -36,8 +36,13 @@ export function rangeOf({ ip, end_ip }: ListedAddress): string {
  *
  * @param editor the client that saves edits, or undefined if the user may not edit
  */
-export function columnsOf(editor: Client | undefined): Column<ListedAddress>[] {
-  const attribute = (name: 'hostname' | 'mac', title: string, noun: string, look: string): Column<ListedAddress> => ({
+export function columnsOf(editor: Client | undefined): TableColumn<ListedAddress>[] {
+  const attribute = (
+    name: 'hostname' | 'mac',
+    title: string,
+    noun: string,
+    look: string,
+  ): TableColumn<ListedAddress> => ({
     name,
     title,
     look,
@@ -58,7 +63,7 @@ export function columnsOf(editor: Client | undefined): Column<ListedAddress>[] {
       ),
   });
   return [
-    { name: 'ip', title: 'Address', canSort: true, value: rangeOf, cell: (row) => <Addresses row={row} /> },
+    { name: 'ip', title: 'Address', canSort: true, value: formatListedRange, cell: (row) => <Addresses row={row} /> },
     {
       name: 'vm',
       title: 'VM',
@@ -91,7 +96,7 @@ export function columnsOf(editor: Client | undefined): Column<ListedAddress>[] {
       cell: ({ state, last_seen }) => (
         <>
           {last_seen?.conflict_with === undefined ? (
-            <small class={`pill ${state}`}>{STATES[state]}</small>
+            <small class={`pill ${state}`}>{STATE_TITLES[state]}</small>
           ) : (
             <small class="pill alarm">Conflict</small>
           )}
@@ -159,7 +164,7 @@ function Owner({
     <>
       Released{cooling.vm_id !== null && ` by ${cooling.vm_id}`}
       <small class="below">
-        free again at <Time at={cooling.until} />
+        free again at <LocalTime at={cooling.until} />
       </small>
     </>
   );
@@ -186,7 +191,7 @@ function AllocatedTo({ allocation }: { readonly allocation: NetworkAllocation })
       {description !== '' && <small class="below">{description}</small>}
       {expires_at !== null && (
         <small class="below">
-          lease ends <Time at={expires_at} />
+          lease ends <LocalTime at={expires_at} />
         </small>
       )}
     </>

@@ -3,15 +3,15 @@ import { ADDRESS_STATES } from '../../../api/list-orders.ts';
 import type { ListedAddress, Network, NetworkAllocation, Reservation } from '../../../client/client.ts';
 import { AddTag, Release } from '../../allocations/forms.tsx';
 import type { PageProps } from '../../page.ts';
-import { Command, Dialog } from '../../parts.tsx';
-import type { Column } from '../../table/column.ts';
-import { type Filter, filtersIn, searchQuery } from '../../table/filter.ts';
+import { CurlCommand, Dialog } from '../../parts.tsx';
+import type { TableColumn } from '../../table/column.ts';
+import { filtersIn, searchQuery, type TableFilter } from '../../table/filter.ts';
 import { changeQuery } from '../../table/filter-bar.tsx';
 import { Table } from '../../table/table.tsx';
 import type { RangeForm } from '../range-forms.tsx';
-import { columnsOf, rangeOf, STATES } from './columns.tsx';
+import { columnsOf, formatListedRange, STATE_TITLES } from './columns.tsx';
 
-const FILTERS: readonly Filter[] = [
+const FILTERS: readonly TableFilter[] = [
   { name: 'text', title: 'Search', example: 'Address, VM, host name, or MAC' },
   { name: 'state', title: 'State', hasOwnControl: true },
 ];
@@ -23,11 +23,11 @@ interface ListProps extends PageProps {
 }
 
 /** All addresses of a network: who has which, and the free ranges between them. The service searches, sorts, and pages them. */
-export function AddressList({ client, live, route, can, network, onOpen }: ListProps) {
+export function AddressTable({ client, live, route, can, network, onOpen }: ListProps) {
   const [form, setForm] = useState<{ name: keyof typeof FORMS; of: readonly NetworkAllocation[] }>();
   const [ended, setEnded] = useState<Reservation>();
   const { id, status } = network;
-  const actions: Column<ListedAddress> = {
+  const actions: TableColumn<ListedAddress> = {
     name: 'actions',
     title: '',
     look: 'actions',
@@ -43,8 +43,8 @@ export function AddressList({ client, live, route, can, network, onOpen }: ListP
           <button
             type="button"
             class="wide"
-            aria-label={`Reserve ${rangeOf(row)}`}
-            onClick={() => onOpen('reserve', rangeOf(row))}
+            aria-label={`Reserve ${formatListedRange(row)}`}
+            onClick={() => onOpen('reserve', formatListedRange(row))}
           >
             Reserve
           </button>
@@ -112,7 +112,7 @@ function StateChoice({ query }: { readonly query: URLSearchParams }) {
           aria-pressed={state === current}
           onClick={() => changeQuery(query, { state })}
         >
-          {state === '' ? 'All' : STATES[state]}
+          {state === '' ? 'All' : STATE_TITLES[state]}
         </button>
       ))}
     </span>
@@ -135,7 +135,7 @@ function EndReservation({ client, reservation: { id, network_id, range, reason }
     >
       <p class="text">Reason: {reason}</p>
       <p>Afterwards, any VM can get these addresses.</p>
-      <Command method="DELETE" path={`/api/v1/networks/${network_id}/reservations/${id}`} />
+      <CurlCommand method="DELETE" path={`/api/v1/networks/${network_id}/reservations/${id}`} />
     </Dialog>
   );
 }

@@ -3,14 +3,13 @@ import type { Client, Vm } from '../../../client/client.ts';
 import { dnsName } from '../../../net/host-name.ts';
 import { useHosts } from '../../hypervisors/use-hosts.ts';
 import { useLoaded } from '../../live.ts';
-import { CommandLine, curlOf, Dialog, Field, Problem, STAY_OPEN } from '../../parts.tsx';
+import { CommandLine, curlOf, Dialog, ErrorMessage, Field, STAY_OPEN } from '../../parts.tsx';
 import { linkTo } from '../../route.ts';
 import { ConfirmRisks, HostField } from '../host-fields.tsx';
 import { loadVm } from '../load.ts';
 import { needsForce, NO_RISKS, refuseUnconfirmed, risksOf } from '../move-risks.ts';
 import { refuseAmbiguous, refuseOutdated, refuseUnannounced } from './checks.ts';
 import {
-  addressesOf,
   currentIn,
   draftOf,
   isDeclarable,
@@ -18,11 +17,12 @@ import {
   type NicDraft,
   removedIn,
   replacedIn,
+  vmAddressesOf,
   type VmDraft,
   withPairedRows,
 } from './draft.ts';
 import { NicFields } from './nic-fields.tsx';
-import { dryRun, requestsOf } from './requests.ts';
+import { dryRun, editRequestsOf } from './requests.ts';
 
 /** The maximum number of networks in the drop-down list. If there are more, the user types the network instead. */
 const MAX_CHOICES = 200;
@@ -49,7 +49,7 @@ export function VmDialog({ client, vm: latest, vrf, canUpdate = false, onClose }
   const networks = page?.rows.filter(({ kind, status }) => kind === 'network' && status === 'active') ?? [];
   const risks = vm && draft.host !== vm.host ? risksOf(place.hosts, vm, draft.host) : NO_RISKS;
   const force = needsForce(risks);
-  const requests = requestsOf({ client, vm, vrf, draft, force, canUpdate });
+  const requests = editRequestsOf({ client, vm, vrf, draft, force, canUpdate });
   const canDeclare = !vm || isDeclarable(vm);
   // The host name follows the ID until the user types another.
   const changeId = (id: string) =>
@@ -106,7 +106,7 @@ export function VmDialog({ client, vm: latest, vrf, canUpdate = false, onClose }
           />
         </div>
         <ConfirmRisks {...risks} />
-        <Problem error={error} />
+        <ErrorMessage error={error} />
         {draft.nics.map((nic, position) => (
           <NicFields
             key={position}
@@ -162,7 +162,7 @@ const hostnameOf = (id: string) => (dnsName(id) === undefined ? '' : id);
 
 function OtherAddresses({ vm }: { readonly vm: Vm }) {
   const shown = currentIn(draftOf(vm));
-  const ips = addressesOf(vm).flatMap((each) => (shown.includes(each) ? [] : each.ip));
+  const ips = vmAddressesOf(vm).flatMap((each) => (shown.includes(each) ? [] : each.ip));
   return ips.length === 0 ? null : (
     <p class="hint">The VM also keeps what was allocated separately: {ips.join(', ')}.</p>
   );

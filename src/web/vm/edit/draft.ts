@@ -35,7 +35,7 @@ export interface AddressDraft {
 
 export const NEW_ADDRESS = { network: '', ip: '', isPreferred: false } as const;
 
-export const addressesOf = ({ nics }: Vm): Address[] => nics.flatMap(({ addresses }) => addresses);
+export const vmAddressesOf = ({ nics }: Vm): Address[] => nics.flatMap(({ addresses }) => addresses);
 
 /**
  * Whether a VM can be declared again (with PUT) without changing its NICs. A declaration would give a name to the unnamed NIC that a hook

@@ -1,5 +1,5 @@
 import type { ListedNetwork } from '../../../client/client.ts';
-import { Check, Field, Select } from '../../parts.tsx';
+import { Check, Dropdown, Field } from '../../parts.tsx';
 import { type AddressDraft, isPlain, NEW_ADDRESS, type NicDraft } from './draft.ts';
 
 /** The API's limit on the number of networks of one NIC. */
@@ -130,7 +130,7 @@ function NetworkChoice({ name, address: { network, current }, networks, onChange
     (each) => [each.id, `${each.cidr} ${each.name}${each.vrf === 'default' ? '' : ` (VRF ${each.vrf})`}`] as const,
   );
   return (
-    <Select<string>
+    <Dropdown<string>
       {...shared}
       value={network}
       options={{ '': 'Choose one', ...Object.fromEntries(titles) }}

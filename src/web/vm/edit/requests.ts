@@ -27,7 +27,7 @@ interface Edit {
  * Returns the requests that save an edit. They change the VM in place where possible, because a declaration releases every address that it
  * does not list, and marks the VM as alive.
  */
-export function requestsOf(edit: Edit): Request[] {
+export function editRequestsOf(edit: Edit): Request[] {
   const { vm, draft, canUpdate } = edit;
   const updates = updatesOf(edit);
   const changesNics = JSON.stringify(nicsOf(draft)) !== JSON.stringify(nicsOf(draftOf(vm)));

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { requestsOf, selectedRequestOf } from '../../../../src/http/requests/allocation-body.ts';
-import { reservationOf } from '../../../../src/http/requests/reservation-body.ts';
+import { allocationRequestsOf, selectedRequestOf } from '../../../../src/http/requests/allocation-body.ts';
+import { reservationRequestOf } from '../../../../src/http/requests/reservation-body.ts';
 import { AllocationIds } from '../../../../src/pool/allocation/allocation-id.ts';
 import type { LocatedAllocation } from '../../../../src/pool/allocation/located-allocation.ts';
 import { SCOPE } from '../../../support/service.ts';
@@ -17,7 +17,7 @@ const VRRP_MAC = '00:00:5e:00:01:01';
 const ownerOf = ({ vm_id, nic = '' }: { vm_id: string; nic?: string }) => `${vm_id}/${nic}`;
 
 function allocate(sequence: Sequence, body: object, expected: boolean | undefined) {
-  const [request = assert.fail()] = requestsOf(body, undefined);
+  const [request = assert.fail()] = allocationRequestsOf(body, undefined);
   return attempt(sequence, ['allocate', body], expected, () => sequence.app.allocations.allocate(SCOPE, request));
 }
 
@@ -188,7 +188,7 @@ const reserve: Step = async (sequence) => {
   const others = [...model.reservations, ...model.holdings.filter((each) => each.owner !== owner)];
   const body = { range: model.space.range(place), vm_id, reason: 'test' };
   const done = await attempt(sequence, ['reserve', network.id, body], !others.some((each) => meet(each, place)), () =>
-    app.reservations.add(SCOPE, network.id, reservationOf(body)),
+    app.reservations.add(SCOPE, network.id, reservationRequestOf(body)),
   );
   if (done) model.reservations.push({ ...place, owner, id: done.result.reservation.id });
   return done !== undefined;

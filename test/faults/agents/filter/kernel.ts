@@ -1,5 +1,5 @@
-import type { Table } from '../../../../src/agent/filter/nftables.ts';
-import { isWrong, type Rules, type Use } from '../../../../src/agent/filter/rules.ts';
+import type { FilterTable } from '../../../../src/agent/filter/nftables.ts';
+import { isWrong, type PortUse, type Rules } from '../../../../src/agent/filter/rules.ts';
 import type { Machine } from '../host/machine.ts';
 import type { Qemu } from '../libvirt/domain.ts';
 import type { Nic } from '../profile.ts';
@@ -14,7 +14,7 @@ export class Kernel {
   readonly #taps = new WeakMap<Qemu, Map<Nic, string>>();
   /** Each libvirtd numbers its taps from 0, and skips those that exist. */
   readonly #counters = new WeakMap<object, number>();
-  readonly #uses: Use[] = [];
+  readonly #uses: PortUse[] = [];
 
   constructor(machine: Machine) {
     this.#machine = machine;
@@ -37,7 +37,7 @@ export class Kernel {
   /** @returns whether the packet passes */
   send(qemu: Qemu, nic: Nic, ip: string): boolean {
     const sender = { port: this.tapOf(qemu, nic)!, mac: nic.mac };
-    const uses: Use[] = [
+    const uses: PortUse[] = [
       { ...sender, kind: 'mac' },
       { ...sender, kind: 'address', ip },
     ];
@@ -52,7 +52,7 @@ export class Kernel {
     this.rules = { ...this.rules, ports: new Map(kept) };
   }
 
-  tableFor(process: Process): Table {
+  tableFor(process: Process): FilterTable {
     const { stage } = this.#machine;
     const write = async (rules: Rules) => {
       await stage.wait(stage.between(5, 60), process);

@@ -1,5 +1,5 @@
 import type { VmRecord } from '../../../../src/agent/record.ts';
-import type { Folder, Owner, SavedNetworks } from '../../../../src/agent/state-folder.ts';
+import type { AgentFolder, CacheOwner, SavedNetworks } from '../../../../src/agent/state-folder.ts';
 import { asOutdated } from '../../../../src/agent/transitions.ts';
 import { PoolError } from '../../../../src/errors.ts';
 
@@ -38,7 +38,7 @@ export class Cache {
   }
 
   /** @param durably takes the time of a write, during which the agent may crash */
-  open(durably: (write: () => void) => Promise<void>): Folder {
+  open(durably: (write: () => void) => Promise<void>): AgentFolder {
     this.exists = true;
     const write = async (name: string, content: object | undefined) => {
       const text = content && JSON.stringify(content);
@@ -61,7 +61,7 @@ export class Cache {
           await durably(() => (isOutdated ? this.#outdated.add(name) : this.#outdated.delete(name)));
       },
       readNetworks: () => this.#read<SavedNetworks>('networks'),
-      readOwner: () => this.#read<Owner>('machine'),
+      readOwner: () => this.#read<CacheOwner>('machine'),
       writeVm: (id, record) => write(`vms/${id}`, record),
       writeNetworks: (networks) => write('networks', networks),
       writeOwner: (owner) => write('machine', owner),

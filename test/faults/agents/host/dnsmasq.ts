@@ -1,12 +1,12 @@
-import type { DhcpServer } from '../../../../src/agent/segment.ts';
-import type { Entry } from '../../../../src/dnsmasq/entry.ts';
+import type { SegmentDnsmasq } from '../../../../src/agent/segment.ts';
+import type { DnsmasqEntry } from '../../../../src/dnsmasq/entry.ts';
 import { type Cidr, formatCidr } from '../../../../src/net/cidr.ts';
 import type { Process, Stage } from '../stage.ts';
 
 /** The dnsmasq of one host in one network. It serves what an agent has synced last, also after a reboot. */
 export class Dnsmasq {
   /** The entries that have a MAC. Undefined: no agent has written any files. */
-  entries: readonly Entry[] | undefined;
+  entries: readonly DnsmasqEntry[] | undefined;
   /** The DNS names, by address. */
   names: ReadonlyMap<string, string | undefined> = new Map();
   /** That of the bridge, and of the range that dnsmasq has read. */
@@ -21,7 +21,7 @@ export class Dnsmasq {
     this.#host = host;
   }
 
-  entryOf(mac: string): Entry | undefined {
+  entryOf(mac: string): DnsmasqEntry | undefined {
     return this.entries?.find((entry) => entry.mac === mac);
   }
 
@@ -31,8 +31,8 @@ export class Dnsmasq {
   }
 
   /** What an agent gets instead of src/dnsmasq/dnsmasq.ts. */
-  openFor(process: Process): DhcpServer {
-    const wanted = new Map<string, Entry>();
+  openFor(process: Process): SegmentDnsmasq {
+    const wanted = new Map<string, DnsmasqEntry>();
     let cidrs: readonly Cidr[] = [];
     let isChanged = true;
     const sync = async () => {
@@ -43,7 +43,7 @@ export class Dnsmasq {
       this.#serve([...wanted.values()].filter(({ mac }) => mac !== undefined));
       return undefined;
     };
-    const coverage = (): DhcpServer['coverage'] =>
+    const coverage = (): SegmentDnsmasq['coverage'] =>
       cidrs.map((cidr) => ({
         cidr: formatCidr(cidr),
         needs: cidr.prefixLength < this.prefixLength ? ['netmask', 'restart'] : [],
@@ -83,8 +83,8 @@ export class Dnsmasq {
     };
   }
 
-  #serve(entries: readonly Entry[]): void {
-    const note = (verb: string, some: readonly Entry[], others: readonly Entry[]) => {
+  #serve(entries: readonly DnsmasqEntry[]): void {
+    const note = (verb: string, some: readonly DnsmasqEntry[], others: readonly DnsmasqEntry[]) => {
       for (const { ip, mac } of some)
         if (!others.some((other) => other.ip === ip && other.mac === mac))
           this.#stage.note('detail', `${this.#host}: dnsmasq ${verb} ${ip} for ${mac}`);

@@ -1,4 +1,4 @@
-import type { EventListener } from '../../../../src/agent/libvirt/events.ts';
+import type { LibvirtEventListener } from '../../../../src/agent/libvirt/events.ts';
 import { entryAt, type Guest } from '../guest.ts';
 import { runHook, runReleaseHook, runStartedHook } from '../host/hook.ts';
 import type { Machine } from '../host/machine.ts';
@@ -21,7 +21,7 @@ export class Daemon {
   readonly #machine: Machine;
   readonly #crashed: Promise<void>;
   #crash: () => void = () => undefined;
-  #watcher: { readonly listener: EventListener; readonly process: Process } | undefined;
+  #watcher: { readonly listener: LibvirtEventListener; readonly process: Process } | undefined;
   #lastEventAt = 0;
 
   constructor(machine: Machine) {
@@ -54,7 +54,7 @@ export class Daemon {
   }
 
   /** Resolves when the daemon crashes. */
-  watch(listener: EventListener, process: Process): Promise<void> {
+  watch(listener: LibvirtEventListener, process: Process): Promise<void> {
     this.#watcher = { listener, process };
     listener.connected();
     return this.#crashed;
@@ -179,7 +179,7 @@ export class Libvirt {
   }
 
   /** As `virsh event`, for the agent that is this process. */
-  async follow(listener: EventListener, process: Process): Promise<string> {
+  async follow(listener: LibvirtEventListener, process: Process): Promise<string> {
     const { stage } = this.machine;
     await stage.wait(stage.between(5, 50), process);
     await this.daemon?.watch(listener, process);

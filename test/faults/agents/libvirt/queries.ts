@@ -1,10 +1,10 @@
-import type { Domains } from '../../../../src/agent/libvirt/domains.ts';
+import type { LibvirtDomains } from '../../../../src/agent/libvirt/domains.ts';
 import type { Process } from '../stage.ts';
 import { definitionOf, type Domain } from './domain.ts';
 import type { Libvirt } from './libvirt.ts';
 
 /** What an agent gets instead of virsh. A query waits for the hooks of its domains, and its answer is old when it arrives. */
-export function queriesOf(libvirt: Libvirt, process: Process): Domains {
+export function queriesOf(libvirt: Libvirt, process: Process): LibvirtDomains {
   const { stage } = libvirt.machine;
   const pause = () => stage.wait(stage.between(1, stage.chance(0.03) ? 1500 : 30), process);
 

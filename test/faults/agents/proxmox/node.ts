@@ -1,8 +1,8 @@
 import { Agent } from '../../../../src/agent/agent.ts';
 import type { ProxmoxFiles } from '../../../../src/agent/proxmox/cluster.ts';
 import { HOOKSCRIPT, parseConfig, type VmConfig } from '../../../../src/agent/proxmox/config.ts';
-import { HookCalls } from '../../../../src/agent/proxmox/hook-calls.ts';
-import { Reconciler } from '../../../../src/agent/proxmox/reconciler.ts';
+import { ProxmoxHookCalls } from '../../../../src/agent/proxmox/hook-calls.ts';
+import { ProxmoxReconciler } from '../../../../src/agent/proxmox/reconciler.ts';
 import { Vlans } from '../../../../src/agent/proxmox/vlans.ts';
 import { withDefaults } from '../../../../src/agent/settings.ts';
 import { Client } from '../../../../src/client/client.ts';
@@ -34,7 +34,7 @@ export class Node {
   /** When its agent last lacked the service or the quorum; virtual milliseconds. */
   disturbedAt = 0;
   /** Undefined unless the agent answers. */
-  hooks: HookCalls | undefined;
+  hooks: ProxmoxHookCalls | undefined;
   readonly #cluster: Cluster;
   readonly #cache = new Cache();
   /** Like the agent's reader, it parses a file only when that has changed. */
@@ -139,8 +139,8 @@ export class Node {
       runningIn: async () => new Set(this.#cluster.vms.flatMap(({ run, vmid }) => (run ? vmid : []))),
       fingerprint: async () => JSON.stringify([this.#read(), running()]),
     } as unknown as ProxmoxFiles;
-    this.hooks = new HookCalls(agent, files);
-    const reconciler = new Reconciler(agent, this.hooks, files);
+    this.hooks = new ProxmoxHookCalls(agent, files);
+    const reconciler = new ProxmoxReconciler(agent, this.hooks, files);
     for (;;) {
       for (const problem of await reconciler.poll().catch((error: Error) => [error.message])) say(problem);
       await stage.wait(1000, process);

@@ -1,8 +1,8 @@
 import { reducersWithStates } from '../../../../src/compose/reducers.ts';
-import { digestOf } from '../../../../src/http/secret.ts';
+import { secretDigestOf } from '../../../../src/http/secret.ts';
 import { AddressSpace } from '../../../../src/pool/address-space.ts';
 import type { PoolEvent } from '../../../../src/pool/events/events.ts';
-import { hostOf } from '../../../../src/pool/reservation/reservation.ts';
+import { reservingHostOf } from '../../../../src/pool/reservation/reservation.ts';
 import { heldIn } from '../../../../src/service/holds/held-addresses.ts';
 import type { DomainEvent, Reducers } from '../../../../src/store/reducers.ts';
 import { type Stage, START } from '../stage.ts';
@@ -81,7 +81,7 @@ export class Ledger {
   hostsAt(ip: string): string[] {
     return [...this.#pool.networks].flatMap((network) =>
       [...network.reservations.values()].flatMap((each) =>
-        network.ipAt(each.first) === ip ? (hostOf(each) ?? []) : [],
+        network.ipAt(each.first) === ip ? (reservingHostOf(each) ?? []) : [],
       ),
     );
   }
@@ -120,7 +120,7 @@ export class Ledger {
   }
 
   knowsToken(secret: string): boolean {
-    if (!this.#digests.has(secret)) this.#digests.set(secret, digestOf(secret));
+    if (!this.#digests.has(secret)) this.#digests.set(secret, secretDigestOf(secret));
     return this.#states.tokens.find(this.#digests.get(secret)!, START) !== undefined;
   }
 

@@ -1,7 +1,7 @@
 import { allReducers } from '../../../../src/compose/reducers.ts';
 import type { DomainEvent, Reducers } from '../../../../src/store/reducers.ts';
 import { unitOf } from '../../../../src/store/replicated/record.ts';
-import { Changes, isAdmissible } from '../../../../src/store/replicated/rule.ts';
+import { isAdmissible, SegmentChanges } from '../../../../src/store/replicated/rule.ts';
 import type { Failure } from '../failure.ts';
 import type { Json, Node } from '../node.ts';
 
@@ -54,7 +54,7 @@ export function checkReplay({ state, log }: Stored, whose: string): Failure[] {
 export function checkClaims({ commits }: Stored): Failure[] {
   const reducers = allReducers();
   for (const events of commits) {
-    if (!isAdmissible(unitOf(events, reducers, 0), reducers, new Changes(0))) {
+    if (!isAdmissible(unitOf(events, reducers, 0), reducers, new SegmentChanges(0))) {
       const problem = `a cluster would refuse the commit of ${events.map(({ type }) => type).join(', ')}`;
       const { request_id, ip, at } = events[0];
       return [{ kind: 'always conflicts', problem, requests: [request_id], ip, at }];

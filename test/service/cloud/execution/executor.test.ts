@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { endOf } from '../../../../src/drift/proposals/proposal.ts';
+import { proposalEndOf } from '../../../../src/drift/proposals/proposal.ts';
 import { LAB } from '../../../provider/fake/writable.ts';
 import { SCOPE } from '../../../support/service.ts';
 import { gate, MINUTE, startLab } from './lab.ts';
@@ -75,7 +75,7 @@ describe('the executor', () => {
     await providers.remove(SCOPE, 'other');
     await workFor(MINUTE);
     assert.deepEqual(
-      [running, approved].map((id) => `${endOf(get(id))?.status}: ${endOf(get(id))?.reason}`),
+      [running, approved].map((id) => `${proposalEndOf(get(id))?.status}: ${proposalEndOf(get(id))?.reason}`),
       [
         'half_done: The provider test has other settings than when this was proposed',
         'failed: The provider other has been removed',

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { INTENT_MS, LAG_MS } from '../../../../src/drift/execution/timing.ts';
-import { endOf } from '../../../../src/drift/proposals/proposal.ts';
+import { proposalEndOf } from '../../../../src/drift/proposals/proposal.ts';
 import { LAB } from '../../../provider/fake/writable.ts';
 import { creationIn } from '../../../provider/writing.ts';
 import { gate, MINUTE, startLab } from './lab.ts';
@@ -35,7 +35,7 @@ describe('a node that comes late', () => {
       const end = await (await start()).finish(id);
       await resume();
       await workFor(MINUTE);
-      assert.deepEqual([end?.status, endOf(get(id)), log()], ['done', end, 'CreateSubnet']);
+      assert.deepEqual([end?.status, proposalEndOf(get(id)), log()], ['done', end, 'CreateSubnet']);
       const keys = world.commits.flat().map((event) => `${event.type} ${'call' in event ? Number(event.call) : ''}`);
       const recorded = keys.filter((key) => /^(call_|proposal_ended)/.test(key));
       assert.deepEqual(recorded, [...new Set(recorded)]);

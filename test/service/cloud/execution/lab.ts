@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { CreateSubnet, ProviderAction } from '../../../../src/drift/action.ts';
 import { attemptsOf } from '../../../../src/drift/execution/attempts.ts';
-import { statusOf } from '../../../../src/drift/proposals/proposal.ts';
+import { proposalStatusOf } from '../../../../src/drift/proposals/proposal.ts';
 import type { Fate } from '../../../../src/provider/fake/control-plane.ts';
 import { testContext } from '../../../provider/context.ts';
 import { LAB, writableFake } from '../../../provider/fake/writable.ts';
@@ -39,7 +39,7 @@ export async function startLab() {
     /** The fake's log; what has had no effect is in parentheses. */
     log: () => fake.control.calls.map(({ operation, effect }) => (effect ? operation : `(${operation})`)).join(' '),
     subnets: () => fake.current(LAB, 'subnet'),
-    status: (id: string) => statusOf(node.get(id)),
+    status: (id: string) => proposalStatusOf(node.get(id)),
     outcomes: (id: string) => attemptsOf(node.get(id)).map(({ outcome }) => outcome),
     waiting: (id: string) => node.reviews.findWait(node.get(id)) ?? '',
   };

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { reducersWithStates } from '../../../../src/compose/reducers.ts';
 import type { ProviderAction } from '../../../../src/drift/action.ts';
-import { endOf, type Proposal } from '../../../../src/drift/proposals/proposal.ts';
+import { type Proposal, proposalEndOf } from '../../../../src/drift/proposals/proposal.ts';
 import { PoolError } from '../../../../src/errors.ts';
 import { AddressSpace } from '../../../../src/pool/address-space.ts';
 import type { Provider } from '../../../../src/provider/provider.ts';
-import type { Call, Writer } from '../../../../src/provider/writer.ts';
+import type { ProviderCall, ProviderWriter } from '../../../../src/provider/writer.ts';
 import { Clock } from '../../../../src/service/core/clock.ts';
 import { useCases } from '../../../../src/service/use-cases.ts';
 import { type Deliver, Delivery } from '../../../../src/store/delivered.ts';
@@ -130,7 +130,7 @@ export async function startNode(world: World, connect: (name: string) => Provide
     /** Works until the proposal has ended; undefined: the node was killed first. */
     finish: async (id: string, stepMs?: number) => {
       await workFor(6 * 3_600_000, stepMs);
-      return life.isKilled ? undefined : (endOf(get(id)) ?? assert.fail(`${id} does not end`));
+      return life.isKilled ? undefined : (proposalEndOf(get(id)) ?? assert.fail(`${id} does not end`));
     },
   };
 }
@@ -144,16 +144,17 @@ export async function setUp(node: Node, ...providers: readonly string[]): Promis
 /** The same provider, whose calls pass through a function. */
 export function tapped(
   provider: Provider,
-  tap: (call: Call, send: () => ReturnType<Call['send']>) => ReturnType<Call['send']>,
+  tap: (call: ProviderCall, send: () => ReturnType<ProviderCall['send']>) => ReturnType<ProviderCall['send']>,
 ): Provider {
   const original = provider.writer ?? assert.fail('the provider has no writer');
-  const writer: Writer = {
+  const writer: ProviderWriter = {
     actions: original.actions,
     callsOf: (action) => original.callsOf(action),
     reservedIn: (action) => original.reservedIn(action),
     async inspect(action, signal) {
       const { next, ...found } = await original.inspect(action, signal);
-      const send: Call['send'] = (token, sending) => tap(next as Call, () => (next as Call).send(token, sending));
+      const send: ProviderCall['send'] = (token, sending) =>
+        tap(next as ProviderCall, () => (next as ProviderCall).send(token, sending));
       return { ...found, next: next && { operation: next.operation, send } };
     },
   };

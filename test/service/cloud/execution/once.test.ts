@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { MAX_ATTEMPTS } from '../../../../src/drift/execution/step.ts';
-import { callsOf, eventsOf } from '../../../../src/drift/proposals/proposal.ts';
+import { begunCallsOf, proposalEventsOf } from '../../../../src/drift/proposals/proposal.ts';
 import { PoolError } from '../../../../src/errors.ts';
 import { writableFake } from '../../../provider/fake/writable.ts';
 import { runKillPoints } from '../../../provider/kill-points.ts';
@@ -100,7 +100,7 @@ describe('a call of the executor', () => {
     doom({ CreateSubnet: ['throttled'] });
     const id = await propose(creation());
     assert.equal((await finish(id, 1000))?.status, 'failed');
-    const times = callsOf(get(id)).map(({ at }) => at / 1000);
+    const times = begunCallsOf(get(id)).map(({ at }) => at / 1000);
     assert.equal(times.length, MAX_ATTEMPTS);
     const waits = times.slice(1).map((at, index) => Math.round(at - (times[index] ?? 0)));
     for (const [index, wait] of waits.entries()) {
@@ -118,7 +118,10 @@ describe('a call of the executor', () => {
     await work();
     life.at = undefined;
     assert.equal((await finish(id))?.status, 'done');
-    assert.deepEqual([eventsOf(get(id), 'call_ended')[0]?.provider_request_id, log()], ['request-1', 'CreateSubnet']);
+    assert.deepEqual(
+      [proposalEventsOf(get(id), 'call_ended')[0]?.provider_request_id, log()],
+      ['request-1', 'CreateSubnet'],
+    );
   });
 
   it('is not left out because a stale read lacks the new subnet that it is to delete', async () => {

@@ -5,7 +5,7 @@ import type { Event } from '../../../../src/api/schemas/events.ts';
 import type { AuditEntry, ReconcileResponse } from '../../../../src/api/schemas/history.ts';
 import type { Proposal } from '../../../../src/api/schemas/proposals.ts';
 import { decideAfterRestore } from '../../../../src/drift/execution/decide-control.ts';
-import { statusOf } from '../../../../src/drift/proposals/proposal.ts';
+import { proposalStatusOf } from '../../../../src/drift/proposals/proposal.ts';
 import type { Scope } from '../../../../src/service/core/scope.ts';
 import { assertError } from '../../../support/error-response.ts';
 import { SCOPE } from '../../../support/service.ts';
@@ -105,7 +105,7 @@ describe('deleting a network with its allocations', () => {
     const { remove, approve, reducers, proposalTable } = await start({ kind: 'delete_network' });
     const { made } = await approve(proposalOf(await remove(FORCE)));
     for (const event of decideAfterRestore(proposalTable, made.at)) reducers.apply(event);
-    assert.equal(statusOf(proposalTable.all.get(made.proposal) ?? assert.fail()), 'withdrawn');
+    assert.equal(proposalStatusOf(proposalTable.all.get(made.proposal) ?? assert.fail()), 'withdrawn');
   });
 
   it('needs another approval when the network has moved to another account', async () => {

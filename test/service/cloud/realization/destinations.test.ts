@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Network } from '../../../../src/api/schemas/networks.ts';
 import { PoolError } from '../../../../src/errors.ts';
-import type { Writer } from '../../../../src/provider/writer.ts';
+import type { ProviderWriter } from '../../../../src/provider/writer.ts';
 import { LAB, refused, startLab } from './site.ts';
 
 const SOUTH = { ...LAB, region: 'south' };
 /** As a cloud, in which every subnet is in a VPC. */
-const writer = (fake: Writer): Partial<Writer> => ({
+const writer = (fake: ProviderWriter): Partial<ProviderWriter> => ({
   callsOf(action) {
     if ('parent' in action) return fake.callsOf(action);
     throw new PoolError('invalid_request', 'parent is missing', { field: 'parent' });

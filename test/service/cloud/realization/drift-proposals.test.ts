@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { MARK_TAG } from '../../../../src/drift/action.ts';
-import { statusOf } from '../../../../src/drift/proposals/proposal.ts';
+import { proposalStatusOf } from '../../../../src/drift/proposals/proposal.ts';
 import { DriftReports } from '../../../../src/service/cloud/drift/reports.ts';
 import { LAB, refused, startLab } from './site.ts';
 
@@ -111,7 +111,7 @@ describe('a proposal from drift', () => {
       await lab.ok(lab.post(path, body));
       await lab.settle();
       assert.deepEqual(
-        [[...lab.proposalTable.all.values()].map(statusOf), lab.subnets().length],
+        [[...lab.proposalTable.all.values()].map(proposalStatusOf), lab.subnets().length],
         [['done', 'withdrawn'], 2],
       );
     });

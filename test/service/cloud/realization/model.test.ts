@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { ProposalReducer } from '../../../../src/drift/proposals/reducer.ts';
-import { statusOf } from '../../../../src/drift/proposals/proposal.ts';
+import { proposalStatusOf } from '../../../../src/drift/proposals/proposal.ts';
 import { LISTING_LAG_MS } from '../../../../src/drift/realizations/realization.ts';
 import type { Fate } from '../../../../src/provider/fake/control-plane.ts';
 import { Random, SEED } from '../../../faults/random.ts';
@@ -19,7 +19,7 @@ type Operation = (lab: Lab, name: string, random: Random) => PromiseLike<unknown
 const cidrOf = (name: string) => `10.0.${name.slice(1)}.0/24`;
 const nameOf = (random: Random) => `n${random.below(SLOTS)}`;
 const pending = ({ proposalTable }: Lab) =>
-  [...proposalTable.open].flatMap(([id, proposal]) => (statusOf(proposal) === 'pending' ? id : []));
+  [...proposalTable.open].flatMap(([id, proposal]) => (proposalStatusOf(proposal) === 'pending' ? id : []));
 
 /** All that can be done to a network, except to let go of its subnet. Many are refused. */
 const OPERATIONS: Readonly<Record<string, Operation>> = {

@@ -7,7 +7,7 @@ import { PoolError } from '../../../../src/errors.ts';
 import { fakeProvider } from '../../../../src/provider/fake/provider.ts';
 import { FakeSite } from '../../../../src/provider/fake/site.ts';
 import type { ProviderType } from '../../../../src/provider/provider.ts';
-import type { Writer } from '../../../../src/provider/writer.ts';
+import type { ProviderWriter } from '../../../../src/provider/writer.ts';
 import type { DomainEvent } from '../../../../src/store/reducers.ts';
 import { MemoryStore } from '../../../../src/store/memory.ts';
 import { type AppOptions, NOW } from '../../../support/app.ts';
@@ -36,7 +36,7 @@ export class MortalStore extends MemoryStore {
 
 interface LabOptions extends Omit<AppOptions, 'store'> {
   /** How the writer differs from that of the fake. */
-  readonly writer?: (fake: Writer) => Partial<Writer>;
+  readonly writer?: (fake: ProviderWriter) => Partial<ProviderWriter>;
   /** What a process before this one has left. */
   readonly before?: { readonly fake: FakeSite; readonly store: MortalStore; readonly time: { now: () => number } };
 }
@@ -50,7 +50,7 @@ export async function startLab({ writer, before, ...options }: LabOptions = {}) 
     settings: {},
     create(_, context) {
       const provider = fakeProvider(fake, context);
-      const own = provider.writer as Writer;
+      const own = provider.writer as ProviderWriter;
       return { ...provider, writer: { ...own, ...writer?.(own) } };
     },
   };

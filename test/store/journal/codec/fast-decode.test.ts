@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import type { IpAllocated } from '../../../../src/pool/events/events.ts';
 import { encodeRecord, unseal } from '../../../../src/store/journal/codec/format.ts';
-import { Block, Line } from '../../../../src/store/journal/codec/lines.ts';
+import { FileLine, LineBlock } from '../../../../src/store/journal/codec/lines.ts';
 import { FastDecoder } from '../../../../src/store/journal/codec/fast-decode.ts';
 import { sized } from '../../../support/size.ts';
 
@@ -53,9 +53,9 @@ function mutated(text: string, { place, kind, character }: Mutation): string {
   return text.slice(0, at) + character + text.slice(kind === 'put' ? at + 1 : at);
 }
 
-function lineOf(text: string, start = 0, end?: number): Line {
+function lineOf(text: string, start = 0, end?: number): FileLine {
   const bytes = Buffer.from(text);
-  return new Line(new Block(0, bytes), start, end ?? bytes.length);
+  return new FileLine(new LineBlock(0, bytes), start, end ?? bytes.length);
 }
 
 function parsed(text: string): unknown {

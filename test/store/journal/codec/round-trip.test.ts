@@ -5,7 +5,7 @@ import type { DomainEvent } from '../../../../src/store/reducers.ts';
 import { FastDecoder } from '../../../../src/store/journal/codec/fast-decode.ts';
 import { FastEncoder } from '../../../../src/store/journal/codec/fast-encode.ts';
 import { encodeRecord, isRecord, unseal } from '../../../../src/store/journal/codec/format.ts';
-import { Block, Line } from '../../../../src/store/journal/codec/lines.ts';
+import { FileLine, LineBlock } from '../../../../src/store/journal/codec/lines.ts';
 import { sized } from '../../../support/size.ts';
 
 const word = fc.oneof(
@@ -59,7 +59,7 @@ describe('journal: an event that is written and read back', () => {
           const { line, crc } = encodeRecord(++seq, each, seq % 2 === 0, 99, chain, encoder);
           chain = crc;
           const bytes = Buffer.from(line);
-          const known = decoder.record(new Line(new Block(0, bytes), 0, bytes.length - 1));
+          const known = decoder.record(new FileLine(new LineBlock(0, bytes), 0, bytes.length - 1));
           const value = known?.record ?? unseal(bytes.subarray(0, -1))?.value;
           assert.ok(value && isRecord(value as Record<string, unknown>));
           if (known) fast++;
@@ -84,7 +84,8 @@ describe('journal: an event that is written and read back', () => {
         for (const each of events) {
           const text = encoder.encode(each);
           const bytes = Buffer.from(text);
-          const read = decoder.event(new Line(new Block(0, bytes), 0, bytes.length)) ?? (JSON.parse(text) as object);
+          const read =
+            decoder.event(new FileLine(new LineBlock(0, bytes), 0, bytes.length)) ?? (JSON.parse(text) as object);
           assert.deepEqual(read, JSON.parse(JSON.stringify(each)));
         }
       }),

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { rename, rm, unlink, writeFile } from 'node:fs/promises';
 import { describe, it } from 'node:test';
 import { AppendFile } from '../../../../src/store/journal/file.ts';
-import type { HistoryQuery } from '../../../../src/store/history.ts';
+import type { HistorySearch } from '../../../../src/store/history.ts';
 import { seal } from '../../../../src/store/journal/codec/format.ts';
 import { event, found } from '../../history.conformance.ts';
 import { copiesOf, Place } from '../place.ts';
@@ -96,7 +96,7 @@ describe('history: a search', () => {
     const removed = event({ type: 'network_removed', network: 'net-c', cidr: '10.8.0.0/16' });
     await segments(place, [[allocated(1)], [reserved], [removed], [allocated(4)], [allocated(5)]]);
     const past = await history(place);
-    const searches: readonly [HistoryQuery, number][] = [
+    const searches: readonly [HistorySearch, number][] = [
       [{ types: ['reservation_added', 'ip_released'] }, 2],
       [{ network: 'net-c' }, 3],
       [{ about: { network: 'net-b', texts: [] } }, 2],
@@ -123,7 +123,7 @@ describe('history: a search', () => {
       to_vrf: 'green',
     };
     await segments(place, [[allocated(1), reshaped], [allocated(3)], [allocated(4)], [allocated(5)]]);
-    const queries: HistoryQuery[] = [
+    const queries: HistorySearch[] = [
       { network: 'part' },
       { network: 'gone' },
       { about: { texts: ['10.9.0.0/25'] } },

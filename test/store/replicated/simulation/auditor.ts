@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { PoolReducer } from '../../../../src/pool/reducer.ts';
 import { Reducers, type DomainEvent } from '../../../../src/store/reducers.ts';
 import type { Document } from '../../../../src/store/replicated/engine.ts';
-import { numberIn, RECORD, SEGMENT } from '../../../../src/store/replicated/names.ts';
+import { numberAfterPrefix, RECORD, SEGMENT } from '../../../../src/store/replicated/names.ts';
 import { Replica } from '../../../../src/store/replicated/replica.ts';
 import { NoteReducer } from '../../note-reducer.ts';
 
@@ -36,7 +36,7 @@ export class Auditor {
   see(document: Document): void {
     if (document.name.startsWith(RECORD)) this.#replica.record(document);
     if (!document.name.startsWith(SEGMENT)) return;
-    this.#replica.begin(numberIn(SEGMENT, document.name), document);
+    this.#replica.begin(numberAfterPrefix(SEGMENT, document.name), document);
     this.#replica.forget(Number.POSITIVE_INFINITY);
   }
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { PoolError } from '../../../../src/errors.ts';
-import { FORMAT, formatOf } from '../../../../src/store/replicated/format.ts';
+import { FORMAT, segmentFormatOf } from '../../../../src/store/replicated/format.ts';
 import type { LogStoreOptions } from '../../../../src/store/replicated/options.ts';
 import { noted, NoteReducer } from '../../note-reducer.ts';
 import { withoutThreads } from './virtual-time.ts';
@@ -59,7 +59,7 @@ describe('formats', () => {
     const cluster = new Cluster(1);
     const { time, shelf } = cluster;
     const formats = () =>
-      [...shelf.documents.values()].filter(({ name }) => name.startsWith('log/segment/')).map(formatOf);
+      [...shelf.documents.values()].filter(({ name }) => name.startsWith('log/segment/')).map(segmentFormatOf);
     const note = async (node: ReturnType<typeof cluster.start>) => {
       let outcome: string | undefined;
       time.after(node, 0, () => {

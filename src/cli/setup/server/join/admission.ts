@@ -1,8 +1,8 @@
 import { ApiError, type Client, type ClusterStatus } from '../../../../client/client.ts';
 import type { MemberSettings } from '../../../../config/member-settings.ts';
-import { Member } from '../../../../etcd-member/process.ts';
+import { MemberProcess } from '../../../../etcd-member/process.ts';
 import { retry } from '../../../../retry.ts';
-import type { Step } from '../../steps.ts';
+import type { SetupStep } from '../../steps.ts';
 import { portOf } from '../node/peer-address.ts';
 
 const RETRY_MS = 1000;
@@ -23,7 +23,7 @@ export class Admission {
   }
 
   /** The member begins as a learner, which does not count for the quorum. The cluster promotes it once it has caught up. */
-  addStep(): Required<Step> {
+  addStep(): Required<SetupStep> {
     const add = async () => {
       const { members } = await this.#cluster.status();
       // An interrupted join may have left a learner.
@@ -35,7 +35,7 @@ export class Admission {
   }
 
   /** etcd also works if only the new member can open connections, but fails later, when it must send a snapshot. */
-  checkStep(): Required<Step> {
+  checkStep(): Required<SetupStep> {
     const check = async () => {
       const status = await this.#cluster.status();
       if (this.#memberIn(status)?.responds) return;
@@ -54,7 +54,7 @@ export class Admission {
    */
   async withdraw(revive: () => Promise<MemberSettings | undefined>): Promise<void> {
     await Promise.allSettled([this.#adding]);
-    let etcd: Member | undefined;
+    let etcd: MemberProcess | undefined;
     const remove = async () => {
       const status = await this.#cluster.status();
       const member = this.#memberIn(status);
@@ -62,7 +62,7 @@ export class Admission {
       const voters = status.members.filter(({ role }) => role !== 'learner');
       const settings = !etcd && !member.responds && voters.length === 2 && voters.includes(member) && (await revive());
       if (settings) {
-        etcd = new Member({ ...settings, fatal: () => undefined, log: () => undefined, clock: Date.now });
+        etcd = new MemberProcess({ ...settings, fatal: () => undefined, log: () => undefined, clock: Date.now });
         await etcd.start();
       }
       await this.#cluster.remove(this.#name);

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { ClusterStatus } from '../../../../client/client.ts';
 import { parseHostPort } from '../../../../config/cluster-file.ts';
-import { refusal } from '../../steps.ts';
+import { setupRefusal } from '../../steps.ts';
 
 type Member = ClusterStatus['members'][number];
 
@@ -18,10 +18,10 @@ export function membersToJoin({ members }: ClusterStatus, name: string): Member[
   const remedy = (node: Member['node_id']) =>
     `If it is gone for good, run this on another node: ippool cluster remove-node ${node}`;
   if (others.some(({ node_id }) => node_id === name))
-    throw refusal(`The cluster already has a node ${name}. ${remedy(name)}`);
+    throw setupRefusal(`The cluster already has a node ${name}. ${remedy(name)}`);
   const down = others.find(({ responds }) => !responds)?.node_id;
   if (down !== undefined)
-    throw refusal(`No node can join while node ${down} does not respond. Start it. ${remedy(down)}`);
+    throw setupRefusal(`No node can join while node ${down} does not respond. Start it. ${remedy(down)}`);
   return others;
 }
 
@@ -35,12 +35,14 @@ export function membersToJoin({ members }: ClusterStatus, name: string): Member[
 export function compareEtcd(own: string, members: readonly Pick<Member, 'node_id' | 'version'>[]): string[] {
   const known = members.flatMap(({ node_id, version }) => (version === null ? [] : [{ node_id, version }]));
   const [oldest] = known.sort((a, b) => minorOf(a.version) - minorOf(b.version));
-  if (!oldest) throw refusal("The nodes have not reported etcd's version yet. Try again in a few seconds");
+  if (!oldest) throw setupRefusal("The nodes have not reported etcd's version yet. Try again in a few seconds");
   const ahead = minorOf(own) - minorOf(oldest.version);
   const facts = `This machine has etcd ${own}, and node ${oldest.node_id} has ${oldest.version}`;
   if (ahead === 0) return [];
   if (ahead === 1) return [`${facts}. That works, but upgrade the older one soon.`];
-  throw refusal(`${facts}, so they cannot form a cluster. Install etcd ${oldest.version.replace(/\.\d+$/, '')} here`);
+  throw setupRefusal(
+    `${facts}, so they cannot form a cluster. Install etcd ${oldest.version.replace(/\.\d+$/, '')} here`,
+  );
 }
 
 /** Returns a number that grows by one with each minor version. */
@@ -60,7 +62,7 @@ export async function reachMembers(
       await once(socket, 'connect', { signal: AbortSignal.timeout(CONNECT_MS) });
       return socket.localAddress;
     } catch {
-      throw refusal(`Cannot reach node ${node_id} at ${raft_addr}. Open TCP port ${port} there for this machine`);
+      throw setupRefusal(`Cannot reach node ${node_id} at ${raft_addr}. Open TCP port ${port} there for this machine`);
     } finally {
       socket.destroy();
     }

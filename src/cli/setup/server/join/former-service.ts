@@ -8,14 +8,14 @@ import type { Config } from '../../../../config/config.ts';
 import { SUCCESSION_FILE } from '../../../../config/succession.ts';
 import { API_URL_FILE } from '../../../../etcd-member/api-url.ts';
 import { certificatesIn } from '../../../../process/certificates.ts';
-import { removeSteps, textOf } from '../../files.ts';
+import { readTextIfExists, removeSteps } from '../../files.ts';
 import type { Programs } from '../../programs.ts';
-import { refusal, type Step } from '../../steps.ts';
+import { setupRefusal, type SetupStep } from '../../steps.ts';
 import { ADMIN_TOKEN_PATH } from '../admin.ts';
 import { autoCaOf } from '../endpoint.ts';
-import { localAgent, planRedirection } from '../local-agent.ts';
+import { agentOfLocalService, planRedirection } from '../local-agent.ts';
 import { CLUSTER_PATH, readNode, settingsSteps, timedName } from '../node/node.ts';
-import { isReady } from '../node/ready.ts';
+import { isNodeReady } from '../node/ready.ts';
 import { giveToService } from '../ownership.ts';
 import type { Goal } from '../plan.ts';
 
@@ -31,15 +31,17 @@ export async function requireNoServiceInUse(goal: Goal, { members }: ClusterStat
   const node = readNode();
   const member = node && members.find(({ node_id }) => node_id === node.node_id);
   if (member && member.role !== 'learner' && member.raft_addr === node.raft_addr && hasClusterCa)
-    throw refusal(`This machine is already the node ${node.node_id}. To check or repair it, run: ippool setup server`);
+    throw setupRefusal(
+      `This machine is already the node ${node.node_id}. To check or repair it, run: ippool setup server`,
+    );
 
-  const agent = await localAgent(settings.users.port);
-  if (agent && !isClusterCa(textOf(agent.ca_file ?? '')))
-    throw refusal(
+  const agent = await agentOfLocalService(settings.users.port);
+  if (agent && !isClusterCa(readTextIfExists(agent.ca_file ?? '')))
+    throw setupRefusal(
       "This host's VMs get their addresses from its own service, whose data the cluster does not have. First let it join the cluster as a hypervisor, with the line from ippool host add",
     );
-  if ((await settings.unit.isActive()) && (!hasClusterCa || (await isReady(endpoint))))
-    throw refusal(
+  if ((await settings.unit.isActive()) && (!hasClusterCa || (await isNodeReady(endpoint))))
+    throw setupRefusal(
       'This machine runs a service of its own, whose data the cluster would not get. If nothing needs that service, run: systemctl disable --now ippool',
     );
 }
@@ -49,7 +51,11 @@ export async function requireNoServiceInUse(goal: Goal, { members }: ClusterStat
  *
  * @param server the URL of a node, for an agent that has used the service of this machine
  */
-export async function clearingSteps({ settings, config }: Goal, server: string, programs: Programs): Promise<Step[]> {
+export async function clearingSteps(
+  { settings, config }: Goal,
+  server: string,
+  programs: Programs,
+): Promise<SetupStep[]> {
   const { data, autoTls } = config;
   const folder = join(data, timedName('before-join'));
   const names = () => (existsSync(data) ? readdirSync(data).filter((name) => !SET_ASIDE.test(name)) : []);
@@ -64,7 +70,7 @@ export async function clearingSteps({ settings, config }: Goal, server: string, 
   };
   const hasData = names().length + separateCa.length > 0;
   return [
-    ...((await localAgent(settings.users.port)) ? (await planRedirection([server], programs)).steps : []),
+    ...((await agentOfLocalService(settings.users.port)) ? (await planRedirection([server], programs)).steps : []),
     ...(await settings.unit.stopSteps()),
     ...(hasData ? [{ text: `Move the earlier data in ${data} to ${folder}`, run: move }] : []),
     ...settingsSteps(),

@@ -3,11 +3,11 @@ import type { NodeSecret } from '../../../../api/join-secret.ts';
 import { ApiError, Client, type ClusterStatus } from '../../../../client/client.ts';
 import { nodeFetch } from '../../../../client/node-fetch.ts';
 import { unsealKey } from '../../../../process/sealed-key.ts';
-import { textOf, writeFile } from '../../files.ts';
+import { readTextIfExists, writeSetupFile } from '../../files.ts';
 import { locate } from '../../join/locate.ts';
 import { isAccepted, MachineKey } from '../../join/machine-key.ts';
-import { refusal, type Step } from '../../steps.ts';
-import { TIMEOUT_MS } from '../endpoint.ts';
+import { setupRefusal, type SetupStep } from '../../steps.ts';
+import { ENDPOINT_TIMEOUT_MS } from '../endpoint.ts';
 
 const UNREACHABLE = 'Check that the node which made the secret runs, and that its port is open';
 
@@ -72,11 +72,11 @@ export class Invitation {
     return this.client.cluster.status();
   }
 
-  claimSteps(): Step[] {
+  claimSteps(): SetupStep[] {
     const run = async () => {
       this.#key.save();
       const claimed = await this.#claim({ dryRun: false });
-      writeFile(this.#sealedPath, claimed?.sealed_key ?? '', 0o600);
+      writeSetupFile(this.#sealedPath, claimed?.sealed_key ?? '', 0o600);
       this.#isClaimed = true;
     };
     const text = `Get the CA's key and the admin token node:${this.name} from ${this.server}`;
@@ -85,9 +85,9 @@ export class Invitation {
 
   /** Returns the CA's key in PEM format, after the claim. @throws PoolError */
   authorityKey(): string {
-    const key = unsealKey(textOf(this.#sealedPath) ?? '', this.#secret.password);
+    const key = unsealKey(readTextIfExists(this.#sealedPath) ?? '', this.#secret.password);
     if (key !== undefined) return key;
-    throw refusal(
+    throw setupRefusal(
       `The join secret has been used, and this machine cannot decrypt the CA's key with it. Get a new one from: ippool cluster invite ${this.name}`,
     );
   }
@@ -102,6 +102,6 @@ export class Invitation {
 
   #clientWith(token: string): Client {
     const fetch = nodeFetch(undefined, { ca: this.ca });
-    return new Client({ server: this.server, token, fetch, timeout: TIMEOUT_MS });
+    return new Client({ server: this.server, token, fetch, timeout: ENDPOINT_TIMEOUT_MS });
   }
 }

@@ -8,7 +8,7 @@ import type { Client } from '../../../../client/client.ts';
 import { CA_CERTIFICATE, CA_KEY } from '../../../../config/auto-tls.ts';
 import { sealKey } from '../../../../process/sealed-key.ts';
 import { Programs } from '../../programs.ts';
-import { refusal } from '../../steps.ts';
+import { setupRefusal } from '../../steps.ts';
 import { hasSystemd } from '../../systemd.ts';
 import { Admin } from '../admin.ts';
 import { ServiceSettings } from '../settings.ts';
@@ -16,11 +16,11 @@ import { ServiceSettings } from '../settings.ts';
 /** Makes an invitation with the service and the CA of this machine. @throws PoolError, ApiError, Unreachable */
 export async function inviteFromThisNode(name: string, env: NodeJS.ProcessEnv): Promise<NewInvitation> {
   if (process.getuid?.() !== 0)
-    throw refusal("An invitation contains the CA's key. Run this command as root on a node");
+    throw setupRefusal("An invitation contains the CA's key. Run this command as root on a node");
   const settings = hasSystemd() ? new ServiceSettings(new Programs(env)) : undefined;
   const { member, autoTls } = settings?.configWith(settings.tlsVariables([])) ?? {};
   if (!settings || !member?.file.tls_auto || !autoTls)
-    throw refusal(
+    throw setupRefusal(
       'This machine is not a node. Run this command on a node, or first turn the service into one with: ippool setup server --cluster',
     );
   return invite((await Admin.connect(settings, env)).client, autoTls.dir, name);

@@ -10,19 +10,19 @@ import { readMachine } from '../../../../agent/machine.ts';
 import type { ClusterStatus } from '../../../../client/client.ts';
 import type { Context } from '../../../command.ts';
 import { agentUnit } from '../../agent.ts';
-import { SETTINGS_FOLDER, writeFile } from '../../files.ts';
+import { SETTINGS_FOLDER, writeSetupFile } from '../../files.ts';
 import { JOIN_KEY_PATH } from '../../join/flags.ts';
-import { SETTINGS } from '../../local-service.ts';
+import { SERVICE_ENV_FILE } from '../../local-service.ts';
 import type { Programs } from '../../programs.ts';
-import type { Progress } from '../../progress.ts';
-import { type Plan, planOf, runSteps, type Step } from '../../steps.ts';
-import { ADMIN_TOKEN_PATH, secretIn } from '../admin.ts';
+import type { SetupProgress } from '../../progress.ts';
+import { planOf, runSteps, type SetupStep, type StepPlan } from '../../steps.ts';
+import { ADMIN_TOKEN_PATH, savedSecretIn } from '../admin.ts';
 import { BACKUP_FOLDER } from '../backups.ts';
 import { requireEtcd } from '../node/etcd.ts';
 import { planJoinedNode } from '../node/joined.ts';
 import { isNode, nodeAdvice, readNode, requireClusterable } from '../node/node.ts';
 import { givenPeerAddress, peerAddressOf } from '../node/peer-address.ts';
-import { isReady, readyStep } from '../node/ready.ts';
+import { isNodeReady, readyStep } from '../node/ready.ts';
 import { giveToService } from '../ownership.ts';
 import { type Goal, goalOf } from '../plan.ts';
 import { ServiceSettings } from '../settings.ts';
@@ -44,7 +44,7 @@ const SEALED_PATH = join(SETTINGS_FOLDER, 'join.sealed');
 export async function joinCluster(
   { input }: Context,
   programs: Programs,
-  progress: Progress,
+  progress: SetupProgress,
 ): Promise<string[] | undefined> {
   const secret = nodeSecretIn(input);
   givenPeerAddress(input); // refuses a wrong address before anything has changed
@@ -108,14 +108,18 @@ function isVoter(name: string, { members }: ClusterStatus): boolean {
   );
 }
 
-async function planRepetition(invitation: Invitation, { settings, endpoint }: Goal, programs: Programs): Promise<Plan> {
-  const ready = (await isReady(endpoint)) ? [] : [readyStep(endpoint, programs)];
+async function planRepetition(
+  invitation: Invitation,
+  { settings, endpoint }: Goal,
+  programs: Programs,
+): Promise<StepPlan> {
+  const ready = (await isNodeReady(endpoint)) ? [] : [readyStep(endpoint, programs)];
   return planOf([...tokenSteps(invitation), ...(await settings.unit.startSteps(false)), ...ready]);
 }
 
-function tokenSteps({ name, adminSecret }: Invitation): Step[] {
-  if (secretIn(ADMIN_TOKEN_PATH) === adminSecret) return [];
-  const run = () => writeFile(ADMIN_TOKEN_PATH, `${adminSecret}\n`, 0o600);
+function tokenSteps({ name, adminSecret }: Invitation): SetupStep[] {
+  if (savedSecretIn(ADMIN_TOKEN_PATH) === adminSecret) return [];
+  const run = () => writeSetupFile(ADMIN_TOKEN_PATH, `${adminSecret}\n`, 0o600);
   return [{ text: `Save the token node:${name} in ${ADMIN_TOKEN_PATH}`, run }];
 }
 
@@ -139,7 +143,7 @@ async function leave(
     if (isNode() && existsSync(goal.config.data)) giveToService(goal.config.data);
   }
   // Print nothing, because the terminal may be gone.
-  const runQuietly = (steps: readonly Step[]) => runSteps(steps, () => Promise.resolve());
+  const runQuietly = (steps: readonly SetupStep[]) => runSteps(steps, () => Promise.resolve());
   await runQuietly(await goal.settings.unit.stopSteps());
   deleteJoinedData(goal.config);
   await runQuietly([
@@ -151,7 +155,7 @@ async function leave(
 function adviceFor(address: string): string[] {
   return [
     ...nodeAdvice(address).slice(0, 1),
-    `Each node reads its own ${SETTINGS}. Copy the settings that you have added on the other nodes, such as those for sign-in or DNS.`,
+    `Each node reads its own ${SERVICE_ENV_FILE}. Copy the settings that you have added on the other nodes, such as those for sign-in or DNS.`,
   ];
 }
 

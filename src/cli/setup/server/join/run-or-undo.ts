@@ -1,6 +1,6 @@
 import { once } from 'node:events';
-import type { Progress } from '../../progress.ts';
-import { planOf, refusal, type Step } from '../../steps.ts';
+import type { SetupProgress } from '../../progress.ts';
+import { planOf, setupRefusal, type SetupStep } from '../../steps.ts';
 
 const INTERRUPTED = 'The setup was interrupted';
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
@@ -9,8 +9,8 @@ type Signals = Record<'on' | 'off', (signal: (typeof SIGNALS)[number], listener:
 
 /** Runs the steps of a join. After a failure, and also after Ctrl-C or a lost terminal, it calls `undo` before it throws. */
 export async function runOrUndo(
-  steps: readonly Step[],
-  progress: Pick<Progress, 'run'>,
+  steps: readonly SetupStep[],
+  progress: Pick<SetupProgress, 'run'>,
   undo: () => Promise<void>,
   signals: Signals = process,
 ): Promise<void> {
@@ -29,7 +29,7 @@ export async function runOrUndo(
       () => 'The cluster has the same nodes as before. To try again, repeat the command',
       (failure: unknown) => (failure as Error).message,
     );
-    throw refusal(`${reason.trim().replace(/\.$/, '')}. ${outcome}`);
+    throw setupRefusal(`${reason.trim().replace(/\.$/, '')}. ${outcome}`);
   } finally {
     for (const signal of SIGNALS) signals.off(signal, interrupt);
   }

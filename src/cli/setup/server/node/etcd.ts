@@ -1,7 +1,7 @@
 // The distribution's etcd, which the service of a node runs as a child process.
 import { runProgram } from '../../../../provider/program.ts';
-import { type Programs, TIMEOUT_MS } from '../../programs.ts';
-import { refusal } from '../../steps.ts';
+import { PROGRAM_TIMEOUT_MS, type Programs } from '../../programs.ts';
+import { setupRefusal } from '../../steps.ts';
 import type { ServiceSettings } from '../settings.ts';
 
 /** The PATH that systemd gives a service. */
@@ -14,18 +14,18 @@ export async function requireEtcd(
   programs: Programs,
 ): Promise<{ version: string; notes: string[] }> {
   const { IPPOOL_ETCD_BINARY: program = 'etcd', PATH = SERVICE_PATH } = settings.environmentWith({});
-  const signal = AbortSignal.timeout(TIMEOUT_MS);
+  const signal = AbortSignal.timeout(PROGRAM_TIMEOUT_MS);
   const run = runProgram({ program, args: ['--version'], package: 'etcd-server', environment: { PATH }, signal });
   const { stdout } = await run.catch(() => ({ stdout: '' }));
   const [, version, major, minor] = /^etcd Version: ((\d+)\.(\d+)\S*)/.exec(stdout) ?? [];
   if (version === undefined)
-    throw refusal(
+    throw setupRefusal(
       program === 'etcd'
         ? `A cluster needs etcd, which is not installed. ${INSTALL}`
         : `IPPOOL_ETCD_BINARY is ${program}, which does not run as etcd. Correct or remove that setting`,
     );
   if (Number(major) === 3 ? Number(minor) < 4 : Number(major) < 3)
-    throw refusal(`etcd ${version} is too old. Install version 3.4 or later, or name it in IPPOOL_ETCD_BINARY`);
+    throw setupRefusal(`etcd ${version} is too old. Install version 3.4 or later, or name it in IPPOOL_ETCD_BINARY`);
   const { isSuccess: hasOwnUnit } = await programs.attempt('systemctl', 'is-active', '--quiet', 'etcd.service');
   const note = 'ippool does not use etcd.service. If nothing else does, run: systemctl disable --now etcd';
   return { version, notes: hasOwnUnit ? [note] : [] };

@@ -8,7 +8,7 @@ import { nodeIdOf } from '../../../../config/cluster-file.ts';
 import { flagError, type Input } from '../../../parse/input.ts';
 import type { Programs } from '../../programs.ts';
 import { hasJournal } from '../../service-data.ts';
-import { type Plan, planOf, refusal, type Step } from '../../steps.ts';
+import { planOf, setupRefusal, type SetupStep, type StepPlan } from '../../steps.ts';
 import { readAgent } from '../local-agent.ts';
 import { giveEntryToService } from '../ownership.ts';
 import type { Goal } from '../plan.ts';
@@ -28,7 +28,7 @@ import {
 import { givenPeerAddress, peerAddressOf } from './peer-address.ts';
 
 /** Returns the steps that follow the setup of a single server. Call it before that setup, so that a refusal changes nothing. */
-export async function planFirstNode(goal: Goal, input: Input, programs: Programs): Promise<Plan> {
+export async function planFirstNode(goal: Goal, input: Input, programs: Programs): Promise<StepPlan> {
   const { settings, config } = goal;
   requireClusterable(settings);
   const former = readNode();
@@ -38,7 +38,9 @@ export async function planFirstNode(goal: Goal, input: Input, programs: Programs
     return planOf(journalSteps(former.data_dir));
   }
   if (former && !hasJournal(former.data_dir))
-    throw refusal('This machine has not finished joining or leaving a cluster. First run: ippool setup server --undo');
+    throw setupRefusal(
+      'This machine has not finished joining or leaving a cluster. First run: ippool setup server --undo',
+    );
 
   const etcd = await requireEtcd(settings, programs);
   const name = [readAgent()?.host, hostname()].find((each) => each && nodeIdOf(each) !== undefined) ?? '1';
@@ -55,7 +57,7 @@ export async function planFirstNode(goal: Goal, input: Input, programs: Programs
 }
 
 /** If anything fails before the node has started, the single server starts again with its journal. */
-function conversionStep({ settings, variables, config: { data } }: Goal, name: string): Step {
+function conversionStep({ settings, variables, config: { data } }: Goal, name: string): SetupStep {
   const { unit } = settings;
   const run = async () => {
     const folder = join(data, 'etcd');
@@ -77,11 +79,11 @@ function conversionStep({ settings, variables, config: { data } }: Goal, name: s
 }
 
 /** Returns the step that moves a node's outdated journal aside, if it still has one. */
-export function journalSteps(data: string): Step[] {
+export function journalSteps(data: string): SetupStep[] {
   return hasJournal(data) ? [journalStep(data)] : [];
 }
 
-function journalStep(data: string): Step {
+function journalStep(data: string): SetupStep {
   const name = timedName('before-cluster');
   const run = async () => {
     await moveAside(data, name);

@@ -1,10 +1,10 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { CA_CERTIFICATE, CA_FOLDER, CA_KEY } from '../../../../config/auto-tls.ts';
-import { writeFile } from '../../files.ts';
-import { planServiceLaunch, SETTINGS } from '../../local-service.ts';
+import { writeSetupFile } from '../../files.ts';
+import { planServiceLaunch, SERVICE_ENV_FILE } from '../../local-service.ts';
 import type { Programs } from '../../programs.ts';
-import { type Plan, planOf, type Step } from '../../steps.ts';
+import { planOf, type SetupStep, type StepPlan } from '../../steps.ts';
 import { giveToService } from '../ownership.ts';
 import type { Goal } from '../plan.ts';
 import { clusterFileSteps, type NewNode, setNode } from './node.ts';
@@ -14,24 +14,24 @@ interface Joining extends NewNode {
   /** The cluster's CA, in PEM format. */
   readonly authority: { readonly key: string; readonly certificate: string };
   /** The steps that add the member to the cluster. They run just before the node starts. */
-  readonly admission: readonly Step[];
+  readonly admission: readonly SetupStep[];
 }
 
 /** Plans the first start of a node in an existing cluster. The service must be stopped, and have no data. @throws PoolError */
-export async function planJoinedNode(goal: Goal, joining: Joining, programs: Programs): Promise<Plan> {
+export async function planJoinedNode(goal: Goal, joining: Joining, programs: Programs): Promise<StepPlan> {
   const { settings, variables, config, endpoint } = goal;
   const folder = config.autoTls?.dir ?? join(config.data, CA_FOLDER);
   const saveCa = () => {
     for (const each of [config.data, folder]) mkdirSync(each, { recursive: true, mode: 0o700 });
-    writeFile(join(folder, CA_KEY), joining.authority.key, 0o600);
-    writeFile(join(folder, CA_CERTIFICATE), joining.authority.certificate);
+    writeSetupFile(join(folder, CA_KEY), joining.authority.key, 0o600);
+    writeSetupFile(join(folder, CA_CERTIFICATE), joining.authority.certificate);
     giveToService(config.data);
   };
   const launch = await planServiceLaunch(config.port, programs, settings.environmentWith(variables));
   const start = launch.steps.findIndex(({ text }) => text === settings.unit.launchStep('Start').text);
   return planOf([
     ...clusterFileSteps(joining, config.data),
-    { text: `Make the service the node ${joining.name}: change ${SETTINGS}`, run: () => setNode(true) },
+    { text: `Make the service the node ${joining.name}: change ${SERVICE_ENV_FILE}`, run: () => setNode(true) },
     { text: `Save the cluster's CA in ${folder}`, run: saveCa },
     ...settings.writeSteps(variables, `Accept other hosts with TLS on port ${config.port}`),
     ...launch.steps.slice(0, start),

@@ -11,12 +11,12 @@ import { existsSync, mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { CA_FOLDER, MEMBER_CERTIFICATE } from '../../../../config/auto-tls.ts';
 import { clusterBackend } from '../../../../config/cluster-backend.ts';
-import { checked, type ClusterFile, nodeIdOf, readClusterFile } from '../../../../config/cluster-file.ts';
+import { checkClusterFile, type ClusterFile, nodeIdOf, readClusterFile } from '../../../../config/cluster-file.ts';
 import { SUCCESSION_FILE } from '../../../../config/succession.ts';
-import { jsonText, removeSteps, SETTINGS_FOLDER, textOf, writeSteps } from '../../files.ts';
-import { serviceUnit, SETTINGS } from '../../local-service.ts';
+import { jsonText, readTextIfExists, removeSteps, SETTINGS_FOLDER, writeSteps } from '../../files.ts';
+import { SERVICE_ENV_FILE, serviceUnit } from '../../local-service.ts';
 import type { Programs } from '../../programs.ts';
-import { refusal, type Step } from '../../steps.ts';
+import { setupRefusal, type SetupStep } from '../../steps.ts';
 import { giveEntryToService } from '../ownership.ts';
 import type { ServiceSettings } from '../settings.ts';
 import { writeOrRemove } from '../variables.ts';
@@ -44,34 +44,35 @@ export interface NewNode {
 
 /** Whether setup has made this machine a node. */
 export function isNode(): boolean {
-  return ANY_BLOCK.test(textOf(SETTINGS) ?? '');
+  return ANY_BLOCK.test(readTextIfExists(SERVICE_ENV_FILE) ?? '');
 }
 
 /** Adds or removes the block. Lines that the user has added inside it stay. */
 export function setNode(isOn: boolean): void {
-  const others = (textOf(SETTINGS) ?? '').replace(ANY_BLOCK, (_, lines: string) =>
+  const others = (readTextIfExists(SERVICE_ENV_FILE) ?? '').replace(ANY_BLOCK, (_, lines: string) =>
     lines.replaceAll(new RegExp(OWN_LINE, 'gm'), ''),
   );
-  writeOrRemove(SETTINGS, isOn ? others.replace(/(?<=[^\n])$/, '\n') + BLOCK : others);
+  writeOrRemove(SERVICE_ENV_FILE, isOn ? others.replace(/(?<=[^\n])$/, '\n') + BLOCK : others);
 }
 
 /** @throws PoolError if the user's settings rule out a cluster that setup manages */
 export function requireClusterable({ users }: ServiceSettings): void {
   const byHand = 'or set up the cluster by hand, as docs/operate/etcd.md describes';
   const backend = isNode() ? undefined : clusterBackend(users);
-  if (backend) throw refusal(`The service already keeps its data in ${backend.place}, so it needs no further cluster`);
+  if (backend)
+    throw setupRefusal(`The service already keeps its data in ${backend.place}, so it needs no further cluster`);
   if (users.tls?.current.cert)
-    throw refusal(
-      `The nodes share the service's own CA, but this service has your certificate. Remove IPPOOL_TLS_CERT and IPPOOL_TLS_KEY from ${SETTINGS}, ${byHand}`,
+    throw setupRefusal(
+      `The nodes share the service's own CA, but this service has your certificate. Remove IPPOOL_TLS_CERT and IPPOOL_TLS_KEY from ${SERVICE_ENV_FILE}, ${byHand}`,
     );
   if (users.dnsmasq)
-    throw refusal(
-      `A cluster cannot keep a dnsmasq up to date. Let the agent do that (ippool setup libvirt), and remove IPPOOL_DNSMASQ from ${SETTINGS}`,
+    throw setupRefusal(
+      `A cluster cannot keep a dnsmasq up to date. Let the agent do that (ippool setup libvirt), and remove IPPOOL_DNSMASQ from ${SERVICE_ENV_FILE}`,
     );
 }
 
 /** Returns the step that writes cluster.json. @throws PoolError if a node cannot have this name */
-export function clusterFileSteps({ name, address, clusterId, members }: NewNode, data: string): Step[] {
+export function clusterFileSteps({ name, address, clusterId, members }: NewNode, data: string): SetupStep[] {
   const isFirst = Object.keys(members).length === 0;
   const values = {
     node_id: nodeIdOf(name) ?? name,
@@ -83,7 +84,7 @@ export function clusterFileSteps({ name, address, clusterId, members }: NewNode,
     enable_single_node: isFirst,
     tls_auto: true,
   };
-  return writeSteps(CLUSTER_PATH, jsonText(checked(values, (field) => `The node's ${field}`)));
+  return writeSteps(CLUSTER_PATH, jsonText(checkClusterFile(values, (field) => `The node's ${field}`)));
 }
 
 /** Returns cluster.json, which also exists while a setup or an undo is unfinished. @throws PoolError if it is damaged */
@@ -108,7 +109,7 @@ export function timedName(prefix: string): string {
  *
  * @param options.withCa whether the CA is moved too, so that this machine can never start a second service that the hosts trust
  */
-export function retireNodeSteps(programs: Programs, { withCa = false } = {}): Step[] {
+export function retireNodeSteps(programs: Programs, { withCa = false } = {}): SetupStep[] {
   const node = readNode();
   if (!node) return [];
   return [
@@ -120,12 +121,12 @@ export function retireNodeSteps(programs: Programs, { withCa = false } = {}): St
 }
 
 /** Returns the step that removes the node's block from the settings. */
-export function settingsSteps(): Step[] {
-  return isNode() ? [{ text: `Remove the node's settings from ${SETTINGS}`, run: () => setNode(false) }] : [];
+export function settingsSteps(): SetupStep[] {
+  return isNode() ? [{ text: `Remove the node's settings from ${SERVICE_ENV_FILE}`, run: () => setNode(false) }] : [];
 }
 
 /** Returns the step that moves the data of a stopped member aside; see {@link retireNodeSteps}. */
-export function retirementSteps({ data_dir }: ClusterFile, withCa: boolean): Step[] {
+export function retirementSteps({ data_dir }: ClusterFile, withCa: boolean): SetupStep[] {
   const subfolder = timedName('former-node');
   const folder = join(data_dir, subfolder);
   const names = ['etcd', 'invitations', ...(withCa ? [CA_FOLDER, SUCCESSION_FILE] : [])].filter((name) =>

@@ -1,13 +1,13 @@
 // The address at which the other nodes reach this machine's etcd member. It is never a name, because the site's DNS may run in a VM.
 import { once } from 'node:events';
 import { createServer, isIP, isIPv6 } from 'node:net';
-import { clientAddress, parseHostPort } from '../../../../config/cluster-file.ts';
+import { memberClientAddress, parseHostPort } from '../../../../config/cluster-file.ts';
 import { machineAddresses } from '../../../../config/machine-names.ts';
 import { flagError, type Input } from '../../../parse/input.ts';
 import { listenerOn } from '../../listener.ts';
 import type { Programs } from '../../programs.ts';
 import { readRecord } from '../../record.ts';
-import { refusal } from '../../steps.ts';
+import { setupRefusal } from '../../steps.ts';
 
 /** etcd's usual ports, 2379 and 2380, are left to the distribution's own service. */
 const PEER_PORT = 7380;
@@ -31,7 +31,7 @@ interface Link {
  */
 export async function peerAddressOf(input: Input, programs: Programs, local?: string): Promise<string> {
   const address = givenPeerAddress(input) ?? withPort(local ?? (await mainAddress(programs)), PEER_PORT);
-  for (const each of [address, clientAddress({ raft_addr: address })]) await requireFree(portOf(each), programs);
+  for (const each of [address, memberClientAddress({ raft_addr: address })]) await requireFree(portOf(each), programs);
   return address;
 }
 
@@ -75,7 +75,9 @@ async function mainAddress(programs: Programs): Promise<string> {
       );
     if (address !== undefined) return address;
   }
-  throw refusal('This machine has no address at which other nodes could reach it. Connect it to their network first');
+  throw setupRefusal(
+    'This machine has no address at which other nodes could reach it. Connect it to their network first',
+  );
 }
 
 /** Leaves out the addresses that are likely to change or move, such as a floating address. */
@@ -91,7 +93,7 @@ async function requireFree(port: number, programs: Programs): Promise<void> {
   } catch {
     const listener = await listenerOn(port, programs);
     const owner = listener ? `${listener.name} (process ${listener.pid})` : 'another program';
-    throw refusal(
+    throw setupRefusal(
       `Port ${port}, which etcd needs, belongs to ${owner}. Stop it, or choose other ports with --peer-address ADDRESS:PORT`,
     );
   }

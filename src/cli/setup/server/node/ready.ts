@@ -4,27 +4,31 @@ import { nodeFetch } from '../../../../client/node-fetch.ts';
 import { sleep } from '../../../../retry.ts';
 import { serviceUnit } from '../../local-service.ts';
 import type { Programs } from '../../programs.ts';
-import type { Step } from '../../steps.ts';
-import type { Endpoint } from '../endpoint.ts';
+import type { SetupStep } from '../../steps.ts';
+import type { ServiceEndpoint } from '../endpoint.ts';
 
 const LIMIT_MS = 120_000;
 const POLL_MS = 500;
 
-export async function isReady({ url, ca }: Endpoint): Promise<boolean> {
+export async function isNodeReady({ url, ca }: ServiceEndpoint): Promise<boolean> {
   return (await readyNodes([url], nodeFetch(undefined, { ca: ca() }))).length > 0;
 }
 
 /** Resolves with false if the service ends, or is not ready in time. */
-export async function becomesReady(endpoint: Endpoint, programs: Programs, limitMs = LIMIT_MS): Promise<boolean> {
+export async function becomesReady(
+  endpoint: ServiceEndpoint,
+  programs: Programs,
+  limitMs = LIMIT_MS,
+): Promise<boolean> {
   const late = AbortSignal.timeout(limitMs);
-  while (!(await isReady(endpoint))) {
+  while (!(await isNodeReady(endpoint))) {
     if (late.aborted || !(await serviceUnit(programs).isActive())) return false;
     await sleep(POLL_MS);
   }
   return true;
 }
 
-export function readyStep(endpoint: Endpoint, programs: Programs): Required<Step> {
+export function readyStep(endpoint: ServiceEndpoint, programs: Programs): Required<SetupStep> {
   const unit = serviceUnit(programs);
   const run = async () => {
     if (await becomesReady(endpoint, programs)) return;

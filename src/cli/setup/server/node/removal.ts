@@ -2,7 +2,7 @@ import type { Client } from '../../../../client/client.ts';
 import type { ClusterFile } from '../../../../config/cluster-file.ts';
 import type { Context } from '../../../command.ts';
 import { revokeOrWarn, tokensOfNode } from '../../../node-tokens.ts';
-import type { Step } from '../../steps.ts';
+import type { SetupStep } from '../../steps.ts';
 
 /**
  * Returns the steps that take this node out of its cluster, and revoke the tokens that it got when it joined.
@@ -13,7 +13,7 @@ export async function removalSteps(
   { node_id, join }: Pick<ClusterFile, 'node_id' | 'join'>,
   client: Client,
   out: Pick<Context['out'], 'warn'>,
-): Promise<Step[]> {
+): Promise<SetupStep[]> {
   const node = String(node_id);
   const tokens = join ? tokensOfNode(node, await client.tokens.list()) : [];
   return [

@@ -7,13 +7,20 @@ import { type ClusterFile, parseHostPort } from '../../../../config/cluster-file
 import type { Context } from '../../../command.ts';
 import { removeSteps, SETTINGS_FOLDER } from '../../files.ts';
 import type { Programs } from '../../programs.ts';
-import type { Progress } from '../../progress.ts';
+import type { SetupProgress } from '../../progress.ts';
 import { readRecord, RECORD_PATH, recordSteps } from '../../record.ts';
 import { hasJournal } from '../../service-data.ts';
-import { joined, type Plan, planOf, refusal } from '../../steps.ts';
+import { joinPlans, planOf, setupRefusal, type StepPlan } from '../../steps.ts';
 import { Admin } from '../admin.ts';
 import { BACKUP_FOLDER, backupRemovalSteps } from '../backups.ts';
-import { type Endpoint, endpointOf, isThisService, PUBLIC_CA_PATH, TIMEOUT_MS, urlOf } from '../endpoint.ts';
+import {
+  ENDPOINT_TIMEOUT_MS,
+  isThisService,
+  PUBLIC_CA_PATH,
+  type ServiceEndpoint,
+  serviceEndpointOf,
+  serviceUrlOf,
+} from '../endpoint.ts';
 import { planRedirection, readAgent } from '../local-agent.ts';
 import { loginStep, logoutStep, rootLogin } from '../root-login.ts';
 import { ServiceSettings } from '../settings.ts';
@@ -38,10 +45,10 @@ export async function undoNode(
   node: ClusterFile,
   context: Context,
   programs: Programs,
-  progress: Progress,
+  progress: SetupProgress,
 ): Promise<number> {
   const settings = new ServiceSettings(programs);
-  const endpoint = await endpointOf(settings.configWith(settings.tlsVariables([])));
+  const endpoint = await serviceEndpointOf(settings.configWith(settings.tlsVariables([])));
   const cluster = isNode() ? await clusterOf(settings, endpoint, context, programs, progress) : undefined;
   const isLast = cluster
     ? cluster.status.members.every(({ node_id, role }) => node_id === node.node_id || role === 'learner')
@@ -57,16 +64,17 @@ export async function undoNode(
 /** Asks the node about its cluster. Returns undefined if the node has already been removed, or if it is not ready and the undo is forced. */
 async function clusterOf(
   settings: ServiceSettings,
-  endpoint: Endpoint,
+  endpoint: ServiceEndpoint,
   { input, env }: Context,
   programs: Programs,
-  progress: Progress,
+  progress: SetupProgress,
 ): Promise<Cluster | undefined> {
   const { unit } = settings;
   const wasRemoved = async () => (await unit.lastMessage()).includes('was removed from the cluster');
   if (!(await unit.isActive())) {
     if (await wasRemoved()) return undefined;
-    if (input.on('dry-run')) throw refusal('Only a running node knows its cluster. First run: systemctl start ippool');
+    if (input.on('dry-run'))
+      throw setupRefusal('Only a running node knows its cluster. First run: systemctl start ippool');
     // Ignore a failure to start, because the checks below explain it.
     const { text, run } = unit.launchStep('Start');
     await progress.run(planOf([{ text, run: () => Promise.allSettled([run()]) }]));
@@ -76,12 +84,12 @@ async function clusterOf(
     return { admin, status: await admin.client.cluster.status() };
   }
   if (input.on('force') || (await wasRemoved())) return undefined;
-  throw refusal(
+  throw setupRefusal(
     `This node is not ready, so it cannot leave its cluster; see journalctl -u ${unit.name}. Start a majority of the nodes, or pass --force to leave without telling them. If they are lost for good, see docs/guides/host-failure.md`,
   );
 }
 
-function planSingleServer(node: ClusterFile, { unit, users }: ServiceSettings): Plan {
+function planSingleServer(node: ClusterFile, { unit, users }: ServiceSettings): StepPlan {
   const { member } = users;
   const copy = async () => {
     await unit.pauseStep().run();
@@ -107,10 +115,10 @@ interface Departure {
   readonly node: ClusterFile;
   readonly cluster: Cluster | undefined;
   readonly settings: ServiceSettings;
-  readonly endpoint: Endpoint;
+  readonly endpoint: ServiceEndpoint;
 }
 
-async function planDeparture(departure: Departure, { env, out }: Context, programs: Programs): Promise<Plan> {
+async function planDeparture(departure: Departure, { env, out }: Context, programs: Programs): Promise<StepPlan> {
   const { node, cluster, settings, endpoint } = departure;
   const { unit, users } = settings;
   const { server, ...record } = readRecord();
@@ -118,7 +126,7 @@ async function planDeparture(departure: Departure, { env, out }: Context, progra
   const [url] = urls;
   const ca = endpoint.ca();
   const remaining = url === undefined ? undefined : { url, ca: () => ca };
-  if (cluster && !remaining) throw refusal('No other node answers. Start them first');
+  if (cluster && !remaining) throw setupRefusal('No other node answers. Start them first');
   const login = rootLogin(env);
   const isLocal = login !== undefined && (await isThisService(login.server, users.port));
   const isEmpty = record.segments.length === 0;
@@ -130,7 +138,7 @@ async function planDeparture(departure: Departure, { env, out }: Context, progra
     `You can close the ports ${users.port} and ${portOf(node.raft_addr)} in your firewall.`,
     `This machine still has the cluster's data, the key of its CA, and tokens, in ${node.data_dir}, ${BACKUP_FOLDER}, and ${SETTINGS_FOLDER}. Delete them before you give it away.`,
   ];
-  return joined(
+  return joinPlans(
     planOf(cluster && remaining ? await removalSteps(node, clientAt(remaining, cluster.admin), out) : []),
     planOf(await unit.stopSteps()),
     await planAgent(urls, users.port, programs),
@@ -154,7 +162,7 @@ async function planDeparture(departure: Departure, { env, out }: Context, progra
  * Gives this host's agent the URLs of the other nodes, if its settings name this node. If `urls` is empty, the URLs that the agent has
  * learned are used.
  */
-async function planAgent(urls: readonly string[], port: number, programs: Programs): Promise<Plan> {
+async function planAgent(urls: readonly string[], port: number, programs: Programs): Promise<StepPlan> {
   const elsewhere = async (list: readonly string[]) => {
     const isOwn = await Promise.all(list.map((url) => isThisService(url, port)));
     return list.filter((_, index) => !isOwn[index]);
@@ -167,9 +175,9 @@ async function planAgent(urls: readonly string[], port: number, programs: Progra
   return { steps: [], notes: [`Give this host's agent the URL of another node: ${command}`] };
 }
 
-function clientAt({ url, ca }: Endpoint, { secret }: Admin): Client {
+function clientAt({ url, ca }: ServiceEndpoint, { secret }: Admin): Client {
   const fetch = nodeFetch(undefined, { ca: ca() });
-  return new Client({ server: url, token: secret, actor: 'root', fetch, timeout: TIMEOUT_MS, strict: true });
+  return new Client({ server: url, token: secret, actor: 'root', fetch, timeout: ENDPOINT_TIMEOUT_MS, strict: true });
 }
 
 /** Returns the URL of each other node that answers. A node that listens on every address is reached at the address of its member. */
@@ -178,6 +186,6 @@ function otherUrls({ node_id: own, members, clients }: ClusterStatus): string[] 
     const host = parseHostPort(members.find((member) => member.node_id === node_id)?.raft_addr ?? '')?.host;
     if (node_id === own || host === undefined) return [];
     const { hostname, port } = new URL(api_url);
-    return ['0.0.0.0', '[::]'].includes(hostname) ? urlOf('https', host, Number(port)) : api_url;
+    return ['0.0.0.0', '[::]'].includes(hostname) ? serviceUrlOf('https', host, Number(port)) : api_url;
   });
 }

@@ -1,18 +1,18 @@
 import { serviceUnit } from '../../local-service.ts';
 import type { Programs } from '../../programs.ts';
-import { configOf, environmentOf } from '../../service-data.ts';
-import { type Plan, planOf } from '../../steps.ts';
-import { endpointOf } from '../endpoint.ts';
+import { environmentOf, serviceConfigOf } from '../../service-data.ts';
+import { planOf, type StepPlan } from '../../steps.ts';
+import { serviceEndpointOf } from '../endpoint.ts';
 import { isNode } from './node.ts';
-import { isReady, readyStep } from './ready.ts';
+import { isNodeReady, readyStep } from './ready.ts';
 
 /** Plans the end of a node's upgrade, which waits until the restarted node is back, so that the next one can follow at once. */
-export async function planNodeUpgrade(programs: Programs): Promise<Plan> {
+export async function planNodeUpgrade(programs: Programs): Promise<StepPlan> {
   const unit = serviceUnit(programs);
   if (!isNode() || !(await unit.shouldRun())) return planOf([]);
-  const endpoint = await endpointOf(configOf(unit, environmentOf(unit)));
+  const endpoint = await serviceEndpointOf(serviceConfigOf(unit, environmentOf(unit)));
   // Do not wait for a node that was not ready before the upgrade, because that would only leave the package half installed.
-  if (!(await isReady(endpoint)))
+  if (!(await isNodeReady(endpoint)))
     return {
       steps: [],
       notes: ['This node was not ready before the upgrade. Run ippool status before you upgrade another one.'],

@@ -2,14 +2,14 @@ import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { CA_CERTIFICATE, CA_FOLDER, CA_KEY } from '../../../../config/auto-tls.ts';
-import { textOf } from '../../files.ts';
+import { readTextIfExists } from '../../files.ts';
 import type { Programs } from '../../programs.ts';
-import { refusal } from '../../steps.ts';
+import { setupRefusal } from '../../steps.ts';
 
 /** An archive of the CA's folder, as docs/operate/certificates.md makes it. */
 const CA_ARCHIVE = 'ippool-ca.tar';
 
-export interface Authority {
+export interface RestoredAuthority {
   /** The CA's private key, in PEM format. */
   readonly key: string;
   readonly certificate: string;
@@ -27,7 +27,7 @@ export async function findAuthority(
   folder: string,
   own: string | undefined,
   programs: Programs,
-): Promise<Authority | undefined> {
+): Promise<RestoredAuthority | undefined> {
   const hasCa = (each: string) => existsSync(join(each, CA_KEY));
   const archive = join(folder, CA_ARCHIVE);
   const found = [join(folder, CA_FOLDER), folder].find(hasCa);
@@ -41,12 +41,12 @@ export async function findAuthority(
   const source = found ?? (own !== undefined && hasCa(own) ? own : undefined);
   return source === undefined
     ? undefined
-    : checked(source, textOf(join(source, CA_KEY)), textOf(join(source, CA_CERTIFICATE)));
+    : checked(source, readTextIfExists(join(source, CA_KEY)), readTextIfExists(join(source, CA_CERTIFICATE)));
 }
 
-function checked(source: string, key: string | undefined, certificate: string | undefined): Authority {
+function checked(source: string, key: string | undefined, certificate: string | undefined): RestoredAuthority {
   const unusable = (problem: string) =>
-    refusal(`The CA in ${source} is unusable: ${problem}. Copy ${CA_KEY} and ${CA_CERTIFICATE} again`);
+    setupRefusal(`The CA in ${source} is unusable: ${problem}. Copy ${CA_KEY} and ${CA_CERTIFICATE} again`);
   if (key === undefined || certificate === undefined)
     throw unusable(`${key === undefined ? CA_KEY : CA_CERTIFICATE} is missing`);
   const parse = <T>(name: string, read: () => T): T => {

@@ -5,7 +5,7 @@ import { emptyReducers } from '../../../../compose/offline.ts';
 import { loadBackup, type LoadedBackup } from '../../../../migration/restore.ts';
 import { isFolder, seriesIn } from '../../../backup/series.ts';
 import { flagError } from '../../../parse/input.ts';
-import { refusal } from '../../steps.ts';
+import { setupRefusal } from '../../steps.ts';
 import { BACKUP_FOLDER } from '../backups.ts';
 
 export interface Backup extends LoadedBackup, SiteFacts {
@@ -34,8 +34,8 @@ async function newestIn(folder: string): Promise<string> {
   const newest = series.sort((a, b) => a.time - b.time).at(-1);
   if (newest) return newest.path;
   if (!existsSync(subfolder) && lstatSync(subfolder, { throwIfNoEntry: false }))
-    throw refusal(`${subfolder} is only a symbolic link. Copy the files in ${BACKUP_FOLDER}/ to ${folder}`);
-  throw refusal(
+    throw setupRefusal(`${subfolder} is only a symbolic link. Copy the files in ${BACKUP_FOLDER}/ to ${folder}`);
+  throw setupRefusal(
     `${folder} contains no backup. Copy the files in ${BACKUP_FOLDER}/ there. If your backup has another name, pass its path instead of the folder`,
   );
 }

@@ -6,11 +6,11 @@ import { machineAddresses } from '../../../../config/machine-names.ts';
 import { shellWord } from '../../../../shell-quote.ts';
 import type { Programs } from '../../programs.ts';
 import { Admin } from '../admin.ts';
-import { hostnameOf, urlOf } from '../endpoint.ts';
+import { serviceUrlOf, urlHostnameOf } from '../endpoint.ts';
 import { readAgent } from '../local-agent.ts';
 import type { Goal } from '../plan.ts';
 import { ServiceSettings } from '../settings.ts';
-import type { Recovery } from './plan.ts';
+import type { RecoveryPlan } from './plan.ts';
 
 /** The maximum number of hosts that each get their own `ippool host declare-dead` line. For more hosts, one line has a placeholder. */
 const MAX_NAMED = 3;
@@ -19,20 +19,20 @@ const MAX_NAMED = 3;
  * Returns a URL for this service with an IP address in the same subnet as the other hosts, because DNS may be down too. It returns
  * undefined if the user has chosen a name for the service, or if no address fits.
  */
-export function nearbyUrlOf({ backup, formerUrls }: Recovery, { names, config }: Goal): string | undefined {
+export function nearbyUrlOf({ backup, formerUrls }: RecoveryPlan, { names, config }: Goal): string | undefined {
   if (names.length > 0 || !config.autoTls || !['0.0.0.0', '::'].includes(config.host)) return undefined;
   const own = machineAddresses();
   const interfaces = Object.values(networkInterfaces())
     .flatMap((entries = []) => entries)
     .filter(({ address }) => own.includes(address));
-  const others = [...formerUrls.map(hostnameOf), ...backup.hosts.flatMap(({ addresses = [] }) => addresses)];
+  const others = [...formerUrls.map(urlHostnameOf), ...backup.hosts.flatMap(({ addresses = [] }) => addresses)];
   for (const other of others.filter((each) => isIP(each) !== 0 && !own.includes(each))) {
     const near = interfaces.find(({ address, family, cidr }) => {
       const subnet = new BlockList();
       subnet.addSubnet(address, Number(cidr?.split('/')[1] ?? 0), family === 'IPv4' ? 'ipv4' : 'ipv6');
       return subnet.check(other, isIP(other) === 4 ? 'ipv4' : 'ipv6');
     });
-    if (near) return urlOf('https', near.address, config.port);
+    if (near) return serviceUrlOf('https', near.address, config.port);
   }
   return undefined;
 }

@@ -5,13 +5,13 @@ import { RETIRE_COMMAND } from '../../../../api/succession.ts';
 import { type ClientTls, nodeFetch } from '../../../../client/node-fetch.ts';
 import { readSuccession } from '../../../../succession/file.ts';
 import { formerUrls } from '../../../../succession/recover.ts';
-import { textOf } from '../../files.ts';
-import { refusal } from '../../steps.ts';
-import { hostnameOf, isThisService, urlOf } from '../endpoint.ts';
+import { readTextIfExists } from '../../files.ts';
+import { setupRefusal } from '../../steps.ts';
+import { isThisService, serviceUrlOf, urlHostnameOf } from '../endpoint.ts';
 import { isNode, readNode } from '../node/node.ts';
-import type { Authority } from './authority.ts';
+import type { RestoredAuthority } from './authority.ts';
 import type { Backup } from './backup.ts';
-import type { Situation } from './situation.ts';
+import type { RecoverySituation } from './situation.ts';
 
 const TIMEOUT_MS = 5000;
 
@@ -32,8 +32,8 @@ export function knownUrls({ reducers }: Backup, agent: AgentSettings | undefined
  * @throws PoolError
  */
 export async function requireOldServiceGone(
-  { backup, goal, agent }: Situation,
-  authority: Authority | undefined,
+  { backup, goal, agent }: RecoverySituation,
+  authority: RestoredAuthority | undefined,
   known: readonly string[],
 ): Promise<string[]> {
   const { config, endpoint, names, settings } = goal;
@@ -45,13 +45,13 @@ export async function requireOldServiceGone(
       ? (await answerAt(endpoint.url, [])) === 'ready'
       : !readSuccession(config.data).successor;
     if (isServing)
-      throw refusal(
+      throw setupRefusal(
         isNode()
           ? 'The copies are sound, but this node still has a quorum, so the cluster needs no recovery. See ippool status'
           : 'The copies are sound, but the service is running on this machine. To replace its data with the backup, first run: systemctl stop ippool',
       );
   }
-  const cas = [authority?.certificate, endpoint.ca(), agent?.ca_file && textOf(agent.ca_file)].flatMap(
+  const cas = [authority?.certificate, endpoint.ca(), agent?.ca_file && readTextIfExists(agent.ca_file)].flatMap(
     (ca) => ca ?? [],
   );
   const ports = new Set([config.port, ...known.map((url) => Number(new URL(url).port)).filter(Boolean)]);
@@ -60,11 +60,11 @@ export async function requireOldServiceGone(
   const answers = await Promise.all(urls.map((url) => answerAt(url, cas)));
   const [ready, unready] = [urls[answers.indexOf('ready')], urls[answers.indexOf('unready')]];
   if (ready !== undefined)
-    throw refusal(
+    throw setupRefusal(
       `The copies are sound, but the old service still answers at ${ready}, ${consequence}. To move it here, first run this on its machine: ${RETIRE_COMMAND}`,
     );
   if (unready !== undefined)
-    throw refusal(
+    throw setupRefusal(
       `The copies are sound, but the old service still runs at ${unready}. It is not ready now, but it may become so, ${consequence}. First run this on its machine: ${RETIRE_COMMAND}`,
     );
   return urls;
@@ -72,9 +72,11 @@ export async function requireOldServiceGone(
 
 /** Returns the other URLs at which the old service may run: on the hosts, on the other nodes, and under the service's names. */
 function guessedUrls({ hosts }: Backup, names: readonly string[], port: number): string[] {
-  const members = Object.values(readNode()?.initial_members ?? {}).map((address) => hostnameOf(`https://${address}`));
+  const members = Object.values(readNode()?.initial_members ?? {}).map((address) =>
+    urlHostnameOf(`https://${address}`),
+  );
   const all = [...hosts.flatMap(({ addresses = [] }) => addresses), ...members, ...names];
-  return all.map((name) => urlOf('https', name, port));
+  return all.map((name) => serviceUrlOf('https', name, port));
 }
 
 /** Removes the URLs that lead to this machine's own service. */

@@ -17,14 +17,14 @@ import { readSuccession } from '../../../../succession/file.ts';
 import { makeSuccessor } from '../../../../succession/recover.ts';
 import type { Context } from '../../../command.ts';
 import { Input } from '../../../parse/input.ts';
-import { jsonText, textOf, writeFile } from '../../files.ts';
+import { jsonText, readTextIfExists, writeSetupFile } from '../../files.ts';
 import { listenerOn } from '../../listener.ts';
-import { SETTINGS } from '../../local-service.ts';
+import { SERVICE_ENV_FILE } from '../../local-service.ts';
 import type { Programs } from '../../programs.ts';
 import { readRecord, recordSteps } from '../../record.ts';
-import { type Plan, refusal, type Step } from '../../steps.ts';
+import { setupRefusal, type SetupStep, type StepPlan } from '../../steps.ts';
 import { requireRunnable } from '../../unit-program.ts';
-import { localAgent, readAgent } from '../local-agent.ts';
+import { agentOfLocalService, readAgent } from '../local-agent.ts';
 import { isNode, readNode, retireNodeSteps, timedName } from '../node/node.ts';
 import { giveToService } from '../ownership.ts';
 import { goalOf } from '../plan.ts';
@@ -32,12 +32,12 @@ import { ServiceSettings } from '../settings.ts';
 import { type Backup, openBackup } from './backup.ts';
 import { knownUrls, remoteUrls, requireOldServiceGone } from './old-service.ts';
 import { type Secrets, secretsOf, secretSteps } from './secrets.ts';
-import type { Situation } from './situation.ts';
+import type { RecoverySituation } from './situation.ts';
 
 /** A file in the data folder with the time of the restored backup. It keeps a repeated command from restoring over newer data. */
 const MARK = 'restored-backup';
 
-export interface Recovery extends Plan {
+export interface RecoveryPlan extends StepPlan {
   /** The flags for the rest of the setup. They include the port of the old service. */
   readonly input: Input;
   readonly backup: Backup;
@@ -46,7 +46,7 @@ export interface Recovery extends Plan {
 }
 
 /** @throws PoolError before anything has changed */
-export async function planRecovery(named: string, context: Context, programs: Programs): Promise<Recovery> {
+export async function planRecovery(named: string, context: Context, programs: Programs): Promise<RecoveryPlan> {
   const backup = await openBackup(named);
   const agent = readAgent();
   const formerUrls = knownUrls(backup, agent);
@@ -54,8 +54,8 @@ export async function planRecovery(named: string, context: Context, programs: Pr
   const goal = await goalOf(input, programs);
   const backend = isNode() ? undefined : clusterBackend(goal.config);
   if (backend)
-    throw refusal(
-      `The service keeps its data in ${backend.place}. Restore that with ippool restore, or remove the setting from ${SETTINGS} to recover a single server`,
+    throw setupRefusal(
+      `The service keeps its data in ${backend.place}. Restore that with ippool restore, or remove the setting from ${SERVICE_ENV_FILE} to recover a single server`,
     );
 
   const situation = { backup, goal, agent, context, programs };
@@ -89,8 +89,8 @@ function withFormerPort(input: Input, [url]: readonly string[], programs: Progra
 }
 
 /** Whether an earlier run has restored this backup, and its data is still in use. */
-async function isRestored({ backup, goal: { config, settings } }: Situation): Promise<boolean> {
-  const restored = textOf(join(config.data, MARK))?.trim();
+async function isRestored({ backup, goal: { config, settings } }: RecoverySituation): Promise<boolean> {
+  const restored = readTextIfExists(join(config.data, MARK))?.trim();
   const { own, successor } = readSuccession(config.data);
   if (restored === undefined || !own || successor || readNode()) return false;
   const { created } = backup.head;
@@ -107,17 +107,17 @@ async function isRestored({ backup, goal: { config, settings } }: Situation): Pr
 }
 
 /** Checks in advance that the service can start, so that these checks cannot fail after the data has been replaced. */
-async function requireStartable({ goal: { config, settings }, programs }: Situation): Promise<void> {
+async function requireStartable({ goal: { config, settings }, programs }: RecoverySituation): Promise<void> {
   await requireRunnable(settings.unit, programs);
   const isOwnPort = config.port === settings.users.port && (await settings.unit.shouldRun());
   const listener = isOwnPort ? undefined : await listenerOn(config.port, programs);
   if (listener)
-    throw refusal(
+    throw setupRefusal(
       `Port ${config.port} belongs to ${listener.name} (process ${listener.pid}). Stop it, or choose another port with --port`,
     );
 }
 
-async function planRestore(situation: Situation, secrets: Secrets, urls: readonly string[]): Promise<Plan> {
+async function planRestore(situation: RecoverySituation, secrets: Secrets, urls: readonly string[]): Promise<StepPlan> {
   const { backup, goal, programs } = situation;
   const { data } = goal.config;
   const { unit } = goal.settings;
@@ -134,7 +134,7 @@ async function planRestore(situation: Situation, secrets: Secrets, urls: readonl
   const succeed = async () => {
     const { reducers, head } = backup;
     await makeSuccessor(data, { reducers, created: Date.parse(head.created), urls, now: Date.now() });
-    writeFile(join(data, MARK), `${head.created}\n`);
+    writeSetupFile(join(data, MARK), `${head.created}\n`);
     giveToService(data);
   };
   const content = `${plural(backup.summary.allocations, 'allocation')} as of ${backup.head.created.replace(/\.\d+Z$/, 'Z')}`;
@@ -160,23 +160,23 @@ async function planRestore(situation: Situation, secrets: Secrets, urls: readonl
  * The ordinary setup then restarts the agent.
  */
 async function handoverSteps(
-  { goal: { config, endpoint, names }, agent }: Situation,
+  { goal: { config, endpoint, names }, agent }: RecoverySituation,
   run: 'new' | 'resumed',
-): Promise<Step[]> {
+): Promise<SetupStep[]> {
   const record = readRecord();
   const server = { url: endpoint.url, names, has_timer: record.server?.has_timer === true };
   const steps = record.server ? [] : recordSteps({ ...record, server }, 'the server');
   // A new recovery resets the agent even if its settings already name this machine, because it may have learned the URLs of other nodes or
   // of a successor.
-  if (!agent || (run === 'resumed' && (await localAgent(config.port)))) return steps;
+  if (!agent || (run === 'resumed' && (await agentOfLocalService(config.port)))) return steps;
   const point = () => {
     forgetNodes(agent);
-    writeFile(DEFAULT_SETTINGS_FILE, jsonText({ ...agent, server: endpoint.url }));
+    writeSetupFile(DEFAULT_SETTINGS_FILE, jsonText({ ...agent, server: endpoint.url }));
   };
   return [...steps, { text: `Set the server ${endpoint.url} in ${DEFAULT_SETTINGS_FILE}`, run: point }];
 }
 
-function warningsOf({ agent }: Situation, { authority }: Secrets, asked: readonly string[]): string[] {
+function warningsOf({ agent }: RecoverySituation, { authority }: Secrets, asked: readonly string[]): string[] {
   const isKnownMachine = agent !== undefined || readRecord().server !== undefined;
   const isFound = authority !== undefined && isKnownMachine;
   return [

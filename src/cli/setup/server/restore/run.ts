@@ -1,7 +1,7 @@
 import type { Context } from '../../../command.ts';
 import { printable } from '../../../output/printable.ts';
 import type { Programs } from '../../programs.ts';
-import type { Progress } from '../../progress.ts';
+import type { SetupProgress } from '../../progress.ts';
 import { planOf } from '../../steps.ts';
 import { BACKUP_FOLDER } from '../backups.ts';
 import { goalOf, planServer, planStart, publicUrlOf } from '../plan.ts';
@@ -13,7 +13,7 @@ export async function runRecovery(
   folder: string,
   context: Context,
   programs: Programs,
-  progress: Progress,
+  progress: SetupProgress,
 ): Promise<number> {
   const recovery = await planRecovery(folder, context, programs);
   const { input } = recovery;

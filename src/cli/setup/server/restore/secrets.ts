@@ -7,32 +7,43 @@ import { setIn } from '../../../../config/environment.ts';
 import { certificatesIn } from '../../../../process/certificates.ts';
 import { newSecret } from '../../../../http/secret.ts';
 import { connect } from '../../../connect/connection.ts';
-import { textOf, writeFile } from '../../files.ts';
-import { refusal, type Step } from '../../steps.ts';
-import { ADMIN_TOKEN_PATH, secretIn } from '../admin.ts';
+import { readTextIfExists, writeSetupFile } from '../../files.ts';
+import { setupRefusal, type SetupStep } from '../../steps.ts';
+import { ADMIN_TOKEN_PATH, savedSecretIn } from '../admin.ts';
 import { readNode } from '../node/node.ts';
 import { giveToService } from '../ownership.ts';
 import { rootLogin } from '../root-login.ts';
-import { type Authority, findAuthority } from './authority.ts';
-import type { Situation } from './situation.ts';
+import { findAuthority, type RestoredAuthority } from './authority.ts';
+import type { RecoverySituation } from './situation.ts';
 
 /**
  * The secrets that belong to a backup. A missing secret is created anew, except that a service with the user's own certificate gets no CA.
  */
 export interface Secrets {
-  readonly authority: Authority | undefined;
+  readonly authority: RestoredAuthority | undefined;
   readonly adminToken: string | undefined;
 }
 
 /** @throws PoolError if a secret is missing or wrong, unless the user has passed `--force` */
-export async function secretsOf({ backup, goal: { config }, agent, context, programs }: Situation): Promise<Secrets> {
+export async function secretsOf({
+  backup,
+  goal: { config },
+  agent,
+  context,
+  programs,
+}: RecoverySituation): Promise<Secrets> {
   const { input, env } = context;
   // Use this machine's CA only if the machine was part of the old service. Otherwise, the CA belongs to a trial installation.
-  const wasPart = readNode() !== undefined || backup.isAdmin(secretIn(ADMIN_TOKEN_PATH) ?? '');
+  const wasPart = readNode() !== undefined || backup.isAdmin(savedSecretIn(ADMIN_TOKEN_PATH) ?? '');
   const authority =
     config.autoTls && (await findAuthority(backup.folder, wasPart ? config.autoTls.dir : undefined, programs));
   const tokenPath = join(backup.folder, basename(ADMIN_TOKEN_PATH));
-  const tokens = [secretIn(ADMIN_TOKEN_PATH), secretIn(tokenPath), setIn(env, 'IPPOOL_TOKEN'), rootLogin(env)?.token];
+  const tokens = [
+    savedSecretIn(ADMIN_TOKEN_PATH),
+    savedSecretIn(tokenPath),
+    setIn(env, 'IPPOOL_TOKEN'),
+    rootLogin(env)?.token,
+  ];
   const adminToken = tokens.find((secret) => secret !== undefined && backup.isAdmin(secret));
   const faults: (readonly [problem: string, withForce: string])[] = [];
   if (config.autoTls && !authority)
@@ -53,30 +64,30 @@ export async function secretsOf({ backup, goal: { config }, agent, context, prog
       'creates a new admin token',
     ]);
   if (faults.length > 0 && !input.on('force'))
-    throw refusal(
+    throw setupRefusal(
       `${faults.map(([problem]) => problem).join('. ')}. If you have no other copy, add --force, which ${faults.map(([, withForce]) => withForce).join(', and ')}`,
     );
   return { authority, adminToken };
 }
 
-function isTrusted({ certificate }: Authority, caFile: string): boolean {
+function isTrusted({ certificate }: RestoredAuthority, caFile: string): boolean {
   const { raw } = new X509Certificate(certificate);
-  return certificatesIn(textOf(caFile)).some((each) => each.raw.equals(raw));
+  return certificatesIn(readTextIfExists(caFile)).some((each) => each.raw.equals(raw));
 }
 
 /** Returns the steps that put the secrets in place, once the data is restored. @param aside the folder for secrets that are replaced */
-export function secretSteps(situation: Situation, secrets: Secrets, aside: string): Step[] {
+export function secretSteps(situation: RecoverySituation, secrets: Secrets, aside: string): SetupStep[] {
   return [...authoritySteps(situation, secrets, aside), ...adminTokenSteps(situation, secrets, aside)];
 }
 
-function authoritySteps({ goal: { config } }: Situation, { authority }: Secrets, aside: string): Step[] {
+function authoritySteps({ goal: { config } }: RecoverySituation, { authority }: Secrets, aside: string): SetupStep[] {
   if (!authority || !config.autoTls) return [];
   const { dir } = config.autoTls;
   const files = [
     [CA_KEY, authority.key, 0o600],
     [CA_CERTIFICATE, authority.certificate, 0o644],
   ] as const;
-  if (files.every(([name, text]) => textOf(join(dir, name)) === text)) return [];
+  if (files.every(([name, text]) => readTextIfExists(join(dir, name)) === text)) return [];
   const run = () => {
     mkdirSync(dir, { recursive: true, mode: 0o700 });
     for (const [name, text, mode] of files) replace(join(dir, name), text, mode, aside);
@@ -86,13 +97,13 @@ function authoritySteps({ goal: { config } }: Situation, { authority }: Secrets,
 }
 
 function adminTokenSteps(
-  { backup, goal, context: { out, printError } }: Situation,
+  { backup, goal, context: { out, printError } }: RecoverySituation,
   { adminToken }: Secrets,
   aside: string,
-): Step[] {
+): SetupStep[] {
   const save = (secret: string) => replace(ADMIN_TOKEN_PATH, `${secret}\n`, 0o600, aside);
   if (adminToken !== undefined)
-    return adminToken === secretIn(ADMIN_TOKEN_PATH)
+    return adminToken === savedSecretIn(ADMIN_TOKEN_PATH)
       ? []
       : [{ text: `Copy the admin token to ${ADMIN_TOKEN_PATH}`, run: () => save(adminToken) }];
   let name = 'admin';
@@ -113,7 +124,7 @@ function adminTokenSteps(
 
 /** Writes a secret. If the file held a different secret, that one is saved in `aside`, because it belongs to the former data. */
 function replace(path: string, text: string, mode: number, aside: string): void {
-  const former = textOf(path);
-  if (former !== undefined && former !== text) writeFile(join(aside, basename(path)), former, 0o600);
-  writeFile(path, text, mode);
+  const former = readTextIfExists(path);
+  if (former !== undefined && former !== text) writeSetupFile(join(aside, basename(path)), former, 0o600);
+  writeSetupFile(path, text, mode);
 }

@@ -5,7 +5,7 @@ import type { Goal } from '../plan.ts';
 import type { Backup } from './backup.ts';
 
 /** The inputs from which a recovery is planned. */
-export interface Situation {
+export interface RecoverySituation {
   readonly backup: Backup;
   readonly goal: Goal;
   /** The settings of this machine's agent, if it has one. */
