@@ -88,8 +88,17 @@ export async function takeSnapshot(daemon: Daemon, domain: Domain, name: string,
   return 'done';
 }
 
-export async function revert(daemon: Daemon, domain: Domain, snapshot: Snapshot): Promise<string> {
-  if (domain.qemu) await daemon.stop(domain, 'unknown', 'Snapshot');
+/** @param onStopped is called between the stop of a running guest and the start of the snapshot */
+export async function revert(
+  daemon: Daemon,
+  domain: Domain,
+  snapshot: Snapshot,
+  onStopped: () => void,
+): Promise<string> {
+  if (domain.qemu) {
+    await daemon.stop(domain, 'unknown', 'Snapshot');
+    onStopped();
+  }
   domain.persistent = snapshot.persistent;
   try {
     return await launch(daemon, domain, snapshot);

@@ -54,7 +54,7 @@ export function resume(site: Site, spot: Spot, image: Image): Action | undefined
   return launch(
     site,
     spot,
-    (daemon, domain) => lifecycle.revert(daemon, domain, snapshot),
+    (daemon, domain) => lifecycle.revert(daemon, domain, snapshot, () => site.observe()),
     ` to ${snapshot.name}`,
     image,
   );
