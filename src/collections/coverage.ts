@@ -8,7 +8,7 @@ interface Part extends Interval {
 }
 
 /**
- * Which offsets are covered by at least one of several spans, which may overlap and repeat.
+ * Tracks which offsets are covered by at least one span. Spans may overlap and repeat, so each part counts the spans that cover it.
  *
  *     spans   |-----|        parts   |--|==|--|   |--|
  *                |-----| |--|         1  2  1      1
@@ -24,7 +24,7 @@ export class Coverage {
     this.#change(offset, last, 1);
   }
 
-  /** Takes away a span that was added. */
+  /** Removes a span that was added earlier. Offsets that another span also covers stay covered. */
   delete({ offset, last }: Interval): void {
     this.#change(offset, last, -1);
   }

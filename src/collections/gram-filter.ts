@@ -5,8 +5,9 @@ const CASE = 0x20202020;
 const PAIR = 0xffff;
 
 /**
- * Records which sequences of two and of four bytes (grams) occur in about 64 KiB, whatever their case, so that a search can skip bytes that
- * cannot contain its text. It takes 8 KiB. See Faloutsos and Christodoulakis, "Signature Files", ACM TOIS 2(4), 1984.
+ * A filter that lets a text search skip a block of about 64 KiB that cannot contain the text. It records which sequences of two and of four
+ * bytes (grams) occur in the block, ignoring case, and takes 8 KiB. See Faloutsos and Christodoulakis, "Signature Files", ACM TOIS 2(4),
+ * 1984.
  */
 export class GramFilter {
   readonly #words = new Int32Array(2 ** BITS / 32);
@@ -52,7 +53,7 @@ export class GramFilter {
   }
 }
 
-/** Multiplicative hashing (Knuth, TAOCP volume 3, 6.4). */
+/** Returns the filter's bit for a gram, ignoring case. It uses multiplicative hashing (Knuth, TAOCP volume 3, 6.4). */
 function bitOf(gram: number): number {
   return Math.imul(gram | CASE, 0x9e3779b1) >>> (32 - BITS);
 }

@@ -83,7 +83,7 @@ export class HashIndex {
     this.#size++;
   }
 
-  /** Deletes a number if it is there. */
+  /** Deletes one entry with this text and number, if there is one. */
   delete(text: string, number: number): void {
     const hash = this.#hash?.of(text) ?? 0;
     if (this.#shardOf(hash)?.delete(hash, number) || this.#deleteFromCrowd(hash, number)) this.#size--;

@@ -98,7 +98,7 @@ export class PagedIntervals implements Intervals<number> {
       const last = this.#bounds.last(value); // the value may be deleted before the next step
       yield value;
       value = this.next(last + 1n);
-      // Skip a longer value that has replaced the one just yielded.
+      // If the caller replaced the yielded value with a longer one, `next` finds that replacement. Skip it.
       if (value !== undefined && this.#bounds.offset(value) <= last) value = this.next(this.#bounds.last(value) + 1n);
     }
   }
@@ -123,7 +123,7 @@ export class PagedIntervals implements Intervals<number> {
     return true;
   }
 
-  /** Writes `content` to all slots of an interval. The slots must all be empty, or all be in use if `content` is 0, which clears them. */
+  /** Writes a value to all slots of an interval, which must be empty. If `content` is 0, it clears the slots, which must all be in use. */
   #fill(offset: bigint, last: bigint, content: number): void {
     const stop = this.#slot(last);
     for (let slot = this.#slot(offset), end = slot; slot <= stop; slot = end + 1) {

@@ -58,7 +58,7 @@ export function isMostlyKnown(replaced: number, lists: number): boolean {
   return replaced * REPLACED <= lists;
 }
 
-/** 52 bits of the hash that begins at an index, as one number. */
+/** Returns the key of the hash at index `at`: 52 of its 64 bits, so that it fits into one number. */
 export function keyAt(list: HashList, at: number): number {
   return ((list[at + 1] as number) >>> 12) * 2 ** 32 + ((list[at] as number) >>> 0);
 }

@@ -48,7 +48,7 @@ export class SlabAllocator {
     return block.number * BLOCK_UNITS + place;
   }
 
-  /** The bytes of the block of a slot; the slot begins at {@link byteAt}. */
+  /** Returns the bytes of the whole block that contains a slot. The slot begins at the index that {@link byteAt} returns. */
   bytesOf(slot: number): Uint8Array<ArrayBuffer> {
     return this.#block(slot).bytes;
   }
@@ -126,7 +126,10 @@ export class SlabAllocator {
     this.#block(slot).skippedBy = search;
   }
 
-  /** Returns the first index at or after `from` whose slot `search` does not {@link skip}, or `slots.length` if there is none. */
+  /**
+   * Advances through `slots` from index `from`, past the slots whose blocks were marked with {@link skip} for this search. Returns the
+   * index of the first other slot, or `slots.length` if there is none.
+   */
   firstFor(search: object, slots: readonly number[], from: number): number {
     const blocks = this.#blocks;
     let at = from;
@@ -167,7 +170,7 @@ function slotsWith(pattern: BytePattern, block: Block): number[] {
   return places.filter((place) => !free.has(place)).map((place) => number * BLOCK_UNITS + place);
 }
 
-/** Slots of one size, or a single larger slot. A free slot contains the position of the next free one. */
+/** A block holds slots of one size, or a single larger slot. Free slots form a linked list: each stores the position of the next. */
 class Block {
   readonly number: number;
   readonly units: number;

@@ -123,7 +123,7 @@ export class SortedIntervals<V> implements Intervals<V> {
     if (values.length === 0) return values;
     this.#size -= values.length;
     this.#moves++;
-    // Only the first chunk has values below `first`, so the empty chunks are adjacent.
+    // Only the first and the last chunk of the range can keep values, so the emptied chunks are adjacent and one splice removes them.
     if (emptied > 0) this.#splice(this.#chunks[start]?.length === 0 ? start : start + 1, emptied);
     this.#mergeNeighbor(start + 1);
     this.#mergeNeighbor(start);

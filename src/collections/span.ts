@@ -1,4 +1,4 @@
-// Spans of offsets, inclusive. In a list, they are sorted and neither overlap nor touch.
+// A span is a range of offsets that includes both ends. The spans in a list are sorted, and neither overlap nor touch.
 //
 //     space     |.......................................|
 //     ranges       [---------------]      [-------]
@@ -59,7 +59,10 @@ export function spanAt<S extends Span>(spans: readonly S[], offset: bigint): S |
   return span && span.first <= offset ? span : undefined;
 }
 
-/** Replaces the spans that overlap a window, in place. @param spans sorted and disjoint, also afterwards */
+/**
+ * Replaces, in place, the spans that overlap `first` to `last` with the spans that `replace` returns for them. The list must be sorted and
+ * disjoint, both before and afterwards.
+ */
 export function replaceSpans<S extends Span>(
   spans: S[],
   { first, last }: Span,
