@@ -81,7 +81,7 @@ export class Authenticator {
   /** @param party the client that must have requested the token; checked only if the token has an `azp` claim */
   async #find(token: string, audience: string, party?: string): Promise<Known> {
     const digest = hash('sha256', token);
-    // This applies to access tokens too, because an ID token is accepted as an access token if both have the same audience.
+    // Check sign-outs for access tokens too. If both audiences are the same, a signed-out ID token could be sent as an access token.
     if (this.#signOuts.has(digest)) throw new PoolError('unauthorized', 'The session has ended: sign in again');
     const key = `${party ?? ''} ${audience} ${digest}`;
     const now = this.#now();

@@ -7,10 +7,10 @@ interface Log {
   warn(facts: object, message: string): void;
 }
 
-/** Reports a provider that gives one user several identities, with which that user would count as several people in approvals. */
+/** Logs a warning, once, if the provider gives the same user name two identities. Approvals would count that user as two people. */
 export class IdentityWatch {
   readonly #log: Log;
-  /** The identity of each name. */
+  /** Maps each user name to the first identity that was seen with it. */
   readonly #identities = new Map<string, string>();
   #hasWarned = false;
 

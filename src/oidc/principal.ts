@@ -65,7 +65,8 @@ function identityOf(claims: Claims, { identity = ['sub'] }: ClaimNames, actor: s
   if (typeof iss !== 'string' || typeof sub !== 'string' || [client_id, azp, cid].includes(sub)) return undefined;
   const value = identity.map((name) => claimAt(claims, name)).find((each) => typeof each === 'string' && each !== '');
   if (typeof value === 'string') return `${iss}#${value}`;
-  // Treated as a program, this user could propose a change and then approve it with another kind of token.
+  // Refuse the token instead of treating its user as a program. Otherwise the user could propose a change with this token, and then approve
+  // that change with another token that has the claim.
   const text = `${actor} has no identity: the claim ${identity.join(' or ')} is missing. Add it to the token, or change --oidc-identity-claim`;
   throw new PoolError('forbidden', text, { actor });
 }

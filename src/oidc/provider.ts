@@ -78,7 +78,7 @@ export class OidcProvider {
     this.#options = options;
   }
 
-  /** Looks the provider up, and logs a warning if it cannot be used. */
+  /** Starts to fetch the provider's endpoints and keys in the background, which this file calls a look-up. A failure is logged. */
   start(): void {
     this.#lookup ??= this.#lookUp();
   }
