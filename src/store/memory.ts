@@ -55,7 +55,7 @@ export class MemoryStore implements Store {
   }
 }
 
-/** An event, and the number of the last event of its batch. */
+/** An entry of the ring buffer: an event, and the sequence number of the last event in the same commit. */
 interface Slot {
   readonly event: DomainEvent;
   readonly last: number;

@@ -3,8 +3,8 @@ import { finish, type Steps } from '../collections/steps.ts';
 import { unknownFormatError } from './unknown.ts';
 
 /**
- * An event of any family. Only its family knows its other fields. The fields below have the same meaning in every family,
- * and the history searches them.
+ * An event of any family (see {@link Reducer}). The fields below mean the same in every family, and the history can be searched by them.
+ * Only the event's own family knows its other fields.
  */
 export interface DomainEvent {
   readonly type: string;
@@ -19,7 +19,7 @@ export interface DomainEvent {
   /** The ID of the event's allocation, if that ID is stored instead of derived from the address and the time. */
   readonly id?: string;
   readonly vm_id?: string;
-  /** The domain to which that VM is linked. */
+  /** The UUID of the hypervisor's domain to which the VM `vm_id` is linked. */
   readonly linked_uuid?: string | undefined;
   /** The previous owner, in an event that transfers an allocation to `vm_id`. */
   readonly from?: { readonly vm_id: string };
@@ -32,16 +32,16 @@ export interface DomainEvent {
 }
 
 /**
- * The events of one subject and the state that they lead to. An event type belongs to one family. Everything that reads
- * or writes events (journal, snapshots, verify, repair, export, migration) goes through {@link Reducers} and knows no
- * type by name.
+ * A reducer handles one family of events, such as those of the pool or of access control, and holds the state that they lead to. Each event
+ * type belongs to one family. All code that reads or writes events (journal, snapshots, verify, repair, export, migration) goes through
+ * {@link Reducers}, and knows no event type by name.
  */
 export type Reducer<E extends DomainEvent = DomainEvent> = Family<E> &
   // A family that has rules must be able to check them against the earlier events of the same commit.
   ({ violation(): undefined; readonly overlay?: never } | { overlay(): Overlay<E> });
 
 interface Family<E extends DomainEvent> {
-  /** Recorded in the head of a snapshot; never changes. */
+  /** The family's name. It is stored in the header of snapshots, so it must never change. */
   readonly name: string;
   readonly types: readonly E['type'][];
   /** Returns the rule that an event would break in the current state, or undefined. Called before each event is applied. */
@@ -49,8 +49,8 @@ interface Family<E extends DomainEvent> {
   /** Changes the state. Cannot fail for an event without a violation. */
   apply(event: E): void;
   /**
-   * The shortest history that leads to the current state. The state is that of the moment of the call; the events are
-   * made one by one as they are read, while the state may continue to change.
+   * Returns the shortest list of events that rebuilds the state as it is at the time of the call. The events are generated lazily, and
+   * later changes of the state do not affect them.
    */
   snapshot(): Iterable<E>;
   /**
@@ -240,7 +240,7 @@ export class Reducers implements ClaimedState {
     return events.map((event) => usable.get(event));
   }
 
-  /** The shortest history that leads to the states of all families at the moment of the call. */
+  /** Returns the events that rebuild the current states of all families; see {@link Reducer.snapshot}. */
   snapshot(): ReducersSnapshot {
     const parts = this.#reducers.flatMap((reducer) => {
       const rest = reducer.snapshot()[Symbol.iterator]();

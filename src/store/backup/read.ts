@@ -42,7 +42,11 @@ export async function readBackup(file: string, sink: BackupSink, name = file): P
   return reader.end();
 }
 
-/** Yields the text of a backup unchanged while checking it. @throws PoolError as {@link readBackup}; at the end if it is incomplete */
+/**
+ * Passes the text of a backup through unchanged, and checks each line on the way.
+ *
+ * @throws PoolError as {@link readBackup}. An incomplete backup is detected only after its last piece has been yielded
+ */
 export async function* checkedBackup(pieces: AsyncIterable<string>, name: string): AsyncGenerator<string> {
   const reader = new BackupReader(name, {});
   for await (const piece of pieces) {
@@ -70,7 +74,7 @@ class BackupReader {
   /** The pieces of the current, unfinished line; `#length` is their total size in bytes. */
   #rest: Buffer[] = [];
   #length = 0;
-  /** Number of the last line. */
+  /** The number of the line that was read last. */
   #line = 0;
   #crc = 0;
   #state = 0;

@@ -22,11 +22,12 @@ import type { Compare, KeyValue, RequestOp, WatchResponse } from './messages.ts'
 
 /** The lifetime of a document written by {@link Engine.announce}, in seconds. */
 const LEASE_SECONDS = 15;
-/** The number of keys per page. A chunk of an archive or a snapshot has up to 0.5 MiB. */
+/** The number of keys to read per request. It is small because one value, a chunk of an archive or a snapshot, has up to 0.5 MiB. */
 const PAGE = 64;
 /**
- * The key that marks the layout of a prefix, and its values. Nodes of the legacy layout refuse to start where the key exists: they
- * put it, with a random value, while they migrate data to the prefix. See {@link ./legacy-keys.ts}.
+ * The name of the key that says which layout a prefix has, and the key's two values. The key is named `moving` to lock out releases with
+ * the legacy layout ({@link ./legacy-keys.ts}). They write that key, with a random value, while they migrate data to the prefix, and so
+ * they refuse to start wherever it exists.
  */
 export const LAYOUT = { key: 'moving', log: 'log', converting: 'converting' } as const;
 
@@ -35,7 +36,7 @@ export const LAYOUT = { key: 'moving', log: 'log', converting: 'converting' } as
  * rewritten, so its place in the log is the revision that created it.
  */
 export class EtcdEngine implements Engine {
-  /** Ends with a slash. */
+  /** The prefix of all keys. It ends with a slash. */
   readonly prefix: string;
   readonly #client: EtcdClient;
   /** A key that is updated with every watched put, so that reading this one key shows how far the log goes. */

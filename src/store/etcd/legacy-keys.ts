@@ -71,7 +71,10 @@ export class LegacyKeys {
     return { commits, events, pages: () => this.#oldestFirst(ranges) };
   }
 
-  /** Commits never change, so these reads name no revision, which etcd might compact while the pages are copied. */
+  /**
+   * Yields the history's commits, oldest first. It reads the latest revision and filters out newer keys, because etcd might compact
+   * `#revision` during a long copy. The result is the same, because stored commits never change.
+   */
   async *#oldestFirst(ranges: readonly KeyRange[]): AsyncIterable<DomainEvent[][]> {
     for (const range of ranges) {
       const { kvs } = await this.#client.range(range);

@@ -1,6 +1,6 @@
 import type { BlockIndex } from './block-index.ts';
 
-/** The maximum total size of the cached indexes, counted in numbers: 8 MiB. */
+/** The maximum total {@link BlockIndex.size} of the cached indexes. At eight bytes per number, this is 8 MiB. */
 const MAX_ENTRIES = 1 << 20;
 
 /** The cached data for one finished part of the history. */

@@ -44,7 +44,10 @@ export class Bloom {
     return true;
   }
 
-  /** Returns the filter in base64, folded as long as at most half of its bits end up set. Do not add entries until it resolves. */
+  /**
+   * Returns the filter in base64. It is first folded repeatedly, until another fold would leave more than half of its bits set. Do not add
+   * entries until the promise resolves.
+   */
   async text(): Promise<string> {
     const { buffer, byteOffset } = this.#bytes;
     let words = new Uint32Array(buffer, byteOffset, this.#bytes.length / 4);

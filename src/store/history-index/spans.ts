@@ -1,7 +1,7 @@
 import type { Family } from '../../net/address.ts';
 import { normalizeRanges, parseRange, type Range } from '../../net/range.ts';
 
-/** Family, first and last address; the addresses as hexadecimal digits. */
+/** A range of addresses: its IP family, and its first and last address in hexadecimal digits. */
 export type EncodedSpan = readonly [family: Family, first: string, last: string];
 
 /** The maximum number of spans in an index. A longer list would take more space than the faster searches are worth. */

@@ -11,7 +11,7 @@ import { writeSnapshot } from './snapshot.ts';
 export interface CompactionOptions extends RetentionOptions {
   /** The event families with their states; a snapshot of them is taken between two batches. */
   readonly reducers: Reducers;
-  /** Compaction is due when the journals after the newest snapshot exceed both this many bytes and the `compactRatio`. */
+  /** Compaction is due when the journals after the newest snapshot exceed this many bytes, and also the limit of `compactRatio`. */
   readonly compactBytes: number;
   /** Compaction is due only if those journals are also more than this many times as large as the snapshot. */
   readonly compactRatio: number;
@@ -143,8 +143,8 @@ export class Compaction {
   }
 
   /**
-   * Retries a compaction later if there was no room, or if someone has removed its files. Rethrows other errors, which end the process.
-   * After a removal, the process may have the only copy of the state.
+   * Handles a failed compaction. It is retried later if disk space or file descriptors ran out, or if someone has removed its files. Other
+   * errors are rethrown and end the process. A removal must not end it, because its memory may then hold the only copy of the state.
    */
   async #postpone(error: unknown): Promise<void> {
     if (this.#abort.signal.aborted) return;

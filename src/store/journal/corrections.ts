@@ -15,8 +15,8 @@ import { isCorrected, readSnapshot } from './snapshot.ts';
 const MAX_LISTED = 20;
 
 /**
- * Every record that transfers an allocation to another owner contains this text. Only contradictions involving such a record could make an
- * earlier release take an address from a VM that had been given it.
+ * Every record that transfers an allocation to another owner contains this text. A contradiction in an earlier release could take an
+ * address from a VM only through such a transfer, so older journals without this text need not be replayed.
  */
 const CHANGE_OF_OWNER = '"from":{';
 
@@ -26,8 +26,9 @@ export async function replayFolder(dir: string, replay: Replay, loading?: LoadPr
 }
 
 /**
- * A snapshot written by an earlier release can hide that a VM lost its address through a contradiction, but the previous generation may
- * still show it. Returns the sequence number at which that generation begins, if it is intact and needs a correction.
+ * Returns the sequence number of an older generation from which to replay, or undefined to start from the newest snapshot as usual. An
+ * earlier release may have stored contradictory events that took an address from a VM. Its snapshot shows only the result, but the previous
+ * journal may still have the events. That generation is used if it is intact and its replay calls for a correction.
  */
 async function startOfHidden(dir: string, registry: Reducers): Promise<number | undefined> {
   const { snapshots, journals } = await listFolder(dir);

@@ -179,7 +179,8 @@ export class Journal implements Store {
     await signLock(lock, process.pid);
     this.#compaction = new Compaction(this.#options, found, (error) => this.#die(error));
     if (found.last && found.last.v < FORMAT_VERSION) {
-      // A snapshot would hide the contradictions from the next start, and their corrections are not stored yet.
+      // If the replay found contradictions, write no snapshot yet. Their corrections are stored only below, and after a crash in between,
+      // the snapshot would hide the contradictions from the next start.
       this.#log = await (replay.tolerated.length === 0
         ? this.#compaction.renew(this.#log, found.last)
         : this.#compaction.renewWithoutSnapshot(this.#log, found.last));
@@ -303,7 +304,10 @@ export class Journal implements Store {
     return isInPlace;
   }
 
-  /** Keeps the readiness up to date while no commits arrive, as when a load balancer avoids a server that is not ready. */
+  /**
+   * Checks whether the journal is still in place, and whether a full disk has room again. Commits also check this, but none may arrive,
+   * because a load balancer sends no requests to a server that is not ready.
+   */
   #probeIfIdle(): void {
     if (this.#running) return;
     this.#checkPlace();

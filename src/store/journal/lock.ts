@@ -7,7 +7,7 @@ import { LOCKING } from './file.ts';
 import { ioError } from './folder.ts';
 
 /**
- * Locks a data folder for this process, until it closes the handle or dies: an exclusive lock on its LOCK file.
+ * Takes an exclusive lock on a data folder's LOCK file. The lock lasts until this process closes the handle or exits.
  *
  * @param waitMs how long to wait for the lock's holder; the wait restarts whenever the lock passes to another process
  * @throws PoolError `data_locked` when another process has the lock, `data_io` when LOCK cannot be opened or flock(1) is missing
@@ -56,7 +56,7 @@ export async function isSigned(lock: FileHandle): Promise<boolean> {
   return (await lock.stat()).size > 0;
 }
 
-/** Writes the process id into LOCK, for the error message of a second process. */
+/** Writes the process ID into LOCK, so that a second process can name the lock's holder in its error message. */
 export async function signLock(lock: FileHandle, pid: number): Promise<void> {
   await lock.truncate();
   await lock.write(`${pid}\n`);

@@ -30,8 +30,8 @@ export interface LogCommit {
 }
 
 /**
- * Whether an error of the operating system means that there was no room. It may also come from the sync within the write;
- * the content of the disk is known again once the file has been truncated and synced.
+ * Whether an operating system error means that the disk is full. With O_DSYNC, the error may also come from the sync that is part of the
+ * write. It is still not fatal, because truncating and syncing the file puts it back into a known state.
  */
 export function isFull(error: unknown): boolean {
   return FULL.has((error as NodeJS.ErrnoException | undefined)?.code ?? '');

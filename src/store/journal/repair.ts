@@ -149,8 +149,8 @@ function refuseLoss(dir: string, { lost, replay }: Salvage, acceptLoss: boolean)
 }
 
 /**
- * After a loss, the state is treated like that of a restored backup: networks wait for their agents, and the record numbers skip
- * ahead, because clients may have seen the lost records.
+ * Writes the salvaged state as a new snapshot and journal. If changes were lost, the state is treated like a restored backup: networks wait
+ * for their agents, and the record numbers skip ahead, because clients may have seen the lost records.
  */
 async function writeGeneration(
   stage: string,

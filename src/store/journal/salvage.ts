@@ -15,15 +15,15 @@ export type Keep = (records: readonly JournalRecord[]) => Promise<void>;
 const MAX_DESCRIBED = 20;
 
 /**
- * The state that the readable files of a damaged folder lead to, and a report of what is missing. It starts from the newest readable
- * snapshot. Older records are needed only for the history:
+ * Rebuilds the state from the readable files of a damaged folder, and reports what is missing. It starts from the newest readable snapshot.
+ * Older records are needed only for the history:
  *
  *     snapshot-120   journal-120 → snapshot-4711 (damaged)   journal-4711      nothing is lost: starts at 120
  */
 export class Salvage {
   /** Report lines for the changes that are missing from the recovered state. */
   readonly lost: string[] = [];
-  /** What else is known about the damage, in lines. */
+  /** Report lines about damage that lost no change, and about lost changes that could be reconstructed. */
   readonly notes: string[] = [];
   replay: Replay;
   /** The number of the last record that is known to have existed. */

@@ -186,7 +186,7 @@ class Scan {
     this.#sound = { seq: this.#seq, crc: this.#crc, end: this.#length };
   }
 
-  /** Continues after damage, for verify and repair. */
+  /** Resumes the scan at the first readable record after damage. Only verify and repair get here, because a start stops at damage. */
   #resume(record: JournalRecord): void {
     this.#suspect = undefined;
     this.#open = [];

@@ -29,7 +29,7 @@ export async function findLater(dir: string, registry: Reducers, time: number): 
 }
 
 /**
- * Writes a new generation in which nothing is later than a time:
+ * Writes a new generation in which every timestamp after `time` is reset:
  *
  *     snapshot-120  journal-120 .... 4711 | snapshot-4711  journal-4711
  *     moved to before-set-time-…          | the same state, with other times
@@ -58,7 +58,8 @@ export async function setFolderTime(
   const backup = join(dir, `before-set-time-${text.replaceAll(':', '-')}`);
   await keep(contents, last, backup);
 
-  // A journal is named after the record that precedes it, so a journal without records is kept instead of replaced.
+  // If the last journal has no records, keep using it. A new journal would get the same name, because a journal is named after the record
+  // that precedes it.
   const continues = last.seq === last.base;
   const head = { seq: last.seq, chain: continues ? last.prev : last.crc };
   if (!continues) await (await JournalLog.create(dir, head.seq, head.chain, text)).close();

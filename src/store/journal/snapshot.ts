@@ -39,11 +39,11 @@ interface FullHead extends JournalSnapshotHead {
 }
 
 const NEWLINE = 0x0a;
-/** Characters per write. */
+/** The number of characters to collect before each write. */
 const WRITE_CHARACTERS = 64 * 1024;
 /** How many bytes are written between two syncs. On ext4, a commit waits while any file is synced, which takes 0.4 s for 200 MB. */
 const SYNC_BYTES = 4 * 1024 * 1024;
-/** Events between two checks of the clock. */
+/** The number of events to encode between two checks of the clock. */
 const CLOCK_INTERVAL = 8;
 
 /**

@@ -60,7 +60,10 @@ class Verifier {
   replay: Replay;
   #seq: number | undefined;
   #chain: number | undefined;
-  /** Whether there was damage after the last readable snapshot: then there is no state to compare the next one with. */
+  /**
+   * True if damage was found since the last readable snapshot. The replayed state is then unreliable, so the next snapshot is not compared
+   * with it.
+   */
   #doubtful = false;
 
   constructor(registry: Reducers) {
@@ -130,7 +133,8 @@ class Verifier {
       }
     }
     this.#noteTolerated(name, 0, own.tolerated);
-    // The snapshot of an earlier release may lack a correction that the journal before it calls for.
+    // Continue from the snapshot's state, unless an intact replay of the journals has found contradictions. Keep that replay then, because
+    // a snapshot from an earlier release may lack their corrections.
     if (!comparable || this.#doubtful || this.replay.tolerated.length === 0) this.replay = own;
     this.#seq = seq;
     this.#chain = head.chain;

@@ -1,11 +1,11 @@
 import { numbered, SEGMENT } from '../replicated/names.ts';
 import { unitPosition } from '../replicated/record.ts';
 
-/** The number of unit positions per revision of the database. */
+/** The factor that converts a revision of the database to the position of a record's first unit; see {@link unitPosition}. */
 const UNITS = unitPosition(1);
 
 /**
- * Documents, and the order of all changes.
+ * The tables and functions that store documents, and that put all changes into one order.
  *
  * Every version of a document stays for some minutes, so that a node can read everything as of one position, in as many
  * statements as it takes, without a transaction that stays open and keeps the server from cleaning up.

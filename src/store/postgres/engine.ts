@@ -29,7 +29,7 @@ const TIMEOUT_MS = 2000;
 /** The timeout for reading a page of documents, each of which has up to 0.5 MiB. */
 const PAGE_TIMEOUT_MS = 10_000;
 const PAGE = 32;
-/** How often the log is read without a notification, which is a hint and may be lost. */
+/** How often the log is polled. Polling is needed because a notification may be lost. */
 const POLL_MS = 1000;
 /** How long a document written by {@link Engine.announce} lasts unless it is renewed. */
 const LIFETIME = `'15 s'`;
@@ -41,7 +41,7 @@ export interface PostgresOptions {
   readonly schema: string;
   /** A longer timeout for changes, in milliseconds, for uses where no client is waiting. */
   readonly changeMs?: number;
-  /** The server may be a standby. */
+  /** If true, the engine only reads, so the server may be a standby. */
   readonly readsOnly?: boolean;
   /** How long the rows of the `history` table are kept, in milliseconds. They are deleted a whole month at a time. */
   readonly retentionMs: number;
@@ -108,8 +108,8 @@ export class PostgresEngine implements Engine {
   }
 
   /**
-   * Appends a record. Other nodes' records that arrive meanwhile are read afterwards in one query, as this record must wait for them
-   * anyway.
+   * Appends a record. Notifications that arrive during the append do not start a read; one query afterwards fetches all the records that
+   * they announced. That causes no delay, because this record cannot be delivered before the earlier ones anyway.
    */
   async append(record: NewRecord): Promise<'appended' | 'fenced' | 'closed'> {
     this.#isAppending = true;
@@ -300,7 +300,7 @@ export class PostgresEngine implements Engine {
     return `SELECT name, revision, value, outcome, ${mark} FROM ${this.#place}.document WHERE ${condition} LIMIT ${PAGE}`;
   }
 
-  /** Reads a row of {@link #documentsQuery}. From then on, every call verifies that the database still has its change. */
+  /** Converts a row of {@link #documentsQuery} to a document, and updates the newest change that this node has seen ({@link Known}). */
   #documentOf(row: unknown[]): Document {
     const [name, at, value, outcome, mark] = row as [string, string, Buffer, string | null, string | null];
     if (mark !== null) this.#learn(at, mark); // the mark is null if its change was purged

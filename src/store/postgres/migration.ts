@@ -14,7 +14,10 @@ interface Migration {
   readonly sql: string;
   /** The lowest schema version that a build must support to keep serving after this step. */
   readonly minimum: number;
-  /** Overrides the computed checksum with the released one, for a step whose SQL included the rule (rule.sql.ts) when it was released. */
+  /**
+   * The checksum that the step had when it was released. It replaces the computed checksum, which differs because the step's SQL then also
+   * contained the functions of rule.sql.ts.
+   */
   readonly checksum?: string;
 }
 

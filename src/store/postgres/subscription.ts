@@ -1,6 +1,6 @@
 import type { SessionLane } from './connection.ts';
 
-/** How long a pause lasts, and so how much later a node that has stopped writing may learn of other nodes' records. */
+/** How long notifications stay off after a pause begins. A node that stops writing may learn of other nodes' records this much later. */
 export const PAUSE_MS = 50;
 
 export interface SubscriptionOptions {
@@ -14,8 +14,8 @@ export interface SubscriptionOptions {
 }
 
 /**
- * Turns notifications off while this node and others keep writing. Each notification wakes a server process and this node, which
- * gets the same records with its next append anyway.
+ * Turns notifications off while this node and other nodes keep writing. They are not needed then, because each append also reads the other
+ * nodes' records, and every notification would wake both a server process and this node.
  */
 export class NotificationSubscription {
   readonly #options: SubscriptionOptions;

@@ -7,7 +7,7 @@ const inflate = promisify(inflateRaw);
 
 /** A chunk ends at this many characters before compression. Whatever its content, that stays far below etcd's request limit of 1.5 MiB. */
 const CHUNK = 512 * 1024;
-/** Chunks that are decompressed ahead. */
+/** The number of chunks to decompress in advance. */
 const AHEAD = 4;
 /** The number of items to encode before yielding to the event loop. */
 const TURN = 500;
@@ -17,7 +17,7 @@ interface Chunk<T> {
   readonly value: Buffer;
 }
 
-/** Items as compressed chunks of JSON. A chunk is parsed in one step, which is faster than line by line. */
+/** Encodes items as compressed chunks of JSON. A reader parses each chunk in one step, which is faster than line by line. */
 export async function* packed<T extends object>(all: Iterable<T>): AsyncGenerator<Chunk<T>> {
   let [items, texts, length]: [T[], string[], number] = [[], [], 0];
   const chunk = async () => ({ items, value: await deflate(`[${texts.join(',')}]`, { level: 4 }) });

@@ -137,7 +137,8 @@ export class Compactor {
     const view = await engine.view();
     const snapshots = await snapshotsIn(view);
     const needed = snapshots.at(-2)?.number ?? 0;
-    // Delete by number, to include untrusted snapshots in between: interrupted ones, and those of a node with a wrong state.
+    // Loop over all numbers, because `snapshots` lists only the trusted ones. This also deletes the snapshots that were interrupted, or
+    // written by a node with a wrong state.
     for (let number = snapshots[0]?.number ?? 0; number < needed; number++)
       await this.#change({ remove: [numbered(SNAPSHOT, number), `${numbered(STATE, number)}/`] });
     const archives = await view.list(INDEX);
@@ -147,8 +148,9 @@ export class Compactor {
       const { to, bytes } = archiveHeadOf(document);
       if (number > needed || (to >= slowest() - retentionMs && left <= historyBytes)) return;
       left -= bytes;
-      // The segment's own document is deleted only now, with its archive, so that a delayed write can neither restart nor refill the
-      // segment.
+      // Delete the segment's start document only now, together with its archive. While the document exists, a delayed write can neither
+      // begin this segment again nor append to the previous one. Once it is gone, the `isStored` condition stops a delayed write from
+      // refilling the archive.
       const names = [INDEX, FILTER, SEGMENT].map((kind) => numbered(kind, number));
       const state = number < needed ? [`${numbered(STATE, number)}/`] : []; // left by a process that was killed
       await this.#change({ remove: [...names, `${numbered(ARCHIVE, number)}/`, ...state] });

@@ -3,7 +3,7 @@ import type { Registration, SegmentEnding } from './registration.ts';
 /** The number of recent segments whose digests are kept, because other nodes publish their digests a few seconds later. */
 const REMEMBERED = 64;
 
-/** Compares the digest of this node at the end of a segment with those of the other nodes. All are equal unless one is damaged. */
+/** Compares this node's digest at the end of each segment with the other nodes' digests. They differ only if a node's state is wrong. */
 export class ConsistencyChecker {
   readonly #digests = new Map<number, string>();
   readonly #others: () => Registration['endings'];

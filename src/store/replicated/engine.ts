@@ -27,7 +27,7 @@ export interface DocumentChange {
 
 export interface Changed {
   readonly isDone: boolean;
-  /** The position of the change, or at which it was refused. */
+  /** The position of the change. If the change was refused, this is the store's position at that moment. */
   readonly position: number;
   /** If the change was refused, the current document for each condition, in order. */
   readonly found: readonly (Document | undefined)[];

@@ -40,7 +40,7 @@ export class LogFollower {
   #silence = SILENCE_MS;
   #running: Promise<void> | undefined;
   #next: Promise<void> | undefined;
-  /** When the store responded last. */
+  /** When the store last responded, in milliseconds on the monotonic clock. */
   heard = 0;
 
   constructor(options: FollowerOptions) {
@@ -158,7 +158,8 @@ export class LogFollower {
     const view = await this.#options.engine.view();
     const there = newest && (await view.get(newest.name));
     if (view.position < before || (there && there.position !== newest.position)) throw restoredError();
-    // If the newest document is gone, it was archived meanwhile, or an older copy of the data was restored and has grown since.
+    // If the newest delivered document is gone, either it was archived meanwhile, or the store was restored from an older backup and has
+    // grown since. `readOn` catches up in the first case, and throws in the second.
     if (isCompacted || (newest && !there)) this.#advance(await this.#options.readOn());
     if (this.#isOpen) this.#watch();
   }

@@ -9,7 +9,7 @@ export interface PublishedNode extends LiveNode {
   readonly member?: { readonly id: string; readonly state: MemberState };
 }
 
-/** The nodes that run. */
+/** Returns the registrations of all running nodes. */
 export async function publishedNodes(view: DocumentView): Promise<PublishedNode[]> {
   return (await view.list(NODE)).flatMap((document) => publishedIn(document) ?? []);
 }

@@ -16,7 +16,7 @@ export interface LogStoreOptions {
   readonly node: string;
   readonly self: Self;
   readonly reducers: Reducers;
-  /** Called with events that had no effect because another node was first. */
+  /** Called with the events of a commit that had no effect, because a conflicting commit reached the log first. */
   readonly overtaken: (events: readonly DomainEvent[]) => void;
   /** Called when the process must end. */
   readonly fatal: (error: PoolError) => void;
@@ -26,7 +26,7 @@ export interface LogStoreOptions {
   readonly readsOnly?: boolean;
   /** How long history is kept; milliseconds. */
   readonly retentionMs: number;
-  /** Milliseconds since 1970. */
+  /** Returns the wall-clock time, in milliseconds since 1970. */
   readonly now: () => number;
   /** A monotonic clock, in milliseconds. */
   readonly clock: () => number;

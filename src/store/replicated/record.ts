@@ -8,7 +8,7 @@ export interface CommitUnit {
   /** The position of the state that it was decided on. */
   readonly on: number;
   readonly claims: readonly Claim[];
-  /** The aspects of the state that it changes. */
+  /** The names of the parts of the state (aspects) that the unit changes. Other units' `same` claims are tested against them. */
   readonly changes: readonly string[];
   readonly events: readonly DomainEvent[];
 }
@@ -25,9 +25,9 @@ export function unitOf(
 
 /** The maximum number of units in a record. */
 export const MAX_UNITS = 1000;
-/** A record with several units is not larger than this. */
+/** The maximum size of a record with several units. A larger unit gets a record of its own. */
 export const RECORD_BYTES = 256 * 1024;
-/** etcd accepts requests of 1.5 MiB. */
+/** The maximum size of a unit in bytes. It stays below etcd's request limit of 1.5 MiB. */
 const MAX_BYTES = 1_400_000;
 
 /** A record is compressed if it has at least this many characters. Compressing a smaller record would take longer than sending it. */

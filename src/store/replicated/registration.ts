@@ -21,7 +21,7 @@ export interface RegistrationOptions extends Pick<
 > {
   /** The newest format that this version knows. */
   readonly format: number;
-  /** The last segment that has ended here. */
+  /** Returns the last segment that has ended on this node, with its digest. */
   readonly ending: () => SegmentEnding | undefined;
 }
 
@@ -45,10 +45,16 @@ export class Registration {
   readonly #options: RegistrationOptions;
   #others: ReadonlyMap<string, Seen> = new Map();
   #skew = 0;
-  /** The majority time and the slowest clock's time at the last poll, and the monotonic time of that poll. */
+  /**
+   * The result of the last poll: `at` is its time on the monotonic clock, `most` was the cluster's {@link time} at that moment, and
+   * `slowest` was the time on the slowest clock.
+   */
   #looked = { at: 0, most: 0, slowest: 0 };
   #commonFormat = 1;
-  /** When a poll last found a node that supports nothing newer than `#commonFormat`. Initially, when this node started. */
+  /**
+   * When a poll last found a node that prevents raising `#commonFormat`, or initially when this node started. The format is raised only
+   * once `RAISE_MS` have passed since then.
+   */
   #limited: number;
   #timer: NodeJS.Timeout | undefined;
 
@@ -58,8 +64,8 @@ export class Registration {
   }
 
   /**
-   * The cluster's time: that of most clocks, or of the earlier clock if there are only two. A jump of the local clock has no effect until
-   * the next poll compares it with the others.
+   * The cluster's time, on which most nodes' clocks agree. With only two nodes, the earlier clock is used. A jump of the local clock has no
+   * effect until the next poll compares it with the others.
    */
   get time(): number {
     return this.#looked.most + this.#options.clock() - this.#looked.at;

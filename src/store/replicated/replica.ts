@@ -17,7 +17,7 @@ export interface ReplicaOptions {
   readonly deliver: Deliver;
   /** Returns this process's pending commits in a record, in the order of its units, or undefined if another process wrote the record. */
   readonly own: (record: string) => readonly Commit[] | undefined;
-  /** Called with the events of this process that had no effect because another node was first. */
+  /** Called with the events of this process that had no effect, because a conflicting commit reached the log first. */
   readonly overtaken: (events: readonly DomainEvent[]) => void;
   /** The newest format that this version knows. */
   readonly format: number;
@@ -42,7 +42,7 @@ export class Replica {
     this.#options = options;
   }
 
-  /** The position of the last unit, or of the beginning of the segment. */
+  /** The position that this replica has reached in the log: that of the last unit, or of the start of the open segment if it has none. */
   get position(): number {
     return this.#position;
   }
@@ -104,8 +104,8 @@ export class Replica {
   record(document: Document, source?: DeliverySource): boolean {
     const own = source ? undefined : this.#options.own(document.name);
     if (numberAfterPrefix(RECORD, document.name) !== this.number) {
-      // The record is for an old segment. Its node was suspended for so long that retention has deleted the evidence that the segment
-      // ended.
+      // Ignore a record for an old segment. Normally the next segment's start document blocks such an append, but the record's node was
+      // suspended for so long that retention has deleted that document.
       for (const pending of own ?? []) pending.reject();
       return own !== undefined;
     }

@@ -59,8 +59,8 @@ export class SegmentChanges {
 }
 
 /**
- * Whether a unit takes effect: the rule by which every node comes to the same state. It is pure, and a part of the format:
- * with any change of what it returns, the format gets a new number.
+ * Decides whether a unit takes effect. All nodes reach the same state because they all apply this pure function. It is therefore part of
+ * the log's format: any change to its results needs a new format number.
  *
  * @throws PoolError `data_mismatch` for a claim that this build does not know
  */

@@ -40,7 +40,8 @@ export class LogSegment {
   }
 
   /**
-   * A condition that holds until the segment is deleted. It stops a node that was suspended until then from recreating the segment's data.
+   * The condition that the segment's start document still exists. Writes use it so that a node that was suspended for a long time cannot
+   * recreate the data of a deleted segment.
    */
   get isStored(): Condition {
     return [this.begins.name, this.begins.value.toString()];

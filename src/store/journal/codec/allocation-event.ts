@@ -1,8 +1,8 @@
 import type { DomainEvent } from '../../reducers.ts';
 
 /**
- * The form of nearly every event in a large folder: one address goes to one VM. Only this form has a fast path in the
- * codec; every other event, of every family, takes the general one.
+ * An event that gives one address to one VM. Nearly all events in a large data folder have this form, so the codec has a fast path for it.
+ * All other events use JSON.parse and JSON.stringify.
  */
 export interface AllocationEvent extends DomainEvent {
   readonly type: 'ip_allocated';

@@ -7,8 +7,8 @@ const PLAIN = /^[ !#-[\]-~]*$/;
 const REQUIRED_MEMBERS = 8;
 
 /**
- * Writes events as JSON. Events of the form in allocation-event.ts, which fast-decode.ts reads, are put together from parts:
- * consecutive ones share most of their members, so only address, VM and host name are new. JSON.stringify writes the rest.
+ * Encodes events as JSON. An `AllocationEvent` is built from cached pieces of text, because consecutive allocations usually differ only in
+ * their address, VM, and host name. fast-decode.ts reads that form. All other events go through JSON.stringify.
  */
 export class FastEncoder {
   #network = '';

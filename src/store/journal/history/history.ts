@@ -90,7 +90,8 @@ export class JournalHistory implements History {
     for (const [index, base] of bases.entries()) {
       if (index < first) continue;
       if (base > seq) {
-        // The gap may instead come from damage that ended the previous file early. A gap caused by damage is never skipped.
+        // Records are missing before this file. A gap that a repair has left may be skipped. But if the previous file's index lists more
+        // records than could be read, that file is damaged, and the gap is never skipped.
         const previous = await this.#indexes.of(bases[index - 1] ?? 0);
         if (gaps === 'refuse' || (previous?.last_seq ?? seq) > seq) throw positionGoneError();
         seq = base;
@@ -113,8 +114,8 @@ export class JournalHistory implements History {
     const committed = await this.#committed();
     if (!committed) return;
     const finished = (await this.#bases(committed.base)).slice(1).reverse();
-    // The newest files have no index yet if an earlier process began them, and are left out. For an older file, a missing index means that
-    // the index is damaged, so it is rebuilt.
+    // Files without an index are left out if no newer file has one: an earlier process began them, and they are not indexed yet. If a newer
+    // file has an index, the missing index was damaged, so it is rebuilt.
     let missing: number[] = [];
     for (const base of finished) {
       const index = await this.#indexes.of(base);
@@ -210,7 +211,10 @@ function partOf({ from, last_seq, use }: SegmentIndex): PartOfUse {
   return { from, until: formatPosition(last_seq), use };
 }
 
-/** Returns strings of which every matching line contains at least one. They cannot match inside a JSON string, where quotes are escaped. */
+/**
+ * Returns search strings, such as `"vm_id":"vm-1"`, or undefined if the query offers none. Every line that matches the query contains at
+ * least one of them. They cannot occur inside a JSON string, because quotes are escaped there.
+ */
 function needlesOf(query: HistorySearch): string[] | undefined {
   const needles = ownNeedlesOf(query);
   // A move does not name its allocations, and a merge lists the networks that it absorbs in an array.

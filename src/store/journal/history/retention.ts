@@ -12,7 +12,7 @@ export interface RetentionOptions {
   readonly log: (level: 'info' | 'warn' | 'error', facts: Record<string, unknown>, message: string) => void;
   /** Milliseconds since 1970. */
   readonly now: () => number;
-  /** How long the history is kept, in milliseconds. The two generations of the journal are kept in any case. */
+  /** How long the history is kept, in milliseconds. The journals of the two newest generations are kept however old they are. */
   readonly auditRetentionMs?: number;
 }
 
@@ -76,7 +76,8 @@ export class HistoryRetention {
   async #index(): Promise<void> {
     const { dir, log, now, auditRetentionMs = RETENTION_MS } = this.#options;
     const { journals, segments, indexes } = await listFolder(dir);
-    // Delete orphaned indexes. The current journal has no index yet, so one with its number is from another folder or predates a restore.
+    // Delete the indexes that belong to no file. The current journal is not indexed yet, so an index with its number is also stale: it
+    // comes from another folder, or from before a restore.
     const known = new Set([...journals.slice(0, -1), ...segments].map(({ seq }) => seq));
     for (const { path } of indexes.filter(({ seq }) => !known.has(seq))) await unlink(path);
     const oldest = Math.min(now(), await newestTime(dir)) - auditRetentionMs;

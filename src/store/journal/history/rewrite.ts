@@ -5,7 +5,7 @@ import { segmentName } from '../folder.ts';
 import { JournalLog, type LogCommit } from '../log.ts';
 import type { DomainEvent } from '../../reducers.ts';
 
-/** Records that are written at once. */
+/** The number of records to collect before they are written in one append. */
 const BATCH = 5000;
 
 /** Writes records as segments of the history. They keep their numbers, so each gap begins a new segment. */

@@ -9,8 +9,8 @@ import { scanJournal } from '../scan.ts';
 type Note = (file: string, offset: number, rule: string, what: string) => void;
 
 /**
- * Checks that each segment of the history is complete and continues the one before it. A start does not read them, so damage
- * here is a note and stops nothing. Returns the number of records.
+ * Checks that each segment of the history is complete and continues the previous segment, and returns the number of records. The server
+ * does not need the segments to start, so their damage is reported only as a note.
  */
 export async function verifyHistory({ segments, journals }: FolderContents, note: Note): Promise<number> {
   let records = 0;
