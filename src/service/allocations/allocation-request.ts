@@ -8,7 +8,7 @@ import { linkedOwner, ownerForHook } from '../../pool/owner/declared-owner.ts';
 import type { Origin, Owner, PoolEvent } from '../../pool/events/events.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { strategyIn } from '../../pool/space/network-pools.ts';
-import { type AddressSpace } from '../../pool/address-space.ts';
+import type { AddressSpace } from '../../pool/address-space.ts';
 import { allocationOf } from '../../pool/events/event-records.ts';
 import { strategyNamed } from '../../pool/space/strategy.ts';
 import { leaseWithin } from '../../pool/decide/lease.ts';

@@ -73,7 +73,7 @@ export class HostVms {
     return hasKeptAllAddresses(this.#options.history, scope, this.#local(scope, agent), vm);
   }
 
-  /** Gives the NICs of a VM their addresses, and releases nothing. @throws PoolError as {@link declarationFor} and {@link VmChanges.add} */
+  /** Gives the NICs of a VM their addresses, and releases nothing. @throws PoolError as {@link declarationFor} and `VmChanges.add` */
   declare(scope: Scope, agent: CallingAgent, request: LocalRequest): Promise<VmOnHost> {
     const options = this.#options;
     const domainNow = () => domainOf(options, scope, this.#local(scope, agent), request);

@@ -230,7 +230,7 @@ export class Hosts {
   }
 
   /**
-   * Removes the reservations of the ranges that were added to grown networks, once all hosts serve them; see {@link GrowthGuard}.
+   * Removes the reservations of the ranges that were added to grown networks, once all hosts serve them; see `GrowthGuard`.
    *
    * @param others network IDs besides those in the host's report
    */

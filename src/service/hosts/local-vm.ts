@@ -18,7 +18,7 @@ import type { HostOptions } from './options.ts';
 
 interface LocalAddress extends LocatedAllocation, ServedAddress {
   readonly mac: string;
-  /** See {@link AgentGuard.protects}. */
+  /** See `AgentGuard.protects`. */
   readonly isGuarded: boolean;
   /** See {@link renewalTimeOf}. */
   readonly renewAt: number | undefined;

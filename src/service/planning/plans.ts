@@ -45,7 +45,7 @@ export interface RequestedPlan extends PlanSpec {
 /** Plans networks: finds room for them, stores the result as a plan, and later adds all of them atomically. */
 export class Plans {
   readonly #options: PlanningOptions;
-  /** Applying a plan bypasses {@link SerialChanges}, and must not overlap with rebasing or discarding it. */
+  /** Applying a plan bypasses `SerialChanges`, and must not overlap with rebasing or discarding it. */
   readonly #mutex = new Mutex();
 
   constructor(options: PlanningOptions) {
@@ -128,7 +128,7 @@ export class Plans {
    * Adds the networks of a plan, all or none, and proposes the subnets of those that are to be realized. A repeated call changes
    * nothing.
    *
-   * @throws PoolError `plan_not_found`; as {@link decideApply} and {@link Realizations.add}; `forbidden` as for any other addition
+   * @throws PoolError `plan_not_found`; as {@link decideApply} and `Realizations.add`; `forbidden` as for any other addition
    */
   async apply(scope: Scope, id: string, application: Application = {}): Promise<Realized<StoredPlan>> {
     const { pool, transactions, visibility, realizations, occupancy } = this.#options;
