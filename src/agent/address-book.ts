@@ -9,7 +9,7 @@ import type { Segment, ServedContent } from './segment.ts';
 import type { Binding } from './settings.ts';
 import type { AgentFolder } from './state-folder.ts';
 
-/** Gives each segment its entries: DHCP for the VMs of this host, and DNS for the whole network. */
+/** Computes what each segment's dnsmasq serves: DHCP entries for the VMs of this host, and DNS names for the whole network. */
 export class AddressBook {
   readonly segments: readonly Segment[];
   /** Whether the state folder had saved networks for all segments when the agent started. */
@@ -21,7 +21,9 @@ export class AddressBook {
   readonly #log: DnsmasqLog;
   readonly #saving = new Mutex();
   #names: ServedNames;
-  /** The VMs that use each address. An address has several only while a guest still uses it after the pool has given it to another VM. */
+  /**
+   * The VMs that use each address. An address has several users only while a guest still uses it after the pool has given it to another VM.
+   */
   readonly #users = new Map<string, Map<string, VmRecord>>();
   #isSaved = true;
   #servesStopped = true;
@@ -80,7 +82,7 @@ export class AddressBook {
     return true;
   }
 
-  /** The digests of the blocks of names. They tell the service which names this host already has. */
+  /** One digest for each block of DNS names. The agent sends them to the service, which then skips the blocks that are up to date. */
   get digests(): string[] {
     return this.#names.digests;
   }
@@ -178,7 +180,7 @@ export class AddressBook {
     const rank = dhcp.findIndex((each) => addressKeyOf(each) === key);
     const entry = dhcp[rank];
     if (!entry) return undefined;
-    // Use the name in the record as well, because for a VM that has just started it is newer than the feed.
+    // Prefer the name in the VM's record, which is newer than the name from the feed if the VM has just started.
     const name = entry.name ?? undefined;
     if (this.segments.some((segment) => segment.isLeftToRouter(dhcp, entry))) return { name };
     const defaultRoute = view && defaultRouteOf(view.vm.nics, place);

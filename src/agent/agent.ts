@@ -57,7 +57,7 @@ interface AgentOptions {
   readonly now: () => number;
   /** Whether a hypervisor reports its VMs and calls {@link KnownVms.inspect}. Otherwise, the agent knows nothing about guests. */
   readonly hasHypervisor: boolean;
-  /** The marks that identify this machine; see {@link ./machine.ts}. */
+  /** The hashed hardware IDs (DMI UUID and MACs) that identify this machine; see {@link ./machine.ts}. */
   readonly machine?: readonly string[];
   /** Where the port filter keeps its rules. Undefined if no binding has a filter. */
   readonly table?: FilterTable | undefined;
@@ -162,7 +162,7 @@ export class Agent {
   }
 
   /**
-   * Resolves when the files of dnsmasq are repaired: from the pool, or from the cache if the service is unreachable.
+   * Starts the agent, and resolves when dnsmasq's files are up to date with the service, or with the cache if the service is unreachable.
    *
    * @throws PoolError `usage`, `data_locked`, `data_io` if a folder cannot be used
    */
@@ -186,7 +186,7 @@ export class Agent {
     return agent;
   }
 
-  /** Call it before the first inspection, if other hosts can start the VMs of this one without the service. */
+  /** Registers the other hosts that can start this host's VMs without the service. Call it before the first {@link KnownVms.inspect}. */
   shareWith(peers: Peers): void {
     this.#peers = peers;
   }

@@ -1,9 +1,12 @@
-/** After this many rounds of upkeep with a working connection (one minute), the feed is assumed to have shown a request's outcome. */
+/**
+ * How many rounds of upkeep (one minute) an attempt lasts while the agent is connected. By then, the feed is assumed to have shown whether
+ * the service stored the VM.
+ */
 const ROUNDS = 30;
 
 /**
- * The VMs that have asked for their first addresses, and have got no answer yet. The service may have stored such a VM, so its record is
- * kept although it is empty. Without the record, the agent would take the VM for one that a user has entered, and never release it.
+ * Tracks the VMs whose first request for addresses has not been answered. The service may have stored such a VM anyway, so the agent keeps
+ * its empty record. Without the record, the agent would assume that a user had created the VM, and would never release it.
  */
 export class UnansweredStarts {
   /** The rounds that are left, by the ID of the VM. */
@@ -21,7 +24,7 @@ export class UnansweredStarts {
     return this.#left.delete(id);
   }
 
-  /** Call it once in each round of upkeep. @returns the VMs whose outcome is known by now */
+  /** Counts down all attempts. Call it once in each round of upkeep. @returns the IDs of the VMs whose attempts have expired */
   countRound(isConnected: boolean): string[] {
     for (const [id, left] of this.#left) this.#left.set(id, isConnected ? left - 1 : ROUNDS);
     return [...this.#left].flatMap(([id, left]) => (left > 0 ? [] : id));

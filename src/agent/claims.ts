@@ -18,9 +18,9 @@ interface ClaimsOptions {
 }
 
 /**
- * Claims for this host the VMs whose guests have started without the service, and whose starts therefore have no epoch. The service grants
- * a claim unless the VM has started elsewhere since, or the VM's recorded host answers that the VM runs there. A refusal is final, and the
- * conflict is reported.
+ * Asks the service to assign a VM to this host after its guest has started here without the service. Such a start has no epoch, which is
+ * the number by which the service orders a VM's starts. The service grants this *claim* unless the VM has started elsewhere since, or the
+ * VM's recorded host answers that the VM runs there. A refusal is final, and the conflict is reported.
  */
 export class Claims {
   readonly #options: ClaimsOptions;
@@ -29,7 +29,9 @@ export class Claims {
     this.#options = options;
   }
 
-  /** Claims the VMs that a restore has given to other hosts. It never throws; the next call repeats what is left. */
+  /**
+   * Claims the VMs that run here although a restored backup places them elsewhere. It never throws; the next call retries failed claims.
+   */
   async afterRestore(): Promise<void> {
     const { host, records, running } = this.#options;
     const claim = async (record: VmRecord) => {

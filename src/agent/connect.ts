@@ -7,7 +7,7 @@ import { AgentNodes } from './nodes.ts';
 import type { AgentSettings } from './settings.ts';
 import { SuccessorGuard } from './successor.ts';
 
-/** A VM's start waits this long for a service that does not respond, unless the VM is in the cache; milliseconds. */
+/** The timeout of a request, in milliseconds. It limits how long a VM that cannot start from the cache waits for a silent service. */
 const TIMEOUT_MS = 15_000;
 /** How long a node may take to list the nodes; milliseconds. */
 const LIST_MS = 5000;
@@ -20,7 +20,7 @@ type Surroundings = Pick<FailoverOptions, 'log' | 'now'>;
 const SHORT_LIVED: Surroundings = { log: { info: () => undefined, warn: () => undefined }, now: () => 0 };
 
 interface AgentConnection {
-  /** Its `server` is the node in use. Failed requests are repeated on other nodes; see {@link ./failover.ts}. */
+  /** The client, whose `server` property is the node in use. Failed requests are repeated on other nodes; see {@link ./failover.ts}. */
   readonly client: Client;
   readonly nodes: AgentNodes;
 }
@@ -47,7 +47,7 @@ export function connectAgent(settings: AgentSettings, token?: string, surroundin
   return { client: Object.defineProperty(client, 'server', { get: () => failover.server }), nodes };
 }
 
-/** As {@link connectAgent}, for a caller that does not learn new nodes. */
+/** Returns only the client of {@link connectAgent}, for a caller that does not need to refresh the list of nodes. */
 export function clientOf(settings: AgentSettings, token?: string, surroundings = SHORT_LIVED): Client {
   return connectAgent(settings, token, surroundings).client;
 }

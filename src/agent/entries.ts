@@ -2,9 +2,12 @@
 import type { DhcpEntry } from '../api/schemas/hosts.ts';
 import { includes, isAllocated, isGuarded, isLive, type ServedEntry, type VmRecord } from './record.ts';
 
-/** Returns the served entries that the pool has lost rather than taken away, for example after a backup was restored. */
+/**
+ * Returns the entries that dnsmasq serves but the pool has forgotten, for example after a backup was restored. An address that the pool has
+ * taken away on purpose has a hold, and does not count as lost.
+ */
 export function lostOf({ view, dhcp, epoch, state, hasDeparted }: VmRecord): ServedEntry[] {
-  // Once the guest has left, this host does not register it again, and so could never correct the backup.
+  // A guest that has left is not registered again by this host, so in that case the backup's view of the VM is accepted as current.
   const hasLeft = hasDeparted === true && state !== 'incoming';
   // Whatever a backup says about the VM is outdated if the VM has started here since.
   const isOutdated = !hasLeft && view.awaited === 'this_host' && view.epoch !== undefined && view.epoch < epoch;
@@ -13,7 +16,10 @@ export function lostOf({ view, dhcp, epoch, state, hasDeparted }: VmRecord): Ser
   return dhcp.filter((entry) => isGuarded(entry) && isLost(entry));
 }
 
-/** Whether an unguarded address has expired. No hold protects it, so it must be dropped even while the service is unreachable. */
+/**
+ * Whether an address has expired and is not guarded (see {@link isGuarded}). No hold protects it, so it must be dropped even while the
+ * service is unreachable.
+ */
 export function isOver(entry: DhcpEntry, now: number): boolean {
   return !isGuarded(entry) && entry.expires_at !== null && Date.parse(entry.expires_at) <= now;
 }
@@ -35,7 +41,8 @@ export function withEntries(
   const isTaken = (entry: DhcpEntry) =>
     (isGuarded(entry) || includes(view.held, entry)) && !isAllocated(view, entry) && !lost.includes(entry);
   const taken = isLive(record) ? record.dhcp.filter(isTaken) : [];
-  // A lost entry does not displace an address that the same NIC is already served in another network, which the guest may be using.
+  // A lost entry normally wins against the pool's entry for the same NIC and address family. The exception is an entry in another network
+  // that dnsmasq already serves, because the guest may be using that address.
   const givesWay = (entry: DhcpEntry, other: DhcpEntry) =>
     competes(entry, other) && (entry.network === other.network || !includes(record.dhcp, entry));
   const dhcp = [
@@ -50,7 +57,10 @@ export function withEntries(
   return { ...record, dhcp: dhcp.filter(isWanted) };
 }
 
-/** Returns the guarded entries that a record has gained, which the agent must not forget. Entries that no hold protects are omitted. */
+/**
+ * Returns the guarded DHCP entries (see {@link isGuarded}) that the record has and `before` lacks. They must be saved to disk before
+ * dnsmasq serves them.
+ */
 export function addedOf({ dhcp }: VmRecord, before: VmRecord): ServedEntry[] {
   const isServed = (entry: DhcpEntry) => before.dhcp.some((each) => each.ip === entry.ip && competes(each, entry));
   return dhcp.filter((entry) => isGuarded(entry) && !isServed(entry));
@@ -60,7 +70,7 @@ export function withoutEntries(record: VmRecord, entries: readonly ServedEntry[]
   return { ...record, dhcp: record.dhcp.filter((entry) => !entries.includes(entry)) };
 }
 
-/** Whether the VM has lost an address that an earlier record would still allow it to start with. */
+/** Whether `earlier` would let the VM start from the cache with an address that the VM no longer has in `record`. */
 export function hasLostSince(record: VmRecord, earlier: VmRecord): boolean {
   const isUsable = ({ dhcp, view }: VmRecord, entry: DhcpEntry) => includes(dhcp, entry) && isAllocated(view, entry);
   return earlier.dhcp.some((entry) => isGuarded(entry) && isUsable(earlier, entry) && !isUsable(record, entry));
@@ -82,8 +92,9 @@ export function onlyGuarded(record: VmRecord): VmRecord {
 }
 
 /**
- * The entries of the view that may be served. After a restore, another host may be using any address that this host does not serve
- * already, until all agents have reported. A running guest whose entries were lost with the cache is an exception, because it needs DHCP.
+ * Returns the entries from the service's view that dnsmasq may serve. After a restore, and until all agents have reported, these are only
+ * the entries that it already serves, because another host may be using any other address. A running guest whose entries were lost with the
+ * cache gets all of them, because it needs DHCP.
  */
 function offeredBy(record: VmRecord): readonly DhcpEntry[] {
   const { view, dhcp, wasForgotten } = record;

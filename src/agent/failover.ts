@@ -10,7 +10,10 @@ import { CONFLICT } from './refusals.ts';
 const ATTEMPT_MS = 5000;
 /** How often, and after what pause, a request is repeated while etcd may be electing a new leader because a node has failed. */
 const [ELECTION_ROUNDS, ELECTION_PAUSE_MS] = [6, 1000] as const;
-/** An agent looks for a better node after one to two times this interval, depending on its name; milliseconds. */
+/**
+ * How often an agent checks whether a preferred node is ready again, in milliseconds. Each host waits one to two times this long, depending
+ * on a hash of its name.
+ */
 const RETURN_MS = 120_000;
 
 /** Error codes that concern only one node, so another node may succeed. An error from a proxy has the code `unknown`. */
@@ -20,7 +23,7 @@ const ABOUT_THE_NODE: ReadonlySet<string> = new Set([
   'loading',
   'overloaded',
   'foreign_origin',
-  // No node will accept the token, but each must see it, so that `ippool status` names this host on any of them.
+  // Every node will reject the token too, but try them all, so that `ippool status` on any node names this host.
   'unauthorized',
   'unknown',
 ]);
@@ -101,7 +104,7 @@ export class Failover {
       if (!mayBeElecting || round === ELECTION_ROUNDS || init.signal?.aborted) break;
       await sleep(ELECTION_PAUSE_MS, init.signal);
     }
-    // In a fixed order, because the agent logs a problem whenever its text changes.
+    // Sort the failures, so that the error text stays the same between attempts. The agent logs a problem again whenever its text changes.
     const all = rankNodes([...failures.keys()], this.#options.host).flatMap((server) => failures.get(server) ?? []);
     const refusal = all.find((failure) => failure.refusal)?.refusal;
     if (refusal) return refusal.response;
@@ -163,7 +166,9 @@ export class Failover {
     onMove?.();
   }
 
-  /** Returns to a better node that is ready again. Otherwise, a rolling restart would leave the last node without agents. */
+  /**
+   * Switches back to a preferred node once it is ready again. Otherwise, the last node of a rolling restart would be left without agents.
+   */
   async #review(): Promise<void> {
     const { host, fetch, now } = this.#options;
     if (Math.abs(now() - this.#reviewedAt) < RETURN_MS * (1 + fractionOf(host))) return;
@@ -175,8 +180,8 @@ export class Failover {
 }
 
 /**
- * The order in which a host prefers the nodes, by rendezvous hashing: hosts spread evenly, and so do those of a failed node. A new
- * node takes its share from the others, and no other host moves.
+ * Sorts the nodes by a host's preference, using rendezvous hashing. The hosts spread evenly over the nodes, also when a node fails. When a
+ * node is added, only the hosts that prefer the new node move.
  */
 export function rankNodes(servers: readonly string[], host: string): string[] {
   return servers.toSorted((a, b) => fractionOf(`${host} ${a}`) - fractionOf(`${host} ${b}`));

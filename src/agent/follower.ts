@@ -14,8 +14,8 @@ import type { Reporter } from './reporter.ts';
 const [FIRST_PAUSE_MS, MAX_PAUSE_MS] = [100, 3000] as const;
 
 /**
- * The pause before another connection, in milliseconds. All agents lose the service at the same moment, so each waits between half and
- * all of the backoff, depending on its name.
+ * Returns the pause before reconnecting, in milliseconds. All agents lose the service at the same moment, so the pause has jitter: it is 50
+ * to 100 % of the backoff, depending on a hash of the host's name.
  */
 export function reconnectPauseMs(host: string, failures: number): number {
   const share = new KeyedHash(failures).of(host) / 2 ** 32;
@@ -33,7 +33,7 @@ interface FollowerOptions {
   readonly log: DnsmasqLog;
 }
 
-/** Follows the feed of this host, and connects again whenever it ends. */
+/** Follows this host's feed, the stream in which the service sends changes of VMs and DNS names, and reconnects whenever it ends. */
 export class FeedFollower {
   readonly #options: FollowerOptions;
   readonly #stopped = new AbortController();
@@ -56,7 +56,7 @@ export class FeedFollower {
     return this.#problem;
   }
 
-  /** The time of the last restore after which all VMs have been compared with the pool. */
+  /** Identifies, by its time, the last restore of a backup for which the agent has finished comparing all its VMs with the pool. */
   get checkedAfter(): string | undefined {
     return this.#checkedAfter;
   }
@@ -144,7 +144,7 @@ export class FeedFollower {
     book.complete();
     this.#checkedAfter = restoredAt;
     await Promise.all([book.save(), ...book.segments.map(({ keeper }) => keeper.start())]);
-    // This also notices a network that has changed before the feed began.
+    // Report again, because the response shows whether a network changed between the first report and the start of the feed.
     await reporter.report();
   }
 }

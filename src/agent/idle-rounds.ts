@@ -1,10 +1,10 @@
 import type { Records } from './records.ts';
 
-/** An idle host skips one more round for every this many VMs. */
+/** While no record changes, one round is skipped for every 70 VMs: a host with 140 VMs skips two rounds, and then runs one. */
 const VMS_PER_SKIP = 70;
 const MAX_SKIPPED = 14;
 
-/** Thins out periodic work that reads every record, so that an idle agent costs about the same with any number of VMs. */
+/** Skips rounds of periodic work that reads every record, so that an idle agent uses about the same CPU time with any number of VMs. */
 export class IdleRounds {
   readonly #records: Pick<Records, 'all' | 'changes'>;
   #changes: number | undefined;
@@ -14,7 +14,7 @@ export class IdleRounds {
     this.#records = records;
   }
 
-  /** Call it once for each round. No round is skipped after a record has changed. */
+  /** Returns whether to skip this round, which is never the case if a record has changed. Call it once for each round. */
   skip(): boolean {
     const { changes } = this.#records;
     if (changes === this.#changes && this.#skipsLeft-- > 0) return true;

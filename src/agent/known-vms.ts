@@ -50,11 +50,11 @@ export interface KnownVm {
 
 /** One comparison of all VMs with the hypervisor. */
 export interface VmInspection {
-  /** Reports the running guests and their NICs. Call it before {@link images}, which lets the agent confirm holds. */
+  /** Reports the running guests and their NICs. Call it before {@link images}, because the agent may confirm holds after that call. */
   readonly nics: UnservedNics['update'];
   /**
-   * Reports all images of a VM. Call it after reporting the VM's state, and not at all if a hook has run for the VM since the inspection
-   * began.
+   * Reports all memory images (saved states and snapshots) of a VM. Call it after reporting the VM's state, and not at all if a hook has
+   * run for the VM since the inspection began.
    *
    * @param isStarting whether its start can still fail
    */
@@ -138,12 +138,15 @@ export class KnownVms {
     void this.#tell(id);
   }
 
-  /** Notes what has become of the guest of a stopped VM. After a migration, only the service can let it start here again. */
+  /** Records why the guest of a stopped VM has stopped. If it has migrated away, the VM needs the service to start here again. */
   explain(id: string, ending: GuestEnding): Promise<void> {
     return this.#change(id, (record) => withEnding(record, ending));
   }
 
-  /** Call it before the hypervisor is asked for its VMs. Until one inspection is complete, the agent confirms and releases nothing. */
+  /**
+   * Begins an inspection. Call it before asking the hypervisor for its VMs. Until the first inspection is complete, the agent confirms no
+   * holds and releases no addresses.
+   */
   inspect(): VmInspection {
     const before = new Map(this.#records.all.map(({ id, unchecked }) => [id, unchecked]));
     return {
@@ -152,8 +155,8 @@ export class KnownVms {
         this.#unserved.update(running, exists);
       },
       images: async (id, images, isStarting) => {
-        // After the list of images was made, a running guest may have been snapshotted, and a guest without a hook may have started. In
-        // these cases, the list covers only the addresses that were already unchecked when the inspection began.
+        // The list of images may already be outdated: a running guest may have been snapshotted since, and a guest without a hook may have
+        // started. For such guests, mark as checked only the addresses that were waiting for a check when the inspection began.
         await this.#change(id, (record) =>
           withImages(
             isStarting ? record : withRun(record),
@@ -207,7 +210,7 @@ export class KnownVms {
     return this.#records.change(id, (record) => withEntries(changeOf(record), this.#now()));
   }
 
-  /** Reconciles a VM if the service has something to learn about it. If the service is unreachable, that happens after reconnecting. */
+  /** Reconciles a VM if its record has changes to send to the service. If the service is unreachable, that happens after reconnecting. */
   async #tell(id: string): Promise<void> {
     const record = this.#records.find(id);
     if (record && this.#follower.isConnected && this.#reconciler.hasWork(record)) await this.#reconciler.reconcile(id);

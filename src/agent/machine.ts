@@ -5,7 +5,8 @@ import { join } from 'node:path';
 const MAX_MACS = 32;
 
 /**
- * Reads the marks that identify this machine; see {@link ../api/machine.ts}. They are hashed, because only root may read the DMI UUID.
+ * Reads the hardware IDs (DMI UUID and MACs) that identify this machine; see {@link ../api/machine.ts}. They are hashed, because only root
+ * may read the DMI UUID.
  *
  * @param sys where sysfs is mounted
  * @returns an empty list in a container without hardware

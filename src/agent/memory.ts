@@ -31,7 +31,7 @@ import {
 export function withMemory(before: VmRecord, after: VmRecord, hasHypervisor: boolean): VmRecord {
   const { view, state, news } = after;
   if (state === 'deleted') return { ...after, retired: [], unchecked: [], images: [] };
-  // A floating address can go to another VM at any time, so it is useless to remember one.
+  // Floating addresses are not tracked, because they can move to another VM at any time.
   const floating = view.vm.nics.flatMap(({ addresses }) => addresses.filter((address) => address.floating));
   const merged = (...lists: (readonly Remembered[])[]) => without(unique(lists.flat()), floating);
   const foreign = foreignHolds(before, after);
@@ -53,7 +53,10 @@ export function withMemory(before: VmRecord, after: VmRecord, hasHypervisor: boo
   return { ...after, retired: isSame(before.retired, retired) ? before.retired : retired, unchecked, images, lastRun };
 }
 
-/** Call it when the hypervisor has shown that the guest runs, so that its start cannot fail any more. */
+/**
+ * Clears `lastRun`, so that the running guest's addresses replace those of earlier guests. Call it when the hypervisor has shown that the
+ * guest runs, so that its start can no longer fail.
+ */
 export function withRun(record: VmRecord): VmRecord {
   return isLive(record) ? { ...record, lastRun: [] } : record;
 }
@@ -81,13 +84,16 @@ export function withSavedImage(record: VmRecord): VmRecord {
   return withImages(record, [...others, { kind }], []);
 }
 
-/** Adds the image from which a guest resumes. If the agent does not know it, it assumes the last guest's addresses. */
+/**
+ * Records the saved state from which a guest resumes. If the agent has no record of one, the state is assumed to contain the addresses of
+ * the last guest.
+ */
 export function withResumedImage(record: VmRecord): VmRecord {
   const { images, unchecked, lastRun = [] } = record;
   return withSavedImage(images.some(isSaved) ? record : { ...record, unchecked: [...lastRun, ...unchecked] });
 }
 
-/** Adds an address that this host has served to a NIC of the VM under another VM ID. */
+/** Notes that the guest may have leased an address, because this host has served it to one of the VM's NICs under another VM ID. */
 export function withPossibleLease(record: VmRecord, { vrf, ip, mac }: Remembered): VmRecord {
   const list = isLive(record) ? 'retired' : 'unchecked';
   return { ...record, [list]: [...record[list], { vrf, ip, mac }] };
@@ -118,7 +124,10 @@ export function isProtected({ view }: VmRecord, place: VrfAddress): boolean {
   return isAllocated(view, place) || includes(view.held, place);
 }
 
-/** The addresses that a guest may have, although they are neither served nor protected. A restore can lose their holds. */
+/**
+ * Returns the addresses that a guest may have in memory, but that are neither served, nor allocated to the VM, nor held. This happens when
+ * a restored backup lacks their holds.
+ */
 export function unprotectedOf(record: VmRecord): Remembered[] {
   const all = without(unique([...record.retired, ...record.unchecked, ...addressesOf(record.images)]), record.dhcp);
   return all.filter((place) => !isProtected(record, place));
@@ -146,11 +155,12 @@ export function needlessHolds(record: VmRecord): string[] {
 }
 
 /**
- * Returns the addresses of new holds that this host was not serving. Either the cache was lost, or the service has passed the hold on from
- * another host, so any guest of the VM may have the address.
+ * Returns the addresses of new holds if this host was not serving them. That happens when the cache was lost, or when the service has
+ * passed a hold on from another host. Any guest or image of the VM may then have the address.
  */
 function foreignHolds(before: VmRecord, { view }: VmRecord): Remembered[] {
-  // Ignore the holds of a restored backup, which may have ended since. Keeping one would stop another VM from registering its address.
+  // Ignore holds that come from a restored backup, because they may have ended after the backup was made. Keeping such a hold would stop
+  // another VM from registering its address again.
   const isFromBackup = view.awaited === 'this_host' && before.view.awaited !== 'this_host';
   if (isFromBackup && before.state !== 'unknown') return [];
   const isNew = (id: string) => !before.view.held.some((held) => held.id === id);
@@ -184,7 +194,7 @@ function isSameImage(a: ImageName, b: ImageName): boolean {
   return a.kind === b.kind && a.name === b.name && a.created === b.created;
 }
 
-/** An address whose MAC is unknown matches on any NIC. */
+/** Whether two entries are the same address on the same NIC. An unknown MAC matches any NIC. */
 function isSameUse(a: Remembered, b: Remembered): boolean {
   return addressKeyOf(a) === addressKeyOf(b) && (a.mac === undefined || b.mac === undefined || a.mac === b.mac);
 }
@@ -198,8 +208,8 @@ function without<T extends VrfAddress>(all: readonly T[], others: readonly VrfAd
 }
 
 /**
- * Removes duplicates, so that an address is listed once for each NIC that may have it. The later duplicate wins, so an address that is
- * added again becomes a new object. A known MAC is kept.
+ * Removes duplicates, so that an address is listed once for each NIC that may have it. The last duplicate wins, so an address that is added
+ * again is a different object for callers that compare by identity. A duplicate without a MAC takes the MAC of another.
  */
 function unique(all: readonly Remembered[]): Remembered[] {
   const byKey = new Map<string, Remembered>();

@@ -20,7 +20,7 @@ type Place = Pick<AgentSettings, 'server' | 'state_dir'>;
 
 interface NodesOptions extends Pick<FailoverOptions, 'log' | 'now'> {
   readonly settings: AgentSettings;
-  /** Trusts only the agent's CA. */
+  /** A fetch function that trusts only the agent's CA. */
   readonly fetch: Fetch;
   /** Asks one node for the list. */
   readonly ask: (server: string) => Promise<ServiceNodes>;
@@ -101,12 +101,16 @@ export class AgentNodes {
     this.#adopt([{ name: '', urls: [server] }], []);
   }
 
-  /** Prefers the URL at which this host reaches a new node. @returns undefined if the node is not ready, or has another CA */
+  /**
+   * Probes the URLs of a new node, and returns the node with a working URL first.
+   *
+   * @returns undefined if the node is not ready, or has another CA
+   */
   async #withWorkingUrl(node: KnownNode, used: string, unreachable: KnownNode[]): Promise<KnownNode | undefined> {
     if ([used, ...this.servers].includes(node.urls[0])) return node;
     const { ready, answering } = await probeUrls(node.urls, this.#options.fetch);
     if (ready !== undefined) return { ...node, urls: [ready, ...node.urls.filter((url) => url !== ready)] };
-    // A node that only reads is never ready, which is no fault.
+    // Warn only if the node does not answer at all. A read-only node answers but is never ready, which is normal.
     if (answering === undefined) unreachable.push(node);
     return undefined;
   }

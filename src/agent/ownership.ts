@@ -58,7 +58,7 @@ export class Ownership {
     this.#set(false);
   }
 
-  /** Notes whether the service takes this machine for its host. If that cannot be written, the next report tries again. */
+  /** Records whether the service accepts this machine as the host, or refuses it. A failed write is retried after the next report. */
   async decide({ isRefused }: Pick<CacheOwner, 'isRefused'>): Promise<void> {
     if (isRefused && this.#isVouched) return;
     this.#isVouched = false;

@@ -6,13 +6,15 @@ export interface Peers {
   /** The hosts of the cluster, including this one. Empty while they are not known. */
   readonly names: readonly string[];
   /**
-   * The time of the last restore after which dead peers' files were removed, and the VMs that started from shared files were reconciled.
+   * Identifies, by its time, the last restore of a backup for which this host has finished its cleanup: removing the files of dead peers,
+   * and reconciling the VMs that started from shared files.
    */
   readonly cleanedAfter: string | undefined;
   /** Called after each report. @param states undefined if the service does not keep track of peers */
   onReport(states: PeerStates | undefined, restoredAt?: string): void;
   /**
-   * Called with the VM's lock before any of its holds is confirmed.
+   * Stops peers from starting a VM with the addresses that it has lost. The agent calls it with the VM's lock, before it confirms any of
+   * the VM's holds.
    *
    * @param lost the held addresses that the VM no longer has on this host
    * @throws Error if another host may still use one of them without the knowledge of the service
@@ -23,6 +25,10 @@ export interface Peers {
 /** Addresses that a peer protects from other VMs, and with which this host may start the VM while the service is unreachable. */
 export interface Loan {
   readonly view: HostVm;
-  /** Call it with the VM's lock before the addresses are served. @throws Error if they are no longer available */
+  /**
+   * Tells the peers that this host uses the addresses. Call it with the VM's lock before the addresses are served.
+   *
+   * @throws Error if they are no longer available
+   */
   claim(): Promise<void>;
 }

@@ -136,7 +136,7 @@ export class ServiceReconciler {
     else this.#queued.delete(id);
   }
 
-  /** Whether the service has something to learn from a record. */
+  /** Whether a record needs a request to the service, for example to report a change, to renew a lease, or to confirm a hold. */
   hasWork(record: VmRecord): boolean {
     const { state, news } = record;
     const { book, records, now } = this.#options;
@@ -155,14 +155,16 @@ export class ServiceReconciler {
   }
 
   /**
-   * Exchanges changes with the service, and confirms needless holds. @returns why the service lacks an address that a guest here may have
+   * Fetches the service's view of a VM, sends this host's changes, and confirms the holds that are no longer needed.
+   *
+   * @returns a disagreement if the service does not accept an address that a guest here may have
    */
   async #settle(before: VmRecord): Promise<Disagreement | undefined> {
     const { hosts, host, book, records, reporter, running } = this.#options;
     const view = await reporter.registered(() => hosts.getVm(host, before.id));
     if (before.isBorrowed) return this.#settleBorrowed(before, view);
     const restoredAt = view.awaited === 'this_host' ? reporter.restoredAt : undefined;
-    // A running guest wins after a restore, and only the hypervisor knows whether this one still runs.
+    // After a restore, the host that runs the guest gets the VM. Wait until the hypervisor has confirmed whether this guest still runs.
     if (view.awaited === 'this_host' && before.state === 'running' && !records.areChecked) return {};
     const isNewGuest = running.isUnregistered(before, restoredAt);
     const ranked = isNewGuest ? withEpochOfRunningGuest(before, view) : before;
@@ -176,7 +178,8 @@ export class ServiceReconciler {
     for (const place of lostHoldsOf(record)) {
       const { view, refusal } = await this.#requestHold(record, place);
       record = await records.put(withView(record, view));
-      // A network that this host has left may have been deleted, and an older service holds nothing in it.
+      // Ignore `network_not_found` for a network that this host no longer serves. The network may have been deleted, and an older service
+      // creates no holds there.
       if (!refusal || (refusal.code === 'network_not_found' && !book.includes(place))) continue;
       refused.push(place);
       problem ??= `VM ${record.id}: ${place.ip} cannot be held for it: ${causeOf(refusal, place, records.all)}`;
@@ -193,12 +196,13 @@ export class ServiceReconciler {
   }
 
   /**
-   * Whether the outdated record of an entered VM still serves one of these addresses. A link takes an address from the entered ID without
-   * a hold, so the hold of the linked VM must cover that record too.
+   * Whether dnsmasq still serves one of these addresses under the VM's former ID. When a VM that a user has entered is linked to a domain
+   * (see pool/owner/link.ts), the address moves to the domain's UUID without a hold for the former ID. So the hold of the linked VM must
+   * stay until the former ID's record has been updated too.
    */
   async #isServedUnderFormerId({ view }: VmRecord, places: readonly VrfAddress[]): Promise<boolean> {
     const { hosts, host, book } = this.#options;
-    // After a restore, the hold may be the outdated one, and the other VM cannot register its address until that hold has ended.
+    // Do not wait after a restore: the hold itself may be outdated, and the other VM cannot register its address until the hold ends.
     if (view.awaited === 'this_host') return false;
     for (const place of places)
       for (const { id, state } of book.usersOf(place))
@@ -207,8 +211,9 @@ export class ServiceReconciler {
   }
 
   /**
-   * Reconciles a VM that has started with a peer's addresses, which it keeps until the service places it here. This never takes the VM from
-   * a live host, because only the hypervisor knows whether that is right. After a restore, the epochs decide as for any other VM.
+   * Reconciles a VM that has started with addresses borrowed from a peer (see peers.ts). They stay borrowed until the service places the VM
+   * on this host. This method never takes the VM from a live host, because only the hypervisor knows whether that is right. After a
+   * restore, the host with the higher epoch wins, as for any other VM.
    */
   async #settleBorrowed(record: VmRecord, view: HostVm): Promise<Disagreement | undefined> {
     const { hosts, host, records } = this.#options;
@@ -269,8 +274,9 @@ export class ServiceReconciler {
   }
 
   /**
-   * Registers the addresses that the pool has lost. After a restore, the host gives up a refused address only if the address is held for
-   * this host, or if its VM does not run here and either another host has registered that VM or a domain here has taken it over.
+   * Registers again the addresses that the pool has lost. If the service refuses an address after a restore, this host keeps serving it,
+   * except in two cases. Either the address is held for this host; or the VM does not run here, and has been registered by another host or
+   * replaced by a domain on this host.
    */
   async #recover(told: VmRecord): Promise<{ record: VmRecord; problem: string | undefined }> {
     const { hosts, host, records, reporter } = this.#options;
@@ -292,7 +298,8 @@ export class ServiceReconciler {
     const isGivenUp = (entry: DhcpEntry) => {
       const refusal = refusals.get(entry.ip);
       if (!refusal) return told.hasDeparted === true && told.state !== 'incoming';
-      // A host has taken the address since its release, and the hold protects any guest that still has it.
+      // Since the address was released, a host has begun to use it. The entry can be dropped, because the hold protects any guest that
+      // still has the address.
       if (refusal.code === 'address_reserved' && includes(record.view.held, entry)) return true;
       const isElsewhere = refusal.code === 'host_mismatch' && refusal.details.host !== undefined;
       return reporter.restoredAt === undefined || (isOff && (isElsewhere || this.#domainOf(told, entry) !== undefined));
@@ -316,19 +323,25 @@ export class ServiceReconciler {
   /** For an entry of a VM that the hypervisor has not reported, finds the domain on this host with the same MAC in the same network. */
   #domainOf({ state }: VmRecord, { mac, vrf, ip, network }: DhcpEntry): VmRecord | undefined {
     if (state !== 'unknown') return undefined;
-    // An entry that was cached before a resize has the former CIDR.
+    // Also match by address, because an entry that was cached before its network was resized has the former CIDR.
     const hasNic = ({ dhcp }: VmRecord) =>
       dhcp.some((each) => each.mac === mac && each.vrf === vrf && (each.ip === ip || each.network === network));
     return this.#options.records.all.find((other) => other.state !== 'unknown' && hasNic(other));
   }
 
-  /** For an entry of a VM that the hypervisor has not reported, finds the domain for which the address is held since a link. */
+  /**
+   * For an entry of a VM that the hypervisor has not reported, finds the domain that has a hold on the address because the VM was linked to
+   * that domain.
+   */
   #holderOf({ state }: VmRecord, entry: DhcpEntry): VmRecord | undefined {
     if (state !== 'unknown') return undefined;
     return this.#options.records.all.find((other) => other.state !== 'unknown' && includes(other.view.held, entry));
   }
 
-  /** Notes that a domain may have leased the address of an entry, so that it keeps its hold, or gets one before a restore ends. */
+  /**
+   * Notes that a domain may have leased an entry's address. The domain then keeps its hold on the address, or requests one while this host
+   * is recovering from a restore.
+   */
   async #leaveTo(domain: VmRecord | undefined, entry: DhcpEntry): Promise<void> {
     if (!domain) return;
     await this.#options.records.change(domain.id, (current) => withPossibleLease(current, entry));
@@ -343,7 +356,7 @@ export class ServiceReconciler {
   }
 }
 
-/** The addresses whose holds a restore has lost. */
+/** Returns the addresses that need a hold, but have none in the restored backup. */
 function lostHoldsOf(record: VmRecord): Remembered[] {
   return record.view.awaited === 'this_host' ? unprotectedOf(record) : [];
 }
@@ -386,7 +399,8 @@ function causeOf(refusal: ApiError | undefined, { vrf, ip, mac }: Remembered, al
 }
 
 function recoveryOf({ mac, network, vrf, ip, nic, name, isTaken }: ServedEntry, record: VmRecord) {
-  // Fall back to the record's name: an entry loses its name when a recovery is refused, as by a new service that still lacks the network.
+  // Fall back to the record's host name, because an entry loses its name when the service refuses to register it. That happens, for
+  // example, if a new service does not have the network yet.
   const hostname = name ?? (isTaken && record.hostname);
   const isNameValid = nic !== '' && !nic.includes('#');
   return {

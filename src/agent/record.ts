@@ -1,6 +1,6 @@
 import type { DhcpEntry, HostVm } from '../api/schemas/hosts.ts';
 
-/** The epoch of a VM that has never started. */
+/** The epoch of a VM that has never started. An epoch is a number that orders a VM's starts and migrations; see service/hosts/epoch.ts. */
 const NO_START = 0;
 
 /** `unknown`: the service places the VM on this host, but the hypervisor has not reported it. */
@@ -42,7 +42,7 @@ export interface ForcedStart {
   readonly addresses: readonly VrfAddress[];
 }
 
-/** What the agent knows about a VM. transitions.ts has its changes. */
+/** Everything that the agent knows about a VM. The functions that change a record are in transitions.ts. */
 export interface VmRecord {
   readonly id: string;
   readonly state: VmState;
@@ -50,7 +50,10 @@ export interface VmRecord {
   readonly view: HostVm;
   /** The highest epoch that the VM has had on this host. After a restore, it may be ahead of the view. */
   readonly epoch: number;
-  /** What dnsmasq serves. Besides the entries of the view, a guest keeps the addresses that the pool has lost or taken away. */
+  /**
+   * The entries that dnsmasq serves. Besides those of the view, they include addresses that the pool has lost or taken away, but that the
+   * guest keeps.
+   */
   readonly dhcp: readonly ServedEntry[];
   /** Addresses that are not served, but that the running guest may still have. */
   readonly retired: readonly Remembered[];
@@ -58,8 +61,8 @@ export interface VmRecord {
   readonly unchecked: readonly Remembered[];
   readonly images: readonly Image[];
   /**
-   * The addresses of the last guest that was seen running here, and of later starts. The agent keeps no hold for them, but they may be in a
-   * save file that it does not know about.
+   * The addresses of the last guest that was seen running here, and those given to any start since then. The agent keeps no hold for them,
+   * but they may be in a save file that it does not know about.
    */
   readonly lastRun?: readonly Remembered[] | undefined;
   /** The host name that the hypervisor reported last. */
@@ -82,7 +85,7 @@ export interface VmRecord {
   readonly forcedStarts?: readonly ForcedStart[] | undefined;
   /** Whether the VM has started with the addresses of a peer, and the service does not know that yet; see peers.ts. */
   readonly isBorrowed?: true | undefined;
-  /** Its configuration file in Proxmox. */
+  /** Facts from the VM's configuration file; set only on Proxmox. */
   readonly definition?: {
     readonly vmid: string;
     readonly macs: readonly string[];
@@ -90,7 +93,7 @@ export interface VmRecord {
     readonly startsUnseen: boolean;
     /** Whether a user has disconnected all its bound NICs. */
     readonly isDisconnected?: true;
-    /** Whether it is known by its MACs, as every container is. */
+    /** Whether the guest has no UUID, so that it is identified by its MACs. That is true of every container. */
     readonly lacksUuid?: boolean;
   };
   /** The changes that have not been sent to the service yet. */
@@ -136,7 +139,7 @@ export function isHome({ vm, awaited }: HostVm, host: string): boolean {
   return vm.host === host && vm.migrating_to === null && awaited === undefined;
 }
 
-/** Whether the record shows that this host was the last to have the VM, so that the VM may start without the service. */
+/** Whether the record shows that no other host has run the VM since this one, so that the VM may start without the service. */
 export function ranHereLast({ state, view, news, hasDeparted, isStopUnexplained }: VmRecord, host: string): boolean {
   // A guest that was migrating away and has stopped here is probably running on the target.
   const isHere = view.vm.host === host && view.vm.migrating_to === null;
@@ -151,7 +154,7 @@ export function hasStartedBefore({ epoch }: HostVm): boolean {
   return epoch !== undefined && epoch !== NO_START;
 }
 
-/** Whether the service says that the VM has no addresses, or only those with which no agent has started it. */
+/** Whether the service says that no agent has started the VM with its current addresses, or that the VM has no addresses. */
 export function hasNeverStarted({ epoch }: HostVm): boolean {
   return epoch === NO_START;
 }
@@ -161,7 +164,10 @@ export function isAllocated({ vm }: HostVm, place: VrfAddress): boolean {
   return vm.nics.some(({ addresses }) => includes(addresses, place));
 }
 
-/** Whether the service holds an address for this host when it takes it away. Older services do so only for permanent addresses. */
+/**
+ * Whether an address is *guarded*: if the service takes it from the VM, it creates a *hold*, which keeps the address from other VMs until
+ * this host confirms that no guest has it. Older services guard only permanent addresses.
+ */
 export function isGuarded({ guarded, temporary }: DhcpEntry): boolean {
   return guarded ?? !temporary;
 }

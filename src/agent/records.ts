@@ -70,7 +70,10 @@ export class Records {
     return !this.#unsaved.has(id);
   }
 
-  /** Whether the agent may confirm the holds of a VM and release its addresses. After a crash, an older file would serve them again. */
+  /**
+   * Whether the agent may confirm a VM's holds and release its addresses. The record must be on disk first, because after a crash the agent
+   * would serve the addresses again from the older file.
+   */
   mayGiveUp(id: string): boolean {
     return this.areChecked && this.isSaved(id);
   }
@@ -100,7 +103,8 @@ export class Records {
 
   /** Returns a changed record with its derived fields updated (the epoch and the memory of guests), without storing it. */
   follow(before: VmRecord, changed: VmRecord): VmRecord {
-    // The previous run of the agent may have allowed a start that it could not write.
+    // Until the hypervisor has been asked, a stopped VM may in fact be running: the agent's previous run may have allowed a start that it
+    // could not save.
     const after = this.areChecked ? changed : withPossibleRun(before, changed);
     return withMemory(before, withEpochOfView(after), this.#options.hasHypervisor);
   }
@@ -132,7 +136,8 @@ export class Records {
       await this.#write(record);
     } catch (error) {
       const added = addedOf(changed, this.#current(id));
-      // Running guests would lose the entries that dnsmasq still has from the lost cache.
+      // Fail while a lost cache is being rebuilt. Otherwise, the rebuilt cache would lack these entries, and dnsmasq would stop serving
+      // them to running guests.
       if (added.length > 0 && !book.isComplete) throw error;
       const { message: cause } = error as Error;
       if (this.#unsaved.size === 0) log.warn(`${cause}. ${EFFECT_OF_UNSAVED}`);
@@ -154,7 +159,7 @@ export class Records {
   /** Call it before a start. If the VM has no addresses yet, its record is kept until {@link endAttempt}; see attempts.ts. */
   beginAttempt(vmId: string): Promise<void> {
     return this.lock(vmId, async (record) => {
-      // After the loss of the cache, the agent claims all VMs of its host anyway.
+      // No attempt is needed while a lost cache is being rebuilt, because the agent then treats all VMs of its host as its own.
       if (record.view.vm.nics.length > 0 || !this.#options.book.isComplete) return;
       this.attempts.add(record.id);
       await this.put(isLive(record) ? record : withoutPreviousGuest(record));

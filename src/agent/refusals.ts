@@ -1,11 +1,11 @@
-// The errors by which the service refuses something. Any other error counts as no answer: it may come from a proxy, or concern only the
-// token, the URL, or the health of the service.
+// Tells the service's refusals from other errors. Any other error is treated as if the service had not answered, because it may come from a
+// proxy, or concern only the token, the URL, or the health of the service.
 import { ApiError } from '../client/client.ts';
 import type { ErrorCode } from '../errors.ts';
 
 /**
- * The HTTP status with which every release of the service refuses a second guest, another VM's address or MAC, and a clone. The status
- * alone counts as a refusal, because some proxies replace the bodies of errors.
+ * The HTTP status with which every release of the service refuses a second guest of a VM, another VM's address or MAC, and a cloned host.
+ * The status alone counts as a refusal, because some proxies replace the bodies of errors.
  */
 export const CONFLICT = 409;
 
@@ -26,7 +26,7 @@ const OF_AN_ADDRESS: ReadonlySet<string> = new Set<ErrorCode>([
   'network_not_found',
 ]);
 
-/** Whether a VM must not start from the cache. */
+/** Whether an error is the service's refusal of a start, so that the VM must not start from the cache either. */
 export function refusesStart(error: ApiError): boolean {
   const { status, code, details } = error;
   if (code === 'host_conflict') return refusesMachine(error);

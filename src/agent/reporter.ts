@@ -35,7 +35,7 @@ interface ReporterOptions {
   readonly state: () => HostState;
   readonly peers: () => Peers | undefined;
   readonly ownAddresses: () => string[];
-  /** Returns the time of the last restore after which all VMs have been compared with the pool, if any. */
+  /** Identifies, by its time, the last restore of a backup for which the agent has finished comparing all its VMs with the pool. */
   readonly checkedAfter: () => string | undefined;
   /** Returns the addresses that the pool has refused to register, or undefined while that is not known yet. */
   readonly disputed: () => DisputedAddress[] | undefined;
@@ -82,7 +82,7 @@ export class Reporter {
     return this.#inventory !== this.#reportedInventory;
   }
 
-  /** Adds the guests in the hypervisor's files to the following reports. */
+  /** Sets the inventory, the list of guests in the hypervisor's configuration files, which all following reports include. */
   setInventory(guests: ConfiguredGuest[]): void {
     if (JSON.stringify(guests) !== JSON.stringify(this.#inventory)) this.#inventory = guests;
   }
@@ -182,7 +182,7 @@ export class Reporter {
     return response;
   }
 
-  /** Warns of unprotected static addresses. Only the fallback reports for a service that refuses the inventory include this. */
+  /** Returns a warning if a guest's static address is unprotected. It is sent only to a service that is too old to accept the inventory. */
   #problemsWithoutInventory(): string[] {
     const { book } = this.#options;
     const exposed = this.#inventory
@@ -194,11 +194,11 @@ export class Reporter {
     ];
   }
 
-  /** How far this host has recovered from a restore. */
+  /** Returns the fields of a report that say how far this host has recovered from the restore of a backup. */
   #recovery(): Pick<HostReport, 'recovered_from' | 'disputed'> {
     const [restored_at, addresses] = [this.#options.checkedAfter(), this.#options.disputed()];
     if (restored_at === undefined || !addresses || addresses.length > MAX_KEPT) return {};
-    // A dead peer may have left offers of addresses that the backup lacks.
+    // Wait until the shared files of dead peers are removed, because they may offer addresses that the backup lacks; see peers.ts.
     if (this.#hasDeadPeer && this.#options.peers()?.cleanedAfter !== restored_at) return {};
     return addresses.length === 0 ? { recovered_from: restored_at } : { disputed: { restored_at, addresses } };
   }

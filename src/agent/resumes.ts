@@ -15,7 +15,7 @@ interface Resume {
 }
 
 /**
- * Call it before the service gives the VM any new address.
+ * Refuses to resume a saved guest if the agent cannot tell which addresses it has. Call it before the service gives the VM any new address.
  *
  * @throws PoolError `address_mismatch` if it is unknown which address a NIC of the guest has
  */
@@ -38,7 +38,8 @@ async function isTraced(record: VmRecord, { isFromFile, hasKeptAllAddresses }: R
     if (hasUnseenRun(record)) return true;
     if (!mayHaveMissedSave(record)) return false;
   }
-  // The agent keeps the holds of every save that the hypervisor lists, but it may have missed a user's file.
+  // A saved state that the hypervisor lists is safe, because the agent keeps its holds. The agent may have missed a user's file, so that is
+  // safe only if the VM has never lost an address.
   return !isFromFile || (await hasKeptAllAddresses());
 }
 
@@ -59,7 +60,7 @@ function mayHaveMissedSave(record: VmRecord): boolean {
  */
 export function refuseLostAddress(record: VmRecord, resumes: boolean | undefined, book: AddressBook): void {
   for (const image of record.images.filter((each) => resumes !== false || !isSaved(each))) {
-    // The service tells a host nothing about a network that it no longer serves.
+    // Skip networks that this host no longer serves, because the service sends it no allocations or holds for them.
     const ip = image.addresses.find((address) => book.includes(address) && !isProtected(record, address))?.ip;
     if (ip !== undefined) throw new PoolError('address_mismatch', lostText(image, ip), { ip });
   }

@@ -14,9 +14,9 @@ interface Guest {
   readonly confirmed?: LocalVm;
   /** When the guest started, if it did so without the service; milliseconds since 1970. */
   readonly startedAt?: number | undefined;
-  /** The last restore after which the guest has been compared with the pool. */
+  /** Identifies, by its time, the last restore of a backup for which the guest has been compared with the pool. */
   registeredAfter?: string | undefined;
-  /** Whether that restore may still give the VM to another host. */
+  /** Whether the guest may still need to claim its VM, because the restored pool may place the VM on another host. */
   mayClaim?: boolean;
 }
 
@@ -55,7 +55,9 @@ export class RunningGuests {
     if (guest) Object.assign(guest, { registeredAfter: restoredAt, mayClaim: true });
   }
 
-  /** Returns when a guest started without the service, if it may claim its VM because of a restore. */
+  /**
+   * Returns the start time of a guest that started without the service and may need to claim its VM after a restore; otherwise undefined.
+   */
   claimOf(id: string): number | undefined {
     const guest = this.#guests.get(id);
     return guest?.mayClaim ? guest.startedAt : undefined;

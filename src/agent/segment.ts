@@ -25,7 +25,7 @@ const GRACE_MS = 120_000;
 const SLOW =
   'dnsmasq has not confirmed a change in time. Check that it is neither stopped nor overloaded, and that no firewall drops UDP port 53';
 
-/** What is served at an address. */
+/** The DHCP and DNS data that dnsmasq serves for an address. */
 export type ServedContent = Omit<DnsmasqEntry, 'ip' | 'subnet'>;
 
 type ServedSubnet = DnsmasqSubnet & Pick<ServedNetwork, 'ranges'>;
@@ -45,7 +45,7 @@ export class Segment {
   #subnets: readonly ServedSubnet[] = [];
   /** The subnets of other segments whose names this one serves too. */
   #siblings: readonly ServedSubnet[] = [];
-  /** Why the service does not give us some networks of the binding. */
+  /** The service's reasons why it cannot resolve some of the binding's networks. */
   #unresolved: readonly string[] = [];
 
   constructor(binding: Binding, dnsmasq: SegmentDnsmasq, log: DnsmasqLog) {
@@ -80,7 +80,7 @@ export class Segment {
     return this.#dnsmasq.isNew;
   }
 
-  /** What keeps dnsmasq from serving the networks, each with its remedy. */
+  /** The faults that keep dnsmasq from serving the networks, each with its remedy. */
   get faults(): Fault[] {
     const cidrs = this.#networks.map(({ cidr }) => cidr);
     return faultsOf(this.#dnsmasq, this.keeper.problem, cidrs);
@@ -174,7 +174,10 @@ export class Segment {
     return true;
   }
 
-  /** Makes this segment answer for the networks of others that have the same DNS domain, VRF, and tenant. It needs a {@link replace}. */
+  /**
+   * Makes this segment also serve the DNS names of other segments' networks that have the same DNS domain, VRF, and tenant. Call
+   * {@link replace} afterwards.
+   */
   shareNamesWith(segments: readonly Segment[]): void {
     const others = segments.flatMap((segment) => (segment === this ? [] : segment.networks));
     this.#siblings = others.flatMap((other) => {

@@ -27,7 +27,10 @@ const Binding = Type.Object(
         { description: 'a JSON object such as {"bridge":"vmbr0","tag":20}' },
       ),
     ),
-    /** On Proxmox: whether a NIC that reaches the VLAN by another name is left alone, unless it has a static IPv4 address. */
+    /**
+     * On Proxmox: if true, a NIC that reaches this binding's VLAN by another name, such as an SDN vnet, is served only if it has a static
+     * IPv4 address.
+     */
     exact_name: Type.Optional(Type.Boolean({ description: 'true or false' })),
     /** The networks in which each NIC gets an address. By default, dnsmasq serves all networks of the VRF that enforce unique MACs. */
     networks: Type.Optional(

@@ -64,7 +64,7 @@ export interface Served {
 interface StartOptions {
   /** Takes the VM from another host, and lets it resume with any address. The VM starts even if the service refuses. */
   readonly force?: boolean | undefined;
-  /** Only takes the VM from another host, which is known not to run it. */
+  /** Takes the VM from another host that is known not to run it. Unlike `force`, this overrides no other check. */
   readonly takesOver?: boolean | undefined;
   /** A peer's addresses, which are used if the service is unreachable and the cache is not newer. */
   readonly loan?: Loan | undefined;
@@ -72,7 +72,7 @@ interface StartOptions {
   readonly resumes?: boolean | undefined;
   /** Whether the saved state may be in a user's file, which the hypervisor does not track. */
   readonly isFromFile?: boolean;
-  /** Whether the guest is not about to boot, because it is stopped or was found running. */
+  /** True if the request does not precede a boot: the guest is stopped, or was found already running. */
   readonly isUnseen?: boolean | undefined;
 }
 
@@ -125,7 +125,7 @@ export class Starts {
     return this.#serve(vm, { reason: 'migrate' });
   }
 
-  /** Serves further NICs of a VM that runs. For those that are served already, it sends no request. @throws as {@link start} */
+  /** Serves additional NICs of a running VM. If all of them are served already, it sends no request. @throws as {@link start} */
   addNic(vm: LocalVm): Promise<Served> {
     return this.#serve(vm, { reason: 'attach' });
   }
@@ -176,7 +176,8 @@ export class Starts {
     const stopped = isRestart ? records.follow(stored, withoutPreviousGuest(stored)) : stored;
     const before = resumes ? withResumedImage(stopped) : stopped;
     if (force) return this.#force(stored, before, vm, intent);
-    // After `host replace`, only a report makes the cache usable again, and the next regular one may be seconds away.
+    // The cache is marked as another machine's. After `ippool host replace`, a successful report clears that mark, so send one now instead
+    // of waiting for the next regular report.
     if (ownership.isForeign)
       await within(
         PATIENCE_MS,
@@ -189,7 +190,7 @@ export class Starts {
         isFromFile,
         hasKeptAllAddresses: () => this.#hasKeptAllAddresses(vm),
       });
-    // After a crash in the middle of the request, this lets us abort the migration that the service may have begun.
+    // Save the state first, so that after a crash during the request, the agent can abort the migration that the service may have begun.
     if (reason === 'migrate') await records.putDurably(asIncoming(before));
     try {
       const { record, isCached } = await this.#obtain(before, vm, intent);
@@ -215,7 +216,9 @@ export class Starts {
   }
 
   /**
-   * Serves a forced start: from the service if possible, or else from this host's record. @param before the record without its last guest
+   * Serves a forced start: from the service if possible, or else from this host's record.
+   *
+   * @param before the record after any previous guest has been marked as stopped
    */
   async #force(
     stored: VmRecord,
@@ -256,7 +259,7 @@ export class Starts {
   async #confirm({ dhcp }: VmRecord, nic: LocalNic): Promise<string | undefined> {
     const segment = this.#segmentOf(nic);
     const entries = dhcp.filter((entry) => entry.mac === nic.mac && segment.includes(entry));
-    // Without any entry, a forced start must still wait until dnsmasq has forgotten the former ones.
+    // Wait even if the NIC has no entries, as after a forced start, because dnsmasq must have forgotten its former entries.
     const failure = await segment.confirm(entries);
     if (entries.length > 0) return failure;
     return `DHCP does not serve ${nic.mac}: check with ippool search ${nic.mac} that only one VM has this MAC`;
@@ -319,15 +322,16 @@ export class Starts {
     const { hosts, host, book, reporter, reconciler, now } = this.#options;
     let [epoch, seen] = [Math.max(before.epoch, before.view.epoch ?? 0), before.view.epoch];
     const declare = async () => {
-      // The guest may have stopped meanwhile, and another one may have started elsewhere.
+      // Never force after the hook has given up, because the guest may have stopped since then, and the VM may have started on another
+      // host.
       if (request.force && now() > deadline) throw new PoolError('store_unavailable', 'The hook has stopped waiting');
       // End a pending migration to this host first, because the service would treat any start here as that migration.
       const migration = reconciler.outcomeOf(before);
       if (migration) epoch = (await hosts.updateVm(host, before.id, { migration }, { epoch: seen })).epoch ?? epoch;
       return hosts.declareVm(host, before.id, request, { epoch });
     };
-    // The service cannot tell an outdated epoch from a delayed request, and refuses both. A hook is still waiting, so this request is not a
-    // delayed one: retry it with the current epoch.
+    // The service refuses a request with an outdated epoch, because it may be an old request that was delayed. This request is current,
+    // since a hook is still waiting for it, so retry it with the current epoch.
     const catchUp = (error: unknown, attempt: number) => {
       const current = currentEpochOf(error);
       if (current === undefined || attempt === ATTEMPTS || isLate?.()) return undefined;
@@ -335,8 +339,8 @@ export class Starts {
       return 0;
     };
     await reporter.reportNewAddresses();
-    // Report the guests first. Unless the service knows that the original is here (it may have started from the cache), it may link a
-    // clone.
+    // For a clone, report the running guests first. The original may have started from the cache, and unless the service knows that it is
+    // here, the service may link the clone to the original's addresses (see pool/owner/link.ts).
     if (this.#isClone(before, request)) await this.#options.guests.reportNow();
     const view = await retry(() => reporter.registered(declare), catchUp);
     const isServed = ({ mac }: { readonly mac: string }) =>
@@ -380,7 +384,10 @@ export class Starts {
     }
   }
 
-  /** Refuses an address that a running guest of another VM has. The pool gives one away only after data loss or a wrong `declare-dead`. */
+  /**
+   * Refuses an address that a running guest of another VM has. The pool reassigns such an address only after data loss or a wrong
+   * `declare-dead`.
+   */
   #refuseUsed({ id, dhcp }: VmRecord): void {
     for (const entry of dhcp) {
       const user = this.#options.book.userOf(entry);

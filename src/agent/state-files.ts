@@ -9,9 +9,9 @@ import { isGuarded, type VmRecord } from './record.ts';
  */
 const VERSION = 2;
 /**
- * The version for the record of a Proxmox guest without a UUID. The format is the same, but the number makes an older agent discard the
- * file. That agent cannot see such a guest, and would release its addresses while it runs; without the record, it keeps them as it does for
- * a VM that is yet to be defined.
+ * The version for the record of a Proxmox guest without a UUID. The format is the same as in version 2, but the higher number makes an
+ * older agent discard the file. An older agent cannot see such a guest, so with the record it would release the addresses of a running
+ * guest. Without the record, it keeps them, as it does for any VM that is not defined yet.
  */
 const VERSION_WITHOUT_UUID = 3;
 

@@ -37,7 +37,7 @@ export const STATE_FILES = {
 /** A file name has at most 255 bytes. */
 const MAX_STEM = 255 - '.json.tmp'.length;
 
-/** What dnsmasq serves besides the VMs of this host. */
+/** The cached networks and DNS names, which dnsmasq serves in addition to the VMs of this host. */
 export interface SavedNetworks {
   /** The networks of each binding, keyed by its dnsmasq folder. */
   readonly networks: Readonly<Record<string, readonly ServedNetwork[]>>;
@@ -59,7 +59,9 @@ export interface CacheOwner {
 /** What the agent needs of its state folder. */
 export type AgentFolder = Pick<StateFolder, keyof StateFolder>;
 
-/** What an agent remembers, so that it works while the service is unreachable. Each file is replaced atomically and durably. */
+/**
+ * Stores the agent's cache on disk, so that the agent works while the service is unreachable. Each file is replaced atomically and durably.
+ */
 export class StateFolder {
   readonly #dir: string;
   readonly #lock: number;
@@ -115,8 +117,8 @@ export class StateFolder {
   }
 
   /**
-   * Marks a file that could not be replaced, so that the next run of the agent does not start its VM without the service. It only
-   * renames the file, which needs no free space. If even that fails, nothing more can be done.
+   * Marks a VM's file as outdated after a failed write, or removes that mark. With the mark, the next run of the agent does not start the
+   * VM without the service. This only renames the file, which needs no free space. If even that fails, nothing more can be done.
    */
   async setOutdated(id: string, isOutdated: boolean): Promise<void> {
     if (isOutdated === this.#outdated.has(id)) return;
@@ -152,7 +154,10 @@ export class StateFolder {
     closeSync(this.#lock);
   }
 
-  /** A damaged file counts as lost: the agent gets its content from the service and the hypervisor again. */
+  /**
+   * Reads a file, or returns undefined if it is missing or damaged. Either way, the agent gets its content from the service and the
+   * hypervisor again.
+   */
   #read(name: string, kind: keyof typeof READERS): unknown {
     const path = join(this.#dir, name);
     try {

@@ -70,7 +70,7 @@ export class StatusCollector {
     this.#options = options;
   }
 
-  /** What the socket of the agent shows to `ippool doctor` and `ippool setup`. */
+  /** Returns the status that `ippool doctor` and `ippool setup` read from the agent's socket. */
   local(): AgentStatus {
     const { settings, client, records, book, follower, reconciler, forced, monitor, replies } = this.#options;
     const { isConnected, problem } = follower;
@@ -102,7 +102,7 @@ export class StatusCollector {
     };
   }
 
-  /** What the agent reports to the service. */
+  /** Returns the state of this host for a report to the service. */
   forService(): HostState {
     const { settings, records, book, reconciler, forced, guests, unservedNics, vms } = this.#options;
     const peers = this.#options.peers();
@@ -135,7 +135,10 @@ export class StatusCollector {
     return [...new Set([...served, ...all])].slice(0, MAX_ADDRESSES);
   }
 
-  /** Lists every hold that is not about to be confirmed, because a fenced group treats a host that does not answer as dead. */
+  /**
+   * Lists every hold of a VM that the agent is not about to confirm. In a fenced group, the service treats a host as dead if it neither
+   * confirms a hold nor reports that it keeps it; see service/hosts/takeovers.ts.
+   */
   #keptOf(record: VmRecord): HostState['kept'] {
     const { records } = this.#options;
     const unchecked = (id: string) => ({ id, by: 'unchecked' as const });

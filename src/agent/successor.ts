@@ -1,4 +1,5 @@
-// Keeps the agent with the service that has replaced its former one; see succession/file.ts.
+// After `ippool setup server --restore`, keeps the agent from returning to the old service. A recovered service has a higher *rank* than
+// the service that it replaces, and sends its rank in a response header; see succession/file.ts.
 import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import type { Readable } from 'node:stream';
@@ -14,11 +15,11 @@ import { type AgentSettings, serversOf } from './settings.ts';
 const UNAVAILABLE = 503;
 const FIRST_SERVER_ERROR = 500;
 
-/** Treats the answers of a service as missing once the agent has seen a service with a higher rank. */
+/** Wraps `fetch`, and treats a service as unreachable once the agent has seen another service with a higher rank. */
 export class SuccessorGuard {
   readonly #inner: Fetch;
   readonly #path: string;
-  /** The saved rank counts only for the same URLs and CA. After an operator has changed them, the agent starts anew. */
+  /** A hash of the configured URLs and CA. The saved rank is ignored once an operator has changed either of them. */
   readonly #connection: string;
   #rank: number;
   #savedRank: number;
@@ -44,7 +45,7 @@ export class SuccessorGuard {
     const { code, details } = apiErrorOf(response, text);
     const successor = String(details.successor);
     if (code === 'service_replaced' && canLearnFrom(successor) && this.#nodes.isDirect(url)) {
-      // If the successor is down, the agent stays, because the replaced service may name another one later.
+      // Switch only if the successor is ready. Otherwise, keep asking the replaced service, which may name another successor later.
       const [ready] = await readyNodes([successor], this.#checked);
       if (ready !== undefined) this.#nodes.replace(ready);
     }
@@ -83,7 +84,10 @@ export class SuccessorGuard {
   }
 }
 
-/** The error of a proxy has no rank, and a service that is loading may not know its rank yet. */
+/**
+ * Whether a response should carry the rank header. Two kinds of error may lack it: those from a proxy, which have no request ID, and server
+ * errors (5xx), because a service that is still loading may not know its rank.
+ */
 function mustHaveRank({ ok, status, headers }: FetchResponse): boolean {
   return ok || (status < FIRST_SERVER_ERROR && headers.get('x-request-id') !== null);
 }

@@ -37,10 +37,10 @@ import {
   type VrfAddress,
 } from './record.ts';
 
-/** How many forced starts of one VM wait for the service. Older ones are dropped. */
+/** The maximum number of unreported forced starts that are kept for one VM. Older ones are dropped. */
 const MAX_UNREPORTED = 20;
 
-/** What has become of a guest that has stopped. */
+/** The reason why a guest has stopped. */
 export type GuestEnding = 'migrated' | 'saved' | 'ended';
 
 interface Guest {
@@ -60,7 +60,10 @@ export function asIncoming(record: VmRecord): VmRecord {
   return { ...record, state: 'incoming' };
 }
 
-/** Applies a hook's description of a starting VM. The request to the service carries the VM's news, so only removed NICs remain as news. */
+/**
+ * Applies a hook's description of a starting VM. Pending changes (`news`) are cleared, because the start request carries them; only the
+ * removals of NICs remain to be sent.
+ */
 export function asStarted(record: VmRecord, { hostname, macs }: Guest, isMigrating: boolean): VmRecord {
   const removedMacs = record.news.removedMacs?.filter((mac) => !macs.includes(mac)) ?? [];
   return {
@@ -72,7 +75,7 @@ export function asStarted(record: VmRecord, { hostname, macs }: Guest, isMigrati
   };
 }
 
-/** The service has allowed the start. @param kept the entries that the guest keeps besides those of the view */
+/** Applies the service's response to a start that it has allowed. @param kept the entries that the guest keeps besides those of the view */
 export function asAdmitted(started: VmRecord, view: HostVm, kept: readonly ServedEntry[]): VmRecord {
   return {
     ...started,
@@ -84,16 +87,17 @@ export function asAdmitted(started: VmRecord, view: HostVm, kept: readonly Serve
   };
 }
 
-/** The VM starts without the service, so its news is kept for later. */
+/** Applies a start from the cache. The pending changes (`news`) are kept until the service can be reached. */
 export function asStartedFromCache(started: VmRecord, { hostname, news }: VmRecord): VmRecord {
   const isRenamed = started.hostname !== hostname;
   return { ...onlyGuarded(started), news: { ...news, ...(isRenamed && { isRenamed }) } };
 }
 
 /**
- * The VM starts with the addresses of a peer; see peers.ts.
+ * Applies a start with addresses that are borrowed from a peer; see peers.ts.
  *
- * @param now milliseconds since 1970. As the epoch, it lets this start win against the lender's last one after a restore
+ * @param now milliseconds since 1970. The epoch is raised to at least this, so that after a restore, this start wins against the peer's
+ * last start of the VM
  */
 export function withLoan(started: VmRecord, view: HostVm, now: number): VmRecord {
   return {
@@ -116,7 +120,9 @@ export function asForced(record: VmRecord): VmRecord {
   return { ...record, isForced: true };
 }
 
-/** The VM runs with only some of its entries. The others are removed from the view too, or the next change would serve them again. */
+/**
+ * Marks a VM as running with only the given entries. The others are removed from the view too, or the next change would serve them again.
+ */
 export function asRunningWithOnly(record: VmRecord, dhcp: readonly ServedEntry[]): VmRecord {
   const { view } = onlyGuarded(record);
   const isKept = (place: VrfAddress) => includes(dhcp, place) || !includes(view.dhcp, place);
@@ -129,7 +135,7 @@ export function asRunningWithOnly(record: VmRecord, dhcp: readonly ServedEntry[]
   };
 }
 
-/** Adds a start to those that the service has yet to learn of. @param at milliseconds since 1970 */
+/** Queues a forced start for reporting to the service. @param at milliseconds since 1970 */
 export function withForcedStart(record: VmRecord, at: number, macs: readonly string[]): VmRecord {
   const start = { at, macs, addresses: addressesInUse(record) };
   return { ...record, isForced: true, forcedStarts: [...(record.forcedStarts ?? []), start].slice(-MAX_UNREPORTED) };
@@ -202,7 +208,7 @@ export function withView(record: VmRecord, view: HostVm): VmRecord {
   return { ...record, view };
 }
 
-/** The VM may have left this host or lost an address since the record was written, so only the service can let it start. */
+/** Makes a VM need the service for its next start, because it may have left this host or lost an address since the record was written. */
 export function asOutdated(record: VmRecord): VmRecord {
   const { view, state, news } = record;
   // An incoming guest counts as being on this host even if the view names no host. It may have left again, so flag the record as well.
@@ -212,11 +218,12 @@ export function asOutdated(record: VmRecord): VmRecord {
 }
 
 /**
- * Raises the epoch by one, so that a running guest wins after a restore. One is enough: a move without a start leaves two hosts with the
- * same epoch, whereas any later start has a far higher epoch. The new epoch also makes the agent register the guest's addresses again, so
- * it is not raised if the restored pool gives the VM different addresses, or if the guest is about to migrate away.
+ * Raises the epoch by one, so that after a restore, the host that runs the guest wins the VM. One is enough to break the tie between two
+ * hosts after a move without a start, and any later start still wins, because its epoch is far higher. The new epoch also makes the agent
+ * register the guest's addresses again. It is therefore not raised if the restored pool gives the VM different addresses, or if the guest
+ * is about to migrate away.
  *
- * @param record with the last view from before the restore
+ * @param record the record, which still has the last view from before the restore
  */
 export function withEpochOfRunningGuest(record: VmRecord, restored: HostVm): VmRecord {
   const own = record.dhcp.filter((entry) => !entry.isTaken && isGuarded(entry));
@@ -232,8 +239,8 @@ export function withEpochOfView(record: VmRecord): VmRecord {
 }
 
 /**
- * Records why the pool knows of a run on this host that the agent has not seen: a lost cache or a restored backup. The cause is decided
- * once, and kept. If neither applies, a user has entered the VM for this host or moved it here.
+ * If the pool says that a VM has run on this host, but the agent has not seen that, records the cause: a lost cache or a restored backup.
+ * The flag is never cleared. If neither cause applies, a user has entered the VM for this host or moved it here.
  */
 export function withCauseOfUnseenRun(
   record: VmRecord,
@@ -246,12 +253,17 @@ export function withCauseOfUnseenRun(
   return view.awaited === 'this_host' && isEmptyRecord(record) ? { ...record, isFromBackup: true } : record;
 }
 
-/** The service knows of no migration after the guest's stop, so the guest cannot have left. */
+/**
+ * Clears `isStopUnexplained`. Use it when the service knows of no migration since the guest stopped, so that the guest cannot have left.
+ */
 export function asStayed(record: VmRecord): VmRecord {
   return { ...record, isStopUnexplained: undefined };
 }
 
-/** The service has placed the VM on this host, or the epochs decide after a restore. */
+/**
+ * Clears `isBorrowed`. Use it when the service has placed the VM on this host, or after a restore, when the epochs decide which host gets
+ * the VM.
+ */
 export function withLoanSettled(record: VmRecord): VmRecord {
   return { ...record, isBorrowed: undefined };
 }

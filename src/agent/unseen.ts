@@ -7,7 +7,7 @@ export function isOnlyInBackup({ isFromBackup, state, view }: VmRecord): boolean
   return isFromBackup === true && state === 'unknown' && view.vm.nics.length > 0;
 }
 
-/** Whether a VM has had its addresses since a start that this agent has not seen, whatever the cause. */
+/** Whether the service says that a VM may have started with its current addresses, although the hypervisor has never reported the VM. */
 export function hasUnseenRun({ state, view }: VmRecord): boolean {
   return state === 'unknown' && !hasNeverStarted(view);
 }

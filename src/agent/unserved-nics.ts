@@ -4,8 +4,8 @@ import type { Segment } from './segment.ts';
 import type { LocalVm } from './local-vm.ts';
 
 /**
- * Tracks the NICs of this host's guests that have no address, for example because their MAC belongs to another VM. Such a NIC may lease
- * that VM's address from any host, so the service must know about the guest before it frees the address.
+ * Tracks the NICs of this host's guests that have no address, for example because their MAC belongs to another VM. Such a NIC may get the
+ * other VM's address by DHCP from any host, so the service must know about the guest before it frees the address.
  */
 export class UnservedNics {
   readonly #records: Records;

@@ -48,7 +48,7 @@ export function findLocalVms({ records, book, guests, settings }: Agent, text: s
   });
 }
 
-/** Assumes that the VM has the same NICs as at its last start. */
+/** Whether a VM could start from the cache, assuming that it has the same NICs as at its last start. */
 function startsFromCache(record: VmRecord, host: string): boolean {
   const { view, dhcp } = onlyGuarded(record);
   const hasAddress = ({ mac }: { readonly mac: string }) =>

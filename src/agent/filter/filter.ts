@@ -52,7 +52,9 @@ export class PortFilter {
   /** The filtered segments, by zone ID. */
   readonly #segments: ReadonlyMap<string, Segment>;
   readonly #mutex = new Mutex();
-  /** The VMs' records. They are updated before those in ../records.ts, so that an address passes the filter before dnsmasq offers it. */
+  /**
+   * The VMs' records. This copy is updated before the one in ../records.ts, so that an address passes the filter before dnsmasq offers it.
+   */
   readonly #records = new Map<string, VmRecord>();
   /** The ports, by name. `#rules` has the same keys. */
   readonly #ports = new Map<string, FilteredPort>();
@@ -100,7 +102,10 @@ export class PortFilter {
     return this.#write();
   }
 
-  /** Resolves when the rules of the VM's ports match its new record. The rules of other ports get its MACs in the next {@link takeUses}. */
+  /**
+   * Resolves when the rules of the VM's ports match its new record. Other ports are checked against the VM's new MACs only after the next
+   * {@link takeUses}.
+   */
   async setRecord(record: VmRecord): Promise<void> {
     if (isEmptyRecord(record)) this.#records.delete(record.id);
     else this.#records.set(record.id, record);
@@ -121,7 +126,7 @@ export class PortFilter {
     for (const [vmId, ports] of guests)
       for (const { binding, ...port } of ports)
         if (binding && isFiltered(binding)) this.#ports.set(port.name, { ...port, vmId, zone: zoneIdOf(binding) });
-    // A write that is under way may be removing the rules of an earlier port with one of these names.
+    // Even if nothing has changed, wait for a write in progress, which may be removing the rules of an earlier port with the same name.
     if (this.#decide(names) || this.#mutex.isLocked()) await this.#write();
   }
 

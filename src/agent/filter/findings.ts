@@ -3,7 +3,10 @@ import { isWrong, type PortUse, type Rules } from './rules.ts';
 
 /** How long a finding is kept after its last packet, in milliseconds. */
 const LIFETIME_MS = 600_000;
-/** A finding is marked as past after this many milliseconds. A guest that still uses the address answers the host's probes sooner. */
+/**
+ * A finding is marked as past this many milliseconds after its last packet. A guest that still uses the address would have answered one of
+ * the host's probes by then.
+ */
 const CURRENT_MS = 90_000;
 /** The limit of findings per port. A router that is not exempt uses many addresses, and must not crowd out other guests' findings. */
 const MAX_PER_PORT = 8;
@@ -24,7 +27,7 @@ export class FilterFindings {
     return [...this.#entries.values()].flatMap((entry) => (entry.zone === (zone ?? entry.zone) ? entry.finding : []));
   }
 
-  /** Whether a use would become a new finding. */
+  /** Whether a violation would become a new finding: it is not listed yet, and the limits leave room for it. */
   isNew(use: PortUse): boolean {
     if (this.#entries.has(keyOf(use)) || this.#entries.size >= MAX_FINDINGS) return false;
     return [...this.#entries.values()].filter((entry) => entry.use.port === use.port).length < MAX_PER_PORT;

@@ -16,7 +16,7 @@ import { doubtOf } from './rules.ts';
 
 const ROUND_MS = 2000;
 
-/** What `ippool doctor` and `ippool setup` learn about the filter of a binding. */
+/** The status of a binding's port filter, for `ippool doctor` and `ippool setup`. */
 export interface FilterStatus {
   readonly problem: string | null;
   /** How many ports are filtered. */
@@ -24,7 +24,7 @@ export interface FilterStatus {
   readonly findings: readonly string[];
   /** The guests that are neither filtered nor exempt. */
   readonly unfiltered: readonly { readonly vm: string; readonly reason: string }[];
-  /** The addresses of this host's VMs that lie beyond the first /96 of their networks. */
+  /** The IPv6 addresses of this host's VMs that the filter does not guard, because they lie beyond the first /96 of their networks. */
   readonly unguarded: readonly string[];
 }
 
@@ -95,7 +95,10 @@ export class FilterMonitor {
     if (follower.isConnected) this.#reportSightings(added);
   }
 
-  /** Reports unblocked addresses as in use on the wire, but only on bindings with `observe`, since only those notice when the use ends. */
+  /**
+   * Reports misused addresses that were not blocked to the service as sightings. This applies only to bindings with `observe`, because only
+   * there does the agent notice when an address is no longer used.
+   */
   #reportSightings(findings: readonly FilterFinding[]): void {
     const { hosts, host, book, log } = this.#options;
     const seen = findings.flatMap(({ vrf, ip, mac, blocked }) => {

@@ -15,9 +15,9 @@ export class Nftables {
   /** The rules that were last written, or undefined while the content of the table is unknown. */
   #written: Rules | undefined;
   /**
-   * The stamp of the last change. The set `news` holds this stamp, which is not a valid port name, and the ports that have violated a rule.
-   * One short listing therefore shows whether there is anything to read, and whether somebody has flushed the ruleset or loaded a saved
-   * one.
+   * A random marker that the last change has added to the nftables set `news`. It is not a valid port name. The kernel adds each port that
+   * violates a rule to the same set. One short listing therefore shows whether there are violations to read and, if the marker is missing,
+   * that somebody has flushed the ruleset or loaded a saved one.
    */
   #stamp = '';
   #polls = 0;
@@ -26,7 +26,7 @@ export class Nftables {
     this.#run = nftIn(PATH);
   }
 
-  /** The ports that an earlier agent has left. It fails if there is no table. */
+  /** Reads the ports that an earlier run of the agent has left in the table. It throws if there is no table. */
   async readPorts(): Promise<FilteredPort[]> {
     return parsePorts(await this.#run(`list map ${TABLE} ports`));
   }
@@ -67,7 +67,7 @@ export class Nftables {
     await this.#change(`delete element ${TABLE} news { ${news.join(', ')} }\n`);
     if (news.every((each) => each.startsWith('"/'))) return [];
     const uses: PortUse[] = [];
-    // One run of nft lists only one set correctly.
+    // Run nft once for each set, because it lists only one set correctly in a single run.
     for (const [name, { kind }] of Object.entries(SEEN)) {
       const found = parseUses(await list(`set ${TABLE} ${name}`), kind);
       if (found.length > 0) await this.#run(`flush set ${TABLE} ${name}`);

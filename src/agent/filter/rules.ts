@@ -21,7 +21,7 @@ export interface FilteredPort {
   readonly undecidedIps?: readonly string[];
 }
 
-/** What the filter guards on the segment of one binding. */
+/** The addresses and MACs that the filter guards on the segment of one binding. A filtered port may use them only if they are its own. */
 export interface FilterZone {
   readonly id: string;
   readonly vrf: string;
@@ -32,7 +32,7 @@ export interface FilterZone {
   /** The MACs of the NICs that get their IPv4 addresses from that server. */
   readonly routerMacs: ReadonlySet<string>;
   readonly macs: ReadonlySet<string>;
-  /** The subset of `macs` whose owners have a guest on this host. */
+  /** The subset of `macs` whose VMs are running on this host, or migrating to it. */
   readonly liveMacs: ReadonlySet<string>;
   /** The addresses whose owners are known to run on this host. */
   readonly runningIps: ReadonlySet<string>;
@@ -107,13 +107,13 @@ function guardedIn(
   return { ranges: guarded.filter((text) => !routerIps.has(text)), routerIps, routerMacs };
 }
 
-/** Returns a VM's entries, except those taken away and floating addresses, whose virtual MACs move with them. */
+/** Returns a VM's entries, except addresses that the pool has taken away, and floating addresses, whose virtual MACs move between VMs. */
 function fixedEntriesOf({ dhcp, view }: VmRecord): ServedEntry[] {
   const floating = view.vm.nics.flatMap(({ addresses }) => addresses.filter((address) => address.floating));
   return dhcp.filter((entry) => !entry.isTaken && !includes(floating, entry));
 }
 
-/** Why the agent cannot be sure which addresses a running guest may use. */
+/** Returns why the agent cannot be sure which addresses a guest may use, or undefined if it is sure. */
 export function doubtOf(record: VmRecord): string | undefined {
   if (record.forcedStarts ?? record.isBorrowed) return 'the service has not confirmed the start yet';
   if (record.view.awaited) return 'a backup was restored, and not all hosts have registered their VMs again';
@@ -129,10 +129,12 @@ export function rulesOf(port: FilteredPort, zone: FilterZone, record: VmRecord):
   const held = view.held.filter(({ id }) => !needless.includes(id));
   const macs = [...view.vm.nics, ...dhcp, ...retired].flatMap(({ mac }) => mac ?? []);
   if (zone.macs.has(port.mac) && !macs.includes(port.mac)) {
-    // A user who forces the start accepts the shared MAC, which harms nobody while its owner is stopped.
+    // The port has another VM's MAC, so none of the guarded addresses or MACs is allowed on it. After a forced start it is not filtered
+    // while that other VM is stopped, because the user has accepted the shared MAC, and it harms nobody.
     return record.isForced && !zone.liveMacs.has(port.mac) ? undefined : { ...port, ips: [], macs: [] };
   }
-  // A clone that is configured with the address of its original gets no allocation, so the service says nothing about it.
+  // A clone with the static address of its original gets no allocation, so the service sends no filter data for it. Recognize it here, and
+  // allow it none of the guarded addresses.
   const isClone = !view.filter && macs.length === 0 && port.staticIps?.some((ip) => zone.runningIps.has(ip));
   if (isClone) return { ...port, ips: [], macs: [] };
   if (doubtOf(record) !== undefined) return undefined;

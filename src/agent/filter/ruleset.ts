@@ -6,7 +6,7 @@ import type { FilteredPort, FilterZone, PortRules, PortUse, Rules } from './rule
 
 export const TABLE = 'bridge ippool';
 
-/** The target of a neighbor advertisement, as a number. nft 1.0.6 lacks `icmpv6 taddr`. */
+/** The target address of an IPv6 neighbor advertisement, as a raw payload expression, because nft 1.0.6 lacks `icmpv6 taddr`. */
 const TARGET = '@nh,384,128';
 const SENDER = 'iifname . ether saddr';
 const MAC = /^[\da-f:]{17}$/;
@@ -37,7 +37,7 @@ interface Element {
   readonly rest?: string;
 }
 
-/** nft cannot escape characters, so a port with an unusual name is not filtered. */
+/** Whether a port can be written in an nft script. nft cannot escape characters, so a port with an unusual name is not filtered. */
 export function isExpressible({ name, vmId, mac }: FilteredPort): boolean {
   return /^[\w-]{1,36}$/.test(vmId) && /^[\w.+@=-]{1,15}$/.test(name) && MAC.test(mac);
 }
@@ -135,7 +135,7 @@ function differenceOf(before: Rules, after: Rules): string {
   return commandsOf('delete', only(old, current)) + commandsOf('add', only(current, old));
 }
 
-/** Returns the set elements of the zones and ports that are not the same objects in `other`, keyed by their text. */
+/** Returns the set elements of the zones and ports that differ from those in `other` by object identity. They are keyed by their text. */
 function elementsNotIn({ zones, ports }: Rules, other: Rules): Map<string, Element> {
   const elements: Element[] = [];
   for (const zone of zones.values()) if (other.zones.get(zone.id) !== zone) elements.push(...zoneElementsOf(zone));

@@ -21,7 +21,10 @@ interface ForcedReporterOptions {
   readonly now: () => number;
 }
 
-/** Claims the VMs of forced guests, tells the service of their starts, and watches them for conflicts. */
+/**
+ * Follows up on forced starts: claims each VM for this host (see ../claims.ts), reports the start to the service, and checks for conflicts
+ * while the guest runs.
+ */
 export class ForcedReporter {
   readonly #options: ForcedReporterOptions;
   #problems: readonly string[] = [];
@@ -43,7 +46,8 @@ export class ForcedReporter {
     // A start stays in its record until the claim has been answered, so the claim outlives a restart of the agent.
     const unreported = records.all.filter(({ forcedStarts }) => forcedStarts);
     const answered = await Promise.all(unreported.map((record) => this.#claim(record)));
-    // Check for conflicts next: that needs no write, which a full store or a cluster with an older node would refuse.
+    // Check for conflicts before reporting the starts. The check writes nothing in the service, so it works even if a full store, or a
+    // cluster with an older node, refuses the report.
     const problems = await Promise.all(records.all.map((record) => this.#problemsOf(record)));
     this.#problems = problems.flat();
     for (const record of unreported.filter((_, index) => answered[index]))
@@ -81,7 +85,7 @@ export class ForcedReporter {
     if (!records.isSaved(record.id)) return;
     await this.#send(record, start, Math.max(0, now() - start.at) / 1000);
     await records.change(record.id, (current) => withForcedStartReported(current, start));
-    // The start may have dropped floating addresses that the VM still has.
+    // Reconcile, because the forced start may have stopped serving floating addresses that still belong to the VM.
     await reconciler.reconcile(record.id);
   }
 
@@ -97,7 +101,7 @@ export class ForcedReporter {
         ...(age !== undefined && { age }),
       });
     } catch (error) {
-      // An older service lacks the route. Only the agent's log has the start then.
+      // An older service lacks the route, so the forced start is recorded only in the agent's log.
       if (error instanceof ApiError && error.code === 'route_not_found') return { disputed: [], other_host: null };
       throw error;
     }

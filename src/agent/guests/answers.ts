@@ -7,7 +7,10 @@ import type { Segment } from '../segment.ts';
 import { type Neighbor, readNeighbors } from '../wire/kernel.ts';
 import { attachmentTo, probe } from '../wire/probe.ts';
 
-/** The kernel waits 5 s before it verifies a stale neighbor, and then asks for 3 s; milliseconds. */
+/**
+ * How long to wait for the answer to a probe, in milliseconds. The kernel waits 5 s before it verifies a stale neighbor, and then asks for
+ * 3 s.
+ */
 const ANSWER_MS = 10_000;
 /** How often an address is probed while its guest answers, and otherwise; milliseconds. */
 const [ROUTINE_MS, RETRY_MS] = [300_000, 30_000] as const;

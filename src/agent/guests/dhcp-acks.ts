@@ -1,4 +1,5 @@
-// Notes which DHCP server has given which address to a guest. A guest talks to another server directly, so only the bridge sees that.
+// Notes which DHCP server has given which address to a guest. A guest's exchange with another server bypasses dnsmasq, so it can be seen
+// only on the bridge.
 import type { GuestAddress } from '../../api/schemas/guests.ts';
 import { formatAddress } from '../../net/address.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../time-units.ts';
@@ -15,8 +16,8 @@ const ACK = '0x350105';
 const KEY = `${CHADDR} . ${YIADDR} . ip saddr`;
 
 /**
- * The table's declaration. It drops no packets, and runs after the rules that do. Running it again keeps the content of the set. Answers to
- * DHCPINFORM are skipped, because they have no address.
+ * The table's declaration. The table drops no packets, and its chain runs after the chains that do. Declaring it again keeps the content of
+ * the set. Answers to DHCPINFORM are skipped, because they have no address.
  */
 const DECLARATION = `add table ${ACK_TABLE}
 flush table ${ACK_TABLE}
@@ -75,7 +76,7 @@ export class DhcpAcks {
   }
 }
 
-/** An element looks like `0x525400000001 . 0xa010061 . 10.1.0.1 expires 6d23h59m59s728ms`. */
+/** Parses nft's listing of the set, whose elements look like `0x525400000001 . 0xa010061 . 10.1.0.1 expires 6d23h59m59s728ms`. */
 function parseAcks(listing: string, own: readonly string[], now: number): Map<string, Ack[]> {
   const byMac = new Map<string, Ack[]>();
   for (const [, hex = '', ip = '', server = '', left = ''] of listing.matchAll(
@@ -105,7 +106,7 @@ function parseAcks(listing: string, own: readonly string[], now: number): Map<st
  * @param since when its guest started or arrived here, in milliseconds since 1970
  */
 export function otherLeaseOf(acks: readonly Ack[], ip: string, since: number): OtherLease | undefined {
-  // A guest on another bridge of this host may have the same MAC.
+  // Skip this host's acknowledgements of other addresses, because they may be for a guest with the same MAC on another bridge.
   const last = acks.find((ack) => !ack.isOwn || ack.ip === ip);
   return last && !last.isOwn && last.at >= since ? { server: last.server, ip: last.ip } : undefined;
 }

@@ -24,7 +24,7 @@ import { DhcpAcks } from './dhcp-acks.ts';
 import { type AttachedPort, checkPorts, type PortReport, readPorts } from './ports.ts';
 import { GuestStates } from './states.ts';
 
-/** The pause between rounds, which is longer on a host with more than 1,000 VMs; milliseconds. */
+/** The minimum pause between rounds, and the pause per VM, which takes over on a host with more than 1,000 VMs; milliseconds. */
 const [ROUND_MS, ROUND_MS_PER_VM] = [2000, 2] as const;
 /** The longest pause while reports fail, as they do with an older or overloaded service; milliseconds. */
 const MAX_BACKOFF_MS = 60_000;

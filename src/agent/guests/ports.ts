@@ -46,7 +46,10 @@ export function readPorts(): AttachedPort[] {
   });
 }
 
-/** Guests with the same fault share one message, because the restart of a network cuts off all of them. */
+/**
+ * Checks that the ports of running guests are up and on their bridges. Guests with the same fault share one message, because the restart of
+ * a network cuts off all of them.
+ */
 export function checkPorts(
   ports: readonly AttachedPort[],
   running: readonly VmRecord[],
@@ -80,7 +83,7 @@ export function checkPorts(
 
 type PortFault = readonly [name: string, state: string];
 
-/** Guests on other bridges may have the same MAC, so one working port is enough. */
+/** Reports a fault only if all ports with a NIC's MAC are faulty, because some of them may belong to guests on other bridges. */
 function libvirtFaultOf(ports: readonly AttachedPort[], { bridge }: Binding): PortFault | undefined {
   const faults = ports.map((port) => faultOf(port, bridge));
   return faults.includes(undefined) ? undefined : faults[0];

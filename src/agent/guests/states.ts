@@ -75,7 +75,8 @@ export class GuestStates {
     const lease = this.#leaseOf(addressKeyOf(place), boot);
     const other_lease = state === 'running' ? otherLeaseOf(acks, place.ip, boot?.at ?? 0) : undefined;
     if (other_lease?.ip === place.ip) return { guest: state, lease, other_lease };
-    // dnsmasq keeps the lease of a guest that has turned to another server. A NIC with several addresses leases only one.
+    // If another server has given the guest a foreign address, dnsmasq's lease is outdated, even though dnsmasq keeps it. Another address
+    // of the same VM does not count, because a NIC with several addresses leases only one.
     if (other_lease && !dhcp.some(({ ip }) => ip === other_lease.ip))
       return { guest: state, lease: lease === 'current' ? 'earlier' : lease, other_lease };
     return boot && lease !== 'current' && now - boot.at < BOOT_MS ? { guest: 'booting' } : { guest: state, lease };

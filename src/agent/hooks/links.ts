@@ -1,7 +1,10 @@
 import { isUuid } from '../../pool/owner/uuid.ts';
 import type { Agent, LocalVm } from '../agent.ts';
 
-/** The MACs of the VMs that users have entered for this host, and that no domain is linked to. */
+/**
+ * Returns the MACs of the VMs that users have entered for this host under their own IDs, and that are not linked to a domain's UUID yet;
+ * see pool/owner/link.ts.
+ */
 export function unlinkedMacs(agent: Agent): Set<string> {
   const entered = agent.vms.list().filter(({ id, state }) => state === 'unknown' && !isUuid(id));
   return new Set(entered.flatMap(({ nics }) => nics.map(({ mac }) => mac)));

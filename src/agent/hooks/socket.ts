@@ -8,10 +8,10 @@ import { setImmediate } from 'node:timers/promises';
 import { PoolError } from '../../errors.ts';
 
 /**
- * Gets the body of a request, and resolves with that of the response. The message of its error is shown to the user.
+ * Handles a request: it receives the request's body, and returns the response's body. If it throws, the user sees the error's message.
  *
  * @param hookVersion 1 for a hook that does not state its version
- * @param isForced whether the hook has a permit from `ippool force` for this start. It outlives a restart of the agent
+ * @param isForced whether the hook has a permit from `ippool force` for this start. The permit outlives a restart of the agent
  * @param hasManagedSave whether the hook has found a managed save of a libvirt domain that resumes
  */
 export type Handler = (
@@ -71,7 +71,7 @@ async function answer(request: IncomingMessage, routes: Routes): Promise<[status
  * host that has started it since. A hook that gets no answer leaves a note about any start or stop instead.
  */
 async function hasHungUp({ socket }: IncomingMessage): Promise<boolean> {
-  // The end of the connection follows the request, so the event loop must poll once more.
+  // A closed connection is noticed only after the request has been read, so let the event loop poll for I/O once more.
   await setImmediate();
   await setImmediate();
   return !socket.readable;

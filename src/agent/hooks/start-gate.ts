@@ -18,7 +18,7 @@ import type { Served } from '../starts.ts';
 import { Expiring } from './expiring.ts';
 import { type HypervisorTerms, refusalOf } from './refusal.ts';
 
-/** How long `force` waits for the start that it allows. The hooks in config/ have the same limit. */
+/** How long `ippool force` stays in effect if the VM does not start. The hooks in config/ have the same limit. */
 const FORCE_MINUTES = 5;
 
 const NEW_HARDWARE =

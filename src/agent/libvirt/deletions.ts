@@ -6,7 +6,10 @@ import type { LibvirtHookCalls } from './hook-calls.ts';
 /** How long a hook waits for pending checks. The limit prevents a deadlock if the query to libvirt is itself waiting for that hook. */
 const MAX_WAIT_MS = 2000;
 
-/** The last relevant event of a domain, which may prove a deletion if the domain is missing later. Each event gets a new object. */
+/**
+ * The last relevant event of a domain, which may prove a deletion if the domain is missing later. Each event creates a new object, so that
+ * `beginPass` can recognize newer evidence.
+ */
 interface Evidence {
   readonly event: 'undefined' | 'stopped' | 'saved';
 }
@@ -55,13 +58,18 @@ export class DomainDeletions {
     this.#evidence.clear();
   }
 
-  /** Whether a missing domain was deleted. A transient domain outlives its stop if it has been saved before. */
+  /**
+   * Whether a missing domain was deleted. A stop does not delete a transient domain that has a save file, from which it can be restored.
+   */
   isDeleted({ id, images }: KnownVm): boolean {
     const event = this.#evidence.get(id)?.event;
     return event === 'undefined' || (event === 'stopped' && !images.some(({ kind }) => kind === 'file'));
   }
 
-  /** Call it before a pass. It returns a function to call afterwards, which discards the old evidence except for skipped domains. */
+  /**
+   * Call it before a pass of the reconciler. Call the returned function after the pass: it discards the evidence from before the pass,
+   * except for the domains that the pass has skipped.
+   */
   beginPass(): (skipped: ReadonlySet<string>) => void {
     const before = [...this.#evidence];
     return (skipped) => {

@@ -15,8 +15,8 @@ export interface Definitions {
 }
 
 /**
- * What has become of the guest of an inactive domain. `managed`: it is in a file that libvirt manages. `saved`: it was saved to a file,
- * which may have been deleted. `unknown`: a restart of libvirtd, or a failed start, has erased the reason.
+ * Why the guest of an inactive domain has stopped. `managed`: it is in a file that libvirt manages. `saved`: it was saved to a file, which
+ * may have been deleted. `unknown`: a restart of libvirtd, or a failed start, has erased the reason.
  */
 export type DomainEnding = 'managed' | 'saved' | 'migrated' | 'ended' | 'unknown';
 
@@ -35,24 +35,27 @@ export interface LibvirtDomains {
   /** Returns the definitions of these domains, except any that cannot be read. */
   definitions(uuids: readonly string[]): Promise<ReadonlyMap<string, Definitions>>;
   /**
-   * Returns how the guest of each domain has ended. It omits unreadable domains, and active domains unless they have a managed save, which
-   * outlives a revert.
+   * Returns why the guest of each domain has stopped. It omits unreadable domains and active domains. An active domain with a managed save
+   * is included, because that save survives a revert to a snapshot.
    */
   endings(uuids: readonly string[]): Promise<ReadonlyMap<string, DomainEnding>>;
   /** Returns the snapshots with memory of these domains, except any that cannot be read. */
   snapshots(uuids: readonly string[]): Promise<ReadonlyMap<string, readonly Snapshot[]>>;
-  /** Of these domains, those that certainly do not exist. Unlike `list`, it does not wait for the hooks of other domains. */
+  /** Returns those of the given domains that certainly do not exist. Unlike `list`, it does not wait for the hooks of other domains. */
   missing(uuids: readonly string[]): Promise<string[]>;
-  /** Of these active domains, those without a persistent definition. */
+  /** Returns those of the given active domains that have no persistent definition. */
   transient(uuids: readonly string[]): Promise<ReadonlySet<string>>;
-  /** Of these active domains, those whose guest has started, or has moved to this host. */
+  /** Returns those of the given active domains whose guest has finished starting, or migrating to this host. */
   arrived(uuids: readonly string[]): Promise<ReadonlySet<string>>;
 }
 
 const TIMEOUT_MS = 120_000;
-/** The ID of an inactive domain is negative, or a dash. */
+/** Matches a row of `virsh list`: the UUID, the ID, and the name. The ID of an inactive domain is negative, or a dash. */
 const ROW = /^([0-9a-f-]{36}) (-|-?\d+) (.+)$/s;
-/** An incoming domain is paused with the reason `migrating` or `starting up`. It stays paused if it was paused on the source. */
+/**
+ * Matches the state of a domain that has started or arrived. Until then, it is paused with the reason `migrating` or `starting up`. Other
+ * paused states count as arrived, except `unknown`, because a guest that was paused on the source stays paused.
+ */
 const ARRIVED = /^(?:running \(|paused \((?!migrating|starting up|unknown))/;
 const ENDINGS: Readonly<Record<string, DomainEnding>> = {
   'shut off (saved)': 'saved',
@@ -118,7 +121,8 @@ export function virshDomains(uri: string, PATH: string | undefined, signal: Abor
     snapshots,
 
     async missing(uuids) {
-      // virsh has one message for any failed lookup. If the connection has broken, `hostname` fails or adds other messages.
+      // virsh prints the same error for a missing domain as for any other failed lookup. So `hostname` runs last to test the connection: if
+      // that has broken, the command fails or prints further errors, and no domain counts as missing.
       const script = [...uuids.map((uuid) => `domname ${uuid}`), 'hostname'].join('; ');
       const lines = linesOf((await virsh.run('domname', script, signal)).stderr);
       const missing = uuids.filter((uuid) => lines.includes(`error: failed to get domain '${uuid}'`));
@@ -141,7 +145,7 @@ export function virshDomains(uri: string, PATH: string | undefined, signal: Abor
 export function parseSnapshots(output: string): Snapshot[] {
   return linesOf(output).map((line) => {
     const [, name = line.trim(), time] = SNAPSHOT_ROW.exec(line) ?? [];
-    // virsh prints the local time, and the host's time zone may change.
+    // Convert the time to a timestamp, because virsh prints the local time, and the host's time zone may change.
     return { name, created: time === undefined ? '' : String(Date.parse(time)) };
   });
 }

@@ -18,7 +18,10 @@ export interface LibvirtEventListener {
   event(event: LibvirtEvent): void;
 }
 
-/** Matches an event. Older versions of virsh do not quote the name, which may contain anything but a line break; the rest has no colon. */
+/**
+ * Matches an event. Older versions of virsh do not quote the name, which may contain anything but a line break, so the name ends at the
+ * last colon.
+ */
 const LINE = /^event '(lifecycle|device-added|device-removed)' for domain (?:'(.*)'|(.*)): (\S+) ?([^:]*)$/s;
 
 export function parseEvent(line: string): LibvirtEvent | undefined {

@@ -31,7 +31,7 @@ import { domainPortsOf, localVmOf } from './nics.ts';
  */
 const ANNOUNCEMENT_MS = 30_000;
 const PLUG_MS = 60_000;
-/** How long a start after an offline migration waits for the source, and how often it looks; milliseconds. */
+/** How long a start after an offline migration waits for the source host to hand the VM over, and the polling interval; milliseconds. */
 const [HANDOVER_MS, POLL_MS] = [5000, 50] as const;
 export const HOOK = '/etc/libvirt/hooks/qemu.d/ippool';
 
@@ -70,7 +70,11 @@ export class LibvirtHookCalls {
     this.#agent = agent;
   }
 
-  /** @returns the ticket by which {@link prepare} recognizes this migration */
+  /**
+   * Handles the hook `migrate`.
+   *
+   * @returns a random *ticket*, which is put into the domain's XML so that {@link prepare} recognizes this migration
+   */
   async migrate(domain: DomainDefinition, storedVersion?: string): Promise<string> {
     const migration = { name: domain.name, ticket: randomUUID(), storedVersion, isOffline: false };
     this.#migrations.set(domain.uuid, migration);
@@ -155,8 +159,8 @@ export class LibvirtHookCalls {
   }
 
   /**
-   * Forces a single call, for a hook that stores the permit itself. The force is cleared afterwards, so that a call with nothing to serve
-   * does not pass it on to the next start.
+   * Runs one call as a forced start, for a hook that has stored the permit from `ippool force` itself. The permit is cleared afterwards, so
+   * that the next start is not forced if this call had nothing to serve.
    */
   whileForced<T>(uuid: string, call: () => Promise<T>): Promise<T> {
     this.#agent.gate.force(uuid);
@@ -189,7 +193,10 @@ export class LibvirtHookCalls {
     this.#plugs.delete(`${uuid} ${mac}`);
   }
 
-  /** As `#start`, but notes the attempt first. A transient domain vanishes if its start fails, although the service may have stored it. */
+  /**
+   * Like `#start`, but first records the attempt (see ../attempts.ts). A transient domain vanishes if its start fails, and the agent must
+   * still release any addresses that the service has allocated to it.
+   */
   #attempt(vm: LocalVm, serve: () => Promise<Served>): Promise<Served> {
     const { records } = this.#agent;
     return this.#start(vm, async () => {

@@ -9,7 +9,10 @@ export interface LastBoot {
   write(bootId: string): void;
 }
 
-/** Errors are ignored, because the agent then learns from libvirt that the guests have stopped. */
+/**
+ * Keeps the boot ID in a file in the state folder. Errors are ignored, because the agent then learns from libvirt that the guests have
+ * stopped.
+ */
 export function lastBootIn(stateDir: string): LastBoot {
   const path = join(stateDir, STATE_FILES.boot);
   return {
@@ -24,7 +27,7 @@ export function lastBootIn(stateDir: string): LastBoot {
       try {
         writeFileSync(path, `${bootId}\n`);
       } catch {
-        // On a full disk, the file is now empty.
+        // On a full disk, the write leaves an empty file, which `read` treats as an unknown boot ID.
       }
     },
   };

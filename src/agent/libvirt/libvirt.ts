@@ -43,7 +43,7 @@ export interface Libvirt {
   /** Follows libvirt's events. When the connection ends, it resolves with the reason. */
   readonly follow: (listener: LibvirtEventListener) => Promise<string>;
   readonly missedStops: MissedStops;
-  /** The ticket in the persistent definition of a domain, by its name. */
+  /** Returns the migration ticket (see hook-calls.ts) in the persistent definition of the named domain, if there is one. */
   readonly storedTicket?: (name: string) => string | undefined;
   readonly storedVersion?: typeof storedVersion;
 }
@@ -107,7 +107,10 @@ export function connectLibvirt(
     if (!agent.vms.get(domain.uuid)) await deletions.settled();
     await stops.beforeStart(domain.uuid);
   };
-  /** Returns the migration ticket in the XML, unless an offline migration has stored it in the definition, where any start would see it. */
+  /**
+   * Returns the migration ticket in the XML. A ticket that an offline migration has left in the persistent definition is ignored, because
+   * it appears in every later start.
+   */
   const ticketOf = ({ name }: DomainDefinition, xml: string) => {
     const ticket = ticketIn(xml);
     return ticket !== undefined && ticket !== libvirt.storedTicket?.(name) ? ticket : undefined;
@@ -145,7 +148,7 @@ export function connectLibvirt(
       return '';
     }),
     'POST /libvirt/port-created': hook(parsePort, async (domain) => {
-      // The NIC of a running guest may be moving to another network.
+      // Drop the NIC's filter rules, because it may belong to a running guest and be moving to another network.
       if (agent.filter) await agent.filter.forgetNic(domain.uuid, domain.interfaces[0]?.mac);
       return answer(await hooks.portCreated(domain));
     }),

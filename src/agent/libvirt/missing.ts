@@ -4,7 +4,10 @@ import type { KnownVm } from '../agent.ts';
 import { Expiring } from '../hooks/expiring.ts';
 import { HOOK } from './hook-calls.ts';
 
-/** The default grace period of `ippool reconcile`. It begins again when the agent restarts. */
+/**
+ * How long a missing domain keeps its addresses; the same as the default of `ippool reconcile`. The period begins again when the agent
+ * restarts.
+ */
 const GRACE_MINUTES = 10;
 
 /** Decides when to release domains that are missing from libvirt without an observed deletion, as when a volume is not mounted. */
@@ -43,7 +46,8 @@ export class MissingDomains {
   hasEnded({ id, state, transientInBoot, images, vm, isReleased }: KnownVm): boolean {
     if (state !== 'stopped' || transientInBoot === undefined || images.length > 0 || vm.migrating_to !== null)
       return false;
-    // In the first pass that misses a domain, the event of its save may still be on its way.
+    // Within the same boot, wait for a second pass, because in the first, libvirt's event that the guest was saved may not have arrived
+    // yet.
     return transientInBoot !== this.#bootId || (isReleased && this.#seen.has(id));
   }
 

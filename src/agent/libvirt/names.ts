@@ -4,7 +4,8 @@ import { Expiring } from '../hooks/expiring.ts';
 const LATE_EVENT_MS = 30_000;
 
 /**
- * Maps the domain name in an event to UUIDs. An event may arrive after its domain has gone, so a name is kept for at least one more list.
+ * Maps the domain name in an event to UUIDs. An event may arrive after its domain has gone, so a name is kept until at least one more list
+ * of domains has been read.
  */
 export class DomainNames {
   #current = new Map<string, string>();

@@ -32,9 +32,9 @@ interface Outcome {
 type Steps = Generator<() => Promise<unknown>>;
 
 /**
- * Tells the agent what no hook reports: deletions, renames, saved guests and snapshots, the end of a migration, NICs that were unplugged
- * or plugged into a plain bridge, and whatever happened while the agent was down. It compares states, because `Undefined` also announces
- * a rename, a migration, and a domain that keeps running.
+ * Tells the agent what no hook reports: deletions, renames, saved guests and snapshots, the end of a migration, NICs that were unplugged or
+ * plugged into a plain bridge, and whatever happened while the agent was down. It compares states instead of trusting events, because
+ * libvirt also sends `Undefined` for a rename, a migration, and a domain that keeps running.
  */
 export class LibvirtReconciler {
   readonly names = new DomainNames();
@@ -62,7 +62,7 @@ export class LibvirtReconciler {
     this.#missing = new MissingDomains(bootId);
   }
 
-  /** Whether the agent needs a pass, to confirm a hold or to end a migration for which libvirt sends no event. */
+  /** Whether a pass is needed although libvirt has sent no event, for example to confirm a hold or to end a migration. */
   get isAwaited(): boolean {
     return this.#agent.vms.list().some((known) => {
       const { id, state, needsCheck } = known;
@@ -92,7 +92,8 @@ export class LibvirtReconciler {
     const take = async (uuid: string, steps: Iterable<() => Promise<unknown>>) => {
       try {
         for (const step of steps) {
-          // Nothing is awaited between this test and the call, and the agent keeps the calls for a VM in order.
+          // Stop if a hook has run for this VM. No hook can come between this test and the step, because nothing is awaited in between, and
+          // the agent runs the calls for a VM in order.
           if (touched.has(uuid)) break;
           await step();
         }
@@ -205,8 +206,8 @@ export class LibvirtReconciler {
       if (definitions) yield () => agent.vms.rename(id, listed.name);
     }
     if (!definitions || !snapshots || (!listed.isActive && ending === undefined)) return;
-    // Add new NICs before reporting the images, which lets the agent confirm holds. A NIC that was plugged in again may have got its old
-    // address back.
+    // Add new NICs before reporting the images, because the agent may confirm holds after that report, and a NIC that was plugged in again
+    // may have leased its old, held address.
     const vm = localVmOf(definitions.live, agent);
     const nics = listed.isActive ? vm.nics.filter((nic) => !hasNic(agent.vms.get(id)?.nics ?? [], nic)) : [];
     if (nics.length > 0) yield () => agent.starts.addNic({ ...vm, nics });
@@ -231,7 +232,8 @@ export class LibvirtReconciler {
       [live, persistent].some((definition) => isStillDefined(nic, definition, bindings)) ||
       this.#hooks.isPlugging(id, nic.mac) ||
       agent.vms.get(id)?.images.some(({ addresses }) => addresses.some(({ mac }) => mac === nic.mac));
-    // The agent removes all addresses of a MAC together, and a NIC that has moved is served in two networks.
+    // Remove a MAC only if none of its NICs is needed. `removeNic` releases all addresses of the MAC, and a NIC that has moved is served in
+    // two networks.
     for (const mac of new Set(served().map((nic) => nic.mac)))
       if (!served().some((nic) => nic.mac === mac && isNeeded(nic))) yield () => agent.vms.removeNic(id, mac);
   }

@@ -42,7 +42,7 @@ export class Stops {
   noteBoot(bootId: string, last: LastBoot): void {
     const previous = last.read();
     if (previous === bootId) return;
-    // A forced start may have happened in this boot, before the agent was running.
+    // Skip VMs with an unreported forced start, because that start may have happened in this boot, before the agent was running.
     const ended = this.#agent.records.all.filter((record) => previous && isLive(record) && !record.forcedStarts);
     const end = async () => {
       // Handle the missed stops first, because a guest that stopped before the reboot may have migrated away.

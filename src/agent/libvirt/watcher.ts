@@ -20,7 +20,10 @@ interface WatcherOptions {
   readonly warn: (text: string) => void;
 }
 
-/** Decides when to reconcile: after each event, after each connection to libvirt, when the agent waits for it, and periodically. */
+/**
+ * Decides when to reconcile: after each event, after each connection to libvirt, when {@link LibvirtReconciler.isAwaited} is true, and
+ * periodically.
+ */
 export class Watcher {
   readonly #options: WatcherOptions;
   /** The domains whose NICs the next pass compares. */

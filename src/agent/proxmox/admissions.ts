@@ -10,7 +10,10 @@ import type { ProxmoxGuest } from './guests.ts';
 import type { ProxmoxHookCalls } from './hook-calls.ts';
 import { leavesWantedAddress, unallocatedIps, withStaticAddresses } from './static-addresses.ts';
 
-/** What a guest needs. `start`: all its addresses, on this node. `attach`: addresses for new NICs. `force`: a start by `ippool force`. */
+/**
+ * The request that a guest needs. `start` gets all its addresses on this node, `attach` gets addresses for new NICs, and `force` is a start
+ * that `ippool force` has allowed.
+ */
 type Need = 'start' | 'attach' | 'force';
 
 /** Serves the guests of this node for which no hook has requested addresses, such as guests without the hookscript. */
@@ -33,7 +36,8 @@ export class Admissions {
     try {
       await this.#serve(guest, cluster, need);
     } catch (error) {
-      // No start is waiting, so recommend `ippool force` only if it would take the guest from another host.
+      // This error blocks no start, so there is usually nothing to force. Recommend `ippool force` only if the guest's addresses belong to
+      // another host.
       const canForce = error instanceof ApiError && error.code === 'host_mismatch';
       throw refusalOf(error, { vm: canForce ? guest.config.vmid : undefined, remove: 'destroy' });
     }
@@ -52,8 +56,8 @@ export class Admissions {
       (need === 'attach' || !(await hooks.takeovers.loanFor(guest.id, guest.config, cluster)))
     )
       throw new Error('It gets its addresses when the agent reaches the service again');
-    // Free an address that another guest is configured with first. Clones get addresses before their creator configures static ones, so two
-    // clones could otherwise wait for each other's address.
+    // If a NIC is switching to a static address, and another guest is configured with its current one, release the current one first.
+    // Clones get addresses before their creator configures static ones, so two clones could otherwise each wait for the other's address.
     for (const nic of guest.nics)
       if (this.#agent.isConnected && leavesWantedAddress(hooks.guests, guest, nic))
         await this.#agent.vms.removeNic(guest.id, nic.mac);
@@ -69,13 +73,14 @@ export class Admissions {
     const { records, gate, settings } = this.#agent;
     const { config } = guest;
     const record = records.find(guest.id);
-    // The target of a migration may have taken the guest already.
+    // Leave a migrating guest alone, because the target node may already have taken over its addresses.
     if (config.options.lock === 'migrate') return undefined;
     if (config.options.hookscript === undefined && gate.isForced(config.vmid)) return 'force';
     if (!record) return 'start';
     const { view, dhcp, hasDeparted, isBorrowed } = record;
     const isSettled = !isBorrowed && view.awaited === undefined && view.vm.migrating_to === null;
-    // A guest that a user has deleted in the pool has no epoch, and keeps its held addresses until it stops.
+    // A guest that a user has deleted in the pool names no host either, but must keep its held addresses until it stops. It is recognized
+    // by having DHCP entries but no epoch.
     const isElsewhere = view.vm.host !== settings.host && (hasStartedBefore(view) || dhcp.length === 0);
     if (isSettled && (settings.all_guests || !callsHook(config)) && (hasDeparted || isElsewhere)) return 'start';
     if (this.#newNicsOf(guest).length > 0) return 'attach';

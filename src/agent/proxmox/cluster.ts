@@ -12,16 +12,16 @@ export const NO_QUORUM = 'This node has no quorum. See: pvecm status';
 export interface ProxmoxMembership {
   /** The name of this node. */
   readonly node: string;
-  /** Its members. A node that has been removed is not one, although its folder stays in /etc/pve/nodes. */
+  /** The names of the cluster's members. A removed node is not listed, although its folder stays in /etc/pve/nodes. */
   readonly nodes: readonly string[];
-  /** Without quorum, other nodes may have changed any VM. */
+  /** Whether this node has quorum. Without it, other nodes may have changed any VM. */
   readonly isQuorate: boolean;
 }
 
 /** The VMs and containers of a cluster at one moment. */
 export interface ProxmoxCluster extends ProxmoxMembership {
   readonly vms: readonly VmConfig[];
-  /** When pmxcfs started on this node, and how often the files of guests have changed since. */
+  /** When pmxcfs (the cluster file system at /etc/pve) started on this node, and how often the files of guests have changed since. */
   readonly revision?: { readonly starttime: number; readonly changes: number };
 }
 
@@ -89,7 +89,10 @@ export class ProxmoxFiles {
     return { node, nodes: nodelist ? Object.keys(nodelist) : [node], isQuorate };
   }
 
-  /** A text that changes when a guest's file does, or a guest starts or stops. It takes the same few calls for any number of guests. */
+  /**
+   * Returns a string that changes when a guest's file changes, or a guest starts or stops. Its cost is a few system calls, regardless of
+   * the number of guests.
+   */
   async fingerprint(): Promise<string> {
     // pmxcfs counts the changes of all guests' files in `vmlist`, and those of the members in `clinfo`. Other numbers change all the time.
     const {
@@ -114,7 +117,8 @@ export class ProxmoxFiles {
   /** The VMIDs that run in the cluster. For other nodes, this is what their pvestatd has announced, which it does every ten seconds. */
   async runningIn({ node, vms }: ProxmoxCluster): Promise<Set<string>> {
     const { nodelist = {} } = await this.#members();
-    // A guest's line begins with its VMID and its uptime, which is 0 unless it runs. It outlives a failure of its node by five minutes.
+    // A guest's line in .rrd begins with its VMID and its uptime, which is 0 unless it runs. The line stays for five minutes after the
+    // guest's node has failed, so only nodes that are online count.
     const lines = ((await ifPresent(readToEnd(join(this.#root, 'etc/pve/.rrd')))) ?? '').split('\n');
     const announced = new Set(lines.map((line) => /^pve[\w.-]*-vm[\w.-]*\/(\d+):[1-9]/.exec(line)?.[1]));
     const remote = vms.filter((vm) => vm.node !== node && nodelist[vm.node]?.online === 1 && announced.has(vm.vmid));
@@ -177,7 +181,7 @@ export class ProxmoxFiles {
     const args = (await ifPresent(readFile(join(this.#root, `proc/${pid}/cmdline`), 'utf8'))) ?? '';
     // After a crash the file stays, and another process may get the same PID.
     if (!args.includes(`/qemu-server/${name}\0`)) return undefined;
-    // Other fields hold users' text, in which commas are doubled.
+    // Remove doubled commas, which escape a comma in the user-defined fields, so that such text is not mistaken for the UUID field.
     const fields = /\0-smbios\0type=1([^\0]*)/.exec(args)?.[1]?.replaceAll(',,', '') ?? '';
     return { vmid: basename(name, '.pid'), uuid: /,uuid=([\da-f-]{36})/i.exec(fields)?.[1]?.toLowerCase() };
   }

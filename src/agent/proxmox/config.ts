@@ -17,7 +17,7 @@ export interface VmConfig {
   readonly vmid: string;
   readonly node: string;
   readonly kind: 'VM' | 'container';
-  /** See {@link ./identity.ts}. Undefined if it has neither a UUID nor a NIC. */
+  /** The guest's ID (see {@link ./identity.ts}), or undefined if it has neither a UUID nor a NIC. */
   readonly id: string | undefined;
   /** The MACs in all sections of the file, on any bridge. */
   readonly macs: readonly string[];
@@ -34,7 +34,7 @@ export interface VmConfig {
 export interface BoundNic extends LocalNic {
   /** Such as `net0`. */
   readonly device: string;
-  /** What Proxmox configures in the guest: from `ipconfigN` of a VM, or `netN` of a container. */
+  /** The static addresses that Proxmox configures in the guest, from `ipconfigN` of a VM or `netN` of a container. */
   readonly staticIps: readonly string[];
   readonly dhcpFamilies: readonly (4 | 6)[];
 }

@@ -62,7 +62,7 @@ export class GuestSteps {
   *forDeleted(id: string, { cluster, processes, inspection }: GuestObservation): LazySteps {
     const state = this.#agent.vms.get(id)?.state;
     if (processes.length === 0 && state === 'unknown') yield () => inspection.images(id, []);
-    // A VM that Proxmox has never had may be waiting for its file.
+    // Do not release a VM that Proxmox has never reported (`unknown`), because its configuration file may not have been created yet.
     if (processes.length > 0 || state === undefined || state === 'unknown' || state === 'deleted') return;
     yield () => this.#agent.vms.stopped(id);
     if (this.#agent.vms.get(id)?.isMissing) return;
@@ -90,10 +90,11 @@ export class GuestSteps {
     if (active && known.state !== 'running') yield () => agent.vms.running(id);
     if (!active && known.state !== 'stopped') yield () => agent.vms.stopped(id);
     if (!active && relevant.some(({ node }) => node !== cluster.node)) yield () => agent.vms.explain(id, 'migrated');
-    // Snapshots move with a VM, so a node also keeps its holds for those of a VM that has left.
+    // Include the images of files on other nodes. Snapshots move with a VM, so this node must keep its holds for them after the VM has
+    // left.
     const images = configs.flatMap((config) => config.images);
     const isAway = () => owner !== undefined && owner.node !== cluster.node && this.#mayRunUnreported(id, owner);
-    // Ask the service, because the feed does not report when another node registers a guest for which this node has only holds.
+    // This node has only holds for the guest, so the feed does not tell it when another node registers the guest. Ask the service instead.
     if (isAway() && known.isReleased && agent.isConnected) yield () => agent.reconciler.reconcile(id);
     if (!isAway()) yield () => inspection.images(id, images);
 
@@ -110,14 +111,17 @@ export class GuestSteps {
     }
   }
 
-  /** Whether a guest whose file has moved to another node may still use addresses of this node, with no node to inherit their holds. */
+  /**
+   * Whether a guest whose file has moved to another node may still use the addresses that it had here. That can happen if it has no
+   * hookscript, and no other node has registered it and could take over the holds.
+   */
   #mayRunUnreported(id: string, config: VmConfig): boolean {
     const record = this.#agent.records.find(id);
     if (!record || usesHookscript(config)) return false;
     return record.view.vm.nics.length > 0 || hasNeverStarted(record.view);
   }
 
-  /** Passes the addresses of a stopped VM to the MACs that have replaced its former ones, as its next start would. */
+  /** If the MACs of a stopped VM have been replaced, moves its addresses to the new MACs, as its next start would. */
   *#newMacSteps(id: string, config: VmConfig, cluster: ProxmoxCluster): LazySteps {
     const agent = this.#agent;
     const served = agent.vms.get(id)?.nics ?? [];
@@ -145,7 +149,11 @@ export class GuestSteps {
     return [...macs].filter((mac) => !served.some((nic) => nic.mac === mac && hasNic(needed, nic)));
   }
 
-  /** A guest can run although `pre-start` has refused it, if it was resumed during a backup. @throws Error if it may share an address */
+  /**
+   * Checks a running guest for address conflicts. A guest can run although `pre-start` has refused it, if it was resumed during a backup.
+   *
+   * @throws Error if it may share an address
+   */
   #checkRunning(guest: ProxmoxGuest, processes: readonly Process[]): void {
     const isRunning = ({ vmid, options }: VmConfig) =>
       options.lock !== 'backup' && processes.some((each) => each.vmid === vmid);

@@ -41,7 +41,7 @@ export class ProxmoxGuests {
   readonly #agent: Agent;
   readonly #files: ProxmoxFiles;
   readonly #takeovers: ProxmoxTakeovers;
-  /** The offers of other nodes, by guest ID. The value is undefined if the offer's content was not needed. */
+  /** The offers of other nodes (see takeovers.ts), by guest ID. The value is undefined if the offer's content was not needed. */
   #offers: ReadonlyMap<string, GuestOffer | undefined> = new Map();
 
   constructor(agent: Agent, files: ProxmoxFiles, takeovers: ProxmoxTakeovers) {
@@ -51,7 +51,11 @@ export class ProxmoxGuests {
     this.inventory = new InventoryReporter(agent, this);
   }
 
-  /** The cluster, with the ID on record for each guest. It also updates the inventory. @throws as {@link ProxmoxFiles.cluster} */
+  /**
+   * Reads the cluster, and updates the inventory. A guest without a UUID gets the ID under which it is already known; see identity.ts.
+   *
+   * @throws as {@link ProxmoxFiles.cluster}
+   */
   async read(): Promise<ProxmoxCluster> {
     const listed = await this.#files.cluster();
     const byId = new SetMap<string, VmConfig>();
@@ -98,7 +102,7 @@ export class ProxmoxGuests {
     return { id, hostname: guestNameOf(config), nics, config, twins };
   }
 
-  /** Whether another node has the addresses of a guest. */
+  /** Whether another node has published an offer of the guest's addresses; see takeovers.ts. */
   isOffered(id: string): boolean {
     return this.#offers.has(id);
   }
@@ -131,7 +135,10 @@ export class ProxmoxGuests {
     return this.#agent.book.segments.find((each) => each.binding === binding)?.networks.map(({ cidr }) => cidr) ?? [];
   }
 
-  /** Returns the file whose VMID is on record for an ID. The file may be blank if that guest is being restored. */
+  /**
+   * Returns the file that owns a guest ID: the one with the VMID that the agent's record or another node's offer names. The file may be
+   * blank (see {@link isBlank}) if that guest is being restored.
+   */
   ownerOf(id: string, { vms }: Pick<ProxmoxCluster, 'vms'>): VmConfig | undefined {
     const own = this.#agent.records.find(id)?.definition?.vmid;
     const offered = this.#offers.get(id)?.vmid;

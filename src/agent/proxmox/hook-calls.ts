@@ -96,7 +96,7 @@ export class ProxmoxHookCalls {
     if (owner && owner.vmid !== config.vmid && !this.#agent.gate.isForced(config.vmid)) throw copyError(config, owner);
   }
 
-  /** Allocates without a start. @returns the arguments of `qm set` */
+  /** Allocates a VM's addresses without starting it. @returns the arguments of `qm set` */
   async ipconfig(guest: ProxmoxGuest, cluster: ProxmoxCluster, warn: WarnAboutGuest): Promise<string> {
     if (guest.config.kind !== 'VM')
       throw new Error(
@@ -168,7 +168,8 @@ export class ProxmoxHookCalls {
       // Only twins on other nodes matter here, because `#asStart` has already checked that no twin runs on this node.
       const twin = guest.twins.find((each) => each.node !== node);
       if (twin && !(await this.takeovers.hasClaimed(guest.id, guest.config.vmid, cluster))) {
-        // The holder's offer shows that this VM ran there last, and the claim keeps the twins from starting meanwhile.
+        // Take the VM only if the host that has its addresses has made an offer for it, which shows that this VM, and not a twin, ran there
+        // last. Claiming the offer keeps the twins from starting meanwhile.
         const { loan } = options;
         if (!loan || loan.lender !== error.details.host) throw copyError(guest.config, twin);
         await agent.records.lock(guest.id, () => loan.claim());
@@ -183,7 +184,8 @@ export class ProxmoxHookCalls {
       if (this.#agent.vms.get(guest.id)?.state === 'incoming') await this.#agent.vms.stopped(guest.id);
       const loan = await this.takeovers.loanFor(guest.id, guest.config, cluster);
       const start = (wanted: ProxmoxGuest) => this.#agent.starts.start(wanted, { force: true, resumes, loan });
-      // Request static addresses only for a new guest. If the service refused one, a guest with other addresses would stay on its old host.
+      // Request static addresses only for a new guest. For a known guest, the service might refuse a static address, and would then leave
+      // the guest and its existing addresses with the former host.
       const isNew = !loan && !this.#agent.vms.get(guest.id);
       const served = await (isNew
         ? withStaticAddresses(this.guests, guest, start, { isForced: true }).catch(() => start(guest))

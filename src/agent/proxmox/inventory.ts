@@ -46,7 +46,8 @@ export class InventoryReporter {
     const described = cluster.vms.flatMap(
       (config) => (isBlank(config) ? this.#guests.get(config.vmid) : this.#describe(config, cluster)) ?? [],
     );
-    // Leave out skipped copies, such as one on another bridge, so that a copy's VMID does not resolve to the original's addresses.
+    // Leave out a file that is not served, has no static address, and shares its ID with another file, such as a copy on another bridge.
+    // Otherwise, a lookup of the copy's VMID would show the original's addresses.
     const files = new SetMap<string | undefined, string>();
     for (const { id, vmid } of cluster.vms) files.add(id, vmid);
     const all = described.filter(({ vm_id, skipped, addresses }) => !skipped || addresses || files.count(vm_id) < 2);
@@ -121,7 +122,7 @@ export class InventoryReporter {
   }
 
   #addressesOf({ options, otherSections, cloudInitDrive }: VmConfig): NonNullable<ConfiguredGuest['addresses']> {
-    // An unfinished clone still has its source's address, because its creator cannot change the address yet.
+    // An unfinished clone still has its source's address, which its creator cannot change yet, so the address is marked as dormant.
     const isUnfinished = options.lock === 'create' || options.lock === 'clone';
     const all = [{}, ...otherSections, ...(cloudInitDrive ? [cloudInitDrive] : [])].flatMap((section, index) =>
       this.#served.nicsOf({ ...options, ...section }).flatMap(({ mac, staticIps, binding }) =>

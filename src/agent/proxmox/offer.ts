@@ -1,4 +1,5 @@
-// The content of the shared files. A claim is a copy of the offer that it accepts, with the VMID that has started.
+// The format of the offers and claims that nodes share in /etc/pve; see takeovers.ts. A claim is a copy of the offer that it accepts, with
+// the VMID that has started.
 import * as Type from 'typebox';
 import { Check } from 'typebox/schema';
 import { HostVm } from '../../api/schemas/hosts.ts';

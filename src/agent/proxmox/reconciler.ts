@@ -17,7 +17,10 @@ import type { ProxmoxHookCalls } from './hook-calls.ts';
 import { proxmoxPortsOf } from './ports.ts';
 import { PollSchedule } from './schedule.ts';
 
-/** Up to this many VMs may vanish at once without suggesting a lost database, even if they are most of a small node's VMs. */
+/**
+ * If no more than this many VMs vanish at once, they count as destroyed, even if they are most of a small node's VMs. More may mean that
+ * /etc/pve has lost its database; see `#noteMissing`.
+ */
 const MAX_DESTROYED_TOGETHER = 2;
 /** How many guests are admitted at once. */
 const BATCH = 16;
@@ -113,7 +116,8 @@ export class ProxmoxReconciler {
     const run: Run = async (id, config, steps) => {
       try {
         for (const step of steps) {
-          // Nothing is awaited between this test and the call, and the agent keeps the calls for a VM in order.
+          // Stop if a hook has run for this VM. No hook can come between this test and the step, because nothing is awaited in between, and
+          // the agent runs the calls for a VM in order.
           if (touched.has(id)) break;
           await step();
         }
@@ -173,8 +177,8 @@ export class ProxmoxReconciler {
   }
 
   /**
-   * Begins an inspection. A guest that calls no hook can lease an address until dnsmasq has forgotten it, so this waits for dnsmasq first;
-   * only a later look at the processes shows that the guest has not started in time to lease it.
+   * Begins an inspection. A guest that calls no hook can start and lease a removed address for as long as dnsmasq still serves it. So this
+   * first waits until dnsmasq has dropped such addresses. If the guest has no process after that, it cannot have leased them.
    */
   async #inspect(): Promise<VmInspection> {
     const { vms, records, reconciler } = this.#agent;
@@ -190,7 +194,10 @@ export class ProxmoxReconciler {
     }
   }
 
-  /** A guest that is starting has no process yet, and keeps the ports that its hook has reported. */
+  /**
+   * Tells the port filter the ports of running guests. A guest that is starting has no process yet, and keeps the ports that its hook has
+   * reported.
+   */
   async #reportPorts(all: ReadonlyMap<string, GuestObservation>, touched: ReadonlySet<string>): Promise<void> {
     const { filter } = this.#agent;
     const { guests } = this.#hooks;
@@ -210,7 +217,7 @@ export class ProxmoxReconciler {
     await filter?.setPorts(ports, isSettled);
   }
 
-  /** Returns the running guests that share their ID with the running guest that is on record for it. */
+  /** Returns the copies among running guests with the same ID: all except the one that owns the ID, provided that the owner runs too. */
   #copiesAmong(running: readonly VmConfig[], id: string, cluster: ProxmoxCluster): VmConfig[] {
     const owner = running.length > 1 ? this.#hooks.guests.ownerOf(id, cluster) : undefined;
     if (!owner || !running.includes(owner)) return [];
@@ -269,16 +276,17 @@ export class ProxmoxReconciler {
     if (config?.node !== cluster.node || this.#hooks.isStarting(id) || !this.#isOurs(id, config)) return undefined;
     const guest = guests.of(config, { vms: own });
     const isRunning = activeOf([config], processes) !== undefined;
-    // While only a copy runs, the record must stay as it is.
+    // If only a copy of the guest runs, leave the record unchanged.
     if (!guest || (active && !isRunning)) return undefined;
     return this.#admissions.needOf(guest, isRunning) && { guest, isRunning };
   }
 
-  /** Running guests come first, because they are waiting for DHCP. */
+  /** Serves the candidates in batches. Running guests come first, because they are waiting for DHCP. */
   async #admit(candidates: readonly Candidate[], run: Run): Promise<void> {
     const queue = candidates.toSorted((a, b) => Number(b.isRunning) - Number(a.isRunning));
     while (queue.length > 0) {
-      // A pass can take long, and only the node that has a guest's file may take that guest.
+      // Read the cluster again for each batch. A pass can take long, and this node may take a guest only while it still has the guest's
+      // file.
       const cluster = await this.#hooks.guests.read();
       const isCurrent = ({ guest: { config } }: Candidate) =>
         cluster.isQuorate &&
@@ -330,7 +338,10 @@ export class ProxmoxReconciler {
     });
   }
 
-  /** Unless all guests are served, one without the hookscript is left alone until it has addresses. */
+  /**
+   * Whether the agent manages a guest. Without `all_guests`, a guest that lacks the hookscript is left alone unless it already has
+   * addresses.
+   */
   #isOurs(id: string, config: VmConfig): boolean {
     const { settings, records } = this.#agent;
     if (records.find(id) || this.#hooks.guests.isOffered(id)) return true;

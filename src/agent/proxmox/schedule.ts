@@ -1,4 +1,7 @@
-/** When nothing changes, passes are spaced one poll apart for every this many guests, so an idle agent costs the same in any cluster. */
+/**
+ * While nothing changes, a pass runs once every (guests / GUESTS_PER_POLL) polls, so that an idle agent uses about the same CPU time in a
+ * cluster of any size.
+ */
 const GUESTS_PER_POLL = 2;
 /** The longest pause before a refused request is repeated, in polls. */
 const MAX_PAUSE = 32;

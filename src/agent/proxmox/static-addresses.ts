@@ -38,7 +38,8 @@ export async function withStaticAddresses<T>(
   };
   for (const nic of nics) {
     for (const ip of nic.ips) {
-      // The service gives an allocated address only to its owner, but a forced start would hide its refusal.
+      // If the address may already be allocated to this guest, let the service decide, because it gives the address only to its owner. A
+      // forced start would ignore the service's refusal, so it is always checked here.
       if (isForced || !guests.mayOwn(guest.id, nic, ip)) refuseRival(nic, ip);
       if (!isOnBridge(guests, nic, ip))
         throw staticError(guest, nic, ip, `is not in ${guests.networksOf(nic.binding).join(' or ')}`);

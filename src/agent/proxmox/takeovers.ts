@@ -61,7 +61,7 @@ export class ProxmoxTakeovers implements Peers {
     return JSON.stringify([this.#states, this.#areNamesReported, this.#offers.size, this.#claims.size]);
   }
 
-  /** Whether a report calls for a {@link refresh} although nothing else has changed. */
+  /** Whether a {@link refresh} is needed because the agent has sent a report since the last cleanup. */
   get isRefreshDue(): boolean {
     return this.#isCleanupDue;
   }
@@ -186,7 +186,8 @@ export class ProxmoxTakeovers implements Peers {
     const exists = this.#offers.has(id);
     const before = this.#offers.get(id) ?? (exists ? parseOffer(await shared.read(node, 'offer', id)) : undefined);
     const vmid = current ?? before?.vmid;
-    // A service that does not know the peers of this host would free its offered addresses when it is declared dead.
+    // Publish an offer only if the service tracks this host's peers. Otherwise, it would free the offered addresses when this host is
+    // declared dead.
     const isWanted = nodes.length > 1 && this.#states?.[host] === 'active' && vmid !== undefined;
     const offer = isWanted ? offerOf(record, vmid, host) : undefined;
     if (offer) {
@@ -206,10 +207,13 @@ export class ProxmoxTakeovers implements Peers {
     this.cleanedAfter = restoredAt;
   }
 
-  /** Lists the kinds of files that no agent maintains, by node. A claim stays until its node is declared dead, since the guest may run. */
+  /**
+   * Lists the shared files that may be removed, by node and kind: the offers of inactive and dead nodes, and the claims of dead nodes. A
+   * claim stays until its node is declared dead, because its guest may still run.
+   */
   #abandoned(cluster: ProxmoxMembership): { node: string; kind: SharedFileKind }[] {
     const kinds = { active: [], inactive: ['offer'], dead: ['offer', 'claim'] } as const;
-    // A service that does not keep track of peers protects no offer.
+    // If the service does not keep track of peers, it does not protect offered addresses, so all offers count as abandoned.
     const stateOf = (node: string) =>
       this.#states ? (this.#states[this.#hostOf(node, cluster)] ?? 'active') : 'inactive';
     return othersOf(cluster).flatMap((node) => kinds[stateOf(node)].map((kind) => ({ node, kind })));

@@ -12,7 +12,7 @@ export function vlanInName(name: string): Vlan | undefined {
   return bridge === undefined ? undefined : { bridge, tag: Number(tag) };
 }
 
-/** Whether the name of a binding's link follows from the bridge and the tag of a NIC. */
+/** Whether a binding's `bridge` is named after a NIC's bridge and VLAN tag: vmbr0 without a tag, and vmbr0.20 or vmbr0v20 with tag 20. */
 export function isNamedBy({ bridge: name, vlan }: Binding, bridge: string, tag: number | undefined): boolean {
   if (tag === undefined) return name === bridge;
   return !vlan && (name === `${bridge}.${tag}` || name === `${bridge}v${tag}`);

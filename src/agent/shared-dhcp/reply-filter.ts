@@ -15,7 +15,7 @@ const ROUNDS_PER_RENEWAL = 4;
 /** How long a start waits for nft; milliseconds. */
 const PATIENCE_MS = 3000;
 
-/** What `ippool doctor` learns about a binding with `keep_dhcp`. */
+/** The status of a binding with `keep_dhcp`, for `ippool doctor`. */
 export interface ReplyFilterStatus {
   /** Why the replies of other servers are not being blocked, or null if they are. */
   readonly problem: string | null;
@@ -26,7 +26,7 @@ export interface ReplyFilterStatus {
 interface ReplyFilterOptions {
   readonly nft: Nft;
   readonly book: AddressBook;
-  /** `changes` rises whenever a record changes. */
+  /** Returns the VMs' records, and a counter that increases whenever a record changes. */
   readonly records: () => { readonly all: readonly VmRecord[]; readonly changes: number };
   readonly log: DnsmasqLog;
   readonly ownAddresses?: () => readonly string[];

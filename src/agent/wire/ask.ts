@@ -4,7 +4,7 @@ import { forgetNeighbor, readNeighbors } from './kernel.ts';
 import { probe } from './probe.ts';
 
 const POLL_MS = 200;
-/** By default, the kernel gives up on an address after 3 s. */
+/** The limit of the wait for answers (8 s). By default, the kernel gives up on an address after 3 s. */
 const MAX_POLLS = 40;
 /** The states of entries that were configured statically. The kernel never sends a request for such an entry. */
 const CONFIGURED: ReadonlySet<string> = new Set(['PERMANENT', 'NOARP']);

@@ -90,7 +90,8 @@ export class Ledger {
   }
 
   /**
-   * Returns the devices to probe, in order: those that the service has asked about, those that have gone, and those too quiet to report.
+   * Returns the devices to probe, in order: those that the service has asked about, those that have gone, and those whose last sighting is
+   * too old to report.
    */
   toProbe({ evidence }: Surveyed, now: number): Device[] {
     const isDue = (key: string) => !this.#reportedAt.has(key) && !this.#probedAt.has(key) && !this.#checks.has(key);

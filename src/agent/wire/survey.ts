@@ -31,7 +31,10 @@ export interface Survey {
 /** Reads the neighbor table, the leases, the host's own addresses, and the ports of its guests. It sends no packet. */
 export class Surveyor {
   readonly #segments: readonly ObservedSegment[];
-  /** The expiry of each lease by VRF and address, with the time of the last survey before it changed. */
+  /**
+   * The expiry of each lease by VRF and address, with the earliest time at which it may have been renewed: that of the last survey before
+   * the expiry changed.
+   */
   readonly #renewals = new Map<string, { readonly expiry: string; readonly after: number }>();
   #surveyedAt = -Infinity;
 

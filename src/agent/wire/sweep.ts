@@ -10,9 +10,12 @@ import { attachmentTo, probe } from './probe.ts';
 const SHORTEST_PREFIX = 16;
 const BATCH = 256;
 const POLL_MS = 1000;
-/** By default, the kernel gives up on a new address after 3 s, and on a stale entry after 8 s. */
+/** How many polls to wait for answers. By default, the kernel gives up on a new address after 3 s, and on a stale entry after 8 s. */
 const ANSWER_POLLS = 12;
-/** By default, the kernel drops a failed entry within 15 s, and an unused one within 75 s. */
+/**
+ * How many polls to wait for room in the neighbor table. By default, the kernel drops a failed entry within 15 s, and an unused one within
+ * 75 s.
+ */
 const ROOM_POLLS = 120;
 const UNDECIDED: ReadonlySet<string> = new Set(['INCOMPLETE', 'DELAY', 'PROBE']);
 
@@ -45,7 +48,8 @@ export async function sweepSubnet(cidr: Cidr, { device, onAnswers }: SweepOption
       throw refusal(cidr, 'the neighbor table stays half full. Raise the sysctl net.ipv4.neigh.default.gc_thresh3');
     const entries = await settled(from, probed);
     for (const ip of probed) waiting.delete(ip);
-    // The kernel asks only the MAC that it has cached. If that has failed, probe the address again, which sends a broadcast.
+    // For a cached address, the kernel asks only the cached MAC. If that MAC has not answered, probe the address again, which sends a
+    // broadcast.
     const remembered = new Set(
       before.filter((each) => each.mac && from.devices.includes(each.device)).map(({ ip }) => ip),
     );
