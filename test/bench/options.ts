@@ -63,6 +63,7 @@ export const USAGE = `npm run bench -- [SUITE…] [flags]
   footprint  idle memory, and CPU time of a start and a command, beside bare programs; needs npm run test:setup
   memory     resident memory of a server and of an agent, with more and more VMs; needs npm run test:setup
   bulk       many allocations in one request
+  growth     an export, a dry run, a host's report, and a page of VMs, whose costs must not grow with the site
   tree       carving beside 100,000 networks against allocating, and pages of the tree
   console    the pages for browsers: the map of a /8 in Chromium, and what ten of them cost
   plan       room for 10,000 networks, a plan applied under load, a year of use, errors of forecasts
@@ -73,7 +74,8 @@ export const USAGE = `npm run bench -- [SUITE…] [flags]
   peers      PostgreSQL, CNI host-local, Kea and etcd beside ippool; npm run test:setup installs them
   compare    CPU time of allocating and releasing, relative to the build that --against names
   instructions  of a durable allocation, relative to release 8af07f0 or to --against; needs npm run test:setup
-  guard      exits with 1 if these have grown by 3%, a start loads more, or a full network or a bulk costs twice as much
+  guard      exits with 1 if these have grown by 3%, a start loads more, a full network or a bulk costs twice as much, or
+             a cost grows with the site
   siege      latency of hooks beside 10,000 idle connections, and beside wrong tokens
   isolation  how long each operation holds up a hook, and what empty networks cost; Linux only
   boot       the libvirt hook against curl, and a storm of 500 starts with real dnsmasq; needs root
@@ -100,7 +102,8 @@ Without a name: ${USUAL.join(', ')}.
   --networks 100000       of tree and isolation, whose requests shrink in proportion
   --only 'GET|split'      a regular expression: the rows that isolation measures; its other tables are 'empty' and 'sizes'.
                           The tables of fleet are 'connect' and 'steady'. The parts of footprint are 'idle', 'list',
-                          'peak', and 'koa', each with the version of Node.js, as in 'idle on 24'
+                          'peak', and 'koa', each with the version of Node.js, as in 'idle on 24'.
+                          The cases of growth are 'export', 'import', 'hosts', and 'vms'
   --minutes 60            of churn
   --kills 5               of the leader
   --against DIR           another built checkout, which compare, cluster, postgres, and fleet measure in turn with this one

@@ -321,6 +321,12 @@ describe('bench', { concurrency: 2 }, () => {
     assertTable(stdout, { heading: 'CPU time of an import', rows: ['CSV', 'RVTools'], columns: 3 });
   });
 
+  it('measures the costs that must not grow', async () => {
+    const { code, stdout, stderr } = await bench('growth', '--quick', '--markdown');
+    assert.equal(code, 0, stderr);
+    assert.equal(stdout.match(/^\| .* ÷ .* \| +[\d,.]+ \(.*\) \| +[\d,.]+ \(.*\) \| +[\d.]+ \|$/gm)?.length, 7, stdout);
+  });
+
   it('measures the cost of sightings', async () => {
     const { code, stdout, stderr } = await bench('sightings', '--quick', '--markdown');
     assert.equal(code, 0, stderr);

@@ -10,6 +10,7 @@ const SUITES = {
   memory: async () => (await import('./memory/suite.ts')).memory,
   bulk: async () => (await import('./bulk/suite.ts')).bulk,
   import: async () => (await import('./import/suite.ts')).importSuite,
+  growth: async () => (await import('./growth/suite.ts')).growth,
   tree: async () => (await import('./tree/suite.ts')).tree,
   console: async () => (await import('./console/suite.ts')).consoleSuite,
   plan: async () => (await import('./plan/suite.ts')).plan,

@@ -1,3 +1,5 @@
+import { execFileSync } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
 import { loadedByPlainStart } from '../../support/loaded.ts';
 import { measureSizes } from '../bulk/suite.ts';
 import { CONNECTIONS } from '../instructions/count.ts';
@@ -16,13 +18,14 @@ const BULK = 10_000;
 
 /**
  * Detects whether something has become more expensive, relative to a reference on the same machine. Exits with 1 if it has.
- * Only the start and the instructions are independent of the load, so nothing else should run on the machine meanwhile.
+ * Only the start, the steps, and the instructions are independent of the load, so nothing else should run on the machine meanwhile.
  */
 export const guard: Suite<readonly Figure[]> = {
   async measure(given, progress) {
     const options = { ...given, rounds: 1, seconds: 0.5 };
     const figures = [
       ...(await plainStart(progress)),
+      ...steps(progress),
       ...(await lowest(() => request(options, progress))),
       ...(await lowest(() => lastAddress({ ...options, batches: 100, realInLarge: 200_000 }, progress))),
       ...(await lowest(() => subnet({ ...options, batches: 100, realInLarge: 100_000 }, progress))),
@@ -58,6 +61,14 @@ async function plainStart(progress: Progress): Promise<Figure[]> {
     beside: START[unit],
     limit: unit === 'packages' ? 1 : 1.1,
   }));
+}
+
+/** The cheap cases of the suite `growth`, counted in steps. */
+function steps(progress: Progress): Figure[] {
+  progress('counting steps');
+  const program = fileURLToPath(new URL('../growth/count-steps.ts', import.meta.url));
+  const output = execFileSync(process.execPath, ['--import', 'tsx', program], { encoding: 'utf8' });
+  return (JSON.parse(output) as Figure[]).map((figure) => ({ ...figure, what: `steps of ${figure.what}` }));
 }
 
 /** Instructions of a durable allocation over HTTP, relative to an earlier release on the same Node. */
