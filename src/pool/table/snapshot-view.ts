@@ -26,6 +26,8 @@ export class SnapshotView implements Iterable<Allocation> {
   #previous: SortedIntervals<Allocation> | undefined;
   /** All allocations that begin before this offset have been read. */
   #position = START;
+  /** No unread allocation that is still unchanged begins before this offset. It lets a search pass a run of changes only once. */
+  #searched = START;
 
   /** @param next returns the first current allocation that ends at or after an offset @param onEnd called when everything has been read */
   constructor(next: (offset: bigint) => Allocation | undefined, onEnd: () => void) {
@@ -62,8 +64,10 @@ export class SnapshotView implements Iterable<Allocation> {
   }
 
   #unchanged(): Allocation | undefined {
-    let live = this.#next(this.#position);
-    while (live && (live.offset < this.#position || this.#changed?.has(live.offset))) live = this.#next(live.last + 1n);
+    const from = this.#searched > this.#position ? this.#searched : this.#position;
+    let live = this.#next(from);
+    while (live && (live.offset < from || this.#changed?.has(live.offset))) live = this.#next(live.last + 1n);
+    this.#searched = live?.offset ?? FAR;
     return live;
   }
 }
