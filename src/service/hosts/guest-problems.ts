@@ -9,11 +9,18 @@ import { describeGuest, isSameCluster, standsFor, staticUsesIn } from '../holds/
 /** The maximum number of guest problems in a host's status. */
 const MAX_PROBLEMS = 20;
 
+type FindConflict = (network: Network, offset: bigint) => string | undefined;
+
 export function guestProblemsOf(hosts: HostTable, name: string, networks: readonly Network[]): string[] {
-  const guests = hosts.inventories.get(name)?.guests ?? [];
-  // Also include the guests of Proxmox nodes without an agent, because those nodes cannot report their own guests.
-  const own = guests.filter(({ host }) => host === name || !hosts.inventories.has(host));
-  return [...new Set(own.flatMap((guest) => guestProblemOf(hosts, guest, networks) ?? []))].slice(0, MAX_PROBLEMS);
+  const findConflict = conflictFinder(hosts);
+  const problems = new Set<string>();
+  for (const guest of hosts.inventories.get(name)?.guests ?? []) {
+    // Also include the guests of Proxmox nodes without an agent, because those nodes cannot report their own guests.
+    const isOwn = guest.host === name || !hosts.inventories.has(guest.host);
+    const problem = isOwn ? guestProblemOf(hosts, guest, networks, findConflict) : undefined;
+    if (problem !== undefined && problems.add(problem).size === MAX_PROBLEMS) break;
+  }
+  return [...problems];
 }
 
 /** Returns a guest's problem. An address conflict takes precedence, because it is also the reason why the agent could not allocate. */
@@ -21,22 +28,40 @@ export function guestProblemOf(
   hosts: HostTable,
   guest: InventoryGuest,
   networks: readonly Network[],
+  findConflict = conflictFinder(hosts),
 ): string | undefined {
   for (const { vrf, ip, dormant } of guest.addresses ?? []) {
     for (const network of dormant ? [] : networks) {
       const offset = network.vrf === vrf ? network.offsetOf(ip) : undefined;
-      const conflict = offset === undefined ? undefined : guestConflictAt(hosts, network, offset);
+      const conflict = offset === undefined ? undefined : findConflict(network, offset);
       if (conflict !== undefined) return conflict;
     }
   }
   return guest.problem === undefined ? undefined : `Cannot serve ${describeGuest(guest)}. ${guest.problem}`;
 }
 
+/** As {@link guestConflictAt}, for many guests: it examines each address, and the hosts of each network, only once. */
+function conflictFinder(hosts: HostTable): FindConflict {
+  const reporters = new Map<Network, string[]>();
+  const conflicts = new Map<string, string | undefined>();
+  return (network, offset) => {
+    if (!reporters.has(network)) reporters.set(network, latestReporters(hosts, network));
+    const key = `${network.id} ${offset}`;
+    if (!conflicts.has(key)) conflicts.set(key, guestConflictAt(hosts, network, offset, reporters.get(network)));
+    return conflicts.get(key);
+  };
+}
+
 /** Names the guests that claim one address, if there are several. */
-export function guestConflictAt(hosts: HostTable, network: Network, offset: bigint): string | undefined {
+export function guestConflictAt(
+  hosts: HostTable,
+  network: Network,
+  offset: bigint,
+  reporters = latestReporters(hosts, network),
+): string | undefined {
   const span = { first: offset, last: offset };
-  if (staticUsesIn(hosts, network, span).length === 0) return undefined;
-  const uses = staticUsesIn(hosts, network, span, latestReporters(hosts, network)).filter(({ dormant }) => !dormant);
+  const uses = staticUsesIn(hosts, network, span, reporters).filter(({ dormant }) => !dormant);
+  if (uses.length === 0) return undefined;
   const claimants = [...new Set(uses.map(({ guest }) => describeGuest(guest)))];
   const allocation = network.within(span);
   const isHolder = (use: StaticUse) =>

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { shownVmIdOf } from '../../../src/cli/find-vm.ts';
 import { MemoryStore } from '../../../src/store/memory.ts';
+import { HostInventory } from '../../../src/system/hosts/inventory.ts';
 import { HostReducer } from '../../../src/system/hosts/reducer.ts';
 import { startLan } from '../../agent/service.ts';
 import { macOf } from '../../agent/site.ts';
@@ -47,6 +48,26 @@ describe('the static address of a guest', () => {
     await report([container(1, '10.9.0.2')]);
     assert.deepEqual([await allocate('former'), await allocate('ct1', '10.9.0.2')], ['10.9.0.3', '10.9.0.2']);
     assert.deepEqual((await admin.hosts.get('pve1')).problems, []);
+  });
+
+  it('is examined once, however many guests claim it, and only until the list of problems is full', async (t) => {
+    const { admin, report } = await start(t);
+    await admin.networks.add({ name: 'large', unique_mac: true, cidr: '10.7.0.0/24' });
+    const { mock } = t.mock.method(HostInventory.prototype, 'within');
+    const examine = async (guests: number, hostPartOf: (guest: number) => number) => {
+      const inventory = Array.from({ length: guests }, (_, guest) => ({
+        ...container(1, `10.7.0.${hostPartOf(guest)}`),
+        vmid: String(200 + guest),
+        vm_id: `abcdef00-0000-4000-8000-000000000${200 + guest}`,
+      }));
+      await report(inventory, 'pve1', { bindings: [{ networks: ['large'] }] });
+      mock.resetCalls();
+      const [host] = await admin.hosts.list();
+      return { problems: host.problems.length, lookups: mock.callCount() };
+    };
+    const [oneAddress, pairs] = [() => 10, (guest: number) => 10 + (guest >> 1)];
+    assert.deepEqual(await examine(100, oneAddress), { ...(await examine(2, oneAddress)), problems: 1 });
+    assert.deepEqual(await examine(100, pairs), { ...(await examine(40, pairs)), problems: 20 });
   });
 
   it('counts in the health checks', async (t) => {
