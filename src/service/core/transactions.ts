@@ -152,6 +152,22 @@ export class Transactions {
     );
   }
 
+  /**
+   * Decides a change and runs the checks, but commits nothing. No network is closed and nothing is earmarked, so no other request waits,
+   * and the state may change while `decide` pauses.
+   */
+  rehearse<T>(scope: Scope, decide: (origin: Origin) => Promise<Decision<T>>): Promise<T> {
+    return this.#run(scope, true, async () => {
+      const pool = await this.latest();
+      for (const each of this.#expiredIn(ALL)) await this.#expiry.sweep(each);
+      const origin = this.#origin(scope);
+      pool.advance(origin.at);
+      const decision = await decide(origin);
+      await this.applied();
+      return this.#options.checks.run(scope, { ...decision, isDryRun: true }, origin);
+    });
+  }
+
   /** Whether a change with this many parts or events should be processed in slices; see {@link inSlices}. */
   isLarge(count: number): boolean {
     return count > this.#options.thresholds.largeCommit && !this.#state.store.isShared;

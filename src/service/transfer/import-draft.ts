@@ -14,11 +14,12 @@ import { AddressSpace } from '../../pool/address-space.ts';
 import { storedOwner } from '../../pool/owner/normalize.ts';
 import { withoutMereCovers } from '../../pool/network/scattered.ts';
 import { strategyIn } from '../../pool/space/network-pools.ts';
-import { strategyNamed } from '../../pool/space/strategy.ts';
+import { type SearchStrategy, strategyNamed } from '../../pool/space/strategy.ts';
 import type { Earmark } from '../core/decision.ts';
 import { newId } from '../core/id.ts';
 import { importContainer } from './import-container.ts';
 import { ImportReport, type ImportSummary, type RowOrError, type RowOutcome } from './import-report.ts';
+import { Rehearsal } from './rehearsal.ts';
 import { ownerLockKey, type LockKey } from '../core/inflight.ts';
 import type { Scope } from '../core/scope.ts';
 import { onlyNetwork } from '../core/network-errors.ts';
@@ -49,13 +50,13 @@ export type ImportRow =
 export interface ImportDraftOptions extends Core {
   readonly scope: Scope;
   readonly origin: Origin;
-  /** Earmarks addresses in existing networks, so that later rows do not get them. */
-  readonly earmark: Earmark;
+  /** Earmarks addresses in existing networks, so that later rows do not get them. Without it, a {@link Rehearsal} does that. */
+  readonly earmark: Earmark | undefined;
 }
 
 /**
  * The part of an import that is decided so far. New networks are built in a separate pool, and addresses in existing networks are
- * earmarked, so a dry run differs from a real import only in skipping the commit.
+ * earmarked or rehearsed, so a dry run decides each row by the same code as a real import.
  */
 export class ImportDraft {
   readonly removed: readonly PoolEvent[] = [];
@@ -69,6 +70,7 @@ export class ImportDraft {
   /** The lock keys of the rows so far: each row's owner, or its address if it has no owner. They detect duplicate rows. */
   readonly #subjects = new Set<LockKey>();
   readonly #report = new ImportReport();
+  readonly #rehearsal = new Rehearsal();
 
   constructor(options: ImportDraftOptions) {
     this.#options = options;
@@ -109,7 +111,7 @@ export class ImportDraft {
   }
 
   #allocate(row: ImportedAllocation): RowOutcome {
-    const { origin, random } = this.#options;
+    const { origin, random, earmark } = this.#options;
     if (row.expires_at !== undefined && row.expires_at <= origin.at) return { leftOut: 'its lease has expired' };
     const { pool, network } = this.#networkOf(row);
     const strangers = pool === this.#fresh ? undefined : this.#options.strangers;
@@ -132,21 +134,22 @@ export class ImportDraft {
     const subjects = [own, adopted].filter((subject) => subject !== undefined);
     if (subjects.some((subject) => this.#subjects.has(subject))) throw duplicateError(network, spec, existing);
     const attributes = { ...spec.attributes, mac: macIn(spec) };
-    const events = this.#decide(spec, () => {
-      if (!existing) {
-        const strategy = strategyNamed(strategyIn(network, spec.pool), random);
-        return decideAllocate(pool, network, spec, strategy, origin, strangers);
-      }
+    const decide = (strategy: SearchStrategy) => {
+      if (!existing) return decideAllocate(pool, network, spec, strategy, origin, strangers);
       return ownerKey(spec.owner) === undefined
         ? decideUpdate(network, existing, attributes, origin)
         : decideAdopt(network, existing, { owner: spec.owner, attributes, force: false }, origin);
-    });
+    };
+    const strategy = strategyNamed(strategyIn(network, spec.pool), random);
+    const events = this.#decide(spec, () =>
+      earmark || pool === this.#fresh ? decide(strategy) : this.#rehearsal.decide(network, spec, strategy, decide),
+    );
     const [event] = events;
     const made = ownerLockKey(network, owner, event?.type === 'ip_allocated' ? network.offsetOf(event.ip) : undefined);
     if (made !== undefined) this.#subjects.add(made);
     for (const subject of subjects) this.#subjects.add(subject);
     if (pool === this.#fresh) for (const event of events) pool.apply(event);
-    else this.#options.earmark(events);
+    else earmark?.(events);
     this.events.push(...events);
     if (events.length === 0) return 'unchanged';
     return events.some(({ type }) => type === 'ip_allocated') ? 'new' : 'changed';
@@ -166,7 +169,7 @@ export class ImportDraft {
     try {
       return decide();
     } catch (error) {
-      // No other transaction runs at the same time, so a conflict means that an earlier row has the address or the MAC.
+      // No other transaction is in flight, or the rehearsal has ruled that cause out. So a conflict means that an earlier row has the address or the MAC.
       if (!(error instanceof PoolError) || error.code !== 'conflict') throw error;
       const { details } = error;
       if (details.field === 'mac') {

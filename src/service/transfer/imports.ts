@@ -2,7 +2,7 @@
  * This folder moves state in and out of the service. `Imports`, in this file, takes two kinds of input: rows that are decided like ordinary
  * requests (import-draft.ts), and the records of an export, which are restored as they were (restore-draft.ts and restore-networks.ts).
  * Either way, a draft decides the rows while all networks are closed, and records each row's outcome in an `ImportReport`
- * (import-report.ts), before anything is committed.
+ * (import-report.ts), before anything is committed. A dry run leaves the networks open; see rehearsal.ts.
  *
  * exports.ts writes an export in the format of export-text.ts. backups.ts writes a backup, which also has tokens, tenants, and the history.
  */
@@ -13,6 +13,7 @@ import type { Decision, Earmark } from '../core/decision.ts';
 import { ImportDraft, type ImportRow } from './import-draft.ts';
 import type { ImportSummary } from './import-report.ts';
 import { ALL } from '../core/inflight.ts';
+import { InconclusiveRehearsal } from './rehearsal.ts';
 import { RestoreDraft, type RestoreRow } from './restore-draft.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { DestructionApprovals } from '../access/destructions.ts';
@@ -57,7 +58,7 @@ interface Listed {
 
 interface Run<R> {
   readonly scope: Scope;
-  readonly draftOf: (origin: Origin, earmark: Earmark) => Draft<R>;
+  readonly draftOf: (origin: Origin, earmark?: Earmark) => Draft<R>;
   /** The allocations with a MAC from all commits so far. */
   readonly withMac: LocatedAllocation[];
 }
@@ -83,14 +84,15 @@ export class Imports {
    * @throws PoolError `storage_full`, `store_unavailable`; `import_refused` if a cluster refuses a row while it commits part by part
    */
   import(scope: Scope, rows: Iterable<ImportRow>, dryRun: boolean): Promise<CompletedImport> {
-    const draftOf = (origin: Origin, earmark: Earmark) => new ImportDraft({ ...this.#options, scope, origin, earmark });
+    const draftOf = (origin: Origin, earmark?: Earmark) =>
+      new ImportDraft({ ...this.#options, scope, origin, earmark });
     return this.#run({ scope, draftOf, withMac: [] }, rows, dryRun);
   }
 
   /** Restores the records of an export as they were. @throws PoolError as {@link import} */
   restore(scope: Scope, rows: Iterable<RestoreRow>, dryRun: boolean): Promise<CompletedImport> {
     const ids = new Map<string, string>();
-    const draftOf = (origin: Origin, earmark: Earmark) =>
+    const draftOf = (origin: Origin, earmark?: Earmark) =>
       new RestoreDraft({ ...this.#options, scope, origin, earmark, ids });
     return this.#run({ scope, draftOf, withMac: [] }, rows, dryRun);
   }
@@ -104,16 +106,18 @@ export class Imports {
     }
     const { atOnce } = this.#options;
     const isWhole = atOnce === undefined;
-    const summary = await this.#commit(run, async (draft) => {
+    // A cluster only checks the whole import here, and then commits it part by part.
+    const isDryRun = dryRun || !isWhole;
+    const decideAll = async (draft: Draft<R>) => {
       for (const row of rows) {
         draft.add(row);
         if (slicer.isDue(costOf(row))) await slicer.pause();
       }
       const { summary, removed } = draft;
       const events = summary.refused.length === 0 ? [...removed, ...draft.events] : [];
-      // A cluster only checks the whole import here, and then commits it part by part.
-      return { events, isDryRun: dryRun || !isWhole, result: summary };
-    });
+      return { events, isDryRun, result: summary };
+    };
+    const summary = await (isDryRun ? this.#rehearse(run, decideAll) : this.#commit(run, decideAll));
     if (dryRun || isWhole || summary.refused.length > 0) return { ...summary, withMac: run.withMac };
     for (let next = 0; next < rows.length;) {
       const first = next;
@@ -132,6 +136,16 @@ export class Imports {
       }
     }
     return { ...summary, withMac: run.withMac };
+  }
+
+  /** Makes a dry run while the networks stay open. Only if that is inconclusive, the dry run is repeated like a real import. */
+  async #rehearse<R, T>(run: Run<R>, decide: (draft: Draft<R>) => Promise<Decision<T>>): Promise<T> {
+    try {
+      return await this.#options.transactions.rehearse(run.scope, (origin) => decide(run.draftOf(origin)));
+    } catch (error) {
+      if (error instanceof InconclusiveRehearsal) return this.#commit(run, decide);
+      throw error;
+    }
   }
 
   async #commit<R, T>(

@@ -14,6 +14,7 @@ import type { Network } from '../../pool/network/network.ts';
 import type { Earmark } from '../core/decision.ts';
 import { ImportReport, type ImportSummary, type RowOrError, type RowOutcome } from './import-report.ts';
 import { RestoreNetworks, type RestoreNetworksOptions } from './restore-networks.ts';
+import { TakenAddresses } from './taken-addresses.ts';
 
 /** A record of an export, with the ID that its network has in that export. */
 export type InExport<T> = T & { readonly network: string };
@@ -26,8 +27,8 @@ export type RestoreRow =
   | { readonly list: 'released'; readonly index: number; readonly row: RowOrError<InExport<ReleasedToRestore>> };
 
 export interface RestoreDraftOptions extends RestoreNetworksOptions {
-  /** Earmarks addresses in existing networks, so that later rows do not get them. */
-  readonly earmark: Earmark;
+  /** Earmarks addresses in existing networks. Undefined while the networks are open. */
+  readonly earmark: Earmark | undefined;
 }
 
 /** The part of a restore that is decided so far. */
@@ -39,6 +40,7 @@ export class RestoreDraft {
   readonly #events: PoolEvent[] = [];
   /** The owners and reservations that earlier rows have used in existing networks. */
   readonly #subjects = new Set<string>();
+  readonly #taken = new TakenAddresses();
   /** The latest allocation of each new network, after which the round-robin strategy continues. */
   readonly #latest = new Map<Network, { readonly place: number; readonly at: number }>();
 
@@ -125,27 +127,28 @@ export class RestoreDraft {
     // An earlier row may have newer information about the owner or the address, which then takes precedence.
     const isKnown = !spec.superseded && subject !== undefined && this.#subjects.has(subject);
     const event = isOver || isKnown ? undefined : restoreReleased(network, spec, origin);
-    const isTaken = event?.cooling_until !== undefined && !isNew && isEarmarked(network, event);
+    const isTaken = event?.cooling_until !== undefined && !isNew && this.#taken.endIn(network, event) !== undefined;
     return this.#take(isTaken ? undefined : event, isNew);
   }
 
   #take(event: PoolEvent | undefined, isNew: boolean): RowOutcome {
     if (!event) return 'unchanged';
     if (isNew) this.#networks.apply(event);
-    else this.#options.earmark([event]);
+    else this.#options.earmark?.([event]);
     this.#events.push(event);
     return 'new';
   }
 
   /** Refuses a row that repeats an earlier one in an existing network. Such a network does not show earlier rows until the commit. */
   #refuseTwice(network: Network, event: IpAllocated): void {
-    if (isEarmarked(network, event)) {
+    if (this.#taken.endIn(network, event) !== undefined) {
       const text = `ip ${event.ip} is in an earlier row`;
       throw new PoolError('address_taken', text, { field: 'ip', ip: event.ip });
     }
     const subject = subjectOf(network, event);
     if (subject !== undefined) this.#refuseSecond(subject, 'vm_id', event.vm_id);
     if (event.id !== undefined) this.#refuseSecond(`\0${event.id}`, 'id', event.id);
+    this.#taken.add(network, event);
   }
 
   #refuseSecond(subject: string, field: string, text: string): void {
@@ -162,12 +165,4 @@ export class RestoreDraft {
 function subjectOf(network: Network, owner: Owner): string | undefined {
   const key = ownerKey(owner);
   return key === undefined ? undefined : `${network.id}\0${key}`;
-}
-
-function isEarmarked(
-  network: Network,
-  { ip, end_ip = ip }: { readonly ip: string; readonly end_ip?: string },
-): boolean {
-  const [first, last] = [network.offsetOf(ip), network.offsetOf(end_ip)];
-  return first !== undefined && last !== undefined && network.freeSpace.isEarmarked({ first, last });
 }

@@ -226,15 +226,16 @@ describe('a large commit in a store that the test controls', () => {
     assert.deepEqual([pool.network('large').count, pool.network('large').free.count], [1, 4093n]);
   });
 
-  it('frees the addresses of a dry run in slices, and counts them as available meanwhile', async () => {
+  it('frees the addresses of a refused import in slices, and counts them as available meanwhile', async () => {
     const { imports, pool } = await start();
     const { free } = pool.network('large');
-    const [total, dryRun] = [free.count, imports.import(SCOPE, importRows(), true)];
+    const rows = importRows();
+    const [total, refused] = [free.count, imports.import(SCOPE, [...rows, rows[0]], false)];
     let least = total;
     await until(() => free.count > (least = free.count < least ? free.count : least));
     assert.notEqual(free.count, total);
     assert.equal(pool.network('large').available, total);
-    await dryRun;
+    await refused;
     assert.equal(free.count, total);
   });
 });

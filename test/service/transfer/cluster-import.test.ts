@@ -12,8 +12,8 @@ const VM = { network: 'default', owner: { vm_id: 'a', nic: '' } };
 async function importCopy(t: TestContext, app: TestApp, between: () => Promise<unknown>) {
   const { body } = await request(app.handler).get('/api/v1/export');
   const copy = { ...body, networks: [{ ...body.networks[0], description: 'imported' }], allocations: [] };
-  const original = Transactions.prototype.commitExclusive;
-  const { mock } = t.mock.method(Transactions.prototype, 'commitExclusive', async function (...args) {
+  const original = Transactions.prototype.rehearse;
+  const { mock } = t.mock.method(Transactions.prototype, 'rehearse', async function (...args) {
     mock.restore();
     const checked = await original.apply(this, args);
     await between();

@@ -1,0 +1,36 @@
+import type { Span } from '../../collections/span.ts';
+import { SparseOffsets } from '../../collections/sparse-offsets.ts';
+import type { Network } from '../../pool/network/network.ts';
+
+/** The address or the range of an event. */
+interface Place {
+  readonly ip: string;
+  readonly end_ip?: string | undefined;
+}
+
+/** The addresses that earlier rows of an import allocate in existing networks. Unlike earmarks, they affect no other request. */
+export class TakenAddresses {
+  readonly #offsets = new Map<Network, SparseOffsets>();
+
+  add(network: Network, place: Place): void {
+    const { first, last } = spanOfPlace(network, place);
+    const { space } = network.assignable;
+    const offsets = this.#offsets.get(network) ?? new SparseOffsets(space.first, space.last - space.first + 1n);
+    offsets.add(first, last);
+    this.#offsets.set(network, offsets);
+  }
+
+  /** Returns the last offset of the first run of taken addresses that overlaps a place, if there is one. */
+  endIn(network: Network, place: Place): bigint | undefined {
+    const { first, last } = spanOfPlace(network, place);
+    const offsets = this.#offsets.get(network);
+    const taken = offsets?.next(first);
+    return offsets && taken !== undefined && taken <= last ? offsets.gap(taken) - 1n : undefined;
+  }
+}
+
+/** @param place must be in the network */
+export function spanOfPlace(network: Network, { ip, end_ip }: Place): Span {
+  const first = network.offsetOf(ip) ?? 0n;
+  return { first, last: end_ip === undefined ? first : (network.offsetOf(end_ip) ?? first) };
+}
