@@ -196,6 +196,20 @@ export class AddressSpace {
     return this.ofVm(guestId).filter(({ allocation }) => isOfGuest(allocation, guestId));
   }
 
+  /**
+   * Calls `watcher` with each ID of a VM whenever one of its allocations is added, changed, or released, but not when a whole network is
+   * removed. The watcher must not read the pool.
+   *
+   * @returns a function that removes the watcher
+   */
+  watchVms(watcher: (vmId: string) => void): () => void {
+    const records = this.#records;
+    records.vmWatchers = [...records.vmWatchers, watcher];
+    return () => {
+      records.vmWatchers = records.vmWatchers.filter((each) => each !== watcher);
+    };
+  }
+
   /** Whether any allocation may have a `linked_uuid`. It stays true after the last such allocation is gone. */
   get mayHaveLinks(): boolean {
     return this.#records.hasLinks;

@@ -50,6 +50,8 @@ export class AllocationRecords implements Bounds<number> {
   hasLinks = false;
   /** Whether any allocation has had aliases or a PTR name since the process started. */
   hasFurtherNames = false;
+  /** The tables call these with the ID of each VM that changes. */
+  vmWatchers: readonly ((vmId: string) => void)[] = [];
   readonly #slabs = new SlabAllocator();
   /** One cursor is shared by all scans, which is safe because testing a record is synchronous. */
   readonly cursor = new RecordCursor(this.#slabs, this);

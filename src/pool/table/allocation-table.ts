@@ -377,6 +377,7 @@ export class AllocationTable {
     const { attributes, offset } = allocation;
     this.version++;
     if (this.#watchers) for (const watcher of this.#watchers) watcher(offset);
+    if (this.#records.vmWatchers.length > 0) this.#notifyVmWatchers(allocation);
     this.pools?.count(allocation, size);
     this.#addresses += size;
     this.#amount.add(attributes, size);
@@ -385,6 +386,13 @@ export class AllocationTable {
     if (!this.#total) return;
     this.#total.add(attributes, size);
     this.#records.tally.add(attributes, size);
+  }
+
+  #notifyVmWatchers({ vm_id, attributes: { linked_uuid } }: Allocation): void {
+    for (const watcher of this.#records.vmWatchers) {
+      if (vm_id !== '') watcher(vm_id);
+      if (linked_uuid !== undefined) watcher(linked_uuid);
+    }
   }
 
   #notifyViews(offset: bigint, before: Allocation | undefined): void {

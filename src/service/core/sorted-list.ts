@@ -3,6 +3,8 @@ import { TimeSlicer } from '../../time-slicer.ts';
 /** The position of an entry in a sorted list: the value to sort by, and a unique ID. An empty value comes last in both directions. */
 export type SortKey = readonly [value: string | number, id: string];
 
+export type SortDirection = 'ascending' | 'descending';
+
 export interface Keyed<Entry> {
   readonly key: SortKey;
   readonly entry: Entry;
@@ -28,11 +30,11 @@ const SLICE = 250;
  */
 export async function* sortList<Entry>(
   list: () => AsyncIterable<readonly Keyed<Entry>[]>,
-  direction: 'ascending' | 'descending',
+  direction: SortDirection,
   { after, limit = MOST }: SortedPage,
   slicer = new TimeSlicer(),
 ): AsyncGenerator<Keyed<Entry>[]> {
-  const compare = comparerFor(direction === 'ascending' ? 1 : -1);
+  const compare = comparerFor(direction);
   const count = Math.min(limit, MOST) + 1; // one more shows that there is a next page
   const firstOf = async (entries: readonly Keyed<Entry>[]) =>
     (await slicer.sort(entries, (a, b) => compare(a.key, b.key))).slice(0, count);
@@ -59,7 +61,8 @@ export async function* sortList<Entry>(
 }
 
 /** Returns a comparator that sorts numbers inside texts numerically: `web-9` comes before `web-10`. */
-function comparerFor(sign: number): (a: SortKey, b: SortKey) => number {
+export function comparerFor(direction: SortDirection): (a: SortKey, b: SortKey) => number {
+  const sign = direction === 'ascending' ? 1 : -1;
   const collator = new Intl.Collator('en', { numeric: true });
   return ([a, aId], [b, bId]) => {
     if ((a === '') !== (b === '')) return a === '' ? 1 : -1;

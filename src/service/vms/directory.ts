@@ -3,16 +3,27 @@ import { parseRange } from '../../net/range.ts';
 import { isOnHost } from '../../pool/decide/host.ts';
 import { isSameHost } from '../../pool/owner/normalize.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
+import { TimeSlicer } from '../../time-slicer.ts';
 import { formatListPosition } from '../allocations/list-position.ts';
 import { isPlacedIn } from '../allocations/list-span.ts';
 import type { AllocationListing } from '../allocations/listing.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
+import type { Network } from '../../pool/network/network.ts';
 import { isKnownAs, mayBeOtherName, stemOf } from '../core/known-names.ts';
 import { mentions } from '../core/mentions.ts';
 import type { Scope } from '../core/scope.ts';
 import { readMac } from '../core/search-text.ts';
-import { formatSortKey, type Keyed, type SortedPage, type SortKey, sortList } from '../core/sorted-list.ts';
+import {
+  formatSortKey,
+  type Keyed,
+  type SortDirection,
+  type SortedPage,
+  type SortKey,
+  sortList,
+} from '../core/sorted-list.ts';
 import type { Transactions } from '../core/transactions.ts';
+import type { Visibility } from '../core/visibility.ts';
+import { SortedWindows, type VmSorting, WINDOW_SIZE } from './sorted-windows.ts';
 import { isSameAllocation, type Vm, type VmFinder, vmHostFieldsOf, vmNotFoundError, type VmReference } from './vm.ts';
 import { findGuests, onlyGuest } from './vmids.ts';
 import type { VmOptions } from './options.ts';
@@ -54,6 +65,8 @@ interface ListedVm {
  * first. VMs with more than this many addresses are remembered instead, to avoid the repeated lookups.
  */
 const FEW_ADDRESSES = 8;
+/** How many VMs of a window are read in one turn of the event loop. */
+const SLICE = 128;
 
 /** The use cases that read VMs. */
 export class VmDirectory {
@@ -61,12 +74,16 @@ export class VmDirectory {
   readonly #hosts: HostTable;
   readonly #listing: AllocationListing;
   readonly #transactions: Transactions;
+  readonly #visibility: Visibility;
+  readonly #windows: SortedWindows;
 
-  constructor({ finder, hosts, listing, transactions }: VmOptions) {
+  constructor({ finder, hosts, listing, pool, transactions, visibility }: VmOptions) {
     this.#finder = finder;
     this.#hosts = hosts;
     this.#listing = listing;
     this.#transactions = transactions;
+    this.#visibility = visibility;
+    this.#windows = new SortedWindows(pool);
   }
 
   /** @throws PoolError `allocation_not_found` */
@@ -104,18 +121,19 @@ export class VmDirectory {
   }
 
   /**
-   * Lists VMs sorted by name or by host. Each page has to read all matching VMs.
+   * Lists VMs sorted by name or by host. Ordinary pages come from {@link SortedWindows}. A search and a very large page are seldom
+   * repeated, so they read all matching VMs. So does a request with a join secret, because only the listing hides owners from it.
    *
    * @throws PoolError `network_not_found`, `ambiguous_vrf`
    */
-  async *sorted(scope: Scope, filter: Omit<VmFilter, 'after'>, { sort, ...page }: VmOrder): AsyncGenerator<ListedVm[]> {
-    const matching = () => this.#matching(scope, filter);
-    async function* keyed(): AsyncGenerator<Keyed<Match>[]> {
-      for await (const slice of matching()) {
-        yield slice.map((entry) => ({ key: keyOf(entry, sort), entry }));
-      }
-    }
-    for await (const found of sortList(keyed, sort.startsWith('-') ? 'descending' : 'ascending', page)) {
+  async *sorted(scope: Scope, filter: Omit<VmFilter, 'after'>, order: VmOrder): AsyncGenerator<ListedVm[]> {
+    const { sort, limit = Infinity } = order;
+    const isSearch = (filter.text ?? filter.name ?? filter.hostname) !== undefined;
+    const slices =
+      isSearch || limit >= WINDOW_SIZE || scope.join
+        ? sortList(() => this.#keyed(scope, filter, sort, (match) => match), directionOf(sort), order)
+        : this.#fromWindows(scope, filter, order);
+    for await (const found of slices) {
       yield found.map(({ key, entry: { first, allocations } }) => ({
         vm: this.#finder.assemble(first.allocation.vm_id, allocations),
         position: formatSortKey(key),
@@ -123,19 +141,69 @@ export class VmDirectory {
     }
   }
 
+  async *#fromWindows(scope: Scope, filter: VmFilter, { sort, after }: VmOrder): AsyncGenerator<Keyed<Match>[]> {
+    const { vrf, host } = filter;
+    const named = await this.#namedNetwork(scope, filter);
+    const matchOf = (vmId: string): Match | undefined => {
+      const allocations = this.#current(scope, { vmId, vrf });
+      const first = allocations.find((located) => isAt(located, named, host));
+      return first?.allocation.vm_id === vmId ? { first, allocations } : undefined;
+    };
+    // A VM may have its name or its host in any visible network, so a window is valid only for the same networks.
+    const visible = this.#visibility.ordered(scope, vrf).map(({ sequence }) => sequence);
+    const sorting: VmSorting = {
+      query: JSON.stringify([sort, host, named?.id, scope.host, vrf, visible]),
+      direction: directionOf(sort),
+      all: () => this.#keyed(scope, filter, sort, ({ first }) => first.allocation.vm_id),
+      keysOf: (vmId) => {
+        const ids = new Set([vmId, ...this.#current(scope, { vmId, vrf }).map(({ allocation }) => allocation.vm_id)]);
+        return [...ids].map((id) => {
+          const match = matchOf(id);
+          return [id, match && keyOf(match, sort)];
+        });
+      },
+    };
+    const slicer = new TimeSlicer(scope.isAbandoned);
+    let last = after;
+    do {
+      const { vms, end } = await this.#windows.after(sorting, last);
+      for (let start = 0; start < vms.length; start += SLICE) {
+        if (start > 0) await slicer.pause();
+        yield vms.slice(start, start + SLICE).flatMap(({ key, entry: vmId }) => {
+          const entry = matchOf(vmId); // Its lease may have expired, which changes nothing until it is released.
+          return entry ? [{ key, entry }] : [];
+        });
+      }
+      last = end;
+    } while (last);
+  }
+
+  async *#keyed<Entry>(
+    scope: Scope,
+    filter: VmFilter,
+    sort: VmOrder['sort'],
+    entryOf: (match: Match) => Entry,
+  ): AsyncGenerator<Keyed<Entry>[]> {
+    for await (const slice of this.#matching(scope, filter)) {
+      yield slice.map((match) => ({ key: keyOf(match, sort), entry: entryOf(match) }));
+    }
+  }
+
+  async #namedNetwork(scope: Scope, { network, vrf }: VmFilter): Promise<Network | undefined> {
+    return network === undefined ? undefined : this.#transactions.resolveNetwork(scope, network, vrf);
+  }
+
   /** Yields each matching VM once, at its first matching address. */
   async *#matching(scope: Scope, { host, name, text: typed, ...filter }: VmFilter): AsyncGenerator<Match[]> {
     const { vrf, hostname } = filter;
-    const named =
-      filter.network === undefined ? undefined : await this.#transactions.resolveNetwork(scope, filter.network, vrf);
+    const named = await this.#namedNetwork(scope, filter);
     const containing = typed !== undefined && parseAddress(typed) ? parseRange(typed) : undefined;
     const text = typed === undefined || containing ? undefined : (readMac(typed) ?? typed).toLowerCase();
     const otherName = text !== undefined && mayBeOtherName(text) ? text : undefined;
     const sought = name ?? otherName;
     const mentioned = sought === undefined ? text : stemOf(sought);
     const matches = ({ network, allocation }: LocatedAllocation) =>
-      (named ?? network).id === network.id &&
-      (host === undefined || isOnHost(allocation.attributes, host)) &&
+      isAt({ network, allocation }, named, host) &&
       (hostname === undefined || isSameHost(allocation.attributes.hostname, hostname)) &&
       (name === undefined || isKnownAs({ network, allocation }, name)) &&
       (text === undefined ||
@@ -160,6 +228,19 @@ export class VmDirectory {
     const visible = this.#finder.visible(scope, reference);
     return visible.filter(({ allocation }) => (allocation.attributes.expires_at ?? Infinity) > now);
   }
+}
+
+/** Whether an allocation is in a network and on a host. Undefined stands for any. */
+function isAt(
+  { network, allocation }: LocatedAllocation,
+  named: Network | undefined,
+  host: string | undefined,
+): boolean {
+  return (named ?? network).id === network.id && (host === undefined || isOnHost(allocation.attributes, host));
+}
+
+function directionOf(sort: VmOrder['sort']): SortDirection {
+  return sort.startsWith('-') ? 'descending' : 'ascending';
 }
 
 function keyOf({ first, allocations }: Match, sort: VmOrder['sort']): SortKey {
