@@ -12,7 +12,7 @@ export const INTACT = 'hold';
  * has no effect. Refusing is always safe, because the request is then decided again.
  */
 export type Claim =
-  /** The span contains no allocation, and none in it has changed or ended since the decision. */
+  /** The span contains no allocation now, and no allocation that was in it earlier has changed or ended since the decision. */
   | readonly [kind: 'take', network: string, first: EncodedAddress, last?: EncodedAddress]
   /** The key is not in use in this space (a namespace of unique keys). */
   | readonly [kind: 'own', space: string, key: string]
@@ -20,7 +20,7 @@ export type Claim =
   | readonly [kind: typeof INTACT, network: string, first: EncodedAddress, last?: EncodedAddress]
   /** The span contains no allocation other than those that the commit claims to be intact. */
   | readonly [kind: 'clear', network: string, first: EncodedAddress, last: EncodedAddress]
-  /** The aspect of the state is unchanged since the decision. */
+  /** The aspect (a named part of the state, such as `plans`) is unchanged since the decision. */
   | readonly [kind: 'same', aspect: string]
   /** Adding `n` to the counter does not exceed the counter's limit. */
   | readonly [kind: 'count', counter: string, n: number];

@@ -2,8 +2,8 @@
 import { fileURLToPath } from 'node:url';
 import { useCompileCache } from './cli/compile-cache.ts';
 
-// Node.js keeps quiet about deprecated calls in node_modules, but it cannot recognize the packages that are bundled in dist/. Koa makes
-// such a call for a request to an absolute URL.
+// Suppress deprecation warnings. Node.js hides them for code in node_modules, but cannot recognize the packages that are bundled in dist/.
+// Koa makes a deprecated call when a request has an absolute URL.
 if (!process.traceDeprecation) process.noDeprecation ??= true;
 
 useCompileCache(fileURLToPath(new URL('.cache', import.meta.url)));
@@ -12,7 +12,7 @@ useCompileCache(fileURLToPath(new URL('.cache', import.meta.url)));
 if (process.pid === 1) (await import('./cli/stop.ts')).endAtUnhandledSignals();
 const { run } = await import('./cli/cli.ts');
 
-// A top-level `await` would make a command whose promise never settles exit with a warning and code 13.
+// Use `then` instead of a top-level `await`. With `await`, a command whose promise never settles would exit with a warning and code 13.
 void run(process.argv.slice(2)).then((code) => {
   process.exitCode = code;
 });

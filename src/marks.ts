@@ -16,9 +16,9 @@ interface Marks {
   readonly position: number;
   /** The instance that declared the VM last, such as one resource in the state of Terraform. */
   readonly instance: string;
-  /** An agent added this address to a linked VM. */
+  /** An agent added this address to a linked VM, which is a VM that a user entered under another ID than its UUID (pool/owner/link.ts). */
   readonly addedByAgent: true;
-  /** A CNI attachment made this allocation. Any other allocation outlives its attachments. */
+  /** A CNI attachment made this allocation. An allocation without this mark is kept when its last attachment is removed. */
   readonly addedByCni: true;
   /** The description of each CNI attachment that uses the address, by its key. */
   readonly attachments: ReadonlyMap<string, string>;

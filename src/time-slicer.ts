@@ -2,7 +2,7 @@ import type { Steps } from './collections/steps.ts';
 import { sortStepwise } from './collections/stepwise-sort.ts';
 import { PoolError } from './errors.ts';
 
-/** Steps between two turns of the event loop: about a millisecond of work. */
+/** The number of steps that a job may run before it yields to the event loop: about a millisecond of work. */
 const SLICE = 4000;
 /** The cost, in steps, of reading one network, which is seldom in the processor's cache. */
 export const GLANCE = 4;
@@ -52,8 +52,9 @@ export function stopIfAbandoned(isAbandoned: IsAbandoned | undefined): void {
 }
 
 /**
- * Serves other requests between the steps of long work. A read passes the `isAbandoned` of its scope, and ends at the first pause after
- * its client has left. A commit, and work whose result several requests share, pass nothing and always finish.
+ * Lets other requests run between the steps of long work. A read-only request passes its `isAbandoned` to the constructor, and its work
+ * stops at the first pause after the client has disconnected. Commits, and work whose result several requests share, omit that argument and
+ * always finish.
  */
 export class TimeSlicer {
   readonly #isAbandoned: IsAbandoned | undefined;

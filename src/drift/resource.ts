@@ -96,12 +96,14 @@ export interface Observation<R extends Resource = Resource> extends Location {
 
 /** Read access to everything that providers have reported. */
 export interface ObservedState {
-  /** Increases with every change, so that derived results can be cached. Expected sightings by agents do not increase it. */
+  /**
+   * Increases with every change, so that derived results can be cached. An agent's sighting that agrees with ippool does not increase it.
+   */
   readonly version: number;
   find(key: string): Observation | undefined;
   /** Returns all observations, including stale ones, except for the sightings of agents. */
   all(): Iterable<Observation>;
-  /** When its provider last reported it; milliseconds since 1970. */
+  /** Returns when the provider last reported the resource, in milliseconds since 1970. */
   lastSeen(observation: Observation): number;
   /** When the resources of a kind were last listed completely. Undefined if they never were; a missing resource may then still exist. */
   listedAt(provider: string, location: Location, kind: ResourceKind): number | undefined;

@@ -38,7 +38,7 @@ export function formatCidr({ family, base, prefixLength }: Cidr): string {
   return `${formatAddress(family, base)}/${prefixLength}`;
 }
 
-/** Precomputed powers of 2. A search among networks needs several, and computing one takes longer than a step of the search. */
+/** Precomputed powers of 2. A search for a network needs several sizes, and computing one would cost more than a step of that search. */
 const SIZES: readonly bigint[] = Array.from({ length: BITS[6] + 1 }, (_, bits) => 1n << BigInt(bits));
 
 /** The number of addresses of a network. */

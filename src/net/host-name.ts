@@ -75,7 +75,7 @@ export interface QualifiedNames {
 
 /** The domains of the networks that one DNS server serves. */
 export class DnsDomains {
-  /** The realms that use each valid domain, in the form of {@link dnsName}. */
+  /** Maps each valid domain, normalized by {@link dnsName}, to the tenants ({@link NameSpace.realm}) whose networks use it. */
   readonly #realms = new Map<string, Set<string | undefined>>();
 
   constructor(networks: readonly NameSpace[] = []) {
@@ -101,7 +101,8 @@ export class DnsDomains {
     // A single label is relative even if it equals the domain: `lab` in the domain `lab` is lab.lab.
     if (host === domain && host.includes('.')) return host;
     const full = domain === undefined || host.endsWith(`.${domain}`) ? host : dnsName(`${host}.${domain}`);
-    // Another tenant's domain covers only the names below it, so that it cannot displace a host of the same name.
+    // Refuse a name that equals the domain of one of this tenant's networks. A name that equals another tenant's domain is allowed, so that
+    // a tenant cannot displace somebody else's host by choosing its name as a domain.
     if (full === undefined || full === 'localhost' || this.#realms.get(full)?.has(network.realm)) return undefined;
     const parents = full.split('.').map((_, index, labels) => labels.slice(index + 1).join('.'));
     const closest = parents.find((parent) => parent === domain || this.#realms.has(parent));
@@ -111,7 +112,8 @@ export class DnsDomains {
   /** Applies {@link qualify} to a host name and its aliases. */
   qualifyAll(given: GivenNames, network: NameSpace): QualifiedNames {
     const name = this.qualify(given.name, network);
-    // Clients may rely on vm.test.vm.test, which earlier releases served for the host name vm.test.
+    // If the host name equals the domain, such as vm.test, also serve vm.test.vm.test. Earlier releases served that name, and clients may
+    // rely on it.
     const isApex = name !== undefined && name === network.domain?.toLowerCase().replace(/\.$/, '');
     const texts = isApex ? [...(given.aliases ?? []), `${name}.${name}`] : given.aliases;
     if (!texts) return { name, aliases: [] };

@@ -2,7 +2,7 @@
 export const DEFAULT_VRF = 'default';
 
 export const VRF_RULE = '1 to 64 letters, digits, and . _ -, starting and ending with a letter or digit';
-/** Safe in a URL, and without the `/` that separates a VRF from an address in a cursor. */
+/** The pattern of a VRF name. A name is safe in a URL, and has no `/`, which separates the VRF from the address in a paging cursor. */
 export const VRF_PATTERN = '^[A-Za-z0-9](?:[A-Za-z0-9._-]{0,62}[A-Za-z0-9])?$';
 
 const NAME = new RegExp(VRF_PATTERN);

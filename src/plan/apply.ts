@@ -71,7 +71,7 @@ function occupancyTest({ pool, findOccupied }: PlanSurroundings, { vrf, blocks, 
   const inUse = new Map<string, FreeBlocks>();
   return ({ chosen, parent, within }: DraftBlock, cidr: Cidr): boolean => {
     const outer = parent === undefined ? undefined : byRef.get(parent);
-    if (!chosen || outer?.chosen) return false; // a chosen container is tested as a whole
+    if (!chosen || outer?.chosen) return false; // if the plan chose the parent too, the test of the parent covers this block
     const text = outer?.added.cidr ?? (within ? pool.tree.find(within.id)?.cidrText : inside) ?? '';
     const space = parseCidr(text) ?? DEFAULT_SPACE;
     const found = inUse.get(text) ?? FreeBlocks.of(space, findOccupied(vrf, space));

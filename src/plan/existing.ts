@@ -32,8 +32,8 @@ export interface DeclarativeInput {
 type Wanted = OutlineNode<PlannedNetwork>;
 
 /**
- * Finds the blocks that already meet requirements. A requirement is identified by its name, otherwise by its CIDR. One with
- * neither gets only a block from an earlier run of the plan, because any other block may belong to somebody else.
+ * Finds the blocks that already meet requirements. A requirement is matched by its name, or else by its CIDR. A requirement with neither
+ * matches only a block from an earlier run of the same plan, because any other block may belong to somebody else.
  */
 export class ExistingBlocks {
   readonly #pool: AddressSpace;

@@ -40,14 +40,14 @@ const WIDTH = 1.645;
 const JUMP = { ratio: 5, addresses: 10 } as const;
 
 /**
- * Continues today's level with the trend of the last weeks. The trend is the median of all slopes between two weeks (Theil and Sen),
- * which a few unusual weeks hardly move: https://doi.org/10.1080/01621459.1968.10480934
+ * Predicts usage by extending the trend of recent weeks from today's level. The trend is the median of the slopes between all pairs of
+ * weeks (Theil and Sen), so a few unusual weeks hardly affect it: https://doi.org/10.1080/01621459.1968.10480934
  *
  * The interval is that of a random walk with drift, whose errors add up with time (Hyndman and Athanasopoulos, Forecasting,
- * https://otexts.com/fpp3/prediction-intervals.html), and widened by how much the trend itself has changed.
+ * https://otexts.com/fpp3/prediction-intervals.html), and is widened by how much the trend itself has changed.
  *
- * @param levels one for each day, oldest first
- * @returns undefined for less than {@link MIN_DAYS}
+ * @param levels the number of allocated addresses on each day, oldest first
+ * @returns undefined if there are fewer than {@link MIN_DAYS} days of data
  */
 export function forecast(levels: readonly number[]): Forecast | undefined {
   if (levels.length < MIN_DAYS) return undefined;

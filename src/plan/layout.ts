@@ -14,7 +14,8 @@ export interface LayoutOptions extends Pick<PlanningSpace, 'findOccupied'> {
   readonly pool: AddressSpace;
   readonly vrf: string;
   /**
-   * The container to allocate from. Without it, either every top-level requirement has a CIDR, or none has and the plan uses 10.0.0.0/8.
+   * The container to allocate from. If it is undefined, the top-level requirements must either all have a CIDR, or all lack one. In the
+   * second case, the plan uses 10.0.0.0/8.
    */
   readonly container: Container | undefined;
   readonly strategy: PlanStrategy;

@@ -27,7 +27,10 @@ export interface PlanningSpace {
   /** The CIDR of the enclosing container. If it is undefined, every top-level requirement needs an explicit CIDR. */
   readonly cidr: Cidr | undefined;
   readonly family: Family;
-  /** Returns the blocks of a container that are in use although `free` includes them. Only a requirement with a CIDR may use them. */
+  /**
+   * Returns the blocks of a container that are free in ippool, but observed in use. The planner never chooses them, but a requirement with
+   * an explicit CIDR may use them.
+   */
   readonly findOccupied?: ((container: Cidr) => readonly Cidr[]) | undefined;
 }
 
@@ -159,7 +162,7 @@ function shortageOf(parts: readonly OutlineNode[], sizes: readonly number[]): nu
   for (let length = 0; length <= longest; length++) {
     missing += BigInt((needed[length] ?? 0) - (sizes[length] ?? 0)) * sizeOf(length);
     if (missing <= 0n) continue;
-    shortest ||= length; // the block is at least as large as the largest one that is missing
+    shortest ||= length; // the additional block must hold the largest part that does not fit
     if (missing > most) most = missing;
   }
   let length = shortest;

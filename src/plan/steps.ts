@@ -84,7 +84,10 @@ function decideSteps(
   }
 }
 
-/** Returns the step that adds a network with the same settings for selectors and guests as the network `like`. */
+/**
+ * Returns the step that adds a network modeled on `like`. It copies the metadata by which requests select a network, such as the site and
+ * role, and the settings for guests, except routes.
+ */
 function carve(container: string, cidr: string, like: Network): PlanStep {
   const { site, role, environment, region, account, vlan } = like.settings.meta ?? {};
   // The new network is on the same host. All other marks describe only the existing network.

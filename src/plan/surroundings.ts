@@ -10,7 +10,7 @@ export interface PlanSurroundings {
   readonly findOccupied: (vrf: string, cidr: Cidr) => readonly Cidr[];
 }
 
-/** Returns the block that carving would choose in a container, or undefined if there is no room. */
+/** Returns the CIDR that a new network would get in a container, or undefined if there is no room. */
 export function findRoom(
   { pool, findOccupied }: PlanSurroundings,
   container: Container,

@@ -29,7 +29,10 @@ export interface CallOptions extends Partial<CallLimits> {
 
 const LIMITS: CallLimits = { concurrency: 8, timeoutMs: 60_000, attempts: 8, backOffMs: 250, maxBackOffMs: 30_000 };
 
-/** Allows waits of 15 minutes with the default limits. Azure's `Retry-After` can be several minutes, and an earlier retry is refused. */
+/**
+ * The longest `Retry-After` that is honored, as a multiple of `maxBackOffMs`: 15 minutes with the default limits. Azure may ask for several
+ * minutes, and refuses an earlier retry.
+ */
 const PATIENCE = 30;
 
 /** Limits the concurrency of one provider's requests, and retries the requests that fail temporarily. */

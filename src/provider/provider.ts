@@ -48,7 +48,10 @@ export interface Provider {
   readonly writer?: ProviderWriter;
 }
 
-/** What a provider can report. For a kind that it does not declare, its list is empty, which does not mean that no such resources exist. */
+/**
+ * The kinds of data that a provider can report. If a provider lacks a capability, the corresponding listing is empty, even though such
+ * resources may exist.
+ */
 export type Capability = 'networks' | 'subnets' | 'addresses' | 'vms' | 'events';
 
 export interface ProviderAccount {

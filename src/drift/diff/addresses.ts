@@ -24,7 +24,7 @@ interface Use {
   difference: Difference | undefined;
   /** Whether a report has the MAC of the allocation. */
   isOwnerSeen: boolean;
-  /** Since when no provider has reported the address, in milliseconds since 1970. Infinity while a provider still reports it. */
+  /** When providers stopped reporting the address, in milliseconds since 1970. Infinity while a provider still reports it. */
   unseenSince: number;
 }
 
@@ -37,8 +37,8 @@ export class AddressDiff {
   /** {@link Use.unseenSince} by address, for reports that name no network and so may concern any VRF. */
   readonly #loose = new Map<string, number>();
   /**
-   * By the ID of a linked network: the oldest time at which another account with addresses in that network was last listed completely.
-   * Milliseconds since 1970.
+   * For each shared network, by ID: when the other accounts that use it last had their addresses listed completely. Only the oldest of
+   * those times is kept, in milliseconds since 1970.
    */
   readonly #listedAt = new Map<string, number>();
 
@@ -76,7 +76,7 @@ export class AddressDiff {
     }
   }
 
-  /** Call it after all domains were collected. */
+  /** Yields the differences between the collected addresses and the plan. Call it after {@link collect} has run for every domain. */
   *compare(): DiffSteps {
     const { desired, records } = this.#input;
     yield* this.#collectWire();
@@ -140,7 +140,10 @@ export class AddressDiff {
     this.#loose.set(ip, Math.max(stale_since, this.#loose.get(ip) ?? 0));
   }
 
-  /** Records when another account with addresses in a shared network was listed. Its listings may fail while the owner's succeed. */
+  /**
+   * Records when the addresses of another account that uses a shared network were last listed. That account's listings may fail while those
+   * of the network's owner succeed, and its addresses must not look unused because of that.
+   */
   #noteListing({ block }: ResourceLink, observation: Observation): void {
     if (observation.stale_since !== undefined) return;
     const at = this.#input.observed.listedAt(observation.provider, observation, 'address') ?? Infinity;
@@ -253,7 +256,7 @@ export class AddressDiff {
   }
 }
 
-/** A VM that is switched off keeps its address. */
+/** Whether a provider still reports the allocation's VM. If so, the address is not unseen, because a VM that is switched off keeps it. */
 function hasVm(vms: ReadonlySet<string>, { vm_id }: DesiredAllocation): boolean {
   return vms.has(vm_id.toLowerCase());
 }

@@ -19,8 +19,8 @@ interface Rest {
 }
 
 /**
- * Compares observed networks and subnets with the containers and networks of the plan. A lookup in a map of 200,000 entries takes about a
- * microsecond, so an unchanged linked subnet is handled with only two lookups.
+ * Compares observed networks and subnets with the containers and networks of the plan. Map lookups add up on a large site (about 1 µs each
+ * at 200,000 entries), so the common case, a linked subnet that has not changed, uses only two.
  */
 export class BlockDiff {
   readonly #input: DiffInput;
@@ -79,7 +79,8 @@ export class BlockDiff {
     }
     const keyOf = ({ observation, text }: ObservedPrefix) => `${observation.key} ${text}`;
     const keys = new Set(contested.map(keyOf));
-    // Without a link, it is unclear which of the overlapping networks the plan refers to, until they are mapped to different VRFs.
+    // If an unlinked network overlaps another, the plan's blocks could refer to either. So report only the overlap, and no differences for
+    // the prefixes inside it, until the two are mapped to different VRFs.
     const outer = domain.mappedBy === 'link' ? [] : contested.filter(({ observation }) => observation === network);
     for (const prefix of unlinked) {
       const difference = this.#compare(prefix, vrf);
@@ -90,7 +91,8 @@ export class BlockDiff {
   /** Finds the blocks of the plan that no provider reports. Call it after both passes. */
   *findMissing(): DiffSteps {
     const { desired, records, observed } = this.#input;
-    // `#suspects` misses links to forgotten observations, so all links are checked if any link was not reached.
+    // Usually only `#suspects` can be missing. But the first pass never visits a link whose observation has been forgotten, so check all
+    // links if it visited fewer than exist.
     for (const id of this.#reached === records.linkCount ? this.#suspects : records.links.keys()) {
       const links = this.#matched.has(id) ? [] : (records.links.get(id) ?? []);
       const link = links.some((each) => this.#isThere(each)) ? undefined : links.find((each) => this.#isGone(each));

@@ -12,7 +12,7 @@ export interface DiffInput {
   readonly records: DriftRecords;
   /** The subnets that ippool creates. If absent, ippool is assumed to create none. */
   readonly realizations?: Pick<RealizationTable, 'all' | 'expected'>;
-  /** The sightings of agents. If absent, no agent reports any. */
+  /** The addresses and MACs that agents have seen on the network. If absent, agents are assumed to have seen none. */
   readonly wire?: WireState;
 }
 

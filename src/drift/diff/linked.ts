@@ -100,7 +100,10 @@ function findFreeReserved({ desired }: DiffInput, { resource }: Observation, blo
   return isOwn && desired.isFree(block, address) ? text : undefined;
 }
 
-/** If several providers report one block, only the first one that was linked is compared with it, because their names would never agree. */
+/**
+ * Whether the block's name, labels, and location are compared with this link's resource. If several providers report one block, their names
+ * would never agree, so only the oldest link whose resource still exists is used.
+ */
 function isDescribedBy({ observed, records }: DiffInput, link: ResourceLink): boolean {
   const isThere = (each: ResourceLink) => {
     const observation = observed.find(each.observation);

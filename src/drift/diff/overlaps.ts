@@ -91,7 +91,7 @@ function* markRivals(sorted: readonly Routed[]): DiffSteps {
   }
 }
 
-/** Two domains are the same network even if different providers report them, because both may read the same account. */
+/** Whether two domains are the same network. The provider is ignored, because two providers may read the same account. */
 function isSameNetwork(a: MappedDomain, b: MappedDomain): boolean {
   return a.id === b.id && a.account === b.account && a.region === b.region;
 }

@@ -3,7 +3,7 @@ import { begunCallsOf, type Proposal, proposalEventsOf } from '../proposals/prop
 
 /** A call to a provider that was begun, and its outcome. */
 export interface CallAttempt extends Pick<CallBegun, 'call' | 'operation' | 'undoes' | 'at'> {
-  /** Also `unknown` while no outcome has been recorded. */
+  /** How the call ended. It is also `unknown` while no outcome has been recorded. */
   readonly outcome: CallEnded['outcome'];
   readonly reason: string | undefined;
 }
@@ -22,12 +22,12 @@ export function mayHaveEffect({ outcome }: CallAttempt): boolean {
   return outcome === 'ok' || outcome === 'unknown';
 }
 
-/** Whether the provider may have been changed. Until then, a proposal can end as if it had never been approved. */
+/** Whether any call of a proposal may have changed the provider. If none has, the proposal can end as if it had never been approved. */
 export function mayHaveChanged(proposal: Proposal): boolean {
   return attemptsOf(proposal).some(mayHaveEffect);
 }
 
-/** Counts the recorded intents and outcomes. A read of the provider is valid only while this count is unchanged. */
+/** Counts a proposal's `call_begun` and `call_ended` events. If this count changes after the provider was read, that read is outdated. */
 export function countCallEvents({ events }: Proposal): number {
   return events.filter(({ type }) => type === 'call_begun' || type === 'call_ended').length;
 }

@@ -17,7 +17,11 @@ interface State {
 /** Once there are this many freezes, or this many limits, a new entry evicts the entry of a provider that has been removed. */
 const MAX_NAMES = 1000;
 
-/** Freezes a provider, or all; no event if that freeze is set. @throws PoolError `provider_not_found` */
+/**
+ * Freezes one provider, or all providers if the request names none. Returns no event if that freeze already exists.
+ *
+ * @throws PoolError `provider_not_found`
+ */
 export function decideFreeze(
   { table, observed }: State,
   request: Pick<FreezeSet, 'provider' | 'reason'>,
@@ -52,7 +56,7 @@ export function decideUnfreeze(
   return freezes.has(provider) ? [{ type: 'freeze_lifted', provider, ...origin }] : [];
 }
 
-/** Replaces the limits of a provider; no event if nothing is different. @throws PoolError `provider_not_found`, `invalid_request` */
+/** Replaces the limits of a provider. Returns no event if they are unchanged. @throws PoolError `provider_not_found`, `invalid_request` */
 export function decideSetLimits(
   { table, observed }: State,
   provider: string,

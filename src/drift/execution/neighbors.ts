@@ -21,7 +21,12 @@ export function findPredecessor({ open }: ProposalTable, { made }: Proposal): Pr
   return undefined;
 }
 
-/** Determines how ended proposals for the same subnet affect a read of that subnet. @param now milliseconds since 1970 */
+/**
+ * Checks the ended proposals that may have changed the same subnet. `isInDoubt` is set if one ended so recently that a read may not show
+ * its change yet, and `isSequel` if one was left half done.
+ *
+ * @param now milliseconds since 1970
+ */
 export function aftermathOf(
   { all }: ProposalTable,
   action: Action,

@@ -97,7 +97,7 @@ function decide(situation: ExecutionSituation, reading: SubnetReading): Executio
     if (danger !== undefined) return isInDoubt && action.kind === 'create_subnet' ? IN_DOUBT : stop(situation, danger);
     if (!next) return finish(situation);
   } else if (!next || !(action.kind === 'create_subnet' || (isRemoval && (isSequel || attempts.some(mayHaveEffect))))) {
-    // If the subnet cannot be read, it cannot be checked, so only a creation or the remaining calls of a removal may be sent.
+    // The read found no subnet, so the safety checks cannot run. Only a creation, or the remaining calls of a removal, may be sent.
     return isInDoubt ? IN_DOUBT : stop(situation, `The provider has no such subnet as ${action.cidr}`);
   }
   return decideCall(situation, next.operation, subnet);
@@ -132,8 +132,8 @@ function decideCall(
 }
 
 /**
- * Ends an action whose goal is reached, unless the read may be stale: a new subnet that is not listed yet looks deleted, for example. For a
- * creation, the mark is always proof.
+ * Ends an action whose goal appears reached, but waits if the read may be stale: a new subnet that is not listed yet looks deleted, for
+ * example. A creation never waits here, because a subnet with its mark proves that it has succeeded.
  */
 function finish({ action, attempts, isInDoubt }: ExecutionSituation): ExecutionStep {
   if (isInDoubt && action.kind !== 'create_subnet' && attempts.at(-1)?.outcome !== 'ok') return IN_DOUBT;

@@ -23,8 +23,8 @@ export interface SightedAddress extends ObservedAddress {
 }
 
 /**
- * How soon the sighting of a conflict is stored again, so that `ippool why` can tell whether the conflict is past. The interval grows from
- * 25 seconds to 5 minutes, because a conflict that nobody repairs must not fill the journal.
+ * Returns the interval at which an ongoing address conflict is stored again, so that `ippool why` can tell whether it has ended. The
+ * interval grows from 25 seconds to 5 minutes, because a conflict that nobody repairs must not fill the journal.
  */
 export function conflictRenewalMs({
   first_seen,
@@ -57,14 +57,14 @@ export function guestId(network: GuestNetwork, mac: string): string {
   return `${network.id}/${mac}`;
 }
 
-/** A guest is stored as a VM with the tag `host`. */
+/** Returns the stored sighting of the guest with this MAC. It is stored as a VM resource whose tag `host` names the guest's host. */
 export function findGuest(observed: ObservedState, network: GuestNetwork, mac: string): Observation | undefined {
   return observed.find(observationKey(AGENTS, agentListing(network.vrf, 'vm'), 'vm', guestId(network, mac)));
 }
 
 /**
- * The host on which a MAC was last seen as a local guest: on a port of its own, or with a lease. Being a neighbor does not count.
- * Undefined if that sighting has lapsed, or if ippool already had the MAC on that host.
+ * Returns the host whose agent last saw a MAC as its own guest, on a local port or with a lease. A MAC that the agent only saw as a
+ * neighbor on the network does not count. Returns undefined if the sighting has expired, or if ippool already placed the MAC on that host.
  *
  * @param now milliseconds since 1970
  */

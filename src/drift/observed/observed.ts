@@ -69,7 +69,7 @@ export class Observed implements ObservedState {
     return this.#byIp.get(ip) as readonly (Sighting & Observation<ObservedAddress>)[];
   }
 
-  /** What agents have seen at an address, the oldest first. */
+  /** Returns the agents' sightings of an address, oldest first. */
   sightedAt(vrf: string, ip: string): AgentSighting[] {
     const all = this.#byIp.get(ip).filter((each): each is AgentSighting => isSighted(each) && each.region === vrf);
     return all.sort((a, b) => a.seen_at - b.seen_at || (a.key < b.key ? -1 : 1));
@@ -159,7 +159,7 @@ export class Observed implements ObservedState {
       else if (event.type === 'resources_seen') this.#put(listing, { ...known, seen_at: event.at });
       else this.#put(listing, { ...known, seen_at: lastSeenIn(listing, known), stale_since: event.at });
     }
-    // Drop an empty listing. If it still exists at the provider, the same sync completes it, which adds it again.
+    // Drop an empty listing. If its account and region still exist, the same sync records the listing as completed, which adds it again.
     if (listing.sightings.size === 0) source.listings.delete(listingKey(event));
   }
 

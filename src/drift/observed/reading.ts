@@ -8,7 +8,10 @@ import { type KnownListing, lastSeenIn, type ProviderSource, type Sighting } fro
 
 /** How long a resource stays stale before it is forgotten; milliseconds. */
 export const FORGET_MS = 30 * DAY_MS;
-/** How far `last_seen` may lag for a resource in partial listings, in milliseconds. Each update needs an event that names the resource. */
+/**
+ * How outdated `last_seen` may be for a resource that only partial listings report, in milliseconds. It is not updated on every sync,
+ * because each update needs an event that names the resource.
+ */
 export const SEEN_MS = HOUR_MS;
 /** The cost of looking at a known resource; see {@link Steps}. */
 const VISIT = 4;

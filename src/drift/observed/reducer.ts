@@ -39,7 +39,10 @@ export class ProviderReducer {
     this.observed = observed;
   }
 
-  /** Each provider claims a separate aspect, so that a sync delays neither the syncs of other providers nor any allocation. */
+  /**
+   * Each provider's events claim a separate aspect of the state (see claim.ts), so a sync delays neither other providers' syncs nor any
+   * allocation.
+   */
   requirementsOf(events: readonly ProviderEvent[]): Requirements {
     const changes = [...new Set(events.map(({ provider }) => `provider/${provider}`))];
     return { claims: changes.map((aspect) => ['same', aspect]), changes };

@@ -3,7 +3,10 @@ import type { ListingId, ProviderSet, SyncEvent } from './events.ts';
 
 /** A stored observation. It is immutable, so that a snapshot can keep a reference to it. */
 export interface Sighting extends Observation {
-  /** When an event last named the resource, in milliseconds since 1970. Unless it is stale, later complete listings have seen it too. */
+  /**
+   * When an event last recorded the resource as seen, in milliseconds since 1970. Complete listings do not update this field for an
+   * unchanged resource; {@link lastSeenIn} takes them into account.
+   */
   readonly seen_at: number;
 }
 

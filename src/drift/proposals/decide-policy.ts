@@ -40,8 +40,8 @@ export function toPolicy({ type: _, at: __, actor: ___, request_id: ____, ...pol
 }
 
 /**
- * Applies changed policies to the open proposals that have not begun. Terms are never relaxed, because a policy that is wrong for a minute
- * must not start every proposal that is waiting for approval.
+ * Applies changed policies to the open proposals that have not begun. A proposal can only need more approvals or expire sooner. Otherwise,
+ * a policy that is too lax for just a minute would start every proposal that is waiting for approval.
  */
 function tighten(table: ProposalTable, policies: readonly Policy[], origin: DriftOrigin): ProposalsTightened[] {
   const terms: Record<string, PolicyTerms> = {};

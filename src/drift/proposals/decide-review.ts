@@ -60,7 +60,8 @@ export function decideDrop(
 ): ProposalEvent[] {
   const before = statusAt(proposal, origin.at);
   if (before === status) return [];
-  // A running proposal can be dropped if no call took effect. Otherwise, a call that a freeze stopped would be sent once the freeze ends.
+  // Allow dropping a running proposal if none of its calls took effect. Without this, nobody could cancel a proposal that a freeze has
+  // stopped, and its call would be sent once the freeze ends.
   if (before !== 'running' || mayHaveChanged(proposal)) requireWaiting(proposal, status, origin.at);
   const { proposal: id } = proposal.made;
   return [{ type: 'proposal_ended', proposal: id, status, ...(reason !== undefined && { reason }), ...origin }];

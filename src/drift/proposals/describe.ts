@@ -1,7 +1,7 @@
 import { inflect } from '../../plural.ts';
 import type { ProviderAction, TagSubnet } from '../action.ts';
 
-/** What an action does, as a sentence for those who approve it. */
+/** Describes an action in one sentence for its approvers. */
 export function descriptionOf(action: ProviderAction): string {
   const place = [action.account, action.region].filter(Boolean).join(' ');
   return `${changeOf(action)} in ${place}, through the provider ${action.provider}`;

@@ -6,7 +6,7 @@ import { isOverdue, type Proposal, proposalStatusOf } from './proposal.ts';
 import type { ProposalTable } from './table.ts';
 import type { Destruction } from '../action.ts';
 
-/** The open proposal for a destruction, whatever its size. @param now milliseconds since 1970 */
+/** Returns the open proposal for a destruction, regardless of how many allocations it covers. @param now milliseconds since 1970 */
 export function findOpen(
   table: ProposalTable,
   { kind, subject }: Pick<Destruction, 'kind' | 'subject'>,

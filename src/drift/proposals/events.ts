@@ -17,7 +17,10 @@ interface OfProposal extends DriftOrigin {
   readonly proposal: string;
 }
 
-/** Creates a proposal. In the log, the event has the original terms; in the state and in snapshots, it has the tightened terms. */
+/**
+ * Creates a proposal. In the log, this event keeps its original `PolicyTerms`. The copy in the state and in snapshots includes the stricter
+ * terms of any later `proposals_tightened` event.
+ */
 export interface ProposalMade<A extends Action = Action> extends OfProposal, PolicyTerms {
   readonly type: 'proposal_made';
   readonly action: A;

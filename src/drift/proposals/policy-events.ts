@@ -1,7 +1,7 @@
 import type { DriftSeverity } from '../kind.ts';
 import type { DriftOrigin } from '../records/events.ts';
 
-/** The values for how many different people must approve. The index of each value is that number. */
+/** The names for the number of people who must approve a proposal. The index of each name is that number. */
 export const APPROVALS = ['none', 'one', 'two'] as const;
 
 /** Selects the proposals that a policy applies to. An absent field matches every proposal. */

@@ -75,7 +75,7 @@ export function isOverdue(proposal: Proposal, now: number): boolean {
   return now >= proposal.made.expires_at && ['pending', 'approved'].includes(proposalStatusOf(proposal));
 }
 
-/** As {@link proposalStatusOf}, but `expired` as soon as it is overdue. */
+/** Like {@link proposalStatusOf}, but returns `expired` as soon as the proposal is overdue, even before that is recorded. */
 export function statusAt(proposal: Proposal, now: number): ProposalStatus {
   return isOverdue(proposal, now) ? 'expired' : proposalStatusOf(proposal);
 }

@@ -36,7 +36,7 @@ export class ProposalReducer {
     this.table = table;
   }
 
-  /** If several nodes decide on the same state, only one commit succeeds. So only one node records the intent of a call. */
+  /** If several nodes decide on the same state, only one commit succeeds. So two nodes can never both begin the same call. */
   requirementsOf(): Requirements {
     return { claims: [['same', ASPECT]], changes: [ASPECT] };
   }

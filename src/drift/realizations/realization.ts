@@ -9,7 +9,10 @@ export type RealizationState = StoredRealization['phase'] | 'creation_failed' | 
 /** How long a cloud's listings may lack a resource that was just created, in milliseconds. */
 export const LISTING_LAG_MS = 60_000;
 
-/** Returns the state of a realization. After its proposal is done, it keeps its phase until the network has been updated. */
+/**
+ * Returns the state of a realization (a network's subnet at a provider): its phase, or a failure if its proposal ended without success.
+ * After a success, the phase stays `creating` or `deleting` until ippool has updated the network.
+ */
 export function stateOfRealization({ phase, outcome }: StoredRealization): RealizationState {
   if (!outcome || outcome.status === 'done') return phase;
   return phase === 'creating' ? 'creation_failed' : 'deletion_failed';
@@ -39,7 +42,8 @@ export function mayExist(observed: ObservedState, realization: StoredRealization
   const observation = subnetKey(id);
   if (isAwaited(observed, { ...realization, observation })) return true;
   const found = observed.find(observation);
-  // Wait longer here than for drift: a premature drift resolves itself, but a prefix that is freed too early may be allocated again.
+  // Allow for a longer listing lag here (LAG_MS) than drift detection does (LISTING_LAG_MS). A drift that is reported too early resolves
+  // itself, but a prefix that is freed too early may be allocated again.
   const mayLag = (observed.listedAt(id.provider, id, 'subnet') ?? 0) <= realization.at + LAG_MS;
   if (!found) return mayLag;
   const isRangeGone =

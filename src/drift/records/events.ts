@@ -106,7 +106,7 @@ export interface DeclineLifted extends DriftOrigin {
   readonly address: string;
 }
 
-/** The announcement of a drift, which is made once. */
+/** Announces a newly found drift. Each drift is announced only once. */
 export interface DriftFound extends DriftOrigin {
   readonly type: 'drift_found';
   readonly drift: string;

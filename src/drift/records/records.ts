@@ -86,7 +86,7 @@ export class DriftRecords {
       }
       case 'drift_ignored':
         this.#pruneIgnored(event.at);
-        this.#ignored.delete(event.drift); // so that a snapshot has them in the order of their events
+        this.#ignored.delete(event.drift); // the entry moves to the end, so that a snapshot lists the entries in event order
         this.#ignored.set(event.drift, event);
         break;
       case 'drift_unignored':

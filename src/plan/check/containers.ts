@@ -23,7 +23,7 @@ interface Opened {
 /**
  * Finds containers that are empty, and those whose free space is scattered.
  *
- *     fragmentation = 1 - largest free CIDR / largest CIDR that as many addresses could be
+ *     fragmentation = 1 - largest free CIDR / largest CIDR that the free addresses could form if they were contiguous
  *
  * @param blocks in the order of {@link ../../pool/tree/network-order.ts}
  * @returns undefined for each step without a finding

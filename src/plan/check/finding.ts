@@ -95,7 +95,7 @@ export function subnetFlagOf({ subnets }: Network): string {
   return subnets ? ` --subnet-length ${subnets.length}` : '';
 }
 
-/** How many addresses a network can have allocated at once. */
+/** Returns the maximum number of addresses that can be allocated in a network at the same time. */
 export function capacityOf({ allocated, available, released }: Network): bigint {
   return allocated + available + (released?.cooling ?? 0n);
 }

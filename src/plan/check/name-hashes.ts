@@ -14,7 +14,7 @@ const CASE = 0x20;
 export const MAX_NOTED = 128;
 /** Comparing this many hashes counts as one unit of work for the time slicer. */
 const COMPARED = 8;
-/** The maximum number of cached searches. Each may keep as many outdated hashes in memory as it has compared. */
+/** The maximum number of cached searches. Each costs memory, because it may keep all the hashes that it compared, even outdated ones. */
 const MAX_VIEWS = 4;
 /** A search of fewer spans is not cached, because starting from scratch takes only a millisecond or two. */
 const MIN_SPANS = 256;
@@ -77,7 +77,7 @@ export class NameHashes {
    * the caller can pause.
    *
    * @param view a cache key, which should be the same for calls with mostly the same spans; it affects only the speed
-   * @param passing the number of spans that will be new objects in the next call, even if nothing changes
+   * @param passing how many of the spans are rebuilt for every call, even if nothing changes; a cached search cannot reuse those
    */
   *repeated(
     spans: readonly NamedSpan[],

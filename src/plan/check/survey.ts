@@ -15,8 +15,8 @@ const LEASE = factMaskOf('expires_at');
 const OWNER = factMaskOf('hostname', 'description', 'host');
 
 /**
- * Tests for what an allocation lacks. They take the record's attribute bits instead of the cursor, because V8 would otherwise inline the
- * record parser into each test.
+ * Predicates for an allocation without an owner or without a lease. They take the record's attribute bits instead of the cursor, because V8
+ * would otherwise inline the record parser into each predicate.
  */
 export const LACKS = {
   withoutOwner: (facts: number, hasVm: boolean) => (facts & OWNER) === 0 && !hasVm,
@@ -39,7 +39,7 @@ interface Entry extends Span {
 /** Caches a summary of each network's allocations in parts, so that a check rereads only the parts that changed since the last check. */
 export class Surveys {
   readonly #hashes: NameHashes;
-  /** Weak, so that a survey ends with its network. A split, merge, or move makes new networks. */
+  /** A WeakMap, so that a survey is freed together with its network. A split, merge, or move creates new network objects. */
   readonly #surveys = new WeakMap<Network, Survey>();
 
   constructor(hashes: NameHashes) {
@@ -85,7 +85,7 @@ class Survey {
     this.#hashes = hashes;
   }
 
-  /** Call it when the allocation that begins at an offset is added, replaced, or removed. */
+  /** Marks the part that contains `offset` as changed. Call it when an allocation that begins there is added, replaced, or removed. */
   noteChange(offset: bigint): void {
     const entries = this.#entries;
     let [low, high] = [0, entries.length - 1];
@@ -99,7 +99,7 @@ class Survey {
   }
 
   *parts(): Generator<number, SurveyPart[], void> {
-    // Later changes are left to the next call, so that this one ends however many arrive.
+    // Reread only the entries that have changed so far. Later changes wait for the next call, so this call ends even under constant writes.
     for (const entry of this.#entries) if (entry.hasChanged) entry.part = undefined;
     for (let at = this.#findUnread(0); at >= 0; at = this.#findUnread(at)) yield this.#readAround(at);
     return this.#entries.map(({ part }) => part as SurveyPart);
@@ -114,7 +114,7 @@ class Survey {
     }
     const entries = this.#entries;
     for (let at = from; at < entries.length; at++) if (!entries[at]?.part) return at;
-    return entries.findIndex(({ part }) => !part); // entries move when they are joined, also by another caller
+    return entries.findIndex(({ part }) => !part); // wrap around: a merge by any caller may have moved an unread entry before `from`
   }
 
   /** Reads an entry together with its small or unread neighbors, as far as one step gets. Returns the units of work done. */

@@ -18,7 +18,10 @@ export type Stage = 'waiting' | 'both' | 'manual';
 /** The attributes that decide when, and by whom, an address is released. */
 const SHARED = ['host', 'migrating_to', 'epoch', 'linked_uuid', 'expires_at', 'ttl', 'lifetime'] as const;
 
-/** An old address is matched with its new address only by the owner, so the owner must be a VM and the address must not be floating. */
+/**
+ * Whether a renumbering can replace an address automatically. The old and the new address are paired only by their owner, so the owner must
+ * be a VM, and the address must not be floating.
+ */
 function isMovable({ vm_id, attributes }: Allocation): boolean {
   return vm_id !== '' && !attributes.floating;
 }
@@ -70,7 +73,8 @@ export function decideNewAddress(
   const spec = {
     // A UUID in mixed case keeps its spelling, because a lookup under any other spelling would not find the old address.
     owner: isInBothCases(owner.vm_id) ? owner : storedOwner(target, owner),
-    // Default to no expiry. Nobody renews a permanent address, so a pool's default lease would expire while the VM runs.
+    // If the old address is permanent, make the new one permanent too. Otherwise, it would get the pool's default lease, which nobody would
+    // renew, and expire while the VM runs.
     attributes: { expires_at: null, ttl: null, ...attributes },
     pool: name !== undefined && target.pools?.named(name) ? name : undefined,
     ...(attributes.prefix_length === undefined ? { count: Number(size) } : { prefixLength: attributes.prefix_length }),

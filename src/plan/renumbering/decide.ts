@@ -144,7 +144,10 @@ export function refusePast(release_at: number | undefined, { at }: Origin): void
   throw new PoolError('invalid_request', 'release_at is invalid: it must be in the future', { field: 'release_at' });
 }
 
-/** Refuses to start if a NIC has addresses in both networks. An abort could not tell its address from one that the renumbering added. */
+/**
+ * Refuses to start if a NIC already has addresses in both networks. An abort releases the addresses that the renumbering added to the new
+ * network, and could not tell them from the address that the NIC already had there.
+ */
 function refuseTwins(source: Network, target: Network): void {
   const [smaller, larger] = source.count < target.count ? [source, target] : [target, source];
   for (const allocation of smaller.allocations()) {

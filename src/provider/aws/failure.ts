@@ -9,8 +9,8 @@ interface SdkError extends NodeJS.ErrnoException {
   };
 }
 
-// Codes: https://docs.aws.amazon.com/AWSEC2/latest/APIReference/errors-overview.html, and "Common Errors" of the other services.
-// The status says little: EC2 throttles with 503, the others with 400.
+// Errors are classified by code, because the HTTP status is unreliable: EC2 throttles with 503, and the other services with 400.
+// See https://docs.aws.amazon.com/AWSEC2/latest/APIReference/errors-overview.html, and "Common Errors" of the other services.
 const THROTTLED = /^(RequestLimitExceeded|RequestThrottled|Throttling|TooManyRequests)(Exception)?$/;
 const GONE = /^(InvalidPaginationToken|InvalidNextToken|.*\.NotFound)$/;
 const FORBIDDEN = /^(UnauthorizedOperation|AccessDenied(Exception)?)$/;
@@ -48,7 +48,10 @@ export function toProviderError(thrown: unknown, action: string, subject: string
   return failed(status === 404 ? 'denied' : failureOfStatus(status), `${name} (status ${status})`);
 }
 
-/** Keeps the part of the message that names the kind of policy. The caller's ARN before it and the encoded rest are long. */
+/**
+ * Explains a denied request. From AWS's message, it keeps only the part that names the kind of policy, because the caller's ARN and the
+ * encoded details are long.
+ */
 function explainDenial(name: string, message: string): string {
   const [reason] = /\b(?:with an explicit deny|because no) .*?(?=\.(?: |$)|$)/.exec(message) ?? [];
   const remedy = reason?.includes('service control policy')

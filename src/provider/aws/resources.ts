@@ -1,4 +1,4 @@
-// Translates what EC2 describes into resources.
+// Translates the responses of EC2 into ippool's provider-independent resources.
 import type { Address, IpamPool, IpamPoolCidr, NetworkInterface, Subnet, Tag, Vpc } from '@aws-sdk/client-ec2';
 import type { ObservedAddress, ObservedNetwork, ObservedSubnet } from '../../drift/resource.ts';
 import { formatAddress } from '../../net/address.ts';

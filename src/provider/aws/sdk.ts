@@ -10,7 +10,7 @@ import { loadOptional } from '../optional-package.ts';
 import type { ProviderContext } from '../provider.ts';
 import { proxyAgent } from '../proxy.ts';
 
-/** The error message names all packages, so that an operator installs them in one step. Each is loaded only when it is used. */
+/** The packages that the error for a missing SDK tells the operator to install, all in one step. Each is loaded only when it is used. */
 const PACKAGES = '@aws-sdk/client-ec2 @aws-sdk/client-sts @aws-sdk/client-organizations @aws-sdk/client-sqs';
 /** An idle connection is closed after this time, because a sync opens connections to every region. */
 const IDLE_MS = 30_000;

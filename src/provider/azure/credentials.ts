@@ -10,7 +10,10 @@ import { withShape } from '../shape.ts';
 
 export const RESOURCE_MANAGER = 'https://management.azure.com';
 export const AzureOriginUrl = Type.String({ pattern: '^https://[A-Za-z0-9.-]+(?::\\d{1,5})?/?$' });
-/** The secret of a service principal. The URLs are in the secret because a setting would let an admin send the secret anywhere. */
+/**
+ * The format of the secret that holds a service principal. The endpoint URLs are part of the secret: if they were settings, an admin could
+ * send the client secret to any server.
+ */
 const Principal = Type.Object({
   tenantId: Type.String({ pattern: '^[A-Za-z0-9][A-Za-z0-9.-]*$' }),
   clientId: Type.String(),

@@ -28,7 +28,7 @@ import type { AzureSettings } from './settings.ts';
 const NAME = /^[A-Za-z0-9][\w.-]{0,35}$/;
 /** Azure's services find their subnets by exactly these names, which leave no room for the mark. */
 const FIXED_NAME = /^(?:Gateway|AzureFirewall|AzureFirewallManagement|AzureBastion|RouteServer)Subnet$/i;
-/** No segment ends with a dot, so none can be `..`. */
+/** The form of a network or subnet ID. The ID becomes part of a URL path, so no segment may end with a dot, which rules out `..`. */
 const ID = /^[\p{L}\p{N}_().-]+(?<!\.)(?:\/[\w.-]+(?<!\.))+$/u;
 const CREATE = 'Subnets_CreateOrUpdate';
 const DELETE = 'Subnets_Delete';

@@ -118,7 +118,7 @@ export class ControlPlane {
       try {
         arrive();
       } catch (error) {
-        if (!(error instanceof ProviderError)) throw error; // nobody waits for the refusal
+        if (!(error instanceof ProviderError)) throw error; // a refusal is dropped, because the caller has already given up
       }
     }
   }

@@ -131,7 +131,7 @@ function explain(status: number, body: unknown): Explanation {
     return { failure: 'throttled', message, retryAfterMs: QUOTA_MS };
   // A concurrent change came first, or is still running. This request had no effect, and may succeed after the resource is read again.
   if (status === 412 || errors?.[0]?.reason === 'resourceNotReady') return { failure: 'throttled', message };
-  // Only the message names the field.
+  // Google reports an expired page token as a plain 400, so it can be recognized only by the message.
   if (status === 400 && message.includes('pageToken'))
     return { failure: 'gone', message: 'the page token has expired' };
   return { message: status === 401 ? 'the credentials were rejected' : message };

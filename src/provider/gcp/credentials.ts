@@ -59,12 +59,12 @@ export class GcpCredentials {
     const { credentials: name, projects } = this.#settings;
     const secret = name === undefined ? undefined : await this.#context.readSecret(name);
     if (this.#current && this.#current.secret === secret) return this.#current.auth;
-    // Without a project, the library runs gcloud to find one.
+    // Always pass a project, because the library would otherwise run gcloud to find one.
     const options = { scopes: [...this.#scopes], projectId: projects[0] ?? '' };
     if (secret === undefined) {
       this.#current = { secret, auth: new GoogleAuth(options) };
     } else {
-      // Accept only a key. Other kinds of credentials name URLs, files, and commands, which the library would use.
+      // Accept only a service account key. Other kinds of credentials can name URLs, files, and commands, which the library would use.
       const { client_email: email, private_key: key, private_key_id: keyId } = keyIn(secret, name ?? '');
       const authClient = new JWT({ email, key, keyId, scopes: options.scopes });
       // The client signs its own tokens, so it need not request one. https://google.aip.dev/auth/4111

@@ -151,8 +151,8 @@ export function toServiceRange(range: GcpAddress, id: string): ObservedSubnet | 
 }
 
 /**
- * Translates a static address. A block in a subnetwork, such as Cloud Run reserves, gives several addresses. Returns an empty list for a
- * service range, or if no address is assigned yet.
+ * Translates a static address. A reserved block in a subnetwork, as Cloud Run creates, is expanded into several addresses. Returns an empty
+ * list for a service range, or if no address is assigned yet.
  */
 export function toStaticAddresses(address: GcpAddress, project: string): ObservedAddress[] {
   if (isServiceRange(address)) return [];

@@ -45,7 +45,7 @@ export function gcpWriter(reading: GcpApi, writing: GcpApi, settings: GcpSetting
   };
 }
 
-/** Reads what one inspection needs. */
+/** Reads the resources that are needed to determine the progress of one action. */
 class Inspector {
   readonly #api: GcpApi;
   readonly #settings: GcpSettings;

@@ -38,7 +38,10 @@ export interface DomainDefinition {
     readonly portGroup?: string;
     /** The interface's device on the host, such as `vnet2`. */
     readonly tap?: string;
-    /** Set if the interface is in a VLAN. The VLAN of its network or port group shows only while the NIC is plugged in. */
+    /**
+     * Set if the interface is in a VLAN. A VLAN inherited from its network or port group appears in the XML only while the NIC is plugged
+     * in.
+     */
     readonly isTagged?: true;
     /** The addresses that libvirt itself configures, as it does for containers. */
     readonly ips: readonly string[];

@@ -99,10 +99,11 @@ export class Keystone {
     if (!isAdmin && !canRescope) return [project];
     const read = async (path: string) =>
       withShape(Projects, await this.get({ operation: 'projects', url: keystoneUrl + path, signal }), 'Keystone');
-    // Keystone issues no token for a disabled project. An administrator needs none, and lists it because its ports keep their addresses.
+    // Skip disabled projects, because Keystone issues no token for them. An administrator needs no such token, and lists them too, because
+    // their ports keep their addresses.
     if (!isAdmin) return (await read('/auth/projects')).projects.filter(({ enabled }) => enabled !== false);
     const all: NeutronProject[] = [];
-    // The link itself is not followed: behind a proxy, it often names another host or scheme.
+    // Take only the marker from the link to the next page. Behind a proxy, the link often names another host or scheme.
     for (let marker: string | null = ''; marker !== null;) {
       const query: URLSearchParams = new URLSearchParams({ limit: String(PAGE_SIZE), ...(marker && { marker }) });
       const { projects, links } = await read(`/projects?${query.toString()}`);

@@ -8,7 +8,7 @@ import { COLLECTIONS, type Item, type NeutronCollection } from './resources.ts';
 /** Maps field names to allowed values. An item matches if each of these fields has one of its values. */
 export type NeutronFilter = Readonly<Record<string, readonly string[]>>;
 
-/** A filter with one page of IDs is 4.8 KB long, and Neutron accepts URLs of up to 8 KB. */
+/** The IDs of one page must fit into the filter of another request: 100 IDs take 4.8 KB, and Neutron accepts URLs of up to 8 KB. */
 const PAGE_SIZE = 100;
 const Body = Type.Record(Type.String(), Type.Unknown());
 const Links = Type.Array(Type.Object({ rel: Type.String(), href: Type.String() }));
@@ -64,7 +64,7 @@ export class Neutron {
     for (const [name, values] of Object.entries(query)) for (const value of values) search.append(name, value);
     const body = withShape(Body, await this.#get(collection, `?${search.toString()}`), 'Neutron');
     const link = withShape(Links, body[`${collection}_links`] ?? [], 'Neutron').find(({ rel }) => rel === 'next');
-    // The link itself is not followed: behind a proxy, it often names another host or scheme.
+    // Take only the marker from the link to the next page. Behind a proxy, the link often names another host or scheme.
     const next = link && new URLSearchParams(link.href.split('?')[1]).get('marker');
     return { items: withShape(Type.Array(schema), body[collection], 'Neutron'), next: next ?? undefined };
   }

@@ -27,7 +27,10 @@ export function neutronProvider(keystone: Keystone, selection: NeutronSelection,
     return selection.regions ?? (region === undefined ? [...neutronUrls.keys()].sort() : [region]);
   }
 
-  /** Returns the selected projects. The name is unknown for the owner of a shared network, and for a deleted project that left networks. */
+  /**
+   * Returns the selected projects. A project has no name if it is known only as the owner of a visible network, such as a shared network or
+   * one that a deleted project left behind.
+   */
   async function readProjects(signal: AbortSignal): Promise<{ id: string; name?: string }[]> {
     const readable = await keystone.projects(signal);
     const projects = new Map<string, { id: string; name?: string }>(readable.map((each) => [each.id, each]));

@@ -11,7 +11,7 @@ import type { Neutron } from './neutron.ts';
 import { type Item, parseTag, translateNeutronSubnet } from './resources.ts';
 import { ACCOUNT_PREFIX } from './steps.ts';
 
-/** The system that picks the addresses of ports in a new subnet. If both did, they would eventually pick the same address. */
+/** Whether ippool or Neutron picks the addresses of ports in a new subnet. If both did, they would eventually pick the same address. */
 export type Allocator = 'ippool' | 'neutron';
 
 /** Neutron, with a token that sees all of a project. */

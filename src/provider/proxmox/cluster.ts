@@ -56,7 +56,8 @@ export type ProxmoxGuestEntry = Static<typeof ProxmoxGuestEntry>;
 export type ProxmoxGuestConfig = Static<typeof ProxmoxGuestConfig>;
 
 /**
- * Matches USER@REALM!NAME=UUID. Only a secret in this form is sent, so that the settings cannot leak another kind of secret to their URL.
+ * Matches an API token, USER@REALM!NAME=UUID. Only a secret in this form is sent. Otherwise, an admin could name any other secret in the
+ * settings, and have it sent to a URL of their choice.
  */
 const TOKEN = /^(?:PVEAPIToken=)?(([^\s:/]+@[\w.-]+![\w.-]+)=[0-9a-f-]{36})$/i;
 /** The privilege that is needed to see everything below each path. */

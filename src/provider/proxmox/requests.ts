@@ -23,14 +23,17 @@ export function subnetIdOf({ zone, cidr }: CreateSubnet): string {
   return `${zone}-${cidr.replace('/', '-')}`;
 }
 
-/** A zone of VLANs, QinQ, VXLAN, or EVPN needs a number for each vnet, which comes from the tag `vlan`. */
+/** Builds the request that creates a vnet. In a VLAN, QinQ, VXLAN, or EVPN zone, a vnet needs a number, which comes from the tag `vlan`. */
 export function createVnet(action: CreateSubnet): ProxmoxChange {
   const { zone = '', mark, tags: { vlan } = {} } = action;
   const form = { vnet: vnetOf(mark), zone, alias: aliasOf(action), ...(vlan && { tag: vlan }) };
   return { operation: 'CreateVnet', method: 'POST', path: '/cluster/sdn/vnets', form };
 }
 
-/** Creates a subnet without a DHCP range. That stops Proxmox from allocating in it only if `refuseAllocatingZone` accepts the zone. */
+/**
+ * Builds the request that creates a subnet, without a DHCP range. In some zones, Proxmox would allocate addresses even without a range;
+ * `refuseAllocatingZone` in sdn.ts rejects those zones.
+ */
 export function createSubnet(action: CreateSubnet): ProxmoxChange {
   const form = { type: 'subnet', subnet: action.cidr, gateway: newSubnetGatewayOf(action) };
   return { operation: 'CreateSubnet', method: 'POST', path: subnetsPath(vnetOf(action.mark)), form };

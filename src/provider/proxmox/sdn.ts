@@ -49,7 +49,7 @@ export async function readVnets(cluster: ProxmoxApi, signal: AbortSignal): Promi
       vnet.state === 'deleted'
         ? []
         : await cluster.get('subnets', `${subnetsPath(vnet.vnet)}?pending=1`, Subnets, signal);
-    // Proxmox also lists a field in `pending`, as null, if it is 0 in both configurations.
+    // Skip null values: Proxmox lists a field in `pending` as null if it is 0 in both configurations, although it has not changed.
     const differences = Object.entries<unknown>(pending ?? {}).flatMap(([name, value]) => (value === null ? [] : name));
     vnets.push({ ...vnet, ...pending, differences, subnets: subnets.map((each) => ({ ...each, ...each.pending })) });
   }
