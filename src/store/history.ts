@@ -2,7 +2,7 @@ import type { Delivered } from './delivered.ts';
 import { parseAddress } from '../net/address.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
 import type { StoredHours } from '../pool/network/use-by-hour.ts';
-import { isSameVm } from '../pool/owner/normalize.ts';
+import { isSameHost, isSameVm } from '../pool/owner/normalize.ts';
 import { isMove, otherNetworksOf } from '../pool/events/reshape-event.ts';
 import type { IsAbandoned } from '../time-slicer.ts';
 import type { DomainEvent } from './reducers.ts';
@@ -46,6 +46,12 @@ export interface HistorySearch extends Where {
   readonly vm_id?: string;
   /** The UUID of the domain that a VM is linked to, in lower case. */
   readonly linked_uuid?: string;
+  /** Matches in any case, and with or without a trailing dot. */
+  readonly hostname?: string;
+  /** In canonical text. */
+  readonly mac?: string;
+  /** The event types to leave out. Parts of the history that have only such events, and none of a network, are not read. */
+  readonly exceptTypes?: readonly string[];
   /** If true, events that move a network to another VRF match any `ip` and `vm_id`, because they do not list their allocations. */
   readonly withMoves?: boolean;
   /** If undefined, the search covers every VRF. */
@@ -138,12 +144,15 @@ export function numberedId({ position, events }: Pick<Delivered, 'position' | 'e
 export function matches(query: HistorySearch, event: DomainEvent): boolean {
   const { type, at = Number.NaN, vm_id, from } = event;
   if (query.types && !query.types.includes(type)) return false;
+  if (query.exceptTypes?.includes(type)) return false;
   if (query.since !== undefined && !(at >= query.since)) return false;
   if (query.until !== undefined && !(at <= query.until)) return false;
   if (query.actor !== undefined && query.actor !== (event.actor ?? '')) return false;
   if (query.request_id !== undefined && query.request_id !== (event as { request_id?: string }).request_id)
     return false;
   if (query.linked_uuid !== undefined && query.linked_uuid !== event.linked_uuid) return false;
+  if (query.hostname !== undefined && !isSameHost(event.hostname ?? undefined, query.hostname)) return false;
+  if (query.mac !== undefined && query.mac !== event.mac) return false;
   if (!isLocated(query, event)) return false;
   if (query.withMoves && isMove(event)) return true;
   if (query.vm_id !== undefined && !isOfVm(query.vm_id, vm_id) && !isOfVm(query.vm_id, from?.vm_id)) return false;

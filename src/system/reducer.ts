@@ -21,8 +21,8 @@ const KINDS: Readonly<Record<SystemEvent['type'], string | undefined>> = {
   leader_changed: undefined,
   service_recovered: undefined,
 };
-/** The event types that only record the service's own progress, and are of no interest to users. */
-const UPKEEP: ReadonlySet<string> = new Set([
+/** The event types that only record the service's own progress, instead of a requested change. The audit log omits them. */
+export const HOUSEKEEPING_TYPES: readonly string[] = [
   'webhook_advanced',
   'webhook_failed',
   'webhook_resent',
@@ -31,18 +31,13 @@ const UPKEEP: ReadonlySet<string> = new Set([
   'service_recovered',
   'host_reported',
   'guests_reported',
-]);
+];
 /** The aspects (see ../claim.ts) on which decisions depend. */
 const [WEBHOOKS, ACCOUNTS, JOBS, ADVICE, CLUSTER] = ['webhooks', 'accounts', 'jobs', 'advice', 'cluster'] as const;
 
 /** Whether an event belongs to this family. */
 export function isSystemEvent(event: { readonly type: string }): event is SystemEvent {
   return Object.hasOwn(KINDS, event.type);
-}
-
-/** Whether an event is internal bookkeeping instead of a requested change. The audit log omits such events. */
-export function isHousekeeping({ type }: { readonly type: string }): boolean {
-  return UPKEEP.has(type);
 }
 
 function aspectOf({ type }: SystemEvent): string {
@@ -81,7 +76,7 @@ export class SystemReducer {
    * housekeeping events, such as a webhook's progress, cannot conflict and claim nothing.
    */
   requirementsOf(events: readonly SystemEvent[]): Requirements {
-    const decided = events.filter((event) => event.type === 'job_begun' || !isHousekeeping(event));
+    const decided = events.filter((event) => event.type === 'job_begun' || !HOUSEKEEPING_TYPES.includes(event.type));
     const aspects = [...new Set(decided.map(aspectOf))];
     return { claims: aspects.map((aspect) => ['same', aspect] as const), changes: aspects };
   }

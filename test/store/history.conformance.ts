@@ -16,12 +16,13 @@ export interface Subject {
 export function event(facts: {
   type?: string;
   at?: number;
-  network?: string;
+  network?: string | undefined;
   id?: string;
   vm_id?: string;
   ip?: string;
   end_ip?: string;
-  hostname?: string;
+  hostname?: string | null;
+  mac?: string;
   range?: string;
   cidr?: string;
 }): PoolEvent {
@@ -126,6 +127,53 @@ export function conformance({ name, place }: Subject): void {
       assert.deepEqual(await found(store.history, { vm_id: uuid }), [2, 1]);
       assert.deepEqual(await found(store.history, { vm_id: uuid.toUpperCase() }), [2, 1]);
       assert.deepEqual(await found(store.history, { vm_id: 'vm-1' }), [3]);
+    });
+
+    it('finds a host name in any spelling, and a MAC', async (t) => {
+      const store = await place(t);
+      await store.open(() => undefined);
+      const spellings = [
+        ['web-1.lan', 'WEB-1.Lan', 'web-1.lan.'],
+        ['web-1xlan'],
+        ['web-1'],
+        ['kelvin', '\u212Aelvin'],
+        ['Büro', 'BÜRO.'],
+        ['a"b\\c (d)[+*?|$^]{1}/'],
+      ];
+      const mac = '52:54:00:00:00:01';
+      await store.commit([event({ type: 'ip_updated', hostname: null }), event({ vm_id: 'web-1', mac })]);
+      const all = spellings.flat();
+      for (const hostname of all) await store.commit([event({ hostname })]);
+      for (const same of spellings) {
+        const ids = same.map((name) => 3 + all.indexOf(name)).reverse();
+        for (const hostname of same) assert.deepEqual(await found(store.history, { hostname }), ids, hostname);
+      }
+      for (const hostname of ['web', '.*', 'null', '', 'k'.repeat(10_000)])
+        assert.deepEqual(await found(store.history, { hostname }), [], hostname);
+      assert.deepEqual(await found(store.history, { mac }), [2]);
+      assert.deepEqual(await found(store.history, { mac, hostname: 'web-1' }), []);
+    });
+
+    it('leaves out some types of events, with or without a network', async (t) => {
+      const store = await place(t);
+      await store.open(() => undefined);
+      const plain = (type: string) => event({ type, network: undefined, hostname: 'x'.repeat(20_000) });
+      const [often, seldom] = [plain('container_updated'), plain('container_added')];
+      for (const events of [
+        [often],
+        [seldom],
+        [often, often],
+        [allocated(5)],
+        [often, seldom, often],
+        [released(5, 9)],
+      ])
+        await store.commit(events);
+      const except = (exceptTypes: string[], more = {}) => found(store.history, { exceptTypes, ...more });
+      assert.deepEqual(await except([often.type]), [9, 7, 5, 2]);
+      assert.deepEqual(await except([often.type], { after: '7' }), [5, 2]);
+      assert.deepEqual(await except([often.type], { network: 'default' }), [9, 5]);
+      assert.deepEqual(await except([often.type, 'ip_released']), [7, 5, 2]);
+      assert.deepEqual(await except([]), [9, 8, 7, 6, 5, 4, 3, 2, 1]);
     });
 
     it('recognizes text that cannot be one of its ids', async (t) => {

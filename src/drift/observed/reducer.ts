@@ -23,10 +23,10 @@ export function isProviderEvent(event: { readonly type: string }): event is Prov
   return Object.hasOwn(IS_AUDITED, event.type);
 }
 
-/** Whether an event is one of the details of a sync, which the audit log leaves out. */
-export function isSyncDetail(event: { readonly type: string }): boolean {
-  return isProviderEvent(event) && !IS_AUDITED[event.type];
-}
+/** The event types that hold the details of a sync, which the audit log leaves out. */
+export const SYNC_DETAIL_TYPES: readonly string[] = Object.entries(IS_AUDITED).flatMap(([type, isAudited]) =>
+  isAudited ? [] : type,
+);
 
 /** The event family of providers and of what they report; see {@link ../../store/reducers.ts}. */
 export class ProviderReducer {

@@ -43,6 +43,7 @@ export function isSameHost(a: string | undefined, b: string): boolean {
   return a !== undefined && canonicalHost(a) === canonicalHost(b);
 }
 
-function canonicalHost(name: string): string {
+/** Returns the spelling that all equal host names share; see {@link isSameHost}. */
+export function canonicalHost(name: string): string {
   return name.toLowerCase().replace(/\.$/, '');
 }

@@ -20,8 +20,8 @@ import { AllocationIds, isAllocationId, parseAllocationId } from '../../pool/all
 import { invalidAddressError, notFoundError } from '../allocations/allocations.ts';
 import { type AuditQuery, auditTest } from './audit-filter.ts';
 import { isMove } from '../../pool/events/reshape-event.ts';
-import { isSyncDetail } from '../../drift/observed/reducer.ts';
-import { isHousekeeping } from '../../system/reducer.ts';
+import { SYNC_DETAIL_TYPES } from '../../drift/observed/reducer.ts';
+import { HOUSEKEEPING_TYPES } from '../../system/reducer.ts';
 import type { Scope } from '../core/scope.ts';
 import type { AllocationListing, ListFilter } from '../allocations/listing.ts';
 import { isListed, isPlacedRecord, sharesAddress } from './past-filter.ts';
@@ -45,6 +45,9 @@ export interface PastAllocation {
   /** The allocation's network, or undefined if that network no longer exists. */
   readonly network: Network | undefined;
 }
+
+/** The event types that the service records only for its own bookkeeping. */
+const UNAUDITED: readonly string[] = [...HOUSEKEEPING_TYPES, ...SYNC_DETAIL_TYPES, 'proposals_forgotten'];
 
 const ALIASES: ReadonlyMap<string, string> = new Map([
   ['network_created', 'network_added'],
@@ -75,6 +78,8 @@ export class HistoryService {
       ...defined({ since, until, after, actor, request_id }),
       ...(action === undefined ? {} : { types: [ALIASES.get(action) ?? action] }),
       ...(resource === undefined ? defined({ vrf }) : resourceQuery(this.#visibility, scope, resource, vrf)),
+      // An action or a resource narrows the search more than this does.
+      ...((action ?? resource) === undefined && { exceptTypes: UNAUDITED }),
     };
     const isWanted = await auditTest(filter, () => this.#visibility.blocks(scope));
     for await (const recorded of this.#search(scope, query)) if (isWanted(recorded)) yield recorded;
@@ -129,12 +134,12 @@ export class HistoryService {
    * @param after lists only the allocations whose release is older than the record with this ID
    */
   async *ended(scope: Scope, filter: ListFilter, after: string | undefined): AsyncGenerator<PastAllocation> {
-    const { network: text, vrf } = filter;
+    const { network: text, vrf, vmId: vm_id, hostname, mac } = filter;
     const network = text === undefined ? undefined : (await this.#transactions.resolveNetwork(scope, text, vrf)).id;
     const ip = filter.ip === undefined ? undefined : canonicalIp(filter.ip);
     const isByAddress = ip !== undefined && network === undefined;
     const where = isByAddress ? vrfAt(this.#visibility, scope, ip, vrf) : defined({ vrf });
-    const query = { ...where, ...defined({ ip, vm_id: filter.vmId, network, after }), types: ['ip_released'] };
+    const query = { ...where, ...defined({ ip, vm_id, hostname, mac, network, after }), types: ['ip_released'] };
     for await (const { id, event } of this.#search(scope, query)) {
       if (!isPoolEvent(event) || event.type !== 'ip_released' || !isListed(event, filter)) continue;
       yield { id, event, network: this.#pool.find(event.network) };
@@ -146,13 +151,8 @@ export class HistoryService {
     const within = this.#visibility.within(scope);
     for await (const recorded of this.#history.search({ ...query, ...(within && { within }) }, scope.isAbandoned)) {
       stopIfAbandoned(scope.isAbandoned);
-      if (
-        !isHousekeeping(recorded.event) &&
-        !isSyncDetail(recorded.event) &&
-        recorded.event.type !== 'proposals_forgotten' &&
-        this.#visibility.canSeeEvent(scope, recorded.event)
-      )
-        yield recorded;
+      const { event } = recorded;
+      if (!UNAUDITED.includes(event.type) && this.#visibility.canSeeEvent(scope, event)) yield recorded;
     }
   }
 

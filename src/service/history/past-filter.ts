@@ -4,7 +4,6 @@ import { type AddressFilter, isPlaced } from '../../net/placement.ts';
 import { parseRange, type Range } from '../../net/range.ts';
 import type { IpReleased } from '../../pool/events/events.ts';
 import { hasMetadata } from '../../pool/network/metadata.ts';
-import { isSameHost } from '../../pool/owner/normalize.ts';
 import { otherNetworksOf } from '../../pool/events/reshape-event.ts';
 import type { DomainEvent } from '../../store/reducers.ts';
 import { matchesHostAndLifetime } from '../allocations/list-predicate.ts';
@@ -35,9 +34,9 @@ function addressesOf({ ip, end_ip = '', range, cidr, address }: Named): Range | 
   return parseRange(end_ip === '' ? (ip ?? range ?? address ?? cidr ?? '') : `${ip ?? ''}-${end_ip}`);
 }
 
-/** Whether an ended allocation matches a list filter. The search of the history has already filtered by network, address, and VM. */
+/** Whether an ended allocation matches a list filter. The search of the history has already filtered by network, address, VM, host name, and MAC. */
 export function isListed(event: IpReleased, filter: ListFilter): boolean {
-  const { cidr, within, containing, vmIdPrefix = '', hostname, mac, tag } = filter;
+  const { cidr, within, containing, vmIdPrefix = '', tag } = filter;
   if (cidr ?? within ?? containing) {
     const [first, last] = [parseAddress(event.ip), parseAddress(event.end_ip ?? event.ip)];
     if (!first || !last) return false;
@@ -45,8 +44,6 @@ export function isListed(event: IpReleased, filter: ListFilter): boolean {
     if (cidr && (first.family !== cidr.family || last.value < cidr.base || first.value > lastAddress(cidr)))
       return false;
   }
-  if (hostname !== undefined && !isSameHost(event.hostname, hostname)) return false;
-  if (mac !== undefined && event.mac !== mac) return false;
   if (tag !== undefined && !event.tags?.includes(tag)) return false;
   if (!matchesHostAndLifetime(event, filter)) return false;
   return event.vm_id.startsWith(vmIdPrefix) && hasMetadata(event.meta, filter);

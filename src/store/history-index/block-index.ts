@@ -1,13 +1,21 @@
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { otherNetworksOf } from '../../pool/events/reshape-event.ts';
 import type { DomainEvent } from '../reducers.ts';
-import type { Where } from '../history.ts';
+import type { HistorySearch } from '../history.ts';
 
 /** The contents of a {@link BlockIndex} as JSON. */
 export type StoredPlaces = readonly (readonly [
   vrf: string,
   networks: readonly (readonly [network: string, blocks: number[]])[],
 ])[];
+
+/** For each event type, the blocks that contain such events without a network. */
+export type StoredTypeBlocks = readonly (readonly [type: string, blocks: number[]])[];
+
+/** Whether a {@link BlockIndex} may narrow a search. */
+export function selectsBlocks({ network, within, exceptTypes }: HistorySearch): boolean {
+  return (network ?? within ?? exceptTypes) !== undefined;
+}
 
 interface VrfBlocks {
   readonly networks: Map<string, number[]>;
@@ -18,12 +26,18 @@ interface VrfBlocks {
 /**
  * Maps each network to the blocks that contain its events, within one part of the history. Depending on the store, a block is a range of
  * bytes, a record, or a chunk. The time of a search for a few networks therefore depends only on the number of their own events.
+ *
+ * Events without a network are indexed by type, so that the audit log can skip months in which hosts have only reported that they are alive.
  */
 export class BlockIndex {
   readonly #vrfs = new Map<string, VrfBlocks>();
+  /** Undefined if an earlier release made the index. */
+  readonly #types: Map<string, number[]> | undefined;
 
-  constructor(stored: StoredPlaces = []) {
-    this.load(stored);
+  /** Creates an empty index, or loads a stored one. */
+  constructor(stored?: StoredPlaces, types?: StoredTypeBlocks) {
+    this.#types = stored && !types ? undefined : new Map(types);
+    this.load(stored ?? []);
   }
 
   /** Adds stored entries. Their networks must not be in the index yet. */
@@ -39,7 +53,10 @@ export class BlockIndex {
 
   /** Indexes an event. Events must be added in block order. @param last the last block, if the event extends over several */
   add(event: DomainEvent, first: number, last = first): void {
-    if (event.network === undefined) return;
+    if (event.network === undefined) {
+      this.#addType(event.type, first, last);
+      return;
+    }
     this.#add(event.network, event.vrf ?? DEFAULT_VRF, first, last);
     for (const { network, vrf } of otherNetworksOf(event)) this.#add(network, vrf, first, last);
   }
@@ -54,6 +71,13 @@ export class BlockIndex {
     }
   }
 
+  #addType(type: string, first: number, last: number): void {
+    let blocks = this.#types?.get(type);
+    if (!blocks) this.#types?.set(type, (blocks = []));
+    if (!blocks) return;
+    for (let block = Math.max(first, (blocks.at(-1) ?? -1) + 1); block <= last; block++) blocks.push(block);
+  }
+
   #blocksOf(vrf: string): VrfBlocks {
     let blocks = this.#vrfs.get(vrf);
     if (!blocks) this.#vrfs.set(vrf, (blocks = { networks: new Map(), all: new Set() }));
@@ -61,14 +85,18 @@ export class BlockIndex {
   }
 
   /**
-   * Returns the blocks that contain events of the selected networks, in order, or undefined if the search is not limited to networks.
+   * Returns the blocks that may contain matching events, in order, or undefined if all blocks must be read.
    *
    * @param to the time of the last event in this part of the history, in milliseconds since 1970
    */
-  find({ network: only, within }: Where, to = Infinity): number[] | undefined {
-    if (only === undefined && !within) return undefined;
-    const counts = (since?: number) => since !== undefined && since <= to;
+  find({ network: only, within, exceptTypes }: HistorySearch, to = Infinity): number[] | undefined {
     const found = new Set<number>();
+    if (only === undefined && !within) {
+      if (!exceptTypes || !this.#types) return undefined;
+      for (const [type, blocks] of this.#types)
+        if (!exceptTypes.includes(type)) for (const block of blocks) found.add(block);
+    }
+    const counts = (since?: number) => since !== undefined && since <= to;
     for (const [vrf, { networks, all }] of this.#vrfs) {
       const isWhole = !within || counts(within.vrfs.get(vrf));
       if (isWhole && only === undefined) for (const block of all) found.add(block);
@@ -83,6 +111,7 @@ export class BlockIndex {
   get size(): number {
     let size = 0;
     for (const { networks } of this.#vrfs.values()) for (const blocks of networks.values()) size += 1 + blocks.length;
+    for (const blocks of this.#types?.values() ?? []) size += 1 + blocks.length;
     return size;
   }
 
@@ -93,5 +122,9 @@ export class BlockIndex {
 
   stored(): StoredPlaces {
     return [...this.#vrfs].map(([vrf, { networks }]) => [vrf, [...networks]]);
+  }
+
+  storedTypes(): StoredTypeBlocks | undefined {
+    return this.#types && [...this.#types];
   }
 }

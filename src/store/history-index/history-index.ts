@@ -1,5 +1,5 @@
 import { type StoredHours, UseByHour } from '../../pool/network/use-by-hour.ts';
-import { spellingsOf } from '../../pool/owner/normalize.ts';
+import { canonicalHost, spellingsOf } from '../../pool/owner/normalize.ts';
 import { otherNetworksOf } from '../../pool/events/reshape-event.ts';
 import type { DomainEvent } from '../reducers.ts';
 import type { EventSubjectFilter, HistorySearch } from '../history.ts';
@@ -17,6 +17,8 @@ export interface HistoryIndex {
   readonly ranges: boolean;
   /** A Bloom filter over every `id`, `ip`, `vm_id`, `linked_uuid`, `type`, `network`, `range`, and `cidr` in the events. */
   readonly filter: Bloom;
+  /** Whether the filter also has every `hostname` and `mac`. Earlier releases left them out. */
+  readonly names: boolean;
 }
 
 /** An index that also has the hourly counts of each network, so that usage reports need not read the events again. */
@@ -35,7 +37,7 @@ export class Indexer {
   #to = Number.NEGATIVE_INFINITY;
 
   add(event: DomainEvent): void {
-    const { type, at, network, id, ip, end_ip, vm_id, linked_uuid, from, range, cidr } = event;
+    const { type, at, network, id, ip, end_ip, vm_id, linked_uuid, hostname, mac, from, range, cidr } = event;
     this.#use.add(event);
     if (at !== undefined) {
       if (at < this.#from) this.#from = at;
@@ -46,6 +48,8 @@ export class Indexer {
     if (vm_id !== undefined) this.#filter.add('vm', vm_id);
     if (linked_uuid !== undefined) this.#filter.add('vm', linked_uuid);
     if (from !== undefined) this.#filter.add('vm', from.vm_id);
+    if (typeof hostname === 'string') this.#filter.add('name', canonicalHost(hostname));
+    if (typeof mac === 'string') this.#filter.add('mac', mac);
     if (ip !== undefined && end_ip !== undefined) this.#spans.add(ip, end_ip);
     this.#types.add(type);
     if (network !== undefined) this.#addNetwork(network);
@@ -73,18 +77,20 @@ export class Indexer {
     for (const type of this.#types) filter.add('type', type);
     const [from, to] = this.#to < this.#from ? [created, created] : [this.#from, this.#to];
     const spans = this.#spans.list();
-    return { from, to, ranges: !spans, spans: spans ?? [], filter, use: this.#use };
+    return { from, to, ranges: !spans, spans: spans ?? [], filter, names: true, use: this.#use };
   }
 }
 
 /** Whether a part of the history may have events that match a query. */
 export function mayHold(index: HistoryIndex, query: HistorySearch): boolean {
-  const { filter } = index;
-  const { ip, vm_id, linked_uuid, network, about, types } = query;
+  const { filter, names } = index;
+  const { ip, vm_id, linked_uuid, hostname, mac, network, about, types } = query;
   if (!mayBeOfTime(index, query)) return false;
   if (network !== undefined && !filter.mayHold('network', network)) return false;
   if (types && !types.some((type) => filter.mayHold('type', type))) return false;
   if (about && !mayBeAbout(index, about)) return false;
+  if (names && hostname !== undefined && !filter.mayHold('name', canonicalHost(hostname))) return false;
+  if (names && mac !== undefined && !filter.mayHold('mac', mac)) return false;
   if (query.withMoves && mayHoldReshapes(filter)) return true;
   if (linked_uuid !== undefined && !filter.mayHold('vm', linked_uuid)) return false;
   if (vm_id !== undefined && !spellingsOf(vm_id).some((spelling) => filter.mayHold('vm', spelling))) return false;

@@ -20,13 +20,15 @@ export class ArchiveIndexer {
 
   /** The index of all chunks. Call it once. @param created the time of an archive without events; milliseconds since 1970 */
   async index(created: number) {
-    const { from, to, filter, ranges, spans, use } = this.#indexer.index(created);
+    const { from, to, filter, ranges, spans, names, use } = this.#indexer.index(created);
     const about: ArchiveFilter = {
       ranges,
       spans,
       use: Object.fromEntries(use),
       places: this.#places.stored(),
+      types: this.#places.storedTypes(),
       parts: true,
+      names,
       bloom: await filter.text(),
     };
     return { from, to, about };

@@ -3,7 +3,7 @@ import { type History, type HistorySearch, matches, type PartOfUse, type Recorde
 import { Bloom } from '../history-index/bloom.ts';
 import { type HistoryIndex, mayBeOfTime, mayHold, mayHoldReshapes } from '../history-index/history-index.ts';
 import { BlockIndexCache } from '../history-index/block-index-cache.ts';
-import { BlockIndex, type StoredPlaces } from '../history-index/block-index.ts';
+import { BlockIndex, selectsBlocks, type StoredPlaces, type StoredTypeBlocks } from '../history-index/block-index.ts';
 import { formatPosition, parsePosition, positionGoneError } from '../position.ts';
 import { type StoredUse, UseByHour } from '../../pool/network/use-by-hour.ts';
 import { type IsAbandoned, stopIfAbandoned } from '../../time-slicer.ts';
@@ -20,6 +20,10 @@ export interface ArchiveFilter extends Pick<HistoryIndex, 'ranges' | 'spans'> {
   readonly use?: StoredUse;
   /** The chunks that contain events of each network. Absent in archives that an earlier version wrote. */
   readonly places?: StoredPlaces;
+  /** The chunks that contain events without a network. Absent in archives that an earlier version wrote. */
+  readonly types?: StoredTypeBlocks | undefined;
+  /** See {@link HistoryIndex.names}. Absent in archives that an earlier version wrote. */
+  readonly names?: boolean;
   /** If absent, a split, merge, or move is indexed only under the network that it started from. */
   readonly parts?: true;
 }
@@ -104,18 +108,20 @@ export class LogHistory implements History {
     const { from, to } = head;
     const all = Array.from({ length: head.chunks }, (_, chunk) => chunk);
     if (!mayBeOfTime(head, query)) return [];
-    const isForFew = (query.network ?? query.within) !== undefined;
+    const isForFew = selectsBlocks(query);
     const known = isForFew ? this.#known.get(number) : undefined;
     if (known) return known.places.find(query, to) ?? all;
-    const isNarrow = isForFew || (query.ip ?? query.vm_id ?? query.about ?? query.types) !== undefined;
+    const isNarrow =
+      isForFew || (query.ip ?? query.vm_id ?? query.hostname ?? query.mac ?? query.about ?? query.types) !== undefined;
     const document = isNarrow ? await view.get(numbered(FILTER, number)) : undefined;
     if (!document) return all;
-    const { ranges, spans, bloom, places: stored, parts } = JSON.parse(document.value.toString()) as ArchiveFilter;
+    const about = JSON.parse(document.value.toString()) as ArchiveFilter;
+    const { ranges, spans, bloom, places: stored, types, parts, names = false } = about;
     const filter = Bloom.parse(bloom);
     if (!parts && filter && mayHoldReshapes(filter)) return all;
-    const places = stored && new BlockIndex(stored);
+    const places = stored && new BlockIndex(stored, types);
     if (places && isForFew) this.#known.add(number, { places });
-    if (filter && !mayHold({ from, to, ranges, spans, filter }, query)) return [];
+    if (filter && !mayHold({ from, to, ranges, spans, filter, names }, query)) return [];
     return places?.find(query, to) ?? all;
   }
 

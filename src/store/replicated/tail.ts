@@ -1,7 +1,7 @@
 import type { Condition, Document } from './engine.ts';
 import { type CommitUnit, parseRecord, unitPosition } from './record.ts';
 import type { DomainEvent } from '../reducers.ts';
-import type { Where } from '../history.ts';
+import type { HistorySearch, Where } from '../history.ts';
 import { BlockIndex } from '../history-index/block-index.ts';
 
 /** The events of one commit that took effect, and their position. */
@@ -73,12 +73,12 @@ export class LogSegment {
   }
 
   /** Like {@link admitted}, but newest first. */
-  *backwards(where: Where = {}): Generator<Admitted[]> {
-    for (const entry of this.#find(where).reverse()) yield admittedIn(entry).reverse();
+  *backwards(query: HistorySearch = {}): Generator<Admitted[]> {
+    for (const entry of this.#find(query).reverse()) yield admittedIn(entry).reverse();
   }
 
-  #find(where: Where): Entry[] {
-    const places = this.#places.find(where);
+  #find(query: HistorySearch): Entry[] {
+    const places = this.#places.find(query);
     return places ? places.flatMap((place) => this.#entries[place] ?? []) : [...this.#entries];
   }
 }

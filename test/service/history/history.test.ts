@@ -44,6 +44,25 @@ async function start(before: readonly PoolEvent[], ...events: PoolEvent[]) {
   return { chronicle, tenures, pool };
 }
 
+describe('the searches of the history', () => {
+  it('let the store skip other host names, other MACs, and the reports of hosts', async (t) => {
+    const store = new MemoryStore();
+    const { history } = await createTestApp({ store });
+    const mac = '52:54:00:00:00:01';
+    for (const [n, more] of [{ hostname: 'Web' }, { mac }, {}].entries())
+      await store.commit([allocated(`vm${n}`, '172.16.0.9', 1), ended(`vm${n}`, '172.16.0.9', 2, more)]);
+    await store.commit([{ type: 'host_reported', name: 'hv1', networks: [], problems: [], ...at(3) }]);
+    const { mock } = t.mock.method(store.history, 'search');
+    const counts = async (entries: AsyncIterable<unknown>) => ({
+      shown: (await all(entries)).length,
+      read: (await all(store.history.search(mock.calls.at(-1).arguments[0]))).length,
+    });
+    assert.deepEqual(await counts(history.ended(SCOPE, { hostname: 'web' }, undefined)), { shown: 1, read: 1 });
+    assert.deepEqual(await counts(history.ended(SCOPE, { mac }, undefined)), { shown: 1, read: 1 });
+    assert.deepEqual(await counts(history.audit(SCOPE, {})), { shown: 6, read: 6 });
+  });
+});
+
 describe('history.tenures of allocations that are older than the history', () => {
   const range = allocated('b', '172.16.0.16', 2, { end_ip: '172.16.0.31', hostname: 'web' });
   const old = [allocated('a', '172.16.0.9', 1), range];

@@ -1,5 +1,5 @@
 import type { DomainEvent } from '../../reducers.ts';
-import type { Where } from '../../history.ts';
+import type { HistorySearch } from '../../history.ts';
 import type { BlockIndex } from '../../history-index/block-index.ts';
 
 /**
@@ -20,17 +20,17 @@ export function addEvent(places: BlockIndex, event: DomainEvent, from: number, e
 }
 
 /**
- * Returns the byte ranges to read for the selected networks, in file order, or undefined if the whole file must be read. The last range may
+ * Returns the byte ranges to read for a search, in file order, or undefined if the whole file must be read. The last range may
  * extend past the end of the file.
  *
  * @param to as in {@link BlockIndex.find}
  */
 export function byteRangesOf(
   places: BlockIndex | undefined,
-  where: Where,
+  query: HistorySearch,
   to?: number,
 ): readonly ByteRange[] | undefined {
-  const blocks = places?.find(where, to);
+  const blocks = places?.find(query, to);
   if (!blocks) return undefined;
   const stretches: ByteRange[] = [];
   for (const block of blocks) {

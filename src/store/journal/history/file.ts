@@ -11,13 +11,16 @@ const OVERLAP = 32;
 /** The number of records to parse before yielding to the event loop, few enough not to delay requests. */
 const RECORDS_A_TURN = 256;
 
+/** A text to look for in a line, or a function that works like `indexOf`. */
+export type Needle = string | ((data: Buffer, from: number) => number);
+
 export interface Backwards {
   /** The byte offset to read backwards from. A line that extends past it is skipped. */
   readonly end: number;
   /** The byte offset to stop at. Only lines that begin at or after it are read. */
   readonly from: number;
-  /** If set, only lines that contain one of these strings are parsed. */
-  readonly needles: readonly string[] | undefined;
+  /** If set, only lines that contain one of these are parsed. */
+  readonly needles: readonly Needle[] | undefined;
   /** Bytes per read. */
   readonly chunk: number;
 }
@@ -100,7 +103,7 @@ async function nextRecord(handle: FileHandle, from: number, end: number) {
 }
 
 /** Returns the start offsets of the lines that contain a needle, or of all lines if there are no needles, last line first. */
-function linesBackwards(data: Buffer, first: number, needles: readonly string[] | undefined): number[] {
+function linesBackwards(data: Buffer, first: number, needles: readonly Needle[] | undefined): number[] {
   const starts = new Set<number>();
   if (!needles) {
     for (let at = first; at < data.length;) {
@@ -110,10 +113,11 @@ function linesBackwards(data: Buffer, first: number, needles: readonly string[] 
     }
   }
   for (const needle of needles ?? []) {
-    for (let at = data.indexOf(needle, first); at >= 0;) {
+    const find = (from: number) => (typeof needle === 'string' ? data.indexOf(needle, from) : needle(data, from));
+    for (let at = find(first); at >= 0;) {
       starts.add(data.lastIndexOf(NEWLINE, at) + 1);
       const end = data.indexOf(NEWLINE, at);
-      at = end < 0 ? -1 : data.indexOf(needle, end);
+      at = end < 0 ? -1 : find(end);
     }
   }
   return [...starts].sort((a, b) => b - a);

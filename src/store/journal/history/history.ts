@@ -15,8 +15,9 @@ import {
 import { spellingsOf } from '../../../pool/owner/normalize.ts';
 import { type IsAbandoned, stopIfAbandoned } from '../../../time-slicer.ts';
 import { ioError, journalName, listFolder, segmentName } from '../folder.ts';
-import { offsetOf, recordsBackwards } from './file.ts';
+import { type Needle, offsetOf, recordsBackwards } from './file.ts';
 import { commitsAfter, commitsIn } from './forwards.ts';
+import { hostnameNeedles } from './hostname-needles.ts';
 import type { SegmentIndex } from './index-file.ts';
 import { type Committed, Indexes, type ToRead } from './indexes.ts';
 import type { ByteRange } from './byte-ranges.ts';
@@ -155,7 +156,8 @@ export class JournalHistory implements History {
 
   async *#inFile({ handle, size, stretches }: Opened, query: HistorySearch, before: number): AsyncGenerator<Recorded> {
     const needles = needlesOf(query);
-    const isRare = (query.ip ?? query.vm_id ?? query.about?.ip ?? query.about?.id) !== undefined;
+    const isRare =
+      (query.ip ?? query.vm_id ?? query.hostname ?? query.mac ?? query.about?.ip ?? query.about?.id) !== undefined;
     const chunk = isRare ? CHUNK_TO_SEARCH : CHUNK_TO_READ;
     try {
       const last = Number.isFinite(before) ? await offsetOf(handle, before, size, CHUNK_TO_READ) : size;
@@ -212,10 +214,10 @@ function partOf({ from, last_seq, use }: SegmentIndex): PartOfUse {
 }
 
 /**
- * Returns search strings, such as `"vm_id":"vm-1"`, or undefined if the query offers none. Every line that matches the query contains at
- * least one of them. They cannot occur inside a JSON string, because quotes are escaped there.
+ * Returns needles, such as `"vm_id":"vm-1"`, or undefined if the query offers none. Every line that matches the query contains at
+ * least one of them. A field's name cannot occur inside a JSON string, because quotes are escaped there.
  */
-function needlesOf(query: HistorySearch): string[] | undefined {
+function needlesOf(query: HistorySearch): Needle[] | undefined {
   const needles = ownNeedlesOf(query);
   // A move does not name its allocations, and a merge lists the networks that it absorbs in an array.
   const mayMissReshapes = query.withMoves ?? (query.network ?? query.about?.network) !== undefined;
@@ -225,15 +227,19 @@ function needlesOf(query: HistorySearch): string[] | undefined {
 function ownNeedlesOf({
   ip,
   vm_id,
+  hostname,
+  mac,
   types,
   network,
   about,
   actor = '',
   request_id,
-}: HistorySearch): string[] | undefined {
+}: HistorySearch): Needle[] | undefined {
   if (request_id !== undefined) return [needle('request_id', request_id)];
   if (ip !== undefined) return addressNeedles(ip);
   if (vm_id !== undefined) return spellingsOf(vm_id).map((spelling) => needle('vm_id', spelling));
+  if (mac !== undefined) return [needle('mac', mac)];
+  if (hostname !== undefined) return hostnameNeedles(hostname);
   if (about) {
     return [
       ...(about.ip === undefined ? [] : addressNeedles(about.ip)),

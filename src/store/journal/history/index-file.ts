@@ -4,7 +4,7 @@ import type { StoredHours, StoredUse } from '../../../pool/network/use-by-hour.t
 import { nextSlice } from '../../../time-slicer.ts';
 import { Bloom } from '../../history-index/bloom.ts';
 import { type CountedIndex, Indexer, mayHoldReshapes } from '../../history-index/history-index.ts';
-import { BlockIndex, type StoredPlaces } from '../../history-index/block-index.ts';
+import { BlockIndex, type StoredPlaces, type StoredTypeBlocks } from '../../history-index/block-index.ts';
 import type { DomainEvent } from '../../reducers.ts';
 import { indexName, ioError, type Numbered, publish } from '../folder.ts';
 import { REPLACING } from '../file.ts';
@@ -25,14 +25,17 @@ import { parseJournalRecord } from './file.ts';
  *   ranges    whether there are too many to list in `spans`: any address may be in one
  *   use       what was allocated and released by hour: see pool/network/use-by-hour.ts
  *   places    by VRF and network, the blocks of the segment with its events: see byte-ranges.ts
+ *   types     by event type, the blocks with events that have no network
  *   parts     true: a split, merge, or move is indexed under all of its networks. Without it, an index with such an event is
  *             incomplete
  *   bytes     length of the segment; if it differs, the index belongs to another file
  *   bloom     filter over every `id`, `ip`, `vm_id`, `linked_uuid`, `type`, `network`, `range` and `cidr`, base64
+ *   names     true: the filter also has every `hostname` and `mac`
  *   more      true: another line follows, with further networks in `use` and `places`. Parsing a line blocks other requests
  *
  * An index that is missing, damaged or of another version is made from its segment. Version 1 had no spans, and only
- * addresses and VMs in its filter; version 2 had no use, and no places.
+ * addresses and VMs in its filter; version 2 had no use, and no places. An index without `names` and `types` still serves
+ * the searches that need neither, until it has been made again.
  */
 
 const VERSION = 3;
@@ -60,8 +63,10 @@ interface StoredLine {
   readonly more?: true;
 }
 
-interface StoredHead extends Omit<IndexHead, 'filter'> {
+interface StoredHead extends Omit<IndexHead, 'filter' | 'names'> {
   readonly v: number;
+  readonly names?: boolean;
+  readonly types?: StoredTypeBlocks | undefined;
   readonly parts?: true;
   readonly bloom: string;
 }
@@ -70,7 +75,7 @@ interface StoredHead extends Omit<IndexHead, 'filter'> {
 export async function readIndex(dir: string, segment: Numbered): Promise<SegmentIndex | undefined> {
   const opened = await openIndex(dir, segment);
   if (!opened) return undefined;
-  const [use, places] = [[] as StoredHours[], new BlockIndex()];
+  const [use, places] = [[] as StoredHours[], new BlockIndex([], opened.first.types)];
   for (let line: StoredLine | undefined = opened.first; line; line = opened.lines.next().value) {
     use.push(...Object.entries(line.use));
     places.load(line.places);
@@ -93,8 +98,8 @@ async function openIndex(dir: string, { path, seq }: Numbered) {
     const filter = first && Bloom.parse(first.bloom);
     if (first?.v !== VERSION || first.base !== seq || !filter || size !== first.bytes) return undefined;
     if (!first.parts && mayHoldReshapes(filter)) return undefined;
-    const { base, last_seq, from, to, ranges, spans, bytes } = first;
-    return { head: { base, last_seq, from, to, ranges, spans, bytes, filter }, first, lines };
+    const { base, last_seq, from, to, ranges, spans, bytes, names = false } = first;
+    return { head: { base, last_seq, from, to, ranges, spans, bytes, filter, names }, first, lines };
   } catch {
     return undefined;
   }
@@ -135,8 +140,9 @@ export async function makeIndex(dir: string, segment: Numbered, signal: AbortSig
 
 /** Writes an index durably. The file that it describes may not have been renamed from journal to segment yet. */
 export async function writeIndex(dir: string, index: SegmentIndex): Promise<void> {
-  const { filter, use: _, places: __, ...facts } = index;
-  let head: StoredHead | undefined = { v: VERSION, ...facts, parts: true, bloom: await filter.text() };
+  const { filter, use: _, places, ...facts } = index;
+  const types = places.storedTypes();
+  let head: StoredHead | undefined = { v: VERSION, ...facts, types, parts: true, bloom: await filter.text() };
   const name = indexName(facts.base);
   const temporary = join(dir, `${name}.tmp`);
   const handle = await open(temporary, REPLACING, 0o600);

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { mayBeOfTime, mayHold } from '../../history-index/history-index.ts';
 import { BlockIndexCache } from '../../history-index/block-index-cache.ts';
-import type { BlockIndex } from '../../history-index/block-index.ts';
+import { type BlockIndex, selectsBlocks } from '../../history-index/block-index.ts';
 import type { HistorySearch } from '../../history.ts';
 import { journalName, listFolder, type Numbered, segmentName } from '../folder.ts';
 import { indexOf, readIndex, readIndexHead, type SegmentIndex } from './index-file.ts';
@@ -55,14 +55,15 @@ export class Indexes {
   async toRead(base: number, query: HistorySearch, { base: newest, places }: Committed): Promise<ToRead> {
     const { after: _, ...narrowing } = query;
     if (Object.keys(narrowing).length === 0) return {};
-    const isForFew = (query.network ?? query.within) !== undefined;
+    const isForFew = selectsBlocks(query);
     let known = isForFew ? this.#known.get(base) : undefined;
     if (!known && base !== newest) {
       const isUnknown = !places.has(base); // an earlier process began this journal
       const whole = isForFew
         ? ((await this.of(base)) ?? (isUnknown ? await this.make(base).catch(() => undefined) : undefined))
         : undefined;
-      if (whole) this.#known.add(base, (known = withoutFilter(whole)));
+      known = whole && withoutFilter(whole);
+      if (known && whole?.names) this.#known.add(base, known); // the index of an earlier release is about to be replaced
       const index = isForFew ? whole : await this.#read(base, readIndexHead);
       if (index && !mayHold(index, query)) return { stretches: [], last_seq: index.last_seq };
     }

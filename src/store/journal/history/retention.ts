@@ -5,7 +5,7 @@ import { DAY_MS } from '../../../time-units.ts';
 import type { DomainEvent } from '../../reducers.ts';
 import { indexName, isOutOfDescriptors, listFolder, type Numbered, segmentName, syncDataFolder } from '../folder.ts';
 import { recordsBackwards } from './file.ts';
-import { makeIndex, readIndex, type SegmentIndex, writeIndex } from './index-file.ts';
+import { indexOf, makeIndex, readIndex, type SegmentIndex, writeIndex } from './index-file.ts';
 
 export interface RetentionOptions {
   readonly dir: string;
@@ -89,7 +89,10 @@ export class HistoryRetention {
           index = await makeIndex(dir, segment, this.#abort.signal);
           log('info', { file: segment.name, to: index.last_seq }, 'history indexed');
         }
-        if (index.to >= oldest) continue;
+        if (index.to >= oldest) {
+          if (!index.names) await this.#renew(segment, index);
+          continue;
+        }
         await unlink(segment.path);
         await unlink(join(dir, indexName(segment.seq)));
         log('info', { file: segment.name }, 'deleted history older than the retention period');
@@ -98,6 +101,15 @@ export class HistoryRetention {
         log('warn', { err: error, file: segment.name }, 'cannot index this history file: searches will read all of it');
       }
     }
+  }
+
+  /** Replaces the index of an earlier release. It stays if the segment has lost its end since, because it is the evidence of that loss. */
+  async #renew(segment: Numbered, old: SegmentIndex): Promise<void> {
+    const index = await indexOf(segment, this.#abort.signal);
+    if (index.last_seq !== old.last_seq)
+      throw new Error(`it ends with record ${index.last_seq} instead of ${old.last_seq}`);
+    await writeIndex(this.#options.dir, index);
+    this.#options.log('info', { file: segment.name, to: index.last_seq }, 'history indexed');
   }
 }
 

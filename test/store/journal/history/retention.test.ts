@@ -67,7 +67,9 @@ describe('history: a segment', () => {
       use,
       places,
       bytes,
+      types: [],
       parts: true,
+      names: true,
     });
     assert.ok(bloom.length < 200, 'no larger than what it is about');
     assert.match(crc, /^[0-9a-f]{8}$/);
