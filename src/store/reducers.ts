@@ -69,6 +69,14 @@ interface Family<E extends DomainEvent> {
   readonly offline: OfflineReducer<E>;
   /** Creates a {@link Tolerance} for one replay. Absent if no release has written contradictory events of this family. */
   tolerance?(): Tolerance<E>;
+  /** Only for a family that repeats events as signs of life. Returns undefined for an event that has no effect on such a subject. */
+  signOfLife?(event: E): SignOfLife | undefined;
+}
+
+/** What an event says about its subject, apart from the time. Of a run of equal signs, the history needs only the first and the last. */
+export interface SignOfLife {
+  readonly subject: string;
+  readonly content: string;
 }
 
 /**
@@ -225,6 +233,16 @@ export class Reducers implements ClaimedState {
   /** See {@link Reducer.tolerance}. */
   tolerances(): Tolerance[] {
     return this.#reducers.flatMap((reducer) => reducer.tolerance?.() ?? []);
+  }
+
+  /** Whether the family of an event type has signs of life. */
+  hasSignsOfLife(type: string): boolean {
+    return this.#byType.get(type)?.signOfLife !== undefined;
+  }
+
+  /** See {@link Reducer.signOfLife}. */
+  signOfLife(event: DomainEvent): SignOfLife | undefined {
+    return this.#byType.get(event.type)?.signOfLife?.(event);
   }
 
   /** See {@link OfflineReducer.overrule}. */

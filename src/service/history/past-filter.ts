@@ -34,7 +34,7 @@ function addressesOf({ ip, end_ip = '', range, cidr, address }: Named): Range | 
   return parseRange(end_ip === '' ? (ip ?? range ?? address ?? cidr ?? '') : `${ip ?? ''}-${end_ip}`);
 }
 
-/** Whether an ended allocation matches a list filter. The search of the history has already filtered by network, address, VM, host name, and MAC. */
+/** Whether an ended allocation matches a list filter. The search of the history has applied the network, address, VM, name, and MAC. */
 export function isListed(event: IpReleased, filter: ListFilter): boolean {
   const { cidr, within, containing, vmIdPrefix = '', tag } = filter;
   if (cidr ?? within ?? containing) {

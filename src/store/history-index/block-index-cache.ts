@@ -27,16 +27,16 @@ export class BlockIndexCache<T extends KnownPart> {
   }
 
   add(number: number, part: T): void {
-    this.#remove(number);
+    this.remove(number);
     this.#parts.set(number, part);
     this.#size += part.places.size;
     for (const oldest of this.#parts.keys()) {
       if (this.#size <= MAX_ENTRIES || oldest === number) return;
-      this.#remove(oldest);
+      this.remove(oldest);
     }
   }
 
-  #remove(number: number): void {
+  remove(number: number): void {
     this.#size -= this.#parts.get(number)?.places.size ?? 0;
     this.#parts.delete(number);
   }

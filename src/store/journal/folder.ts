@@ -11,7 +11,7 @@ import { foreignFileAdvice, syncFolder } from '../../process/folder.ts';
  *     journal-4711.jsonl       the records from 4712 on
  *     snapshot-120.json        the generation before, kept until the next compaction
  *     journal-120.jsonl        records 121 to 4711
- *     history-0.jsonl          records 1 to 120: an older journal under another name, for the history
+ *     history-0.jsonl          records 1 to 120: an older journal under another name, for the history; see history/thin.ts
  *     history-0.index.json     its index; made while the journal is written, or from the file when it is missing
  *     *.tmp                    unfinished; deleted at start
  *     *.torn-<time>            the torn tail of a journal, kept for inspection

@@ -6,6 +6,7 @@ import {
   type JournalHeader,
   type JournalRecord,
   SEAL_LENGTH,
+  seqBefore,
   unseal,
 } from './codec/format.ts';
 import { type FileLine, readLineBlocks } from './codec/lines.ts';
@@ -169,7 +170,7 @@ class Scan {
 
   #record(record: JournalRecord, { offset }: FileLine): void {
     const report = (rule: Damage['rule'], what: string) => this.#sink.damage({ offset, rule, what });
-    if (record.seq !== this.#seq + 1) report('seq', `record ${record.seq} follows record ${this.#seq}`);
+    if (seqBefore(record) !== this.#seq) report('seq', `record ${record.seq} follows record ${this.#seq}`);
     if (record.g !== this.#batch && record.g !== offset) {
       report('batch', `record ${record.seq} names a batch at byte ${record.g}, expected ${this.#batch} or ${offset}`);
     }
@@ -190,7 +191,7 @@ class Scan {
   #resume(record: JournalRecord): void {
     this.#suspect = undefined;
     this.#open = [];
-    this.#seq = record.seq - 1;
+    this.#seq = seqBefore(record);
     this.#batch = record.g;
   }
 }

@@ -53,6 +53,14 @@ export class HostReducer {
     else if (isHostEvent(event)) this.#hosts.apply(event);
   }
 
+  /** A death or a removal has a content of its own, so it ends a run of reports, and is never dropped itself. */
+  signOfLife(event: FamilyEvent): { readonly subject: string; readonly content: string } | undefined {
+    if (!isHostEvent(event)) return undefined;
+    // Behind a load balancer, the addresses of the connection may differ in every report.
+    const content = event.type === 'host_reported' ? { ...event, at: 0, request_id: '', connection: undefined } : event;
+    return { subject: event.name, content: JSON.stringify(content) };
+  }
+
   snapshot(): Iterable<FamilyEvent> {
     const hosts = [...this.#hosts.all.values()].flatMap(({ report, death }) => [
       report,

@@ -25,7 +25,7 @@ if (typeof crc32 !== 'function') {
  *         on in a new file of our version, with a snapshot. All versions have the same lines; store/formats.ts lists them
  *   base  number of the last record before this file; the first record here is base + 1
  *   prev  crc of that record, which chains the files together
- *   seq   number of the record, without gaps
+ *   seq   number of the record, without gaps, except in a thinned segment of the history: see history/thin.ts
  *   more  the next record belongs to the same commit: both count, or neither
  *   g     byte offset in this file at which the batch of this record began. Batch n + 1 is written only when
  *         batch n is durable, so a record with g > X proves that all bytes before X had reached the disk
@@ -48,13 +48,22 @@ export interface JournalHeader {
   readonly base: number;
   readonly prev: string;
   readonly created: string;
+  /** Only in a thinned segment of the history; see {@link ../history/thin.ts}. */
+  readonly end?: { readonly seq: number; readonly crc: string };
 }
 
 export interface JournalRecord {
   readonly seq: number;
+  /** How many records before this one were dropped. Only in a thinned segment of the history. */
+  readonly dropped?: number;
   readonly event: DomainEvent;
   readonly more?: true;
   readonly g: number;
+}
+
+/** Returns the number of the record that must precede this one in its file. */
+export function seqBefore({ seq, dropped = 0 }: JournalRecord): number {
+  return seq - 1 - dropped;
 }
 
 /** Seals the start of a line (`{…` without its closing brace) with its chained crc. Returns the whole line and its crc. */
@@ -92,8 +101,8 @@ export function encodeRecord(
 }
 
 /** Returns the text of a record's line before the event. */
-export function recordHead(seq: number): string {
-  return `{"seq":${seq},"event":`;
+export function recordHead(seq: number, dropped = 0): string {
+  return dropped === 0 ? `{"seq":${seq},"event":` : `{"seq":${seq},"dropped":${dropped},"event":`;
 }
 
 /** Returns the text of a record's line between the event and the `crc` member. */
@@ -122,9 +131,10 @@ export function crcMatches({ body, crc }: { body: Buffer; crc: number }, chain: 
 
 /** Whether a line has the form of a record (its crc aside). */
 export function isRecord(value: Record<string, unknown>): value is Record<string, unknown> & JournalRecord {
-  const { seq, event, g, more } = value;
+  const { seq, dropped = 0, event, g, more } = value;
   return (
     Number.isSafeInteger(seq) &&
+    Number.isSafeInteger(dropped) &&
     Number.isSafeInteger(g) &&
     typeof event === 'object' &&
     event !== null &&

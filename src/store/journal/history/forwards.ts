@@ -1,6 +1,6 @@
 import type { FileHandle } from 'node:fs/promises';
 import { FastDecoder } from '../codec/fast-decode.ts';
-import type { JournalRecord } from '../codec/format.ts';
+import { type JournalRecord, seqBefore } from '../codec/format.ts';
 import { positionGoneError } from '../../position.ts';
 import { offsetOf, recordIn } from './file.ts';
 import type { ByteRange } from './byte-ranges.ts';
@@ -32,7 +32,7 @@ export async function* commitsAfter(
   let commit: JournalRecord[] = [];
   for await (const record of recordsForwards(handle, await startBefore(handle, after, end), end, types)) {
     if (record.seq <= after) continue;
-    if (record.seq !== seq + 1) return;
+    if (Math.max(seqBefore(record), after) !== seq) return; // `after` may be a record that was dropped
     seq = record.seq;
     commit.push(record);
     if (record.more) continue;
@@ -58,7 +58,7 @@ export async function* commitsIn(
     let commit: JournalRecord[] = [];
     let last: number | undefined;
     for await (const record of recordsForwards(handle, Math.max(from, start), Math.min(end, size), types)) {
-      if (last !== undefined && record.seq !== last + 1) throw positionGoneError();
+      if (last !== undefined && seqBefore(record) !== last) throw positionGoneError();
       last = record.seq;
       if (record.seq > after) commit.push(record);
       if (record.more) continue;

@@ -32,7 +32,8 @@ type CommittedNow = () => Committed | undefined | Promise<Committed | undefined>
 interface Opened {
   readonly handle: FileHandle;
   readonly size: number;
-  readonly stretches: readonly ByteRange[];
+  /** The byte ranges to read, or undefined for the whole file. */
+  readonly stretches: readonly ByteRange[] | undefined;
 }
 
 /**
@@ -41,7 +42,8 @@ interface Opened {
  *     history-0 … history-9000        journal-12000      journal-16000 ........|....
  *     opened when their indexes say so                   newest          committed  not yet
  *
- * A search sees what was committed when it began. The files may be renamed meanwhile, but never change.
+ * A search sees what was committed when it began. The files may be renamed meanwhile, or replaced by a thinned copy, but an
+ * open file never changes.
  */
 export class JournalHistory implements History {
   readonly #dir: string;
@@ -64,15 +66,13 @@ export class JournalHistory implements History {
       const begins = newer;
       newer = base;
       if (!(base + 1 < before)) continue;
-      const { stretches = WHOLE } = await this.#indexes.toRead(base, query, committed);
-      const handle = stretches.length > 0 ? await this.#open(base) : undefined;
-      if (!handle) continue; // nothing matches, or retention has just deleted the file
+      const toRead = await this.#indexes.toRead(base, query, committed);
+      const file = toRead.stretches?.length === 0 ? undefined : await this.#openParts(base, toRead, committed);
+      if (!file) continue; // nothing matches, or retention has just deleted the file
       try {
-        const size = base === committed.base ? committed.bytes : (await handle.stat()).size;
-        const file = { handle, size, stretches };
         yield* this.#inFile(file, query, begins < before ? Number.POSITIVE_INFINITY : before);
       } finally {
-        await handle.close();
+        await file.handle.close();
       }
     }
   }
@@ -97,8 +97,9 @@ export class JournalHistory implements History {
         if (gaps === 'refuse' || (previous?.last_seq ?? seq) > seq) throw positionGoneError();
         seq = base;
       }
-      const { stretches, last_seq = seq } = await this.#indexes.toRead(base, where, committed);
-      const commits = stretches?.length === 0 ? [] : this.#readAfter(seq, base, committed, stretches, where);
+      const toRead = await this.#indexes.toRead(base, where, committed);
+      const { stretches, last_seq = seq } = toRead;
+      const commits = stretches?.length === 0 ? [] : this.#readAfter(seq, base, committed, toRead, where);
       for await (const records of commits) {
         seq = records.at(-1)?.seq ?? seq;
         yield new Delivery(
@@ -143,18 +144,22 @@ export class JournalHistory implements History {
     return formatPosition(Number(id) - 1);
   }
 
-  async *#readAfter(seq: number, base: number, committed: Committed, stretches: ToRead['stretches'], { types }: Where) {
-    const handle = await this.#open(base);
-    if (!handle) throw positionGoneError(); // deleted by retention
+  async *#readAfter(seq: number, base: number, committed: Committed, toRead: ToRead, { types }: Where) {
+    const file = await this.#openParts(base, toRead, committed);
+    if (!file) throw positionGoneError(); // deleted by retention
+    const { handle, size, stretches } = file;
     try {
-      const size = base === committed.base ? committed.bytes : (await handle.stat()).size;
       yield* stretches ? commitsIn(stretches, handle, seq, size, types) : commitsAfter(handle, seq, size, types);
     } finally {
       await handle.close();
     }
   }
 
-  async *#inFile({ handle, size, stretches }: Opened, query: HistorySearch, before: number): AsyncGenerator<Recorded> {
+  async *#inFile(
+    { handle, size, stretches = WHOLE }: Opened,
+    query: HistorySearch,
+    before: number,
+  ): AsyncGenerator<Recorded> {
     const needles = needlesOf(query);
     const isRare =
       (query.ip ?? query.vm_id ?? query.hostname ?? query.mac ?? query.about?.ip ?? query.about?.id) !== undefined;
@@ -196,11 +201,28 @@ export class JournalHistory implements History {
     return [...bases].sort((a, b) => b - a);
   }
 
+  /** Opens a file for a search. If it may have been thinned since its byte ranges were found, all of it is read. */
+  async #openParts(base: number, { stretches, bytes }: ToRead, committed: Committed): Promise<Opened | undefined> {
+    const file = await this.#open(base);
+    if (!file) return undefined;
+    const { handle, isJournal } = file;
+    if (isJournal && base === committed.base) return { handle, size: committed.bytes, stretches };
+    try {
+      const { size } = await handle.stat();
+      if (isJournal || !stretches || bytes === size) return { handle, size, stretches };
+      this.#indexes.forget(base);
+      return { handle, size, stretches: undefined };
+    } catch (error) {
+      await handle.close();
+      throw error;
+    }
+  }
+
   /** Opens a file under its journal name first, because a journal may be renamed to a segment at any time, but never the reverse. */
-  async #open(base: number): Promise<FileHandle | undefined> {
+  async #open(base: number): Promise<{ handle: FileHandle; isJournal: boolean } | undefined> {
     for (const name of [journalName(base), segmentName(base)]) {
       try {
-        return await open(join(this.#dir, name), 'r');
+        return { handle: await open(join(this.#dir, name), 'r'), isJournal: name === journalName(base) };
       } catch (error) {
         if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw ioError(`open ${name}`, error);
       }

@@ -21,12 +21,14 @@ export interface ToRead {
   readonly stretches?: readonly ByteRange[];
   /** The number of the file's last record. It is set only if parts of the file are skipped and a newer file follows. */
   readonly last_seq?: number;
+  /** The size of the file to which the byte ranges apply, if they come from the index of a finished file. */
+  readonly bytes?: number;
 }
 
 /** Loads and caches the indexes of a data folder's files, so that a search reads little more than its results. */
 export class Indexes {
   readonly #dir: string;
-  readonly #known = new BlockIndexCache<Pick<SegmentIndex, 'from' | 'to' | 'last_seq' | 'places'>>();
+  readonly #known = new BlockIndexCache<Pick<SegmentIndex, 'from' | 'to' | 'last_seq' | 'places' | 'bytes'>>();
 
   constructor(dir: string) {
     this.#dir = dir;
@@ -43,6 +45,11 @@ export class Indexes {
       if (index) return index;
     }
     return undefined;
+  }
+
+  /** Removes the index of a file that has been replaced from the cache. */
+  forget(base: number): void {
+    this.#known.remove(base);
   }
 
   /** Builds a file's index in memory, without writing it. Returns undefined if the file is gone. */
@@ -70,10 +77,14 @@ export class Indexes {
     if (known && !mayBeOfTime(known, query)) return { stretches: [], last_seq: known.last_seq };
     const stretches = byteRangesOf(known?.places ?? places.get(base), query, known?.to);
     if (!stretches) return {};
-    return { stretches, ...(base !== newest && { last_seq: known?.last_seq ?? newest }) };
+    return {
+      stretches,
+      ...(base !== newest && { last_seq: known?.last_seq ?? newest }),
+      ...(known && { bytes: known.bytes }),
+    };
   }
 }
 
-function withoutFilter({ from, to, last_seq, places }: SegmentIndex) {
-  return { from, to, last_seq, places };
+function withoutFilter({ from, to, last_seq, places, bytes }: SegmentIndex) {
+  return { from, to, last_seq, places, bytes };
 }

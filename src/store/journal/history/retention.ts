@@ -6,9 +6,9 @@ import type { DomainEvent } from '../../reducers.ts';
 import { indexName, isOutOfDescriptors, listFolder, type Numbered, segmentName, syncDataFolder } from '../folder.ts';
 import { recordsBackwards } from './file.ts';
 import { indexOf, makeIndex, readIndex, type SegmentIndex, writeIndex } from './index-file.ts';
+import { type ThinOptions, thinSegment } from './thin.ts';
 
-export interface RetentionOptions {
-  readonly dir: string;
+export interface RetentionOptions extends ThinOptions {
   readonly log: (level: 'info' | 'warn' | 'error', facts: Record<string, unknown>, message: string) => void;
   /** Milliseconds since 1970. */
   readonly now: () => number;
@@ -46,9 +46,10 @@ export class HistoryRetention {
    */
   archive(index: SegmentIndex | undefined): Promise<void> {
     return this.#next(async () => {
-      await archiveOldGenerations(this.#options.dir);
+      const archived = await archiveOldGenerations(this.#options.dir);
       await this.#index();
-      if (index) await writeIndex(this.#options.dir, index); // done last, because the deletions above may free space
+      if (index) await writeIndex(this.#options.dir, index); // done late, because the deletions above may free space
+      for (const segment of archived) await this.#thin(segment);
     });
   }
 
@@ -103,6 +104,14 @@ export class HistoryRetention {
     }
   }
 
+  /** A segment is thinned only once, when it becomes history. If that fails, it stays whole. */
+  async #thin(segment: Numbered): Promise<void> {
+    const { dir, log } = this.#options;
+    const index = await readIndex(dir, segment);
+    const records = index ? await thinSegment(this.#options, segment, index, this.#abort.signal) : 0;
+    if (records > 0) log('info', { file: segment.name, records }, 'dropped repeated reports of hosts from the history');
+  }
+
   /** Replaces the index of an earlier release. It stays if the segment has lost its end since, because it is the evidence of that loss. */
   async #renew(segment: Numbered, old: SegmentIndex): Promise<void> {
     const index = await indexOf(segment, this.#abort.signal);
@@ -115,9 +124,9 @@ export class HistoryRetention {
 
 /**
  * Turns the journals before the two newest generations into history segments, and deletes their snapshots. The renames are made
- * durable first, because a journal without its snapshot would count as damage.
+ * durable first, because a journal without its snapshot would count as damage. Returns the new segments.
  */
-async function archiveOldGenerations(dir: string): Promise<void> {
+async function archiveOldGenerations(dir: string): Promise<Numbered[]> {
   const { journals, snapshots } = await listFolder(dir);
   const oldest = snapshots.at(-2)?.seq ?? 0;
   const old = journals.filter(({ seq }) => seq < oldest);
@@ -126,6 +135,7 @@ async function archiveOldGenerations(dir: string): Promise<void> {
   const states = snapshots.filter(({ seq }) => seq < oldest);
   for (const { path } of states) await unlink(path);
   if (states.length > 0) await syncDataFolder(dir);
+  return old.map(({ seq }) => ({ seq, name: segmentName(seq), path: join(dir, segmentName(seq)) }));
 }
 
 /**

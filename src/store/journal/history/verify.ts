@@ -23,11 +23,13 @@ export async function verifyHistory({ segments, journals }: FolderContents, note
   };
   for (const { path, name, seq } of segments) {
     try {
+      let original: JournalHeader['end'];
       const end = await scanJournal(path, seq, {
         header: (header) => {
           if (header.base !== seq)
             note(name, 0, 'history', `its header says that it begins after record ${header.base}`);
           continues(name, header);
+          original = header.end;
         },
         commit: (commit) => {
           records += commit.length;
@@ -36,7 +38,7 @@ export async function verifyHistory({ segments, journals }: FolderContents, note
         damage: ({ offset, what }) => note(name, offset, 'history', what),
       });
       if (end.length !== end.end) note(name, end.end, 'history', 'its end cannot be read');
-      before = end;
+      before = original?.seq === end.seq ? { seq: end.seq, crc: Number.parseInt(original.crc, 16) } : end;
     } catch (error) {
       note(name, 0, 'history', error instanceof PoolError ? error.message : `it cannot be read: ${String(error)}`);
       before = undefined;
