@@ -56,7 +56,7 @@ async function create(path: string, text: string, mode: number): Promise<void> {
     } finally {
       await rm(temporary, { force: true });
     }
-    // Syncs the parent of every new entry. The new folders may include the data folder itself.
+    // Sync the parent folder of the file and of each newly created folder, which may include the data folder itself.
     for (let entry = path; entry.length >= (firstCreated ?? path).length; entry = dirname(entry))
       await syncFolder(dirname(entry));
   } catch (cause) {

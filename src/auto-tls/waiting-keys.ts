@@ -7,7 +7,7 @@ import { PoolError } from '../errors.ts';
 import { unwritableText } from '../process/folder.ts';
 import { isSealedBy, type SealedKey } from '../process/sealed-key.ts';
 
-/** The encrypted copies of the CA's key that wait for invited nodes. Each is a file that is named after the ID of the invitation's token. */
+/** Stores the encrypted copies of the CA's key that invited nodes will fetch. Each file is named after the ID of an invitation's token. */
 export class WaitingKeys {
   readonly #dir: string;
   readonly #authorityDir: string;

@@ -35,8 +35,8 @@ export class AdvisedNames {
   }
 
   /**
-   * Whether this token sees all VMs; only such a token may list hosts. The user may run a suggested change with a more powerful token, for
-   * which the name could match a VM that this token cannot see.
+   * Whether this token sees all VMs, which is tested by listing the hosts: a limited token may not do that. With a limited token, a name is
+   * not safe to suggest. The user may run the command with a more powerful token, for which the name could match another VM.
    */
   #seesAllVms(): Promise<boolean> {
     return this.#client.hosts.list().then(

@@ -10,12 +10,18 @@ import type { Input } from './parse/input.ts';
 
 /** With more IDs than this, listing all VMs once is cheaper than a search for each ID. */
 const MAX_SEARCHES = 10;
-/** How many addresses of a VM are read to find a free name for its NIC. */
+/** The maximum number of a VM's addresses that are read to find an unused name for a new NIC. */
 const MAX_ADDRESSES = 100;
-/** The commands that give an address to the unintended VM. Repeating them for the intended VM would fail, as the address is taken. */
+/**
+ * The commands that allocate an address. If the wrong VM got it, the warning suggests moving the address instead of repeating the command,
+ * which would fail because the address is taken.
+ */
 const GIVING: readonly string[] = ['allocate', 'allocation claim'];
 
-/** Call this after a command has run. The warning suggests the command for the VM that has the text as its host name. */
+/**
+ * Warns if a text that the command has used as a VM's ID is also the host name of another VM, and suggests the command for that other VM.
+ * Call it after the command has run.
+ */
 export async function warnOfNamesakes(command: Command, { input, out }: Context, client: Client): Promise<void> {
   const { words, operand = '', takesOnlyVmIds = false } = command;
   const isOperand = /^[<[]vm[>\]]/.test(operand);

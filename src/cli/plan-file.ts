@@ -11,7 +11,10 @@ import { readText, type Warn } from './file.ts';
 
 /** The maximum size of a plan file: twice the service's limit, to leave room for comments and indentation. */
 const MAX_BYTES = 2 * BULK_BODY_LIMIT;
-/** Bytes of heap to allow for each line or inline item of YAML, which limits their number. The parser needs about 1,900. */
+/**
+ * The heap to allow for each line or inline item of YAML, in bytes; the parser needs about 1,900. The heap limit divided by this value is
+ * the maximum number of items in a file.
+ */
 const HEAP_PER_ITEM = 3500;
 /** The maximum number of YAML aliases. The parser searches all earlier aliases for each one, which takes quadratic time. */
 const MAX_ALIASES = 3 * PLAN_LIMIT;

@@ -9,8 +9,8 @@ import { exitCodeOf } from './exit.ts';
 import { SIGNALS, stopProcess } from './stop.ts';
 
 /**
- * Garbage that V8 accumulates before it collects, in percent of the live heap. Its default of up to 300 % costs a quarter
- * more resident memory with a million allocations and is not faster. V8 reads the flag at each collection.
+ * How much garbage V8 may accumulate before it collects, in percent of the live heap. With a million allocations, V8's default of up to
+ * 300 % uses a quarter more resident memory, and is not faster. V8 reads the flag at each collection.
  */
 const GARBAGE_PERCENT = 75;
 /** The delay before the first full garbage collection: a typical start has ended, and the heap is still small enough for a short pause. */

@@ -71,8 +71,8 @@ export async function showStatus({ input, out, env, client }: Context): Promise<
   const place = db === undefined ? { server: service.server } : { folder: db };
   // The settings of hosts may differ on purpose, so differences are shown but not listed under "Needs attention".
   const host_differences = hostDifferencesOf(hosts);
-  // Mention that a single server cannot survive a failure only if it has several hosts. A site with one host loses its VMs together with
-  // the service.
+  // Say that a single server cannot survive a failure only if it serves several hosts. At a site with one host, a failure stops the VMs
+  // together with the service.
   const isSingleForMany = health.cluster_mode === false && hosts.filter(({ status }) => status !== 'dead').length > 1;
   const survival = summary?.cluster ? survivalOf(summary.cluster) : isSingleForMany ? SINGLE_SERVER : undefined;
   const report = {
@@ -313,7 +313,10 @@ function leaseAttention({ wrong_leases = [] }: Host): Attention[] {
   }));
 }
 
-/** Returns one item for each guest. Skips a finding about an address that a DHCP server gave to the guest, which is not its fault. */
+/**
+ * Returns one item for each guest that the port filter has reported. A finding is skipped if a DHCP server gave the guest that address,
+ * because the guest is then not at fault.
+ */
 function filterAttention({ filter_findings: all = [], wrong_leases = [] }: Host): Attention[] {
   const filter_findings = all.filter(
     (finding) => !wrong_leases.some(({ ip, mac }) => ip === finding.ip && mac === finding.mac),

@@ -15,7 +15,10 @@ export interface SharedSettings {
   readonly postgresFrom: string | undefined;
 }
 
-/** For messages: where the data is in a shared database, and the flag that selects another location in that database. */
+/**
+ * Describes a shared database in messages. `place` says where the data is, and `setting` is the flag that selects another location in the
+ * same database.
+ */
 export interface ClusterBackend {
   readonly place: string;
   readonly setting: string;
@@ -60,7 +63,10 @@ export function parseSchema(text: string): string | undefined {
   return /^[a-z]\w{0,39}$/i.test(text) && !/^pg_/i.test(text) ? text : undefined;
 }
 
-/** Whether the node was set up as a single-node cluster. Such a node searches from the lowest address, as without a cluster. */
+/**
+ * Whether the node was set up as a single-node cluster. Such a node searches for free addresses from the lowest one, like a single server,
+ * instead of from a random position.
+ */
 export function isAlone({ member }: { readonly member: MemberSettings | undefined }): boolean {
   return (
     member !== undefined && member.file.enable_single_node && Object.keys(member.file.initial_members).length === 1

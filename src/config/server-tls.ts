@@ -11,10 +11,10 @@ export interface CertificateFiles {
   readonly clientCa: string | undefined;
 }
 
-/** The certificate of a port, which may change while the service runs. */
+/** The TLS certificate that a listening port presents. It may change while the service runs. */
 export interface ServedTls {
   readonly current: Tls;
-  /** Returns the new value once after each change. */
+  /** Returns the new certificate and key once after each change, and otherwise undefined. */
   changed(): Promise<Tls | undefined>;
 }
 

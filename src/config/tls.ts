@@ -2,7 +2,7 @@ import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import { PoolError } from '../errors.ts';
 
-// Checks the files of --etcd-ca, --etcd-cert, and --etcd-key before the first connection to etcd, and those of the server.
+// Validates TLS files: the server's own, and those of --etcd-ca, --etcd-cert, and --etcd-key before the first connection to etcd.
 
 /** A certificate, its key, and the CAs that verify the peer's certificate, in PEM format. */
 export interface Tls {

@@ -23,7 +23,7 @@ export function argumentsOf(settings: MemberSettings, { state, members }: Initia
   const { file, tls, isAlone } = settings;
   const client = memberUrlOf(settings, memberClientAddress(file));
   const peer = memberUrlOf(settings, file.raft_addr);
-  // At boot, the machine may not have its address yet, and etcd would exit.
+  // With `tls_auto`, listen on all addresses: at boot, the machine may not have its address yet, and etcd would exit if it cannot bind.
   const listened = file.tls_auto ? onEveryAddress(file.raft_addr) : file.raft_addr;
   return [
     `--name=${file.node_id}`,

@@ -22,8 +22,8 @@ const AGAIN_MS = 1000;
 const SAY_AGAIN_MS = 10_000;
 
 /**
- * Finds out how the node's member starts. `cluster join` creates both the second and third node of a new cluster and
- * an additional node of a running one. The members that respond tell them apart:
+ * Decides whether the node's member starts as part of a new cluster, or is added to a running one. `cluster join` is used in both cases:
+ * for the second and third node of a new cluster, and for an additional node. So this function asks the other members for their list:
  *
  *     no member responds, or they list this node by name     part of a new cluster
  *     they list the address of this node without a name      added to an existing cluster
@@ -56,7 +56,7 @@ export async function beginningOf(settings: MemberSettings, log: Log): Promise<I
   }
 }
 
-/** Whether the member has yet to find its cluster. */
+/** Whether the member is set to join a cluster, and has no etcd data yet. */
 function isJoining(settings: MemberSettings): boolean {
   return settings.file.join && !existsSync(join(folderOf(settings), 'member'));
 }
@@ -70,7 +70,7 @@ export async function waitsForOthers(settings: MemberSettings, isLate: boolean):
   if (isJoining(settings)) return true;
   const { raft_addr } = settings.file;
   const own = memberUrlOf(settings, raft_addr);
-  // Until the machine has its address, only the loopback address leads to the member.
+  // Try the loopback address too, because at boot the machine may not have its own address yet.
   const local = memberUrlOf(settings, raft_addr.replace(/^.*:/, '127.0.0.1:'));
   const urls = settings.file.tls_auto ? [own, local] : [own];
   const peers = (await firstResponse(urls.map((url) => requestMembers(settings, url, PROBE_MS)))) ?? [];

@@ -4,8 +4,9 @@
  * A recovery (recover.ts) gives the new service a higher rank. Every service with its own CA asks its hosts' last addresses for a service
  * that outranks it (watch.ts), and accepts only answers that are signed with the key of that CA (proof.ts).
  *
- * The rank is in the store, so that all nodes of a cluster share it. The file below has what one machine must know before its store is
- * open, or without a quorum. No backup contains the file, so a plain restore never becomes a successor.
+ * The rank is in the store, so that all nodes of a cluster share it. Each machine also keeps a `SuccessionFile`, because it needs the
+ * rank and the URLs to ask before its store is open, and while it has no quorum. No backup contains that file, so a plain restore never
+ * becomes a successor.
  */
 
 import { readFileSync } from 'node:fs';
@@ -24,11 +25,11 @@ export interface Successor extends Succession {
 }
 
 export interface SuccessionFile {
-  /** Absent if the service was neither recovered nor reinstated. */
+  /** This service's own rank, and the services that it has replaced. Absent if it was neither recovered nor reinstated. */
   readonly own?: Recovery | undefined;
-  /** Present once the service has stepped down. */
+  /** The service that has replaced this one. Present once this service has stepped down. */
   readonly successor?: Successor | undefined;
-  /** With `successor`: the certificate of the CA that it has proved, in PEM format. */
+  /** The certificate of the CA whose key signed the answer about `successor`, in PEM format. It is set together with `successor`. */
   readonly ca?: string | undefined;
   /** The URLs at which a successor would answer: those of the remote hosts, and of the other nodes. */
   readonly candidates: readonly string[];

@@ -9,7 +9,7 @@ import type { Successor } from './file.ts';
 export const CHALLENGE_HEADER = 'x-succession-challenge';
 export const PROOF_HEADER = 'x-succession-proof';
 const CHALLENGE = /^[\da-f]{32}$/;
-/** Keeps a signature from being valid for anything else that the CA signs, such as a certificate. */
+/** Part of every signed text, so that the signature is not valid for anything else that the CA signs, such as a certificate. */
 const CONTEXT = 'ippool succession 1';
 
 /** How long a machine may take to accept the connection; milliseconds. It is the delay that a dead host adds to a start. */
@@ -20,11 +20,11 @@ const RETRY_MS = 250;
 /** These errors may mean that this machine's network is still coming up. */
 const NO_ROUTE: ReadonlySet<string | undefined> = new Set(['ENETUNREACH', 'EHOSTUNREACH', 'ENETDOWN']);
 
-/** What a service says about itself. */
+/** A service's signed answer about its own rank. */
 export interface SuccessionStatement extends Succession {
-  /** Its data is a plain restore of a successor's backup, so it replaces nobody. */
+  /** Set if the service's data is a plain restore of a successor's backup. Such a service makes no other service step down. */
   readonly is_copy?: true | undefined;
-  /** Present if it has stepped down. */
+  /** The service that has replaced this one, if this one has stepped down. */
   readonly successor?: Successor | undefined;
 }
 
@@ -66,7 +66,7 @@ export async function askAll(urls: Iterable<string>, ca: string, signal?: AbortS
 interface Question {
   readonly ca: string;
   readonly challenge: string;
-  /** Ends the request unless it has connected. */
+  /** The connect timeout: it aborts the request only if that has not connected yet. */
   readonly late: AbortSignal;
   readonly signal: AbortSignal | undefined;
 }
@@ -75,7 +75,8 @@ function proofAt(url: string, { ca, challenge, late, signal }: Question): Promis
   return new Promise((resolve, reject) => {
     const call = request(new URL('/livez', url), {
       ca,
-      // Behind NAT, a successor's certificate lacks the address. The signature identifies the service.
+      // Skip the check of the host name, because behind NAT a successor's certificate lacks the address. The signature identifies the
+      // service.
       checkServerIdentity: () => undefined,
       agent: false,
       headers: { [CHALLENGE_HEADER]: challenge },
@@ -83,7 +84,8 @@ function proofAt(url: string, { ca, challenge, late, signal }: Question): Promis
     });
     const giveUp = () => call.destroy(new Error('no answer'));
     const timer = setTimeout(giveUp, ANSWER_MS);
-    // After a long pause of this process, timers run before the news of a connection. setImmediate lets that news arrive first.
+    // After a long pause of this process, the timer fires before Node.js handles a connection that has completed meanwhile. setImmediate
+    // lets Node.js handle the connection first.
     late.addEventListener('abort', () => setImmediate(() => call.socket?.connecting !== false && giveUp()));
     call.on('close', () => clearTimeout(timer));
     call.on('error', reject);

@@ -4,7 +4,7 @@ import type { ServiceRecovered } from '../system/events.ts';
 import type { HostReported } from '../system/hosts/events.ts';
 import { readSuccession, writeSuccession } from './file.ts';
 
-/** Limits the addresses that a successor keeps asking, after many recoveries. */
+/** The maximum number of URLs of replaced services that a successor keeps polling. Without it, the list would grow with every recovery. */
 const MAX_REPLACED = 32;
 
 interface Backup {

@@ -1,4 +1,4 @@
-// What can happen to a service after it has stepped down: its successor changes, or an operator reinstates it.
+// Handles the two changes that can follow after a service has stepped down: its successor changes, or an operator reinstates the service.
 import { RETIRE_COMMAND } from '../api/succession.ts';
 import { PoolError } from '../errors.ts';
 import { isReplacedBy, ORIGINAL } from '../system/succession.ts';
@@ -7,7 +7,8 @@ import { askAll, type ProofAnswer } from './proof.ts';
 import { servicesIn, successorsIn } from './watch.ts';
 
 /**
- * Updates the successor to which the service sends agents, if that was replaced in turn, or only another of its nodes answers.
+ * Updates the saved successor, to which this service sends agents. The successor changes if it has been replaced in turn, or if it now
+ * answers only at the URL of another node.
  *
  * @throws PoolError `data_io`, and as {@link readSuccession}
  */
@@ -25,7 +26,8 @@ export async function followSuccessor(dir: string, signal?: AbortSignal): Promis
 }
 
 /**
- * Lets a service that has stepped down serve again. It then outranks its successor, which steps down if it returns, but no later recovery.
+ * Lets a service that has stepped down serve again. Its new rank is one above its successor's, so the successor steps down if it returns,
+ * but a service from a later recovery still wins.
  *
  * @returns the successor, or undefined if the service has not stepped down
  * @throws PoolError `service_replaced` while a successor answers, `data_io`, and as {@link readSuccession}

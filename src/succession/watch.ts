@@ -7,10 +7,13 @@ import { isReplacedBy, ORIGINAL } from '../system/succession.ts';
 import { type SuccessionFile, type Successor, writeSuccession } from './file.ts';
 import { askAll, type ProofAnswer, type SuccessionStatement } from './proof.ts';
 
-/** A start asks again if loading the store took longer than this; milliseconds. */
+/**
+ * How long {@link SuccessorWatch.check} reuses its last result, in milliseconds. A starting service asks for a successor a second time if
+ * loading the store took longer than this.
+ */
 const FRESH_MS = 3000;
 
-/** What the open store knows. */
+/** The facts that become available once the store is open. */
 export interface WatchedSite {
   readonly recovery: () => ServiceRecovered | undefined;
   /** See {@link SuccessionFile.candidates}. */
@@ -27,7 +30,7 @@ export interface SuccessionWatchOptions {
   readonly log: { warn(facts: object, message: string): void };
   /** Milliseconds since any fixed time. */
   readonly clock: () => number;
-  /** Cancels the open questions. */
+  /** Cancels the pending requests to other services. */
   readonly signal: AbortSignal;
 }
 
@@ -45,7 +48,7 @@ export class SuccessorWatch {
     this.#file = options.file;
   }
 
-  /** The recovery that this machine's file knows. */
+  /** This service's own recovery, as recorded in this machine's succession file. */
   get recovery(): Recovery | undefined {
     return this.#file.own;
   }
@@ -57,7 +60,7 @@ export class SuccessorWatch {
     return own ? { recovered_at: own.recovered_at, rank: own.rank } : ORIGINAL;
   }
 
-  /** Call it when the store is open. Until then, only the file is used. */
+  /** Makes the watch use the facts in the store. Call it when the store is open; until then, only the succession file is used. */
   follow(site: WatchedSite): void {
     this.#site = site;
   }
@@ -65,7 +68,7 @@ export class SuccessorWatch {
   /** Asks all candidates, unless they were just asked. @throws PoolError `service_replaced` after stepping down, `data_io` */
   async check(): Promise<void> {
     const { own, candidates } = this.#current();
-    // A later recovery may have used the machine of a replaced service.
+    // Ask the URLs of replaced services too, because a later recovery may have put a successor on one of those machines.
     const urls = [...candidates, ...(own?.replaced ?? [])];
     const isFresh = this.#options.clock() - this.#asked.at < FRESH_MS;
     if (isFresh && urls.every((url) => this.#asked.urls.has(url))) return;
@@ -73,7 +76,13 @@ export class SuccessorWatch {
     this.#asked = { urls: new Set(urls), at: this.#options.clock() };
   }
 
-  /** The regular round. @returns the replaced services that still answer @throws PoolError as {@link check} */
+  /**
+   * The periodic check. It asks the URLs of the replaced services, and also the candidates if a host or a node is silent, or the store is
+   * not open.
+   *
+   * @returns the replaced services that still answer
+   * @throws PoolError as {@link check}
+   */
   async poll(): Promise<readonly ReplacedService[]> {
     const { own, candidates } = this.#current();
     const former = own?.replaced ?? [];
@@ -83,7 +92,7 @@ export class SuccessorWatch {
     return this.#replaced;
   }
 
-  /** Copies what the store knows to the file. @throws PoolError `data_io` */
+  /** Copies the recovery and the candidate URLs from the store to the succession file. @throws PoolError `data_io` */
   save(): Promise<void> {
     return this.#write({});
   }
@@ -123,7 +132,7 @@ export class SuccessorWatch {
 
   #report(answers: readonly ProofAnswer[]): void {
     const before = this.#replaced;
-    // A former address may now belong to a node of this service.
+    // Skip answers from this service itself, because the address of a replaced service may now belong to one of its nodes.
     this.#replaced = answers
       .filter(({ statement }) => statement?.recovered_at !== this.statement.recovered_at)
       .map(({ url, statement }) => ({ url, has_stepped_down: statement?.successor !== undefined }));
@@ -135,7 +144,10 @@ export class SuccessorWatch {
   }
 }
 
-/** Returns the services that some answers prove or name, highest rank first. Within a rank, a service that has answered itself is first. */
+/**
+ * Returns the possible successors, highest rank first: the services from {@link servicesIn}, and those that an answer names as its
+ * successor. Within a rank, a service that has answered directly comes first.
+ */
 export function successorsIn(answers: readonly ProofAnswer[]): Successor[] {
   const named = answers.flatMap(({ statement }) => statement?.successor ?? []);
   return [...servicesIn(answers), ...named].sort((a, b) => b.rank - a.rank);

@@ -52,7 +52,7 @@ export const check: Command = {
     if (out.isTable && severity === 'warning' && counts.info > 0)
       await out.line(`Use --severity info to see ${plural(counts.info, 'note')}.`);
     // Warn of unknown hosts even at the default severity, because a misspelled host keeps its VMs from starting. The warning does not
-    // change the exit code, because hosts that use the hook have no agent.
+    // change the exit code, because an unknown host may be valid: a host that only uses the hook has no agent.
     for (const { rule, problem, remedy, command } of chosen ? [] : all)
       if (rule === 'unknown_host') out.warn(`${problem}. ${remedy}: ${command}`);
     return findings.length === 0 ? 0 : 1;

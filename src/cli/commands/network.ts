@@ -212,7 +212,10 @@ function settingsOf(input: Input): Omit<NetworkChange, 'cidr'> {
   });
 }
 
-/** Returns the first host address if nothing keeps it from VMs. That address usually belongs to a router. */
+/**
+ * Returns the network's first host address, which usually belongs to a router, if the network has no gateway, range, or exclusion that
+ * could keep ippool from allocating it.
+ */
 function unprotectedRouter({ cidr: text, gateway, subnet_length, ranges, excluded }: Network): string | undefined {
   if (subnet_length !== undefined) return undefined;
   const cidr = parseCidr(text);

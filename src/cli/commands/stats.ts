@@ -5,7 +5,7 @@ import { readableCount, shortCount } from '../output/count.ts';
 import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 
-/** The utilization, in percent, from which it is shown in yellow (`HIGH`) and in red (`FULL`). */
+/** Utilization is shown in yellow from `HIGH` percent, and in red from `FULL` percent. */
 const HIGH = 80;
 const FULL = 95;
 

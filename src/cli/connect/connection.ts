@@ -51,7 +51,7 @@ export async function connect(
   if (db === undefined) {
     const fetch = server.startsWith('unix:') ? undefined : nodeFetch(undefined, clientTls(flags, env, login));
     const options = { server, token, actor, traceparent, strict: true, onWarning };
-    // Follow the login's other nodes only if the user has named no server, because a user who names a server wants exactly that node.
+    // Fail over to the login's other nodes only if the user has named no server, because a user who names a server wants exactly that node.
     if (login && fetch && canLearnFrom(server) && chosenBy(flags, env) === undefined)
       return (await import('./login-nodes.ts')).connectToLogin(login, { ...options, fetch });
     return { client: new Client({ ...options, fetch }), close: () => Promise.resolve() };

@@ -35,7 +35,8 @@ async function presentedChain({ hostname, port }: URL, tls: ClientTls): Promise<
   const socket = connect({ ...tls, ...target, rejectUnauthorized: false });
   try {
     await once(socket, 'secureConnect', { signal: AbortSignal.timeout(TIMEOUT_MS) });
-    // The set ends the loop at a root certificate, which is its own issuer. An incomplete chain ends with no issuer.
+    // Follow the issuers until one is missing. A root certificate is its own issuer, so a set is used to keep the loop from running
+    // forever.
     const chain = new Set<Partial<DetailedPeerCertificate>>([socket.getPeerCertificate(true)]);
     for (const { issuerCertificate } of chain) if (issuerCertificate) chain.add(issuerCertificate);
     return [...chain].flatMap(({ raw }) => (raw ? [raw] : []));

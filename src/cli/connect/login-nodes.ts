@@ -1,4 +1,4 @@
-// Lets a login follow the nodes of a cluster.
+// Keeps a login's list of cluster nodes up to date, so that commands can use another node when one is down.
 import { Client, type ClientOptions } from '../../client/client.ts';
 import type { Fetch } from '../../client/fetch.ts';
 import { mergeNodes, preferredUrls } from '../../client/known-nodes.ts';

@@ -16,7 +16,7 @@ const SET_ADDRESS = 'set its address with --server or IPPOOL_SERVER';
 const LOOKUP_MS = 2000;
 
 interface Circumstances {
-  /** The host that the command was to declare dead. */
+  /** The host that the failed command was trying to declare dead. The unreachable service may have run on that host. */
   readonly deadHost?: string | undefined;
   readonly agent?: AgentSettings | undefined;
 }

@@ -11,7 +11,10 @@ const MAX_DELAY = 400;
 const FORWARDING = '3';
 const WAIT_MS = 12_000;
 const POLL_MS = 50;
-/** The MAC of the temporary port. A bridge without a fixed MAC takes the lowest MAC of its ports, so a high one leaves it unchanged. */
+/**
+ * The MAC of the temporary port. A bridge without a fixed MAC takes the lowest MAC of its ports, so a high MAC keeps the bridge's MAC from
+ * changing.
+ */
 const HIGHEST_MAC = 'fe:ff:ff:ff:ff:ff';
 
 /** Where to plug in a guest so that it reaches `link`. `bridge` is the link itself or, for a VLAN interface, its parent bridge. */
@@ -21,7 +24,10 @@ interface Jack {
   readonly tag: number | undefined;
 }
 
-/** Returns undefined unless the bridge is a Linux bridge on which a new port starts forwarding within seconds. */
+/**
+ * Finds the bridge and the VLAN tag for a temporary port that reaches `link`. Returns undefined unless the bridge is a Linux bridge on
+ * which a new port starts forwarding within seconds.
+ */
 export async function findJack(link: string, programs: Programs): Promise<Jack | undefined> {
   const { vlan } = (await readHostInterfaces(programs)).find(({ name }) => name === link) ?? {};
   const bridge = vlan?.parent ?? link;

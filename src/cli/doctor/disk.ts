@@ -21,7 +21,7 @@ export async function checkSpace(dir: string): Promise<Diagnosis[]> {
   const text = `${sizeText(free)} free (${Math.floor((100 * free) / total)} %), ${sizeText(used)} used by ippool`;
   const remedy = 'free space, or enlarge the volume: without space, ippool refuses all changes';
   const findings = [
-    // A compaction writes a new generation before it deletes the oldest.
+    // Require room for a second copy of the data, because a compaction writes a new generation before it deletes the oldest.
     free < used + GB / 10
       ? problem('Free space', text, remedy)
       : free < 3 * used + GB / 2

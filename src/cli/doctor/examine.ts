@@ -74,7 +74,7 @@ export async function examine(
     ...(config.memory || isShared || (isHypervisor && !hasOwnService) ? [] : await checkFolder(config.data)),
     ...(dir === undefined ? [] : await checkSpace(dir)),
     ...(dir === undefined ? [] : [await checkSync(dir, () => Number(process.hrtime.bigint()) / 1e6)]),
-    // A node that has stepped down runs no etcd member.
+    // Skip the database on a node that has stepped down for a successor, because such a node runs no etcd member.
     ...(isShared && service[0]?.about !== STEPPED_DOWN ? await checkDatabase(config, now) : []),
     ...(await checkSecrets(config, ownEnv)),
     ...checkCertificates(config, now()),

@@ -80,7 +80,10 @@ export async function checkHypervisor(env: NodeJS.ProcessEnv): Promise<Diagnosis
   ];
 }
 
-/** @param isServiceFine if it is false, the agent's connection problems are left out, because they would repeat that finding */
+/**
+ * @param isServiceFine false if the check of the service has failed; the agent's connection problems would then repeat that finding, so
+ * they are left out
+ */
 function checkAgent(settings: AgentSettings, status: AgentSocketStatus | undefined, isServiceFine: boolean): Diagnosis {
   const about = 'Agent';
   const { socket, host } = settings;
@@ -148,7 +151,10 @@ async function checkFurtherNodes(settings: AgentSettings, server: string | undef
   return (await Promise.all(findings)).flat();
 }
 
-/** Returns why a node cannot serve the agent, if it cannot. It uses the health check, as a node without its store still lists networks. */
+/**
+ * Returns why a node cannot serve the agent, or undefined if it can. It calls the health check instead of listing networks, because a node
+ * that has lost its store can still list them.
+ */
 async function troubleOf(settings: AgentSettings, server: string): Promise<string | undefined> {
   try {
     const { status, reason } = await clientOfNode(settings, server).health();

@@ -31,7 +31,10 @@ export function checkVersions(oldest: string, node: string, kernel: string): Dia
   ];
 }
 
-/** A version past its end of life gets no warning, which would make doctor fail on a supported system. */
+/**
+ * Checks the version of Node.js. A version past its end of life still counts as `ok`, because a warning would make doctor fail on a
+ * supported system.
+ */
 function checkNode(oldest: string, node: string): Diagnosis {
   const version = node.slice(1);
   if (isBefore(version, oldest)) return problem('Node.js', `${node} is too old`, `install Node.js ${oldest} or later`);

@@ -7,7 +7,7 @@ import { type Diagnosis, ok } from './diagnosis.ts';
 
 /** The installed unit. `FILE` and `DATA` below must match the paths in config/ippool.service. */
 const UNIT = '/etc/systemd/system/ippool.service';
-/** These links show that the unit is enabled or running. The package's unit file shows nothing, because it is always installed. */
+/** These links exist while the unit is enabled or running. The package's unit file is no sign of use, because it is always installed. */
 const LINKS = [
   '/etc/systemd/system/multi-user.target.wants/ippool.service',
   '/run/systemd/units/invocation:ippool.service',

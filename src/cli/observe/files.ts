@@ -97,7 +97,8 @@ function servedBy(format: TextFormat, text: string, file: string, warn: Warn): S
   if (!/^[ \t]*[^#\s]/m.test(text) || /^\s*\[\s*\]\s*$/.test(text)) return { leases: [] };
   switch (format) {
     case 'table':
-      // A truncated dnsmasq lease is detected as a table. No real table looks like that, so let the dnsmasq parser report the error.
+      // A dnsmasq lease file with only one truncated line is misdetected as a table. No real table looks like that, so let the dnsmasq
+      // parser report the error.
       return /^\s*\d+ \S+(?: \S+)?\s*$/.test(text) ? { leases: parseDnsmasq(text, file, warn) } : undefined;
     case 'json':
       throw fileError(file, "is JSON, but neither Kea's configuration nor a lease file of libvirt");

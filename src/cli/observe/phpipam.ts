@@ -46,7 +46,7 @@ export async function readPhpIpam(
 ): Promise<PhpIpamRow[]> {
   const count = headingCounter(FIELDS, ['subnet', 'ip'], choices);
   const tables = await tablesOf(content, file, count);
-  // A column of --map may be in only one of several files, so a missing one is not an error.
+  // Check only the --map choices whose column is in this file, because the other choices may be meant for another file.
   checkChoices(
     choices.filter((choice) =>
       tables.some(({ header }) => header.cells.some((cell, at) => isChoiceOf(choice, cell, at))),

@@ -8,7 +8,10 @@ type Token =
   | {
       readonly kind: 'operand';
       readonly text: string;
-      /** Set if the operand comes after `--`, where no word names a command, or directly after a short switch. */
+      /**
+       * `dashes` if the operand comes after `--`, and so cannot name a command; `switch` if it directly follows a short switch such as
+       * `-q`.
+       */
       readonly after: 'dashes' | 'switch' | undefined;
     }
   | { readonly kind: 'flag'; readonly flag: Flag; readonly value: string | undefined }

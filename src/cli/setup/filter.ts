@@ -110,8 +110,8 @@ export async function obstacleOn(
 }
 
 /**
- * Refuses to enforce the filter if that could cut off running guests. Only a filter that is already in `report` mode knows what they send,
- * so guests that it has not watched are a reason to refuse too.
+ * Refuses to enforce the filter if that could cut off running guests: either the filter has seen traffic that it would block, or it has not
+ * yet watched a running guest in `report` mode, so that guest's traffic is unknown.
  */
 async function refuseAffected(
   segment: SetupSegment,

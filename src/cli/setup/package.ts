@@ -13,7 +13,8 @@ import { setupRefusal } from './steps.ts';
 const REMEDY = 'Undo the setup on those hosts first. To remove the package anyway, first run: systemctl stop ippool';
 
 /**
- * Refuses the removal of the running service while it is a node, or other hosts are online. If the service cannot be asked, it only warns.
+ * Refuses to remove the package while this machine is a cluster node, or while other hosts are online and use its service. If the service
+ * cannot be queried, it only warns.
  *
  * @throws PoolError
  */

@@ -106,7 +106,10 @@ async function checkPorts(segments: readonly SetupSegment[], { input, programs }
   return [];
 }
 
-/** Builds the new segment. A join secret cannot create a network, so with one, the error that asks for `--range` is replaced. */
+/**
+ * Builds the new segment. During a join, the error that asks for `--range` is replaced by one about the secret's networks: `--range` would
+ * not help, because a join secret cannot create a network.
+ */
 async function newSegment({ input, hypervisor, service }: Setup, networks: readonly Network[]): Promise<NewSegment> {
   try {
     return await hypervisor.newSegment(input, networks);

@@ -18,7 +18,12 @@ export async function switchVlanOf(
   throw portError(wanted, bridge, `Give ${bridge} an address, and pass it instead`);
 }
 
-/** Refuses any internal port. This is for a hypervisor on which ippool does not serve NICs with a VLAN tag. @throws PoolError */
+/**
+ * Throws if the link `wanted` is an internal port of Open vSwitch. Use it for a hypervisor on which ippool does not serve NICs with a VLAN
+ * tag.
+ *
+ * @throws PoolError
+ */
 export async function refuseSwitchPort(
   programs: Programs,
   links: readonly HostInterface[],

@@ -107,7 +107,7 @@ async function planNetworkRemoval(
   { client, settings }: Service,
 ): Promise<StepPlan> {
   const [steps, notes]: [SetupStep[], string[]] = [[], []];
-  // The agent's own token, which setup falls back on, cannot delete networks.
+  // Test for an admin token by listing the tokens. Setup may have fallen back on the agent's token, which cannot delete networks.
   const isAdmin = (await ifPermitted(client.tokens.list())) !== undefined;
   for (const { networks, created, vrf, is_local } of segments.map((each) => withCurrentCidrs(each, existing))) {
     for (const { cidr } of networks) {

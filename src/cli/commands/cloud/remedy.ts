@@ -46,7 +46,7 @@ function totalOf({ dry_run, applied, failed, further_addresses: addresses }: Rem
   return `Nothing was changed. --apply makes ${changes}${further}${failed > 0 ? `; ${failed} would fail` : ''}.`;
 }
 
-/** A command for each remedy. */
+/** One command for each way to resolve a drift, such as `drift import` and `drift link`. */
 export const REMEDY_COMMANDS: readonly Command[] = REMEDIES.map((remedy) => ({
   words: `drift ${remedy}`,
   group: 'Discovery',

@@ -17,11 +17,14 @@ const SPECIFIC_RULE =
   /(?:--physdev-(?:in|out) |--mac-source|ether [sd]addr|[io]ifgroup).*(?:ACCEPT|accept)|NFQUEUE|\bqueue /;
 /** Matches a rule that redirects DNS to another resolver, which does not exist in the simulated network. */
 const DNS_REDIRECTION = /dport 53\b.*\b(?:dnat|redirect)\b/i;
-/** Matches a rule that blocks the port or the outside address of the test packets, so that their loss says nothing about other traffic. */
+/**
+ * Matches a rule that blocks port 53 or the outside address range, which the test packets use. With such a rule, a lost test packet says
+ * nothing about other traffic.
+ */
 const RULE_AGAINST_TRIAL = /dport 53\b.*\b(?:drop|reject)\b|203\.0\.113\.0\/24/i;
 
 export interface GuestPath extends TrialLayout {
-  /** Whether DHCP names this host as a resolver. */
+  /** Whether DHCP tells the guests to use this host as a DNS server. */
   readonly usesHostDns: boolean;
 }
 

@@ -66,8 +66,8 @@ export function reservationSteps(
 }
 
 /**
- * Adds advice to a step's 403 and 409 errors. A host's token cannot change a network, and cannot see imported VMs, so a plan made with it
- * may conflict with them.
+ * Adds advice to a step's 403 and 409 errors, which may mean that setup has only this host's token. That token cannot change a network
+ * (403). It also cannot see imported VMs, so the plan may conflict with their allocations (409).
  */
 export function withTokenAdvice(step: SetupStep): SetupStep {
   const run = async () => {

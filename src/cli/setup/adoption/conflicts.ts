@@ -57,7 +57,10 @@ function inEvidence({ vm, mac, ip, alternatives, sources, subnet }: Found, clues
   return other && `${other.mac} has this address (${other.source})`;
 }
 
-/** Reports a conflict if only the neighbor table has the address, and a lease has another. Linux may keep a stale neighbor for months. */
+/**
+ * Reports a conflict if the NIC's address was found only in the neighbor table, while its DHCP lease is for another address. The neighbor
+ * entry may be stale, because Linux can keep it for months.
+ */
 function inLeases({ mac, sources, subnet }: Found, clues: readonly Clue[]): string | undefined {
   if (sources.join() !== 'neighbor') return undefined;
   const lease = clues.find((each) => each.source === 'lease' && each.mac === mac && isInRanges([subnet.cidr], each.ip));
@@ -73,7 +76,7 @@ function inAllocations({ vm, mac, ip, recorded, subnet }: Found, host: string): 
   if (holder.mac !== null && holder.mac !== mac) return `ippool has this address with the MAC ${holder.mac}`;
   if (holder.mac === null && name !== '' && !isNamedAfter(vm, name, holder.hostname))
     return `ippool has this address for ${name}`;
-  // Another host is a conflict only for a running VM. A stopped VM may be a definition that a migration has left behind.
+  // An allocation on another host is a conflict only if the VM runs here. A stopped VM may be a definition left behind by a migration.
   const isElsewhere = holder.host !== undefined && holder.host !== host && holder.migrating_to !== host;
   return vm.isRunning && isElsewhere ? `ippool has it on the host ${holder.host}, not on ${host}` : undefined;
 }

@@ -3,7 +3,10 @@ import { type Cidr, formatCidr, parseCidr } from '../../../net/cidr.ts';
 import type { SetupSegment } from '../record.ts';
 import { setupRefusal } from '../steps.ts';
 
-/** The largest subnet that is swept without --sweep. A /20 takes under three minutes; a /16 would take most of a join secret's hour. */
+/**
+ * The prefix length of the largest subnet that is swept without --sweep. A /20 takes under three minutes; a /16 would take most of the hour
+ * for which a join secret is valid.
+ */
 const SHORTEST_UNASKED_PREFIX = 20;
 
 export interface SeenNeighbor {
@@ -29,7 +32,10 @@ export async function sweepUnasked(segment: SetupSegment): Promise<SeenNeighbor[
   return sweepSubnets(segment).catch((error: unknown) => (error as Error).message);
 }
 
-/** A paused guest does not answer, so its last entry in the neighbor table counts unless an answer contradicts it. */
+/**
+ * Adds the entries of the neighbor table to the answers of a sweep, because a paused guest does not answer. An entry is dropped if an
+ * answer has the same address or MAC.
+ */
 export function withSilentNeighbors(
   answers: readonly SeenNeighbor[],
   remembered: readonly SeenNeighbor[],

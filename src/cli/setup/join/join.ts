@@ -147,7 +147,7 @@ export class HostJoin {
     try {
       return (await this.#clientWith(this.token).hosts.othersOf(this.host)).hosts;
     } catch (error) {
-      // An older service has only POST on this path.
+      // An older service lacks this GET route. It answers 405, because it accepts only POST on the same path.
       if (error instanceof ApiError && error.status === 405) return [];
       throw error;
     }

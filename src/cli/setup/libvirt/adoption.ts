@@ -35,7 +35,7 @@ export function adoptedSegment(network: LibvirtNetwork, guests: object): NewSegm
     name: `libvirt-${name}${cidr.includes(':') ? '-v6' : ''}`,
     // An isolated network has no router.
     ...(forward === 'none' ? { gateway: 'none', excluded: [gateway] } : { gateway }),
-    // Guests with a static configuration may use the addresses outside the range of DHCP.
+    // Allocate only from the DHCP ranges, because guests with a static configuration may use the addresses outside them.
     ranges: ranges.filter((range) => isInRanges([cidr], range.split('-')[0] ?? '')),
     ...(domain !== undefined && { domain }),
     ...guests,

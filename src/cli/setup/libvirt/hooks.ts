@@ -12,7 +12,7 @@ export const HOOK_PATHS: readonly string[] = [join(FOLDER, 'qemu.d/ippool'), joi
 const REPLACED = join(SETTINGS_FOLDER, 'replaced-hooks');
 const DAEMONS: readonly string[] = ['libvirtd', 'virtqemud', 'virtnetworkd'];
 
-/** Every release of config/vm-hook.sh has this usage line. */
+/** Recognizes a copy of config/vm-hook.sh by a usage line that every release of the script contains. */
 const COPY = /^# +vm-hook\.sh start VM_ID/m;
 /** The lines of the wrapper in docs/reference/generic-hook.md: comments, variables, and the call. */
 const WRAPPER_LINE = /^\s*(?:#.*|(?:export +)?IPPOOL_\w+.*|(?:exec +)?\S*vm-hook\.sh "\$@"\s*)?$/;

@@ -1,5 +1,5 @@
-// Before version 0.4.0, the agent did not serve a NIC that reaches a VLAN by another name, as through an SDN vnet. Such a guest has its
-// address from somewhere else, and an upgrade must not change that.
+// Before version 0.4.0, the agent did not serve a NIC that reaches a binding's VLAN by another name, such as an SDN vnet. Such a guest
+// got its address from somewhere else, and an upgrade must not change that address.
 import { ProxmoxFiles } from '../../../agent/proxmox/cluster.ts';
 import { boundNics, guestLabelOf, isIgnored, isTemplate } from '../../../agent/proxmox/config.ts';
 import { DEFAULT_SETTINGS_FILE, readAgentSettingsFile, withDefaults } from '../../../agent/settings.ts';
@@ -10,7 +10,7 @@ import { planOf, type StepPlan } from '../steps.ts';
 
 /** Sets `exact_name` on each binding that would give such a guest a new address. The steps must run before the agent restarts. */
 export function planExactNames(): Promise<StepPlan> {
-  // The upgrade of the hooks reads the same files, and reports what is wrong with them.
+  // Ignore errors, because the upgrade of the hooks reads the same files, and reports what is wrong with them.
   return plan().catch(() => planOf([]));
 }
 

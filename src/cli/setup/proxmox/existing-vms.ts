@@ -17,11 +17,11 @@ interface Node {
   readonly configs: readonly VmConfig[];
   readonly processes: readonly Process[];
   readonly vlans: Vlans;
-  /** Whether guests need no hookscript. */
+  /** Whether the agent also serves guests without the hookscript (`--all-guests`). */
   readonly servesAll: boolean;
 }
 
-/** The guests with a NIC on a bridge. Unless all are served, a container counts only if it has a hookscript. */
+/** Returns the guests with a NIC on the segment's bridge. Without `--all-guests`, a container is included only if it has a hookscript. */
 export function existingProxmoxVms(
   { configs, processes, vlans, servesAll }: Node,
   segment: SetupSegment,

@@ -47,7 +47,8 @@ export async function backupSteps(variables: Variables, admin: Admin, programs: 
   const changes = [...settingsSteps(variables), ...service.installSteps(), ...timer.installSteps()];
   const starts = await timer.startSteps(false);
   if (changes.length + starts.length === 0) return [];
-  // Make no backup of a new service if older backups exist: one is probably about to be restored, and `ippool restore` picks the newest.
+  // Skip the first backup of a new service if older backups exist. The user probably wants to restore one of those, and `ippool restore`
+  // would pick the new backup instead.
   if (admin.tokens.length === 0 && (await seriesIn(BACKUP_FOLDER)).length > 0) return [...changes, ...starts];
   return [...changes, { ...service.launchStep('Start'), text: `Make a backup in ${BACKUP_FOLDER}` }, ...starts];
 }

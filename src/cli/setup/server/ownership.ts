@@ -1,7 +1,10 @@
 import { lchownSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** Gives the files that root has written in a data folder to the folder's owner. systemd checks only the owner of the folder itself. */
+/**
+ * Makes the owner of a data folder the owner of everything in it, such as files that root has written. systemd would not correct those,
+ * because it checks only the owner of the folder itself.
+ */
 export function giveToService(folder: string): void {
   const { uid, gid } = statSync(folder);
   const give = (parent: string): void => {

@@ -109,7 +109,8 @@ export async function planServer(goal: Goal, { input, env }: Context, programs: 
   const admin = isRunning ? await Admin.connect(settings, env) : Admin.ofStoppedService(settings);
   const agent = (await agentOfLocalService(goal.settings.users.port)) ?? (await agentOfLocalService(config.port));
   const isServed = isRunning && (await answersAt(endpoint));
-  // After an undo, hosts still count as online for a while. They are not lost, because they reconnect with their existing CA and tokens.
+  // Shortly after an undo, other hosts still count as online. Opening the service again does not lock them out, because they reconnect with
+  // their existing CA and tokens.
   const isReopening = isLoopback(settings.host) && endpoint.ca() !== undefined;
   const keepsHosts = (isServed || isReopening) && admin.tokens.length > 0;
   if (isRunning && !keepsHosts && !input.on('force'))

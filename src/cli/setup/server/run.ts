@@ -78,7 +78,7 @@ function adviceFor({ config, endpoint, hasCa }: Goal): string[] {
   return [
     `Open TCP port ${port} in your firewall for the other hosts.`,
     `Local scripts need the URL ${endpoint.url} (IPPOOL_SERVER, or IPPOOL_URL in hooks)${ca}, and a token from ippool token create (IPPOOL_TOKEN). Root's ippool commands use the saved login.`,
-    // The advice has `/*`, because systemd makes the folder a symbolic link, which tar and cp would copy without the files.
+    // The path ends in `/*`, because systemd makes the folder a symbolic link, and tar and cp would otherwise copy only the link.
     `Copy ${BACKUP_FOLDER}/* to another machine regularly.`,
     ...(autoTls ? [`Keep a private copy of the CA in ${autoTls.dir}, which backups do not contain.${sharing}`] : []),
   ];

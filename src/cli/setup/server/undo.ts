@@ -10,13 +10,16 @@ import { agentOfLocalService, planReconnection } from './local-agent.ts';
 import { loginStep, rootLogin } from './root-login.ts';
 import { ServiceSettings } from './settings.ts';
 
-/** Closes the service to other hosts first, and changes the record last, so that a failed undo can be repeated. */
+/**
+ * Plans `ippool setup server --undo`. The steps close the service to other hosts first, and update setup.json last, so that a failed undo
+ * can be repeated.
+ */
 export async function planServerUndo({ input, env }: Context, programs: Programs): Promise<StepPlan> {
   const { server, ...record } = readRecord();
   if (!server) return planOf([]);
   const settings = new ServiceSettings(programs);
   const { unit, users } = settings;
-  // With the user's own certificate, local programs keep using one of its names.
+  // If the service has the user's own certificate, local programs must keep using a host name that the certificate covers.
   const localName = users.tls?.current.cert && settings.tlsVariables([urlHostnameOf(server.url)]);
   const variables = { ...localName, ...settings.loopbackVariables() };
   const endpoint = await serviceEndpointOf(settings.configWith(variables));

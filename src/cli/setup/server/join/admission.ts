@@ -22,7 +22,9 @@ export class Admission {
     this.#address = address;
   }
 
-  /** The member begins as a learner, which does not count for the quorum. The cluster promotes it once it has caught up. */
+  /**
+   * Returns the step that adds the member as a learner, which does not count for the quorum. The cluster promotes it once it has caught up.
+   */
   addStep(): Required<SetupStep> {
     const add = async () => {
       const { members } = await this.#cluster.status();
@@ -34,7 +36,10 @@ export class Admission {
     return { text: `Add ${this.#name} to the cluster, at ${this.#address}`, run: () => (this.#adding = add()) };
   }
 
-  /** etcd also works if only the new member can open connections, but fails later, when it must send a snapshot. */
+  /**
+   * Returns the step that checks that the cluster can connect to the new member. If only the new member can open connections, etcd works at
+   * first, but fails later, when it must send a snapshot.
+   */
   checkStep(): Required<SetupStep> {
     const check = async () => {
       const status = await this.#cluster.status();
@@ -47,8 +52,8 @@ export class Admission {
   }
 
   /**
-   * Removes the member, if it was added. If it already has a vote and is down, a cluster of two has lost its quorum and could not remove
-   * it. Its etcd then runs once more, without the service.
+   * Removes the member, if it was added. If the member is one of two voters and is down, the cluster has no quorum and cannot remove it. In
+   * that case, this method runs the member's etcd temporarily, without the service, to restore the quorum.
    *
    * @param revive stops the service, and returns the settings of its member
    */

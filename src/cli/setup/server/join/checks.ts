@@ -1,4 +1,4 @@
-// What a new node checks about the cluster before it uses its secret.
+// The checks that a new node makes on the cluster before it uses up its invitation's secret.
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { ClusterStatus } from '../../../../client/client.ts';
@@ -51,7 +51,7 @@ function minorOf(version: string): number {
   return major * 1000 + minor;
 }
 
-/** Connects to each member's port. @returns this machine's address on the way to the first member @throws PoolError */
+/** Checks that each member's port is reachable. @returns the local address of the connection to the first member @throws PoolError */
 export async function reachMembers(
   members: readonly Pick<Member, 'node_id' | 'raft_addr'>[],
 ): Promise<string | undefined> {

@@ -1,4 +1,5 @@
-// What a joining machine may still have of an earlier service: a trial, a replaced server, a removed node, or a failed join.
+// Handles the leftovers of an earlier service on a joining machine, such as a trial installation, a replaced server, a removed node, or a
+// failed join.
 import { X509Certificate } from 'node:crypto';
 import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
@@ -47,7 +48,8 @@ export async function requireNoServiceInUse(goal: Goal, { members }: ClusterStat
 }
 
 /**
- * Returns the steps that stop the service, and leave it without data, a CA, or the settings of a node. They delete no data.
+ * Returns the steps that stop this machine's earlier service, save its data and its CA in a subfolder, and remove its node settings and
+ * cluster file. They delete no data.
  *
  * @param server the URL of a node, for an agent that has used the service of this machine
  */
@@ -62,7 +64,7 @@ export async function clearingSteps(
   const separateCa = autoTls && !autoTls.dir.startsWith(`${data}/`) && existsSync(autoTls.dir) ? [autoTls.dir] : [];
   const move = () => {
     mkdirSync(folder, { recursive: true, mode: 0o700 });
-    // The join overwrites these files, which may be on another file system.
+    // Keep a copy of these files, because the join overwrites them. They are copied, not renamed, as they may be on another file system.
     for (const path of [ADMIN_TOKEN_PATH, ...separateCa].filter((each) => existsSync(each)))
       cpSync(path, join(folder, basename(path)), { recursive: true });
     for (const name of names()) renameSync(join(data, name), join(folder, name));

@@ -26,7 +26,7 @@ export async function inviteFromThisNode(name: string, env: NodeJS.ProcessEnv): 
   return invite((await Admin.connect(settings, env)).client, autoTls.dir, name);
 }
 
-/** Returns the invitation, whose `secret` is the word for `--join`. @param authorityDir the folder of the CA */
+/** Creates an invitation. Its `secret` is the value for `--join` on the new node. @param authorityDir the folder of the CA */
 export async function invite({ cluster }: Client, authorityDir: string, name: string): Promise<NewInvitation> {
   const read = (file: string) => readFileSync(join(authorityDir, file), 'utf8');
   const { password, ...sealed } = sealKey(read(CA_KEY), name);

@@ -82,7 +82,7 @@ export async function joinCluster(
     const { steps } = await planJoinedNode(await goalOf(input, programs), joining, programs);
     return [...tokenSteps(invitation), ...steps, admission.checkStep()];
   };
-  // Plan once without the CA's key, so that a refusal does not use up the secret.
+  // Plan once before the claim, without the CA's key, so that an error in the plan is found before the secret is used up.
   const preview = await plan('', new Admission(invitation.client, name, address));
   await progress.run({ steps: invitation.claimSteps(), notes: adviceFor(address) });
   if (input.on('dry-run')) {

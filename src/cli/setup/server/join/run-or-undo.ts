@@ -23,7 +23,7 @@ export async function runOrUndo(
     await Promise.race([progress.run(planOf(guarded)), interruption]);
   } catch (error) {
     const { message, cause } = error as Error;
-    // Ctrl-C also ends the program that a step runs, which is then not the cause.
+    // Ctrl-C also kills any program that a step is running, so report the interruption instead of that program's failure.
     const reason = stop.signal.aborted ? INTERRUPTED : cause instanceof Error ? cause.message : message;
     const outcome = await undo().then(
       () => 'The cluster has the same nodes as before. To try again, repeat the command',

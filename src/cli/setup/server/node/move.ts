@@ -38,7 +38,7 @@ function withHistory(): OfflineBackup {
   return { created: new Date().toISOString(), application: packageVersion(), withHistory: true };
 }
 
-/** Saves a backup in the data folder while `write` reads it. */
+/** Returns a receiver that saves a backup to a temporary file in the data folder, passes it to `write`, and then deletes the file. */
 function through(data: string, write: (backup: LoadedBackup) => Promise<void>): Receive {
   const path = join(data, 'moving.backup.gz');
   return async (lines) => {

@@ -105,7 +105,8 @@ export function timedName(prefix: string): string {
 }
 
 /**
- * Returns the steps that stop the service, and leave nothing of a node in use. They delete no data.
+ * Returns the steps that retire this machine's node: stop the service, remove the node's settings, cluster file, and member certificate,
+ * and move its data to a subfolder without deleting it.
  *
  * @param options.withCa whether the CA is moved too, so that this machine can never start a second service that the hosts trust
  */

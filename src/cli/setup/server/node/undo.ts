@@ -143,7 +143,7 @@ async function planDeparture(departure: Departure, { env, out }: Context, progra
     planOf(await unit.stopSteps()),
     await planAgent(urls, users.port, programs),
     planOf([
-      // Log out on a node that has joined, because its token is revoked when the node is removed.
+      // A node that has joined the cluster logs out, because its admin token is revoked when the node is removed.
       ...(isLocal && node.join ? [logoutStep(env)] : []),
       ...(isLocal && !node.join && remaining ? [loginStep(remaining, login.token, env)] : []),
       ...(await backupRemovalSteps(server?.has_timer === true, programs)),

@@ -6,12 +6,12 @@ import { serviceEndpointOf } from '../endpoint.ts';
 import { isNode } from './node.ts';
 import { isNodeReady, readyStep } from './ready.ts';
 
-/** Plans the end of a node's upgrade, which waits until the restarted node is back, so that the next one can follow at once. */
+/** Plans the last step of a node's upgrade: wait until the restarted node is ready, so that the next node can be upgraded at once. */
 export async function planNodeUpgrade(programs: Programs): Promise<StepPlan> {
   const unit = serviceUnit(programs);
   if (!isNode() || !(await unit.shouldRun())) return planOf([]);
   const endpoint = await serviceEndpointOf(serviceConfigOf(unit, environmentOf(unit)));
-  // Do not wait for a node that was not ready before the upgrade, because that would only leave the package half installed.
+  // Do not wait for a node that was not ready before the upgrade, because a failed wait would leave the package half installed.
   if (!(await isNodeReady(endpoint)))
     return {
       steps: [],

@@ -15,7 +15,10 @@ import type { RecoverySituation } from './situation.ts';
 
 const TIMEOUT_MS = 5000;
 
-/** `unready`: it runs but cannot serve, like a node without a quorum. `gone`: nothing answers, or the service has stepped down. */
+/**
+ * The state of the old service at a URL. `unready` means that it runs but cannot serve, like a node without a quorum. `gone` means that no
+ * such service answers, or that it has stepped down for a successor.
+ */
 type Answer = 'ready' | 'unready' | 'gone';
 
 /** Returns the URLs at which the hosts reached the old service. The most reliable one is first. */
@@ -39,8 +42,8 @@ export async function requireOldServiceGone(
   const { config, endpoint, names, settings } = goal;
   const consequence = 'and two services would give out the same addresses';
   if (await settings.unit.isActive()) {
-    // A cluster node counts as serving only if it is ready; one without a quorum is stopped by the recovery itself. A single server counts
-    // as serving unless it has stepped down for a successor.
+    // Refuse if this machine's own service could still allocate addresses. A cluster node can only while it is ready; a node without a
+    // quorum is no obstacle, because the recovery stops it. A single server can unless it has stepped down for a successor.
     const isServing = isNode()
       ? (await answerAt(endpoint.url, [])) === 'ready'
       : !readSuccession(config.data).successor;
@@ -70,7 +73,7 @@ export async function requireOldServiceGone(
   return urls;
 }
 
-/** Returns the other URLs at which the old service may run: on the hosts, on the other nodes, and under the service's names. */
+/** Guesses further URLs of the old service from the addresses of the backup's hosts, the other cluster nodes, and the service's names. */
 function guessedUrls({ hosts }: Backup, names: readonly string[], port: number): string[] {
   const members = Object.values(readNode()?.initial_members ?? {}).map((address) =>
     urlHostnameOf(`https://${address}`),
@@ -97,7 +100,7 @@ async function answerAt(url: string, cas: readonly string[]): Promise<Answer> {
   const request = { method: 'GET', headers: {}, signal: AbortSignal.timeout(TIMEOUT_MS) };
   try {
     const response = await nodeFetch(undefined, tls)(`${url}/readyz`, request);
-    // The error page of a proxy is not JSON.
+    // Parse the body first, so that a proxy's error page, which is not JSON, throws and counts as `gone`.
     const { code } = JSON.parse(await response.text()) as { readonly code?: unknown };
     if (response.ok) return 'ready';
     return response.status === 503 && code !== 'service_replaced' ? 'unready' : 'gone';

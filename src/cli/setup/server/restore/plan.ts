@@ -1,7 +1,7 @@
 /*
- * This folder implements `ippool setup server --restore`. `planRecovery` checks the copies (backup.ts, secrets.ts) and makes sure that the
- * old service is gone (old-service.ts). Its steps only put files in place, for a stopped single server. The ordinary setup then starts
- * that server, and next-steps.ts says what to do about the other hosts.
+ * This folder implements `ippool setup server --restore`. `planRecovery` checks the user's backup and secrets (backup.ts, secrets.ts) and
+ * makes sure that the old service is gone (old-service.ts). Its steps only put files in place, for a stopped single server. The ordinary
+ * setup then starts that server, and next-steps.ts says what to do about the other hosts.
  */
 
 import { existsSync, readdirSync, rmSync } from 'node:fs';
@@ -34,7 +34,10 @@ import { knownUrls, remoteUrls, requireOldServiceGone } from './old-service.ts';
 import { type Secrets, secretsOf, secretSteps } from './secrets.ts';
 import type { RecoverySituation } from './situation.ts';
 
-/** A file in the data folder with the time of the restored backup. It keeps a repeated command from restoring over newer data. */
+/**
+ * The name of a file in the data folder that holds the creation time of the restored backup. It keeps a repeated command from restoring
+ * that backup again over newer data.
+ */
 const MARK = 'restored-backup';
 
 export interface RecoveryPlan extends StepPlan {
@@ -61,7 +64,7 @@ export async function planRecovery(named: string, context: Context, programs: Pr
   const situation = { backup, goal, agent, context, programs };
   const recovery = { input, backup, formerUrls };
   if (await isRestored(situation)) {
-    // The old service may have returned while this one was stopped.
+    // An earlier run has restored the backup. If the restored service is stopped, check again that the old service has not come back.
     if (!(await goal.settings.unit.isActive())) await requireOldServiceGone(situation, undefined, formerUrls);
     return { ...recovery, steps: await handoverSteps(situation, 'resumed'), notes: [] };
   }
@@ -94,8 +97,8 @@ async function isRestored({ backup, goal: { config, settings } }: RecoverySituat
   const { own, successor } = readSuccession(config.data);
   if (restored === undefined || !own || successor || readNode()) return false;
   const { created } = backup.head;
-  // A backup that is newer than the recovery counts as restored too, because the recovered service may write its own backups to the same
-  // folder.
+  // While the service runs, a backup made after the recovery also counts as restored. The recovered service may write its own backups to
+  // the same folder, and a repeated command then picks the newest of those.
   if (await settings.unit.isActive()) return created === restored || Date.parse(created) >= own.recovered_at;
   return (
     created === restored &&
@@ -166,8 +169,8 @@ async function handoverSteps(
   const record = readRecord();
   const server = { url: endpoint.url, names, has_timer: record.server?.has_timer === true };
   const steps = record.server ? [] : recordSteps({ ...record, server }, 'the server');
-  // A new recovery resets the agent even if its settings already name this machine, because it may have learned the URLs of other nodes or
-  // of a successor.
+  // A resumed recovery skips an agent that already uses this machine's service. A new recovery resets that agent too, because it may have
+  // learned the URLs of other nodes or of a successor.
   if (!agent || (run === 'resumed' && (await agentOfLocalService(config.port)))) return steps;
   const point = () => {
     forgetNodes(agent);
