@@ -42,8 +42,10 @@ async function keepChecking(cluster: Cluster): Promise<void> {
 /** Releases the outdated allocations that the nodes name. @returns whether no restore is under way */
 async function endRestore({ stage, service: { ledger }, admin }: Cluster): Promise<boolean> {
   if (ledger.awaited.length + ledger.disputes.length === 0) return true;
-  const problems = (await admin.hosts.list()).flatMap((host) => host.problems).join('\n');
-  for (const [, ip] of problems.matchAll(/\brelease ((?:\d+\.){3}\d+)/g)) {
+  const problems = (await admin.hosts.list()).flatMap((host) => host.problems);
+  // A problem may name an address twice. A second release could take it from the VM that has just recovered it.
+  const addressesIn = (problem: string) => [...new Set(problem.match(/(?<=\brelease )(?:\d+\.){3}\d+/g))];
+  for (const ip of problems.flatMap(addressesIn)) {
     stage.note('fault', `RELEASE ${ip}`);
     await ippool({ admin }, `release ${ip}`);
   }
