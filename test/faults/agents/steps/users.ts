@@ -25,21 +25,28 @@ export function launch(site: Site, spot: Spot, work: Work, remark = '', image = 
     const nics = image?.guest.nics ?? domain.persistent ?? domain.vm.nics;
     const isForced = site.stage.time.now < (spot.machine.permits.get(domain.vm.uuid) ?? 0);
     if (isForced) site.exceptions.startsByForce(spot);
+    const wasHere = isGrantedHere(site, spot);
     try {
       const outcome = await site.judge.watch({ ...spot, nics, image, isForced }, () => work(daemon, domain));
       if (isForced) site.exceptions.startsByForce(spot);
       site.exceptions.starts(spot);
       return outcome;
     } finally {
-      if (isForced) noteLaterStart(site, spot);
+      if (isForced) noteLaterStart(site, spot, wasHere);
     }
   };
   return virsh(spot, starting, remark);
 }
 
+function isGrantedHere({ service }: Site, { machine, domain }: Spot): boolean {
+  return service.ledger.grantsOf(domain.vm.uuid).some(({ host }) => host === machine.host);
+}
+
 /** A forced start moves its VM when the service grants it, even if libvirt then fails to run the guest. */
-function noteLaterStart({ service, guests, laterStarts }: Site, { machine, domain }: Spot): void {
-  const hasMoved = service.ledger.grantsOf(domain.vm.uuid).some(({ host }) => host === machine.host);
+function noteLaterStart(site: Site, spot: Spot, wasHere: boolean): void {
+  const { guests, laterStarts } = site;
+  const { machine, domain } = spot;
+  const hasMoved = !wasHere && isGrantedHere(site, spot);
   if (!hasMoved && !domain.qemu?.guest) return;
   for (const { domain: other } of guests)
     if (other.vm === domain.vm && other !== domain) laterStarts.set(other.qemu!, machine.host);
