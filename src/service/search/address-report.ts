@@ -24,7 +24,7 @@ export interface AddressDetails {
 const ALTERNATIVES = 5;
 
 /** @param offset the offset of the address in the network */
-export function reportAddress(network: Network, offset: bigint, strangers?: Strangers): AddressDetails {
+export function reportAddress(network: Network, offset: bigint, strangers: Strangers | undefined): AddressDetails {
   const now = stateAt(network, offset);
   const isWithheld = strangers?.findWithheld(network, { first: offset, last: offset }, undefined) !== undefined;
   const reason =
