@@ -21,7 +21,7 @@ export class DecisionAttempts {
   }
 }
 
-/** Runs a change again after a conflict, up to the limit of {@link Attempts}. `change` must make a new decision each time. */
+/** Runs a change again after a conflict, up to the limit of {@link DecisionAttempts}. `change` must make a new decision each time. */
 export async function retryConflicts<T>(change: () => Promise<T>): Promise<T> {
   for (const attempts = new DecisionAttempts(); ;) {
     try {

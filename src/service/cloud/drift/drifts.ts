@@ -15,8 +15,8 @@ import type { PositionedDrift } from './reports.ts';
  * providers report. A block is a network or a container. The comparison itself is in src/drift/diff/.
  *
  * `DriftReports` computes and caches the diff. `Drifts`, in this file, filters it for a caller, and `DriftAnnouncer` turns new drift
- * into events. `Remedies` resolves drift by changing the plan, with the decisions in decide-*.ts. `Links` and `DriftRules` control how
- * resources are matched and rated. To change the provider instead, see ../realization/drift-proposals.ts.
+ * into events. `Remedies` resolves drift by changing the plan, with the decisions in decide-*.ts. `DriftLinks` and `DriftRules` control
+ * how resources are matched and rated. To change the provider instead, see ../realization/drift-proposals.ts.
  */
 
 export { describeDrift } from '../../../drift/diff/problem.ts';
