@@ -124,7 +124,10 @@ export class AddressSpace {
     return this.#networks.matching(filter) ?? this.#networks.all;
   }
 
-  /** The networks that contain an address, at most one in each VRF; none when the text is not an address. */
+  /**
+   * Returns the networks that contain an address, at most one in each VRF; none if the text is not an address. Among several networks, a
+   * scattered one counts only if its ranges include the address; see {@link withoutMereCovers}.
+   */
   networksAt(ip: string, vrf?: string): readonly Network[] {
     const address = parseAddress(ip);
     return address ? withoutMereCovers(this.#networks.containing(address, vrf), ip) : [];
@@ -197,8 +200,8 @@ export class AddressSpace {
   }
 
   /**
-   * Calls `watcher` with each ID of a VM whenever one of its allocations is added, changed, or released, but not when a whole network is
-   * removed. The watcher must not read the pool.
+   * Calls `watcher` with each ID of a VM whenever one of its allocations is added, changed, or released, and also when a split, merge, or
+   * move copies or frees one. The watcher must not read the pool.
    *
    * @returns a function that removes the watcher
    */

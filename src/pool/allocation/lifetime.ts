@@ -4,8 +4,9 @@ import type { Attributes, Lifetime } from './attributes.ts';
 
 /*
  * A script that runs VMs, such as config/vm-run.sh, sets a lifetime on the allocations that it creates, and later releases only those
- * with the lifetime `run`. The script cannot know who else uses an address. So an allocation permanently loses its lifetime when another
- * caller allocates it again, declares its VM, or transfers it. At worst an address then leaks; it is never given to two VMs.
+ * with the lifetime `run`. The script cannot know who else uses an address. So an allocation permanently loses its lifetime when a request
+ * without a lifetime allocates it again, when its VM is declared, or when it is transferred. At worst an address then leaks; it is never
+ * given to two VMs.
  */
 
 /**

@@ -41,8 +41,8 @@ export interface AllocationSpec {
   /** The attributes to set. Undefined and null both leave an attribute unchanged; `mac: 'auto'` derives a MAC from the address. */
   readonly attributes: AttributesSpec;
   /**
-   * Seconds until the lease expires. If undefined, an existing lease is unchanged, and a new allocation gets its pool's default or no
-   * lease.
+   * Seconds until the lease expires. Without it or `expires_at`, an existing lease is unchanged, and a new allocation gets its pool's
+   * default or no lease.
    */
   readonly ttl?: number | undefined;
   /** When the lease expires, in milliseconds since 1970. It overrides `ttl`, which then only sets the length of renewals. */

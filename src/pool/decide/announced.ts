@@ -12,8 +12,8 @@ export function isInside(cidr: Cidr, ip: string): boolean {
 }
 
 /**
- * Refuses a next hop or server that would be the network or broadcast address of the CIDR, and a next hop that would end up outside the
- * network. A server may lie outside, because VMs reach it through a router.
+ * Refuses a next hop or server that would be the network or broadcast address of the CIDR, and a next hop that would end up outside a
+ * network without `gateway_on_link`. A server may lie outside, because VMs reach it through a router.
  *
  * @param before the network before the change. A problem that it already had does not block other changes.
  * @throws PoolError `invalid_request`

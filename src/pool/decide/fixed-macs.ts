@@ -80,8 +80,8 @@ export function macChoiceIn(
 }
 
 /**
- * Returns the MAC of a NIC's existing addresses in the VRF. Unnamed NICs are skipped, because their addresses may belong to different
- * NICs.
+ * Returns the MAC of a NIC's existing addresses in the VRF. Returns undefined if the NIC has no name, because a VM's addresses without a
+ * NIC name may belong to different NICs.
  */
 function macOfNic(pool: AddressSpace, vrf: string, { vm_id, nic }: Owner): string | undefined {
   if (vm_id === '' || nic === '') return undefined;

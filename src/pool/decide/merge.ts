@@ -39,9 +39,9 @@ const OWN: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Merges a network with the neighbors that fill a larger block together with it. The network keeps its ID, name, description, tags, and
- * gateway. The gateways of the other networks become exclusions, because a router may still use them. If the network already has the
- * requested size, no event is returned, so the request is idempotent.
+ * Merges a network with the neighbors that fill a larger block together with it. The network keeps its ID, name, description, and tags, and
+ * by default its gateway. The gateways of the other networks become exclusions, because a router may still use them. If the network already
+ * has the requested size, no event is returned, so the request is idempotent.
  *
  * @throws PoolError `invalid_request`; `network_overlap` for a container in the block; `network_in_use` when a setting differs, or
  *   when an owner has an address in two of them
@@ -118,8 +118,8 @@ function neighborsIn(pool: AddressSpace, block: Cidr, vrf: string): Network[] {
 }
 
 /**
- * Refuses to merge networks whose settings differ. Routes whose next hop is inside either network may differ, as they do after a split;
- * see {@link mergedMetadata}.
+ * Refuses to merge networks whose settings differ, apart from those in {@link OWN}. Routes whose next hop is inside either network may
+ * differ, as they do after a split; see {@link mergedMetadata}.
  */
 function refuseDifference(network: Network, other: Network): void {
   const { id, cidrText } = other;

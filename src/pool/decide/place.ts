@@ -128,7 +128,7 @@ function previousOutsideRanges(network: Network, need: Need, now: number): bigin
 
 /**
  * Chooses addresses at which no unknown device was seen; see {@link Strangers}. If none is free, it accepts an address whose sighting is
- * doubtful, but never an address whose sighting is credible.
+ * doubtful, or shows the MAC in the request. It never accepts an address with a credible sighting of another device.
  */
 function chooseAround(
   strangers: Strangers,
@@ -385,7 +385,7 @@ function returnableTo(network: Network, { owner, size, isPrefix }: Need, now: nu
   return sticky_until > now || (cooling_until > now && network.cooldown.at(offset) === cooling) ? cooling : undefined;
 }
 
-/** If `cooldown_policy` is `oldest`, returns the first assignable address of the span that has been cooling longest. */
+/** If `cooldown_policy` is `oldest`, returns the first assignable address of the span whose cool-down ends first. */
 function oldestCooling(
   network: Network,
   region: AllocationRegion | undefined,

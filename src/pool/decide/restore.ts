@@ -220,7 +220,10 @@ function pastTime(field: string, at: number, now: number): number {
   throw new PoolError('invalid_request', `${field} ${new Date(at).toISOString()} ${problem}`, { field });
 }
 
-/** Restores a cool-down or sticky period. Returns undefined if the network has newer data about these addresses or their previous owner. */
+/**
+ * Restores a cool-down or sticky period. Returns undefined if the network already has conflicting data about these addresses or their
+ * previous owner.
+ */
 export function restoreReleased(network: Network, spec: ReleasedToRestore, origin: Origin): IpCooling | undefined {
   const place = spanOf(network, spec.ip, spec.end_ip);
   if (!place) throw outsideError('ip', spec.ip, network);

@@ -155,8 +155,8 @@ function settingsIn(
 }
 
 /**
- * Returns the metadata of a part. A route stays in the part that contains its next hop, or in all parts with `gateway_on_link`. A route
- * via the network's gateway is changed to use each part's own gateway.
+ * Returns the metadata of a part. A route stays in the part that contains its next hop. It stays in all parts if the next hop is outside
+ * the network, or if `gateway_on_link` is set. A route via the network's gateway is changed to use each part's own gateway.
  */
 function metadataIn(
   { cidr, gatewayText, settings: { meta } }: Network,

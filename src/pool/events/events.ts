@@ -12,11 +12,11 @@ export interface Origin {
   readonly request_id: string;
 }
 
-/** The owner of an allocation. Opaque text, never parsed. */
+/** The owner of an allocation. Its fields are free text; {@link ../owner/normalize.ts} compares the VM IDs that are UUIDs. */
 export interface Owner {
   /** "" for an allocation without a VM. */
   readonly vm_id: string;
-  /** "" for the first NIC, which is usually the only one. */
+  /** "" for an unnamed NIC, which is usually the VM's only one. */
   readonly nic: string;
   /** The idempotency key of the request, which identifies an owner that has no VM. */
   readonly key?: string | undefined;
@@ -191,7 +191,7 @@ export interface IpAllocated extends Origin, Owner, Attributes, Place, Identity 
   readonly selected?: true;
   /** Set if the strategy did not choose the address. The search cursor then stays where it is. */
   readonly requested?: true;
-  /** Set by an import: when the address was first allocated, in milliseconds since 1970. Defaults to `at`. */
+  /** Set by an import or a repair: when the address was first allocated, in milliseconds since 1970. Defaults to `at`. */
   readonly allocated_at?: number;
   /** Set if this allocation cuts a cool-down short: when the cool-down would have ended, in milliseconds since 1970. */
   readonly was_cooling_until?: number;
@@ -224,18 +224,21 @@ export interface IpReleased extends Origin, Owner, Attributes, Place, Identity {
   readonly reason?: ReleaseReason;
   /** Milliseconds since 1970. */
   readonly allocated_at?: number;
-  /** Until this time (milliseconds since 1970), only the previous owner can get the address. If absent, the address is free at once. */
+  /**
+   * Until this time (milliseconds since 1970), the address cools down; see {@link NetworkSettings.cooldown_seconds}. If absent, the address
+   * is free at once.
+   */
   readonly cooling_until?: number;
   /** Until this time (milliseconds since 1970), the previous owner gets the address back if it is still free. */
   readonly sticky_until?: number;
 }
 
-/** A released address and its previous owner. Written by a snapshot, without an origin, and by an import. */
+/** A released address and its previous owner. Written by an import, by a correction of the clock, and, without an origin, by a snapshot. */
 export interface IpCooling extends Partial<Origin>, Owner, Place {
   readonly type: 'ip_remembered';
   readonly cooling_until?: number;
   readonly sticky_until?: number;
-  /** Set if the owner has had another address since the release. It then gets this address back only by requesting it. */
+  /** Set if the owner gets this address back only by requesting it, usually because it has had another address since the release. */
   readonly superseded?: true;
 }
 

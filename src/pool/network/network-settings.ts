@@ -11,7 +11,7 @@ export interface Retired {
 }
 
 export const COOLDOWN_POLICIES = ['refuse', 'oldest'] as const;
-/** What to do when only cooling addresses are left: refuse the request, or allocate the address that has been cooling longest. */
+/** What to do when only cooling addresses are left: refuse the request, or allocate the address whose cool-down ends first. */
 export type CooldownPolicy = (typeof COOLDOWN_POLICIES)[number];
 
 /** The changeable settings of a network. Ranges use the text format of {@link ../../net/range.ts}. */
@@ -25,7 +25,10 @@ export interface NetworkSettings extends Lifecycle {
   readonly name?: string;
   readonly description?: string;
   readonly tags?: readonly string[];
-  /** For how many seconds a released address can go only to its previous owner. Defaults to 0. */
+  /**
+   * For how many seconds a released address cools down, and is kept from other owners. Defaults to 0. The failover of a floating address
+   * ends a cool-down early, and so may `cooldown_policy`.
+   */
   readonly cooldown_seconds?: number;
   /** For how many seconds a returning owner gets its previous address back, if it is still free. Defaults to 0. */
   readonly sticky_seconds?: number;
@@ -33,7 +36,9 @@ export interface NetworkSettings extends Lifecycle {
   readonly cooldown_policy?: CooldownPolicy;
   /** When a network with the status `reserved` is deleted, in milliseconds since 1970. If absent, it never expires. */
   readonly expires_at?: number;
-  /** Whether a MAC may belong to only one VM. If absent, a second VM with the same MAC only causes a warning. */
+  /**
+   * If set, a request for the MAC of another VM in this network is refused. If absent, a second VM with the same MAC only causes a warning.
+   */
   readonly unique_mac?: true;
   /** The maximum number of allocated addresses; unlimited if absent. */
   readonly max_addresses?: number;

@@ -3,7 +3,7 @@ import { PoolError } from '../../errors.ts';
 export const NETWORK_STATUSES = ['planned', 'active', 'reserved', 'blocked', 'deprecated'] as const;
 /**
  * Only an `active` network allocates new addresses, and only an `active` container provides new networks and containers. With any other
- * status, existing contents stay and leases are still renewed; the status only tells users the reason.
+ * status, existing contents stay, leases are still renewed, and an address that is already in use can still be recorded.
  */
 export type NetworkStatus = (typeof NETWORK_STATUSES)[number];
 

@@ -114,8 +114,8 @@ export class Network {
   }
 
   /**
-   * The addresses that a request may ask for explicitly: the assignable addresses, plus the pools named `existing-N` that an older setup
-   * created; see {@link ./ranges.ts}.
+   * Like {@link assignable}, but includes the pools named `existing-N` that an older setup created, because a request may ask for their
+   * addresses explicitly; see {@link ./ranges.ts}.
    */
   get requestable(): Assignable {
     const { assignable: base, settings } = this;

@@ -19,7 +19,7 @@ interface Located {
 
 /**
  * The pool as it would be after the events of one commit, so that each event can be checked against the ones before it. The stored pool
- * never changes. The overlay tracks only the state that the invariants read, and ignores attributes, cool-downs, and free space.
+ * never changes. The overlay tracks only the state that the invariants read, and ignores cool-downs, free space, and most settings.
  */
 export class PoolOverlay implements PoolView {
   readonly tree: TreeOverlay;

@@ -5,7 +5,7 @@ export function newNicName(isTaken: (name: string) => boolean): string {
   return `eth${number}`;
 }
 
-/** Returns the N of a name of the form `ethN`, or undefined for any other name. */
+/** Returns the N of a name from `eth0` to `eth99`, or undefined for any other name. */
 export function nicNumberOf(name: string): number | undefined {
   return /^eth\d\d?$/.test(name) ? Number(name.slice('eth'.length)) : undefined;
 }

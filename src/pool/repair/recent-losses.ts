@@ -28,8 +28,8 @@ export class RecentLosses {
   }
 
   /**
-   * Whether a remembered release or takeover explains why an event is stale: it took the address from the owner that the event expects
-   * there.
+   * Whether the owner that `event` expects at its address has lost that address in a remembered release or takeover. Such a loss explains
+   * why the event is stale.
    */
   explains(event: IpUpdated | IpAdopted | IpReleased): boolean {
     const owner = loserOf(event);

@@ -18,8 +18,8 @@ const IN_FLIGHT_MS = 10_000;
  * Accepts and corrects, during replay, the invalid events that earlier releases wrote. There are exactly two kinds:
  *
  * 1. A stale change: an update, takeover, or release that was decided while another change of the same allocation was in flight.
- *    When it was applied, the allocation had another owner or had ended. A recent record must have taken the address from the owner
- *    that it names, unless a snapshot may hide that record. See {@link BrokenPromises} for its correction.
+ *    When it was applied, the allocation had another owner or had ended. It is accepted only if replay has recently seen the expected
+ *    owner lose the address, or if that loss may be inside the snapshot. {@link BrokenPromises} corrects its effects.
  * 2. A second address for one NIC of a VM whose ID is a UUID, from an import that spelled the UUID in both cases. The VM keeps both
  *    addresses, one of them under another NIC name.
  */

@@ -35,7 +35,10 @@ export function disputeFor({ ip, end_ip, vm_id, nic, allocated_at, expires_at }:
   } satisfies Partial<ReservationAdded>;
 }
 
-/** Returns the open disputes of a network. A dispute lasts until its reservation is deleted, or the other VM releases the address. */
+/**
+ * Returns the open disputes of a network. A dispute lasts until its reservation expires or is deleted, or the VM that has the allocation
+ * releases it.
+ */
 export function disputesIn(network: Network): Dispute[] {
   return [...network.reservations.values()].flatMap(({ id, kind, first, last, owner }) => {
     const holder = kind === 'dispute' ? network.within({ first, last }) : undefined;

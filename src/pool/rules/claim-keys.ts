@@ -8,7 +8,7 @@ import type { Network } from '../network/network.ts';
 // The keys and encoded addresses in the pool's claims. An "aspect" is a named part of the state that a commit can require to be
 // unchanged.
 
-/** The aspect that allocations in a network depend on: its CIDR, gateway, ranges, exclusions, reservations, and drain flag. */
+/** The aspect that allocations in a network depend on: its CIDR, gateway, settings, and reservations. */
 export const shapeOf = (network: string) => `shape/${network}`;
 /** Returns the aspect that stands for the fixed MACs of a network. */
 export const fixedMacsOf = (network: string) => `fixed-macs/${network}`;

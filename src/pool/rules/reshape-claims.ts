@@ -15,8 +15,8 @@ import type { AddressSpace } from '../address-space.ts';
  * A split tolerates concurrent allocations and releases, because an allocation simply belongs to the part that contains its address. Only
  * those at a gateway, or at the boundary between two parts, conflict with it.
  *
- * A merge or move conflicts with every concurrent change. During a merge, an owner could get an address in two of the networks. During a
- * move, a concurrent event would name the former VRF.
+ * A merge or move conflicts with concurrent allocations and releases anywhere in its networks. During a merge, an owner could get an
+ * address in two of the networks. During a move, a concurrent event would name the former VRF.
  */
 export function reshapeRequirements(pool: AddressSpace, event: NetworksReshaped, limitsOf?: LimitsOf): Requirements {
   const { network: id, vrf = DEFAULT_VRF, to_vrf = vrf, merged = [], parts, actor } = event;

@@ -36,8 +36,8 @@ export interface CapturedNetwork extends NetworkHead {
 const NONE: readonly never[] = [];
 
 /**
- * Captures the current state of a network. It only copies references, and leaves all other work to the reader, because a change of the
- * network may be waiting for this call.
+ * Captures the current state of a network. It does little more than copy references, and leaves the formatting to the reader, because a
+ * change of the network may be waiting for this call.
  */
 export function capture(network: Network): CapturedNetwork {
   const { reservations, released } = network;

@@ -18,8 +18,8 @@ export interface PoolExportFilter {
 }
 
 /**
- * Exports the state as records for people and programs; {@link ../decide/restore.ts} rebuilds the same state from them. Fields use the
- * API's names, have a fixed order, and are omitted when empty. Search cursors are not exported, because each node of a cluster has its
+ * Exports the state as records for people and programs; {@link ../decide/restore.ts} turns them back into events. Fields use the
+ * API's names, have a fixed order, and are omitted when not set. Search cursors are not exported, because each node of a cluster has its
  * own.
  */
 export function exportOf(pool: AddressSpace, { now, includes }: PoolExportFilter) {

@@ -15,8 +15,8 @@ interface View {
 
 /**
  * Lets a reader iterate at its own pace over a point-in-time view of the networks, while they change. A network is captured when the
- * reader reaches it, or just before its first change (copy on write). So opening a view is instant, and its memory grows only with the
- * number of networks that change ahead of the reader.
+ * reader reaches it, or just before its first change (copy on write). So opening a view takes only one byte for each network, and its
+ * memory then grows with the number of networks that change ahead of the reader.
  *
  * The passing of time is not a change: a view may lack a cool-down that has ended since it was opened.
  */

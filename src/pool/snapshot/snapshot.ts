@@ -29,7 +29,7 @@ import type { Block } from '../tree/tree.ts';
 const SNAPSHOT: Omit<Origin, 'at'> = { actor: SNAPSHOT_ACTOR, request_id: '' };
 
 /**
- * Returns the shortest list of events that rebuilds the current state when applied to an empty address space.
+ * Returns events that rebuild the current state when applied to an empty address space.
  *
  * The events describe the state at the time of the call. They are created lazily, so that the caller can spread out the work while the
  * state changes. {@link ./network-views.ts} and {@link ../table/snapshot-view.ts} describe the cost of this.
@@ -67,7 +67,10 @@ export function addressSpaceOf(events: readonly PoolEvent[]): AddressSpace {
   return pool;
 }
 
-/** Returns the snapshot events of one network as it is at the time of the call, grouped by type and in address order. */
+/**
+ * Returns the snapshot events of one network as it is at the time of the call, grouped by type. The reservations and allocations are in
+ * address order.
+ */
 export function snapshotPartsOf(network: Network) {
   const captured = capture(network);
   return {

@@ -41,15 +41,15 @@ const NONE: readonly never[] = [];
 /** The maximum number of spans that an update replaces in place. They become the arguments of one call, and must fit on the stack. */
 const MAX_REPLACED = 10_000;
 
-/** Copies a list to save memory before it is stored: an array that was built with `push` has spare capacity for 16 more entries. */
+/** Copies a list to save memory before it is stored: an array that was built with `push` usually has spare capacity. */
 const trimmed = <T>(list: readonly T[]): readonly T[] => (list.length === 0 ? NONE : list.slice());
 
 /** The addresses that are assignable to one particular owner, including those that are reserved for it. */
 export type AssignableTo = Pick<Assignable, 'space' | 'firstUnassignable' | 'nextAssignable' | 'unassignableAt'>;
 
 /**
- * Which addresses of a network may be allocated at all: its ranges without exclusions and reservations. Stored as spans, so the
- * size of the network does not matter. A changed setting needs a new object.
+ * Which addresses of a network ippool may choose: the host addresses in its ranges, except the gateway and those that are excluded,
+ * reserved, announced, or retired. Stored as spans, so the size of the network does not matter. A changed setting needs a new object.
  *
  * With {@link Subnets}, all spans consist of whole subnets, of which only the VM's address is assignable. A subnet must lie entirely inside
  * the ranges, and is excluded or reserved as soon as one of its addresses is.
@@ -70,7 +70,7 @@ export class Assignable {
   readonly #reservations: ReservedSpan[];
   /** The reserved spans by owner key, built on first use. */
   #owned: SetMap<string, ReservedSpan> | undefined;
-  /** Whether no reserved spans overlap. Users' reservations never do, except in a journal that was edited by hand. */
+  /** Whether the reserved spans are disjoint, as they nearly always are. If they overlap, lookups and updates take a slower path. */
   readonly #isDisjoint: boolean;
   readonly #cidr: Cidr;
   readonly #settings: Settings;
@@ -230,8 +230,8 @@ export class Assignable {
   including(own: readonly ReservedSpan[]): AssignableTo {
     if (own.length === 0) return this;
     const { first } = this.space;
-    // Build a whole new object, which is slower, in two rare cases: reservations overlap, or a prefix's reservation includes the network
-    // address.
+    // Build a whole new object, which is slower, in two rare cases: reservations overlap, or one of the `own` spans includes the network
+    // address, as the reservation of a prefix may.
     if (!this.#isDisjoint || own.some((one) => one.first <= first)) return this.#omitting(own);
     const gateway = this.#gateway === undefined ? [] : [{ first: this.#gateway, last: this.#gateway }];
     const opened = own.flatMap((one) => {

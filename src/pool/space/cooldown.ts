@@ -154,7 +154,7 @@ export class Cooldown {
     return freed;
   }
 
-  /** The span that has been cooling longest, among those that may be allocated. */
+  /** Returns the span whose cool-down ends first, among those that may be allocated. */
   oldest(isAllocatable: (cooling: CoolingSpan) => boolean): CoolingSpan | undefined {
     // The spans that are earmarked or not assignable. There are few, and they are put back into the heap below.
     const skipped: CoolingSpan[] = [];

@@ -5,7 +5,7 @@ import type { Owner } from '../events/events.ts';
 export interface CoolingSpan extends Owner {
   readonly offset: bigint;
   readonly last: bigint;
-  /** Until this time (milliseconds since 1970), only the previous owner can get the address. 0 means that there is no cool-down. */
+  /** Until this time (milliseconds since 1970), the address cools down, and is not free. 0 means that there is no cool-down. */
   readonly cooling_until: number;
   /** Until this time (milliseconds since 1970), the previous owner gets the address back if it is free. 0 means that it is not sticky. */
   readonly sticky_until: number;

@@ -5,7 +5,7 @@ import type { NetworkPool } from './network-pools.ts';
 /** The name that reports use for the addresses outside all pools. No pool can have this name. */
 const OUTSIDE = '(outside)';
 
-/** The utilization of a pool. `total` also includes the gateway and the reserved and excluded addresses, which no other field counts. */
+/** The utilization of a pool. `total` counts all of its addresses, including the gateway and those that are reserved or excluded. */
 export interface PoolStats {
   readonly name: string;
   readonly total: bigint;

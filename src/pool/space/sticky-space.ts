@@ -11,7 +11,7 @@ const SPARE = 1024;
 
 /**
  * The addresses that are sticky for their previous owners. They are free, but another owner gets one only by requesting it, or when no
- * other address is free. In that case, the address that was released first is chosen.
+ * other free address suits the request. {@link next} offers them in the order in which their sticky periods end.
  */
 export class StickySpace {
   readonly #covered = new Coverage();

@@ -7,7 +7,7 @@ export type Searchable = Pick<Offsets, 'next' | 'nextRun'>;
 /** Chooses where the search for a free offset begins. Stateless: the cursor belongs to the network, so the strategy may change. */
 export interface SearchStrategy {
   /**
-   * @param space   all offsets of the network
+   * @param space   the offsets to search: the whole network, or the bounds of one of its regions
    * @param cursor  the offset that was allocated last; undefined when there is none
    */
   start(space: Span, cursor: bigint | undefined): bigint;
@@ -27,8 +27,8 @@ export const lowest: SearchStrategy = {
 };
 
 /**
- * Chooses the first free offset after a random offset. This is uniform in an empty network, but later favors addresses after allocated
- * blocks.
+ * Chooses the first free offset at or after a random offset. This is uniform in an empty network, but later favors addresses after
+ * allocated blocks.
  *
  * @param random  uniform in [0, 1), like Math.random
  */
@@ -126,7 +126,7 @@ function runWithin(
 
 const CHUNK = 2 ** 32;
 
-/** Returns a uniform random number from 0 to n - 1, built from 32 random bits at a time. */
+/** Returns a random number from 0 to n - 1, built from 32 random bits at a time. For some large `n`, it favors lower numbers. */
 export function randomBelow(n: bigint, random: () => number): bigint {
   if (n <= BigInt(CHUNK)) return BigInt(Math.floor(random() * Number(n)));
   let value = 0n;

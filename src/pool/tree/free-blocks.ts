@@ -11,7 +11,7 @@ export const CARVE_STRATEGIES = ['best', 'first', 'largest', 'sparse', 'random']
  * - `best`: from the smallest free block that has room, so that large ones stay whole
  * - `first`: at the lowest address
  * - `largest`: at the beginning of the free space around the largest free block
- * - `sparse`: in the largest free block, so that every new block has room to grow
+ * - `sparse`: in the largest free block, so that new blocks are spread out and have room to grow
  * - `random`: at the first free position at or after a random address
  */
 export type CarveStrategy = (typeof CARVE_STRATEGIES)[number];
@@ -22,7 +22,7 @@ export type CarveStrategy = (typeof CARVE_STRATEGIES)[number];
  *     10.0.0.0/24, without .0/26 and .64/27     free   10.0.0.96/27  10.0.0.128/25
  *
  * Splitting or merging a block takes one step for each prefix length involved, and choosing a block takes one step for each prefix length
- * that has free blocks. Neither depends on the number of blocks.
+ * that has free blocks. The number of steps does not depend on the number of blocks.
  */
 export class FreeBlocks {
   readonly #whole: Cidr;
