@@ -28,6 +28,14 @@ const LATE_BRIDGE = String.raw`cd /etc/systemd
   printf '[Match]\nName=lan0\n[Network]\nBridge=br0\n' > network/lan0.network
   systemctl enable --now router systemd-networkd`;
 
+/**
+ * An emulated Debian needs about two minutes of CPU time to boot, while its own time limits follow the wall clock. So it gets priority over
+ * the other tests. A kernel that schedules by session ignores `renice` between sessions, and has the file `autogroup` instead.
+ */
+const PREFER_GUEST = `cd /proc/$(cat /run/libvirt/qemu/web1.pid)
+  renice --priority -10 $(ls task)
+  [ ! -e autogroup ] || echo -10 > autogroup`;
+
 describe('the package on a fresh Debian 13', { skip }, () => {
   let host: RealHost;
   before(async () => {
@@ -45,9 +53,10 @@ describe('the package on a fresh Debian 13', { skip }, () => {
     assert.deepEqual(commands[3], ['ping -c 1 10.20.0.2']);
     assert.deepEqual(commands.at(-1), ['ping -c 1 fd00:21::2']);
     for (const [command = '', ...expected] of commands) {
-      const output = await host.until(command, command.startsWith('ping') ? 5 * LIMIT_MS : 0);
+      const output = await host.until(command, command.startsWith('ping') ? 10 * LIMIT_MS : 0);
       for (const line of expected) assert.ok(output.includes(line), `${command}\n${output}`);
       if (command.startsWith('apt')) assert.equal(await unitsInUse(host), '');
+      if (command.startsWith('virt-install')) await host.run(PREFER_GUEST);
     }
     assert.equal(await complaints(host), '');
   });
