@@ -79,7 +79,7 @@ export class SettingValues {
   text<T>(name: string, parse: (text: string) => T | undefined, rule: string): T | undefined {
     const found = this.#values.get(name);
     if (!found) return undefined;
-    const text = textOf(found);
+    const text = settingText(found);
     const parsed = text === undefined ? undefined : parse(text);
     if (parsed === undefined || Number.isNaN(parsed)) throw usage(found, rule);
     return parsed;
@@ -95,10 +95,10 @@ export class SettingValues {
 }
 
 /** Converts a value to one string, or returns undefined if it cannot. Only a list setting may be an array or be repeated. */
-function textOf({ value, kind }: Pick<Found, 'value' | 'kind'>): string | undefined {
+function settingText({ value, kind }: Pick<Found, 'value' | 'kind'>): string | undefined {
   if (typeof value === 'string' || typeof value === 'number') return String(value);
   if (kind !== 'list' || !Array.isArray(value)) return undefined;
-  const texts = value.map((part: unknown) => textOf({ value: part, kind: 'text' }));
+  const texts = value.map((part: unknown) => settingText({ value: part, kind: 'text' }));
   if (texts.includes(undefined)) return undefined;
   return texts.length === 0 ? 'none' : texts.join(',');
 }

@@ -37,7 +37,7 @@ const RESOLVER_OPTIONS = { 4: ['6', 'option:dns-server'], 6: ['option6:23', 'opt
 
 /** Returns the configuration of a process. Files that we cannot read are skipped. */
 export function configurationOf(pid: number): Configuration {
-  return parseConfiguration(textOf(`/proc/${pid}/cmdline`).split('\0').slice(1));
+  return parseConfiguration(readOrEmpty(`/proc/${pid}/cmdline`).split('\0').slice(1));
 }
 
 /** The configuration that the dnsmasq service of a distribution would have. */
@@ -75,7 +75,7 @@ export function parseConfiguration(args: readonly string[]): Configuration {
     for (const file of name === 'conf-dir' ? filesIn(value) : name === 'conf-file' ? [value] : []) {
       if (found.files.includes(file)) continue;
       found.files.push(file);
-      for (const [, key = '', text = ''] of textOf(file).matchAll(/^\s*([a-z-]+)\s*=\s*(.*?)\s*(?:\s#.*)?$/gm))
+      for (const [, key = '', text = ''] of readOrEmpty(file).matchAll(/^\s*([a-z-]+)\s*=\s*(.*?)\s*(?:\s#.*)?$/gm))
         options.push([key, text.replaceAll(/\\(["\\])|"/g, '$1')]);
     }
   }
@@ -139,11 +139,11 @@ function filesIn(value: string): string[] {
 
 /** Returns the lines of a file, without comments. */
 function linesOf(path: string): string[] {
-  return textOf(path).match(/^[^#\r\n]+/gm) ?? [];
+  return readOrEmpty(path).match(/^[^#\r\n]+/gm) ?? [];
 }
 
 /** Returns an empty text if the file cannot be read, because checking the configuration must not keep us from serving guests. */
-function textOf(path: string): string {
+function readOrEmpty(path: string): string {
   try {
     return readFileSync(path, 'utf8');
   } catch {

@@ -38,7 +38,7 @@ export async function readWorkbook(bytes: Uint8Array, file: string, count: Headi
     const sheets = await readXlsxFile<string>(repack(parts), { parseNumber: numberAsShown });
     // A sheet that is a chart, a dialog, or a macro has no data.
     return sheets.flatMap(({ sheet, data = [] }, at) => {
-      const all = data.flatMap((values, index) => inputRowOf(index + 1, values.map(textOf)) ?? []);
+      const all = data.flatMap((values, index) => inputRowOf(index + 1, values.map(formatCellValue)) ?? []);
       if (all.length === 0) return [];
       const { titles, header } = findTableHead(all.slice(0, HEADER_WITHIN), count);
       const { xml = '', isHidden = false } = entries[at] ?? {};
@@ -102,7 +102,7 @@ function numberAsShown(text: string): string {
   return /^\d+$/.test(text) || Number.isNaN(Number(text)) ? text : String(Number(text));
 }
 
-function textOf(value: unknown): string {
+function formatCellValue(value: unknown): string {
   if (!(value instanceof Date)) return typeof value === 'string' || typeof value === 'boolean' ? String(value) : '';
   // A workbook has no time zone, and stores a time as a fraction of a day.
   const rounded = new Date(Math.round(value.getTime() / 1000) * 1000);

@@ -23,7 +23,7 @@ export function decideSetAccount(
     ...facts,
     ...(created_at !== undefined && { created_at }),
   } as const;
-  if (known && textOf(known) === textOf({ ...event, ...origin })) return [];
+  if (known && serializeFacts(known) === serializeFacts({ ...event, ...origin })) return [];
   return [{ ...event, ...origin }];
 }
 
@@ -39,6 +39,6 @@ export function accountNotFound(key: string): PoolError {
   return new PoolError('account_not_found', `Account ${account} not found: see ippool account list`, { account });
 }
 
-function textOf({ at: _, actor: __, request_id: ___, created_at: ____, ...facts }: AccountSet): string {
+function serializeFacts({ at: _, actor: __, request_id: ___, created_at: ____, ...facts }: AccountSet): string {
   return JSON.stringify(Object.entries(facts).sort(([a], [b]) => (a < b ? -1 : 1)));
 }

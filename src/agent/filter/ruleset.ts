@@ -177,9 +177,9 @@ function rangeElementsOf({ id, ranges }: FilterZone): Element[] {
 }
 
 function commandsOf(verb: 'add' | 'delete', elements: readonly Element[]): string {
-  const textOf = ({ key, rest = '' }: Element) => (verb === 'add' ? key + rest : key);
+  const formatElement = ({ key, rest = '' }: Element) => (verb === 'add' ? key + rest : key);
   return Array.from(new Set(elements.map(({ set }) => set)), (name) => {
-    const texts = elements.filter(({ set }) => set === name).map(textOf);
+    const texts = elements.filter(({ set }) => set === name).map(formatElement);
     return `${verb} element ${TABLE} ${name} { ${texts.join(', ')} }\n`;
   }).join('');
 }

@@ -80,7 +80,7 @@ export class EventStreams {
         },
         caughtUp: () => {
           own.close();
-          if (!stream.destroyed) this.#join({ scope, filter: textOf(filter), selects }, stream);
+          if (!stream.destroyed) this.#join({ scope, filter: serializeFilter(filter), selects }, stream);
           resolve();
         },
         ended: (error) => {
@@ -179,6 +179,6 @@ function isSame(a: Group, b: Group): boolean {
 }
 
 /** Serializes a filter, so that filters can be compared as strings. */
-function textOf(filter: EventCriteria): string {
+function serializeFilter(filter: EventCriteria): string {
   return JSON.stringify(filter, (_, value: unknown) => (typeof value === 'bigint' ? String(value) : value));
 }

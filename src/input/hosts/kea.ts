@@ -43,21 +43,21 @@ function readSubnet(
   inherited: readonly string[],
   file: string,
 ): void {
-  const [line, text = ''] = [lineOf(subnet), textOf(subnet.subnet)];
+  const [line, text = ''] = [lineOf(subnet), trimmedText(subnet.subnet)];
   const cidr = networkIn(text);
   if (!cidr) throw lineError(file, line, `has the invalid subnet ${quotedExcerpt(text)}`);
   const pools = entriesOf(subnet.pools);
   const own = [subnet, ...pools].flatMap(routersOf);
   // If the subnet's own router lies outside the subnet, pass it on anyway, so that the import reports it.
   networks.push({ line, cidr, gateway: routerInside(cidr, own) ?? own[0] ?? routerInside(cidr, inherited) });
-  for (const pool of pools) skipped.push(dynamicRange(lineOf(pool), textOf(pool.pool) ?? ''));
+  for (const pool of pools) skipped.push(dynamicRange(lineOf(pool), trimmedText(pool.pool) ?? ''));
 }
 
 /** The addresses in option 3 of DHCPv4, which is given by its name or its code, as text or in hexadecimal. */
 function routersOf(scope: Entry): string[] {
   return entriesOf(scope['option-data']).flatMap(({ name, code, space = 'dhcp4', data, 'csv-format': isText }) => {
-    if (textOf(space) !== 'dhcp4' || (textOf(name) !== 'routers' && code !== 3)) return [];
-    const text = textOf(data) ?? '';
+    if (trimmedText(space) !== 'dhcp4' || (trimmedText(name) !== 'routers' && code !== 3)) return [];
+    const text = trimmedText(data) ?? '';
     if (isText !== false) return text.split(/\s*,\s*/).filter((router) => router.includes('.'));
     const bytes = /[: ]/.test(text) ? text.split(/[: ]+/) : (text.replace(/^0x/i, '').match(/../g) ?? []);
     const decimal = bytes.map((byte) => parseInt(byte, 16)).join('.');
@@ -66,10 +66,10 @@ function routersOf(scope: Entry): string[] {
 }
 
 function readReservation({ hosts, skipped }: StaticHosts, entry: Entry): void {
-  const [line, mac, name] = [lineOf(entry), textOf(entry['hw-address']), textOf(entry.hostname)];
+  const [line, mac, name] = [lineOf(entry), trimmedText(entry['hw-address']), trimmedText(entry.hostname)];
   const addresses = [entry['ip-address'], entry['ip-addresses'], entry.prefixes]
     .flat()
-    .flatMap((value) => textOf(value) ?? []);
+    .flatMap((value) => trimmedText(value) ?? []);
   if (addresses.length === 0) skipped.push(withoutAddress(line, name ?? mac));
   for (const ip of addresses) hosts.push({ line, ip, mac, name });
 }
@@ -106,6 +106,6 @@ function entriesOf(value: unknown): Entry[] {
   return [value].flat().filter(isObject);
 }
 
-function textOf(value: unknown): string | undefined {
+function trimmedText(value: unknown): string | undefined {
   return typeof value === 'string' && value.trim() !== '' ? value.trim() : undefined;
 }

@@ -35,7 +35,7 @@ export function errors(server: Server): Middleware {
     } catch (thrown) {
       const { error, status } = server.fail(ctx, thrown);
       const { field } = error.details;
-      const text = textOf(error);
+      const text = netboxMessageOf(error);
       ctx.status = STATUS[error.code] ?? status;
       const isAboutField = ctx.status === 400 && typeof field === 'string' && field !== 'body';
       setJson(ctx, isAboutField ? { [FIELDS.get(field) ?? field]: [text] } : { detail: text });
@@ -45,7 +45,7 @@ export function errors(server: Server): Middleware {
   };
 }
 
-function textOf({ code, message, details }: PoolError): string {
+function netboxMessageOf({ code, message, details }: PoolError): string {
   if (code === 'unauthorized')
     return details.reason === 'missing' ? 'Authentication credentials were not provided.' : 'Invalid token';
   if (code === 'pool_exhausted' && details.free === undefined)

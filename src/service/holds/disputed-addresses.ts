@@ -61,7 +61,7 @@ export function findDisputeOf(
  * from its cache, if the cached addresses are undisputed.
  */
 export function disputedStartError(dispute: Dispute): PoolError {
-  return new PoolError('agents_pending', textOf(dispute), { ip: dispute.ip, network: dispute.network.id });
+  return new PoolError('agents_pending', describeDispute(dispute), { ip: dispute.ip, network: dispute.network.id });
 }
 
 /** @throws PoolError `address_reserved` if an event gives a disputed address to a VM other than the one that its host has named */
@@ -70,7 +70,8 @@ export function refuseDisputed(hosts: HostTable, network: Network, event: IpAllo
   const place = event.type === 'ip_allocated' ? allocationOf(network, event) : allocationAt(network, event);
   const disputes = place ? within(hostDisputesIn(hosts, network), { first: place.offset, last: place.last }) : [];
   const dispute = disputes.find(({ vm_id }) => !isSameVm(vm_id, event.linked_uuid ?? event.vm_id));
-  if (dispute) throw new PoolError('address_reserved', textOf(dispute), { ip: dispute.ip, network: network.id });
+  if (dispute)
+    throw new PoolError('address_reserved', describeDispute(dispute), { ip: dispute.ip, network: network.id });
 }
 
 /** Wraps `strangers` so that the allocator skips disputed addresses, just as it skips the addresses of unknown devices. */
@@ -113,6 +114,6 @@ function within(disputes: readonly Dispute[], { first, last }: Span): Dispute[] 
   return disputes.filter(({ offset }) => first <= offset && offset <= last);
 }
 
-function textOf({ ip, host }: Dispute): string {
+function describeDispute({ ip, host }: Dispute): string {
   return `A restored backup and the host ${host} disagree about ${ip}, so two guests could get one address. For the remedy, run ippool host show ${shellWord(host)}`;
 }

@@ -139,11 +139,11 @@ export class Registrations {
 }
 
 function refuseOtherSubnets(name: string, networks: readonly Network[], subnets: readonly OvnSubnet[]): void {
-  const textOf = (cidr: string, excluded: readonly string[]) =>
+  const describeSubnet = (cidr: string, excluded: readonly string[]) =>
     excluded.length === 0 ? cidr : `${cidr} without ${excluded.join(', ')}`;
-  const has = networks.map(({ cidrText, settings }) => textOf(cidrText, settings.excluded)).join(' and ');
+  const has = networks.map(({ cidrText, settings }) => describeSubnet(cidrText, settings.excluded)).join(' and ');
   const wanted = subnets.map(({ cidr, excluded }) =>
-    textOf(formatCidr(cidr), normalizeRanges(excluded).map(formatRange)),
+    describeSubnet(formatCidr(cidr), normalizeRanges(excluded).map(formatRange)),
   );
   if (has === wanted.join(' and ')) return;
   const text = `The network ${name} is already registered as ${has}: send the same subnets, or deregister all its clusters first`;

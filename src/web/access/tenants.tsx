@@ -80,14 +80,14 @@ interface EditProps extends Pick<PageProps, 'client'> {
 }
 
 function EditTenant({ client, tenant, onClose }: EditProps) {
-  const textOf = (limit: number | null) => (limit === null ? '' : String(limit));
+  const limitText = (limit: number | null) => (limit === null ? '' : String(limit));
   const [name, setName] = useState(tenant.name);
   const [vrfs, setVrfs] = useState(tenant.vrfs.join(', '));
   const [networks, setNetworks] = useState(tenant.networks.join(', '));
   const [limits, setLimits] = useState<Limits>({
-    addresses: textOf(tenant.addresses),
-    prefixes: textOf(tenant.prefixes),
-    requests: textOf(tenant.requests),
+    addresses: limitText(tenant.addresses),
+    prefixes: limitText(tenant.prefixes),
+    requests: limitText(tenant.requests),
   });
   const body = { name: name.trim(), vrfs: listOf(vrfs), networks: listOf(networks), ...quotasOf(limits) };
   return (

@@ -78,7 +78,7 @@ export function FirstRows({ rows, list }: { readonly rows: FileRows; readonly li
             {first.map((row, index) => (
               <tr key={index}>
                 {fields.map((field) => (
-                  <td key={field}>{textOf(row[field])}</td>
+                  <td key={field}>{scalarText(row[field])}</td>
                 ))}
               </tr>
             ))}
@@ -89,6 +89,6 @@ export function FirstRows({ rows, list }: { readonly rows: FileRows; readonly li
   );
 }
 
-function textOf(value: unknown): string {
+function scalarText(value: unknown): string {
   return typeof value === 'string' || typeof value === 'number' ? String(value) : '';
 }

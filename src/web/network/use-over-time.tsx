@@ -117,7 +117,8 @@ function Chart({ series, forecast }: { readonly series: Series; readonly forecas
 function Levels({ reached }: Pick<NetworkForecast, 'reached'>) {
   if (reached.every(({ expected }) => expected === null)) return null;
   const today = new Date().toISOString().slice(0, 10);
-  const textOf = (day: string | null) => (day === null ? 'after two years' : day <= today ? 'now' : formatDay(day));
+  const describeDay = (day: string | null) =>
+    day === null ? 'after two years' : day <= today ? 'now' : formatDay(day);
   return (
     <table>
       <thead>
@@ -132,9 +133,9 @@ function Levels({ reached }: Pick<NetworkForecast, 'reached'>) {
         {reached.map(({ percent, earliest, expected, latest }) => (
           <tr key={percent}>
             <td>{percent} %</td>
-            <td>{textOf(earliest)}</td>
-            <td>{textOf(expected)}</td>
-            <td class="wide">{textOf(latest)}</td>
+            <td>{describeDay(earliest)}</td>
+            <td>{describeDay(expected)}</td>
+            <td class="wide">{describeDay(latest)}</td>
           </tr>
         ))}
       </tbody>

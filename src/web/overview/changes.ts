@@ -28,7 +28,7 @@ export function summarizeChanges(entries: readonly AuditEntry[], isCut = false):
   return requests.reverse().map(([first, ...rest]) => {
     const last = rest.at(-1) ?? first;
     const isIncomplete = oldest && isSameRequest(oldest, first);
-    const text = isIncomplete ? `${auditSentenceOf(last)}, among other changes` : textOf(first, rest);
+    const text = isIncomplete ? `${auditSentenceOf(last)}, among other changes` : describeEntries(first, rest);
     return { id: first.id, at: first.timestamp, user: first.user, text };
   });
 }
@@ -56,7 +56,7 @@ function isSameRequest(first: AuditEntry, later: AuditEntry): boolean {
   return isClose && first.request_id === later.request_id && first.user === later.user;
 }
 
-function textOf(first: AuditEntry, rest: readonly AuditEntry[]): string {
+function describeEntries(first: AuditEntry, rest: readonly AuditEntry[]): string {
   const [second, third] = rest;
   const text = auditSentenceOf(first);
   if (!second) return text;

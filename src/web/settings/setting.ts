@@ -29,7 +29,7 @@ const UNITS = [
 
 export function textsOf(settings: readonly FormSetting[], values: object): Texts {
   const known = new Map<string, unknown>(Object.entries(values));
-  return Object.fromEntries(settings.map((setting) => [setting.name, textOf(setting, known.get(setting.name))]));
+  return Object.fromEntries(settings.map((setting) => [setting.name, fieldTextOf(setting, known.get(setting.name))]));
 }
 
 /** Builds the request body that creates an object. Empty fields are left out. */
@@ -47,7 +47,7 @@ export function updateBodyOf(settings: readonly FormSetting[], texts: Texts): Re
   return Object.fromEntries(values);
 }
 
-function textOf({ kind }: FormSetting, value: unknown): string {
+function fieldTextOf({ kind }: FormSetting, value: unknown): string {
   if (value === undefined || value === null) return '';
   switch (kind) {
     case 'list':

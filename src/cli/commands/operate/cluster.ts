@@ -24,7 +24,7 @@ export const clusterStatus: Command = {
   run: async (context) => {
     const { status } = await connect(context);
     if (context.out.isJson) await context.out.json(status);
-    else await context.out.write(textOf(status));
+    else await context.out.write(formatClusterStatus(status));
     return 0;
   },
 };
@@ -79,7 +79,14 @@ async function connect(context: Context): Promise<ConnectedNode> {
   return connectNode(context);
 }
 
-function textOf({ cluster_id, leader_id, has_leader, config_change_id, members, clients }: ClusterStatus): string {
+function formatClusterStatus({
+  cluster_id,
+  leader_id,
+  has_leader,
+  config_change_id,
+  members,
+  clients,
+}: ClusterStatus): string {
   const lines = [
     'Cluster Status:',
     `  Cluster ID:        ${cluster_id}`,

@@ -37,7 +37,9 @@ export class DriftRules {
           'quota_exceeded',
           `The limit of ${MAX_RULES} drift rules is reached: remove one first (ippool rule list)`,
         );
-      return known && textOf(toSpec(known)) === textOf(spec) ? [] : [{ type: 'drift_rule_set', ...spec, ...origin }];
+      return known && serializeSpec(toSpec(known)) === serializeSpec(spec)
+        ? []
+        : [{ type: 'drift_rule_set', ...spec, ...origin }];
     });
   }
 
@@ -69,6 +71,6 @@ function toSpec({ type: _, at: __, actor: ___, request_id: ____, ...spec }: Stor
   return spec;
 }
 
-function textOf(spec: RuleSpec): string {
+function serializeSpec(spec: RuleSpec): string {
   return JSON.stringify(spec, Object.keys(spec).sort());
 }

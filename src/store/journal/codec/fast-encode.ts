@@ -31,13 +31,13 @@ export class FastEncoder {
     }
     if (network !== this.#network || this.#begin === '') {
       this.#network = network;
-      this.#begin = `{"type":"ip_allocated","network":${textOf(network)},"ip":"`;
+      this.#begin = `{"type":"ip_allocated","network":${encodeString(network)},"ip":"`;
     }
     if (actor !== this.#actor || nic !== this.#nic || this.#end === '') {
       this.#nic = nic;
       this.#actor = actor;
-      this.#beforeTime = `","nic":${textOf(nic)},"at":`;
-      this.#afterTime = `,"actor":${textOf(actor)},"request_id":`;
+      this.#beforeTime = `","nic":${encodeString(nic)},"at":`;
+      this.#afterTime = `,"actor":${encodeString(actor)},"request_id":`;
       this.#end = '';
     }
     if (at !== this.#at) {
@@ -47,7 +47,7 @@ export class FastEncoder {
     }
     if (request_id !== this.#requestId || this.#end === '') {
       this.#requestId = request_id;
-      this.#end = this.#beforeTime + this.#time + this.#afterTime + textOf(request_id);
+      this.#end = this.#beforeTime + this.#time + this.#afterTime + encodeString(request_id);
     }
     const text = `${this.#begin}${ip}","vm_id":"${vm_id}${this.#end}`;
     const named = hostname === undefined ? text : `${text},"hostname":"${hostname}"`;
@@ -81,6 +81,6 @@ function isAllocationEvent(event: DomainEvent): event is AllocationEvent {
   return required === REQUIRED_MEMBERS;
 }
 
-function textOf(text: string): string {
+function encodeString(text: string): string {
   return PLAIN.test(text) ? `"${text}"` : JSON.stringify(text);
 }

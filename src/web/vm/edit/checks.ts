@@ -45,12 +45,12 @@ export function refuseAmbiguous(vm: Vm | undefined, draft: VmDraft): void {
 
 /** Throws if the addresses that a dry run has `released` differ from the losses that the dialog announces. */
 export function refuseUnannounced(vm: Vm | undefined, draft: VmDraft, released: DeclaredVm['released']): void {
-  const textOf = (effects: string[]) => effects.sort().join(' and ') || 'keep all addresses';
-  const announced = textOf([
+  const describeEffects = (effects: string[]) => effects.sort().join(' and ') || 'keep all addresses';
+  const announced = describeEffects([
     ...replacedIn(draft).map(({ ip }) => `replace ${ip}`),
     ...removedIn(draft, vm).map(({ ip }) => `release ${ip}`),
   ]);
-  const actual = textOf(
+  const actual = describeEffects(
     released.map(({ ip, replaced_by }) => `${replaced_by === undefined ? 'release' : 'replace'} ${ip}`),
   );
   if (actual !== announced)
