@@ -43,8 +43,9 @@ const MAX_MESSAGE_LENGTH = 300;
 const DISTRUST = /CERT|SELF_SIGNED|UNABLE_TO_|ERR_TLS_|ERR_SSL_|EPROTO/;
 
 /**
- * Sends one request to an API that responds with JSON; call it within `ProviderContext.call`. It follows no redirect, which would
- * take the credentials elsewhere. Its errors name the origin and the path, but no query, header, or body.
+ * Sends one request to an API that responds with JSON. It has no timeout or retries; for those, call it within `ProviderContext.call`. It
+ * follows no redirect, which would take the credentials elsewhere. Its errors name the origin and the path, and quote no query, header, or
+ * body beyond the message that `explain` returns.
  *
  * @throws ProviderError for every status outside of 200 to 299, and for every failure of the connection; the reason of the signal
  */

@@ -22,8 +22,8 @@ import type { ProviderWriter } from './writer.ts';
 /**
  * A cloud or a hypervisor. One conformance suite runs against every implementation.
  *
- * A provider only translates. It sends each request through {@link ProviderContext.call}, never retries by itself, and throws only a
- * `ProviderError` or the reason of an aborted signal.
+ * A provider only translates. It sends its reads through {@link ProviderContext.call}, which retries temporary failures. Its methods throw
+ * a `ProviderError` or the reason of an aborted signal. For changes, see {@link ProviderWriter}.
  */
 export interface Provider {
   /** The name of its type, such as `aws`. */
@@ -40,8 +40,9 @@ export interface Provider {
   /** Present only if the provider has the capability `vms`. */
   listVms?(listing: ListingRequest): AsyncIterable<ListingPage<ObservedVm>>;
   /**
-   * Waits up to 20 seconds for change notifications, and resolves with the affected accounts. Notifications are only hints that make the
-   * next sync start sooner, so they may be lost or duplicated. Present only if the provider has the capability `events`.
+   * Waits for change notifications, in a real cloud for about 20 seconds at most, and resolves with the affected accounts. Notifications
+   * are only hints that make the next sync start sooner, so they may be lost or duplicated. Present only if the provider has the capability
+   * `events`.
    */
   waitForChanges?(signal: AbortSignal): Promise<readonly string[]>;
   /** Absent if the provider is read-only. */

@@ -37,7 +37,7 @@ export interface SubnetInspection {
    * creation, this is the subnet with the action's mark, even if half created, or else any subnet with the same CIDR in the parent.
    */
   readonly subnet?: ObservedSubnet | undefined;
-  /** For a deletion or removal: a description of what uses the subnet or range, such as `2 interfaces`. Absent if it is empty. */
+  /** For a deletion or removal: a description of what uses the subnet or range, such as `2 interfaces`. Absent if nothing uses it. */
   readonly usedBy?: string | undefined;
   /** The provider is still working on an earlier call, or cannot take the next one yet. */
   readonly isPending?: boolean;

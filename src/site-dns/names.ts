@@ -94,7 +94,7 @@ export class ZoneNames {
     for (const domain of this.#domains.all) this.#claim(domain);
     for (const { cidr } of named)
       this.#claim(reverseName({ family: cidr.family, value: cidr.base }, cidr.prefixLength));
-    // Pass only the networks in a renumbering: they are the only ones that it looks up, and it does so for every address.
+    // `ServedNetworks` searches its list for every address, and needs only the networks in a renumbering here, so pass only those.
     this.#served = new ServedNetworks(
       networks.filter(({ id }) => renumberings.partners.has(id)),
       renumberings,

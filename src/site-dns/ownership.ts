@@ -8,7 +8,7 @@ import { type DnsRecord, isText, type RecordType, txtData, type Update } from '.
 const MARK = 'ippool-owner=';
 /** The TTL of the records, in seconds. It is short, because an address can go to another VM at any time. */
 const TTL = 60;
-/** BIND refuses more than 100 records of one type and name. */
+/** The maximum number of addresses of one name. It stays below BIND's limit of 100 records of one type and name. */
 const MAX_ADDRESSES = 50;
 /** The record types that decide whether a record may be added to a name. */
 const DECISIVE: readonly RecordType[] = ['TXT', 'A', 'AAAA', 'PTR', 'CNAME', 'NS'];
@@ -44,7 +44,7 @@ export function isMarker({ type, data }: DnsRecord, owner: string): boolean {
   return type === 'TXT' && data.startsWith(txtData(MARK + owner));
 }
 
-/** Decides how to change one name. The prerequisites make the server refuse the update if `existing` is out of date. */
+/** Decides how to change one name. The prerequisites make the server refuse the update if the records that it relies on have changed. */
 export function planName(
   { name, wanted, existing, isApex, hiddenBy }: NameState,
   { owner, tenantAt }: DnsSite,

@@ -14,7 +14,7 @@ import { Signer } from './tsig.ts';
 
 /** How long to wait for data from the server, in milliseconds. */
 const TIMEOUT_MS = 10_000;
-/** A message has at most 65,535 bytes, including its signature. */
+/** The size limit of an update. It leaves room for the signature within the 65,535 bytes of a DNS message. */
 const MAX_UPDATE_BYTES = 64_000;
 
 export interface ServerOptions {
@@ -54,7 +54,7 @@ export class DnsServer {
       throw this.#refusal(zone, 'updates', code, 'update-policy, and thaw the zone if it is frozen');
   }
 
-  /** @returns the code of the response. Unless it is NOERROR, nothing has changed */
+  /** @returns the code of the response, or `message too large` if nothing was sent. Unless it is NOERROR, nothing has changed */
   async update(zone: string, updates: readonly Update[], signal: AbortSignal): Promise<string> {
     const message = updateMessage(zone, updates);
     let result = 'message too large';

@@ -82,7 +82,10 @@ export class SyncedZone {
     };
   }
 
-  /** Records that a network can have names in this zone. Until then no record is removed, because the pool may be the wrong one. */
+  /**
+   * Marks the zone as one in which a network of the pool can have names. Until then, the zone's existing records are not removed, because
+   * ippool may have been started with the wrong data or VRF.
+   */
   claim(): void {
     this.#isClaimed = true;
   }

@@ -33,7 +33,7 @@ interface Running {
 
 const POLL_INTERVAL_MS = 500;
 /**
- * All webhooks together send at most 500 messages a second, and fewer when this process is busy: 140 at 10% utilization, and 35 at 20%. A
+ * All webhooks together send at most 500 messages a second, and fewer when this process is busy: 140 at 10% utilization, and 30 at 20%. A
  * message costs as much as three allocations. While many VMs start, the events wait in the history.
  */
 const [MAX_PER_TURN, TURN_MS] = [50, 100] as const;
@@ -95,7 +95,7 @@ export class Deliveries {
     await Promise.all(running.map(([id, each]) => this.#save(id, each).catch((error: unknown) => warn(id, error))));
   }
 
-  /** Returns why the last message to a webhook failed, or undefined if it succeeded or another node delivers the messages. */
+  /** Returns why a webhook is paused, or why its last message failed. Only the node that delivers the messages knows the latter. */
   problemOf(webhook: Webhook): string | undefined {
     const { webhook: id } = webhook.added;
     if (goneOf(webhook))

@@ -24,7 +24,7 @@ export interface DeliveryOptions {
   readonly send: (event: Recorded) => Promise<void>;
   /** Whether the webhook wants an event. Unwanted events only advance the progress. If absent, the webhook wants all events. */
   readonly wants?: (event: Recorded) => boolean;
-  /** Called when an event could not be delivered for a day, or the receiver is gone. Repeated until it succeeds. */
+  /** Called when an event could not be delivered for a day, or the receiver is gone. If it rejects, the retries of the event continue. */
   readonly giveUp: (event: Recorded, failure: DeliveryFailure) => Promise<void>;
   /** Milliseconds since 1970. */
   readonly now: () => number;

@@ -3,7 +3,7 @@ import type { Agent, IncomingMessage } from 'node:http';
 import { parseAddress } from '../net/address.ts';
 import type { Targets } from './target.ts';
 
-/** A message to a webhook. It is sent again unchanged until the receiver confirms it. */
+/** A message to a webhook. Each retry sends it again unchanged. */
 export interface Message {
   /** The ID is the same in every attempt, so that the receiver can detect duplicates. */
   readonly id: string;
@@ -14,7 +14,7 @@ export interface Message {
 /** A response other than 2xx. */
 export class WebhookRefusal extends Error {
   readonly status: number;
-  /** The delay from the Retry-After header, or undefined if the response has none. */
+  /** The delay from the Retry-After header, or undefined if the response asks for no delay. */
   readonly retryAfterMs: number | undefined;
 
   constructor(status: number, retryAfterMs?: number) {

@@ -22,7 +22,10 @@ function isPublic(text: string): boolean {
   return address !== undefined && !PRIVATE.some((network) => network && contains(network, text));
 }
 
-/** Whether an address belongs to this machine. A firewall does not protect a machine from its own connections. */
+/**
+ * Whether an address belongs to this machine. By default, webhooks may not reach such an address even if it is public, because a firewall
+ * does not protect a machine from its own connections.
+ */
 function isOwn(address: string): boolean {
   return Object.values(networkInterfaces()).some((own) => own?.some((each) => each.address === address));
 }

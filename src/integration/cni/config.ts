@@ -125,7 +125,7 @@ const HOST_LOCAL_REMEDIES: ReadonlyMap<string, string> = new Map([
   ]),
 ]);
 
-/** @throws PoolError `invalid_request` for an unknown setting, because a misspelled `network` would select the wrong one */
+/** @throws PoolError `invalid_request` for an unknown setting, because a misspelled `network` would silently select the default network */
 export function attachedNetworksOf({ ipam }: CniConfig): AttachedNetworks {
   const known = Object.keys(Ipam.properties);
   const unknown = Object.keys(ipam).find((name) => !known.includes(name));

@@ -61,8 +61,8 @@ export function resultView(config: CniConfig, nic: GuestNic, nics: readonly Gues
 }
 
 /**
- * Returns the configured routes, followed by the networks' routes. It keeps only the first route to a destination, and only if the
- * interface has an address of that family, because `bridge` and `ptp` fail if they cannot add a route.
+ * Returns the configured routes, followed by the networks' routes. `bridge` and `ptp` fail if they cannot add a route, so this drops
+ * duplicates, and routes of an address family that the interface lacks.
  */
 function routesOf(
   configured: readonly CniRoute[],
@@ -70,7 +70,7 @@ function routesOf(
   settings: InterfaceSettings,
   warn: WarnAboutGuest,
 ): CniRoute[] {
-  // In CNI, a gateway alone makes no default route.
+  // List the default routes explicitly, because in CNI a gateway does not imply one.
   const defaults = defaultRoutesOf(settings).filter(({ to }) => listsDefault(nic, familyOf(to)));
   const announced = [...settings.routes, ...defaults].map(({ to, via }) => ({ dst: to, gw: via }));
   const own = nic.addresses.flatMap((address) => enclosingNetwork(withPrefix(address)) ?? []).map(formatCidr);
@@ -101,7 +101,10 @@ function yieldsToPrimary({ dst, table }: CniRoute, nic: GuestNic, nics: readonly
   return isDefault({ to: dst }) && table === undefined && chosen !== undefined && isPrimary(chosen) && !isPrimary(nic);
 }
 
-/** Adds a direct route to each gateway and next hop outside the interface's prefixes. `linked` lists the hops that got such a route. */
+/**
+ * Adds a direct route to each gateway and next hop outside the interface's prefixes. If the configuration does not allow that route, it
+ * warns and drops the routes via that hop. `linked` lists the hops that got a direct route.
+ */
 function withLinkRoutes(
   wanted: readonly CniRoute[],
   nic: GuestNic,
@@ -119,7 +122,8 @@ function withLinkRoutes(
   const direct = linked
     .map(linkRouteTo)
     .map(({ to, via }) => (familyOf(to) === 4 ? { dst: to, gw: via, scope: LINK_SCOPE } : { dst: to }));
-  // In other cases a route can omit `gw`: the plugin then uses the gateway of the first address, which is correct.
+  // Fill in each route's `gw` on the primary NIC, or if a hop is outside the prefixes. Otherwise a route can omit `gw`, because the
+  // plugin's default, the gateway of the first address, is correct.
   const isExplicit = isPrimary(nic) || outside.length > 0;
   const others = wanted
     .map((route) => (isExplicit ? withGateway(route, nic) : route))

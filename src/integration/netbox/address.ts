@@ -38,7 +38,7 @@ export function allocatedAddress({ network, allocation }: LocatedAllocation): Ip
 }
 
 export function gatewayAddress(network: Network, offset: bigint): IpAddress {
-  // This is earlier than any allocation in the network, so no allocation gets the same ID.
+  // The time is part of the ID. It precedes the network's creation, so a later allocation of this address gets another ID.
   const since = network.created_at - 1;
   return { network, offset, since, description: GATEWAY, dnsName: '', status: 'active', role: '' };
 }

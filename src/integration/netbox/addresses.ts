@@ -102,7 +102,7 @@ export class NetboxAddresses {
     return placed;
   }
 
-  /** Allocates all addresses or none. A MAC that already has an address in the network gets the same address. */
+  /** Allocates all addresses or none. A MAC that this API has already given an address in the network gets that address. */
   async add(scope: Scope, wanted: readonly Placed[]): Promise<IpAddress[]> {
     const [first] = wanted;
     if (!first) return [];

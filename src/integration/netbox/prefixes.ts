@@ -247,7 +247,7 @@ export class Prefixes {
     }
   }
 
-  /** An adopted network keeps its current gateway, because the address of its router must not become free. */
+  /** Deletes the current or a previous gateway. An adopted network keeps its current one, so that its router's address is not freed. */
   async removeGateway(scope: Scope, network: Network, offset: bigint): Promise<void> {
     requirePosted(network, 'change its gateway with ippool network update');
     const reservation = previousGatewaysOf(network).get(offset);
@@ -334,7 +334,8 @@ function requirePosted(network: NetboxPrefix, remedy: string): void {
 
 /**
  * Chooses among networks with the same addresses when a request names no VRF. Proxmox means the network that it has posted, and other
- * clients mean the global table. An address that is recorded in the wrong network would be allocated again in the right one.
+ * clients mean the global table. It does not guess, because an address that is recorded in the wrong network would be allocated again in
+ * the right one.
  *
  * @throws PoolError `ambiguous_vrf` if these two rules disagree, or neither selects a single network
  */

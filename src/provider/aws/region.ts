@@ -14,7 +14,7 @@ const MaxResults = 200;
 type Query = Pick<DescribeSubnetsRequest, 'Filters' | 'NextToken'>;
 
 /**
- * Makes the EC2 calls for one region of one account. An instance is used for only one listing or one inspection.
+ * Makes the EC2 calls for one region of one account. Each listing or inspection creates its own `AwsRegion`.
  *
  * A shared VPC and its subnets are visible in every account that uses them. Only their owner reports them.
  */

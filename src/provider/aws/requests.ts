@@ -1,4 +1,4 @@
-// Translates actions into EC2 requests, and rejects in advance any action that EC2 would refuse.
+// Translates actions into EC2 requests, and rejects in advance the actions that break EC2's rules for IDs, sizes, and tags.
 import type { CreateSubnetRequest, Tag } from '@aws-sdk/client-ec2';
 import { type CreateSubnet, MARK_TAG, type ProviderAction } from '../../drift/action.ts';
 import { actionCidrOf, requireRouter, requireThat } from '../cloud-rules.ts';

@@ -95,7 +95,7 @@ function ipv6CidrsOf({ Ipv6CidrBlockAssociationSet: blocks = [] }: Vpc | Subnet)
   return blocks.filter((block) => isAssociated(block.Ipv6CidrBlockState)).map((block) => block.Ipv6CidrBlock);
 }
 
-/** A delegated prefix is always a /28. */
+/** Lists the addresses of a delegated IPv4 prefix, which is always a /28. */
 function addressesOfPrefix(text: string): string[] {
   const prefix = enclosingNetwork(text);
   if (prefix?.family !== 4 || prefix.prefixLength !== 28) return [];

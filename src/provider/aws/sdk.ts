@@ -31,7 +31,7 @@ export interface AwsTransport {
 /**
  * Honors `AWS_CA_BUNDLE` and `HTTPS_PROXY`, as the other tools of AWS do; its SDK for JavaScript ignores both.
  *
- * @throws ProviderError `denied` if that file cannot be read
+ * @throws ProviderError `denied` if the CA bundle cannot be read, or if `HTTPS_PROXY` is invalid
  */
 export async function openTransport(environment: ProviderContext['environment']): Promise<AwsTransport> {
   const { AWS_CA_BUNDLE: bundle } = environment;

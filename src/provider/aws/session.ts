@@ -30,7 +30,7 @@ export interface AwsClientOptions extends AwsTransport {
  */
 const ROLE_REUSE_MS = 30 * MINUTE_MS;
 
-/** The credentials of one provider, for its own account and for others. It keeps one small entry for each account. */
+/** The credentials of one provider, for its own account and for others. It caches the credentials of each role that it assumes. */
 export class AwsSession {
   /** The region for calls that are not specific to one. It also determines the partition, such as AWS China. */
   readonly homeRegion: string;

@@ -13,8 +13,8 @@ type Tags = Readonly<Record<string, string>>;
 type Operation = 'CreateSubnet' | 'DeleteSubnet' | 'AddTags' | 'RemoveTags' | 'AddRange' | 'RemoveRange';
 
 /**
- * Changes a fake site. Tagging a new subnet needs a second call, so that a creation can fail halfway. Like a real cloud, the site deletes
- * any empty subnet, with or without a mark. Without a parent, it allows the same CIDR to be created any number of times.
+ * Changes a fake site. Tagging a new subnet needs a second call, so that a creation can fail halfway. Like a real cloud, the site lets any
+ * unused subnet be deleted, with or without a mark. A subnet without a parent gets its own network, so its CIDR conflicts with nothing.
  *
  * @param read sends a request that reads the subnets
  */

@@ -20,7 +20,7 @@ import {
 } from './resources.ts';
 
 /**
- * Reads one region of one project. An instance is used for only one listing or one inspection. The empty region name stands for the global
+ * Reads one region of one project. A `GcpProject` is not reused across listings or inspections. The empty region name stands for the global
  * resources: networks, and some addresses.
  *
  * It does not use `aggregatedList`, which mixes all regions in its pages, and leaves out those that it cannot reach.

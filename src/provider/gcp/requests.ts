@@ -1,4 +1,4 @@
-// Translates actions into Compute Engine requests, and rejects in advance any action that Compute Engine would refuse.
+// Translates actions into Compute Engine requests, and rejects in advance the actions that break its rules for names and sizes.
 import type { CreateSubnet, ProviderAction } from '../../drift/action.ts';
 import { actionCidrOf, requireRouter, requireThat } from '../cloud-rules.ts';
 import type { PlannedCall } from '../writer.ts';

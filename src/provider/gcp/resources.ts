@@ -1,5 +1,5 @@
-// Translates what Compute Engine describes into resources. Its objects refer to each other by name, and no name can be changed, so
-// the name is the id. https://cloud.google.com/compute/docs/reference/rest/v1
+// Translates what Compute Engine describes into resources. Networks, subnetworks, and static addresses cannot be renamed, so their IDs are
+// based on their names. https://cloud.google.com/compute/docs/reference/rest/v1
 import { MARK_TAG } from '../../drift/action.ts';
 import type { ObservedAddress, ObservedNetwork, ObservedSubnet } from '../../drift/resource.ts';
 import { formatAddress } from '../../net/address.ts';

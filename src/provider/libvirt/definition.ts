@@ -39,8 +39,8 @@ export interface DomainDefinition {
     /** The interface's device on the host, such as `vnet2`. */
     readonly tap?: string;
     /**
-     * Set if the interface is in a VLAN. A VLAN inherited from its network or port group appears in the XML only while the NIC is plugged
-     * in.
+     * Set if the interface is in a VLAN other than the bridge's own. A VLAN inherited from its network or port group appears in the XML
+     * only while the NIC is plugged in.
      */
     readonly isTagged?: true;
     /** The addresses that libvirt itself configures, as it does for containers. */

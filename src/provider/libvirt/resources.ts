@@ -3,7 +3,7 @@ import { canonicalCidrs, resourceFields } from '../canonical.ts';
 import { present } from '../present.ts';
 import type { DomainDefinition, LibvirtDhcpHost, NetworkDefinition } from './definition.ts';
 
-/** libvirt installs the network `default` on every host, with the same prefix. */
+/** Translates a network. The one named `default` gets `is_default`, because libvirt installs it, usually with the same prefix. */
 export function translateLibvirtNetwork({ uuid, name }: NetworkDefinition): ObservedNetwork {
   return { kind: 'network', id: uuid, name, cidrs: [], ...(name === 'default' && { is_default: true }) };
 }

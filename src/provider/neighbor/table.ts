@@ -40,7 +40,7 @@ export const Neighbors = Type.Array(
 );
 type Neighbor = Static<typeof Neighbors>[number];
 
-/** The states of an entry that was learned from the wire (RFC 4861 section 7.3.2). The others have failed, or were set by hand. */
+/** The states of an entry that was learned from the wire (RFC 4861 section 7.3.2). Other entries are unresolved, failed, or static. */
 const LEARNED: ReadonlySet<string> = new Set(['REACHABLE', 'STALE', 'DELAY', 'PROBE']);
 /** Older entries are ignored. The kernel keeps stale entries, even for months, while its table has fewer than 128 (gc_thresh1). */
 const MAX_AGE_SECONDS = HOUR_SECONDS;
@@ -50,7 +50,7 @@ const NEXT_ENTRY = '},{"dst":';
 const PIECE = 16 * 1024;
 const LINK_LOCAL = /^(?:fe[89ab].:|169\.254\.)/;
 
-/** Returns the prefixes of an interface, except for single addresses. For an address with a peer, the peer's prefix is used. */
+/** Returns an interface's prefixes of global scope, except for single addresses. For an address with a peer, the peer's prefix is used. */
 export function interfaceSubnetsOf({ ifname, addr_info }: NeighborInterface): ObservedSubnet[] {
   const cidrs = addr_info
     .filter(({ scope, local = '', prefixlen }) => scope === 'global' && prefixlen !== (local.includes(':') ? 128 : 32))
@@ -63,7 +63,7 @@ export function interfaceSubnetsOf({ ifname, addr_info }: NeighborInterface): Ob
   }));
 }
 
-/** The addresses of an interface, without the temporary ones of RFC 8981. */
+/** Returns an interface's addresses of global scope, without the temporary ones of RFC 8981. */
 export function interfaceAddressesOf({ ifname, address, addr_info }: NeighborInterface): ObservedAddress[] {
   const own = addr_info.filter(({ scope, temporary }) => scope === 'global' && temporary !== true);
   return [...new Set(own.map(({ local }) => local))].flatMap((local) => toAddress('interface', ifname, local, address));

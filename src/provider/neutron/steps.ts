@@ -34,7 +34,7 @@ export function subnetSteps(neutron: Neutron, project: string): ListingStep<Obse
 
 /**
  * Lists the ports and floating IPs of a project. Also lists the ports in its networks that no other listing covers: those of projects that
- * are not read, and those without a project, such as router ports.
+ * are not read, and those without a project, such as a router's gateway port.
  *
  * @param readListed resolves with the IDs of the projects whose own addresses are listed completely
  */

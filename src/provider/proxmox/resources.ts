@@ -62,7 +62,7 @@ export function translateProxmoxAddresses(
   });
 }
 
-/** Translates an address that Proxmox has chosen for a guest whose configuration only says `dhcp`. Gateways are skipped. */
+/** Translates an entry of Proxmox's IPAM, such as the address of a guest whose configuration only says `dhcp`. Gateways are skipped. */
 export function toLeases({ ip: text, vnet: network, mac, vmid, hostname, gateway }: IpamEntry): ObservedAddress[] {
   const ip = canonicalAddress(text);
   if (ip === undefined || Number(gateway) === 1) return [];

@@ -88,7 +88,7 @@ class StagedSdn {
     return nodes.length === 0 ? { subnet } : { subnet, ...waitingFor(`the vnet on ${nodes.join(', ')}`) };
   }
 
-  /** Changes the alias, and nothing else. */
+  /** Returns the next step of a change of tags. Only the vnet's alias, which stores the tags, is changed. */
   async inspectTagging(action: TagSubnet): Promise<SubnetInspection> {
     const vnet = this.#vnets.find((each) => hasMark(each, action.mark));
     const staged = vnet?.subnets.find((each) => each.subnet === action.subnet);
@@ -110,7 +110,7 @@ class StagedSdn {
     return { subnet, ...(await this.#unlessBlocked(tags ? updateVnet(vnet.vnet, alias) : APPLY, own)) };
   }
 
-  /** Deletes the subnet, and also its vnet if the vnet has the mark. */
+  /** Returns the next step of deleting a subnet. Its vnet is deleted too if the vnet has the mark. */
   async inspectDeletion({ subnet: id, cidr, mark }: DeleteSubnet): Promise<SubnetInspection> {
     const marked = this.#vnets.find((each) => hasMark(each, mark));
     const vnet = marked ?? this.#vnets.find(({ subnets }) => subnets.some((each) => each.subnet === id));
