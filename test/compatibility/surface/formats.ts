@@ -24,6 +24,8 @@ const FILES = {
   'setup.json': { versions: 'cli/setup/record.ts', content: { 'cli/setup/record.ts': ['SetupRecord'] } },
   'login.json': { versions: 'cli/connect/login.ts', content: { 'cli/connect/login.ts': ['Login'] } },
 };
+/** The current names of interfaces that had another name in earlier releases. The recorded fields keep the earlier name. */
+const RENAMED: Readonly<Record<string, string>> = { Owner: 'CacheOwner', Login: 'LoginDetails' };
 
 /** Empty for a release without the table of formats. */
 export async function formatsOf(root: string): Promise<Partial<Formats>> {
@@ -69,7 +71,7 @@ function fieldsOf(file: string, names: readonly string[]): string[] {
     }
   };
   for (const name of names) {
-    const declaration = named(name);
+    const declaration = named(RENAMED[name] ?? name) ?? named(name);
     if (!declaration) throw new Error(`${file} has no interface ${name}. Update FILES in ${import.meta.url}`);
     visit(declaration, name);
   }
