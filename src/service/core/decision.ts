@@ -7,7 +7,10 @@ export type { Affected };
 
 /** Guarantees that the caller of a transaction gives to the agent guard; see {@link ../holds/agent-guard.ts}. */
 export interface Assurances {
-  /** A host that has already stopped serving the addresses which the transaction takes from it. */
+  /**
+   * A host that gets no new hold, because it has already stopped serving any address that the transaction takes from it. If this is set,
+   * the guard also lets the transaction add and remove holds itself.
+   */
   readonly withdrawnOn?: string;
   /** The transaction restores allocations that the pool has lost, so their addresses are already in use. */
   readonly isRecovery?: boolean;

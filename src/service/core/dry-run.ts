@@ -5,7 +5,7 @@ import type { Transactions } from './transactions.ts';
 /** The part of {@link Transactions} that changes allocations. */
 export type Committing = Pick<Transactions, 'commit' | 'commitExclusive' | 'isLarge' | 'inSlices'>;
 
-/** Transactions that wait, decide, and fail as the real ones do, but commit nothing. */
+/** Transactions that wait, decide, and fail as the real ones do, but do not commit the decision. */
 export function withoutCommit(transactions: Transactions): Committing {
   return {
     commit: (scope, affected, decide) =>

@@ -69,7 +69,7 @@ export class Expiry {
     return inFlight.track(locked, gate.commit(checks.runExpiry(events, origin)));
   }
 
-  /** Releases everything in a network that has expired by now. Concurrent calls share one sweep. @throws PoolError as {@link release} */
+  /** Releases the expired leases of a network. Concurrent calls share one sweep. @throws PoolError as {@link release} */
   sweep(network: Network): Promise<void> {
     const running =
       this.#sweeps.get(network) ??

@@ -57,7 +57,8 @@ export class Quotas {
   }
 
   /**
-   * Checks the quotas, and returns the events to store, in which each allocation names the token whose quota it counts against.
+   * Checks the quotas, and returns the events to store, in which each allocation names the caller's token if that token has a quota
+   * and is not a hypervisor's.
    *
    * @throws PoolError `quota_exceeded`
    */
@@ -95,7 +96,7 @@ export class Quotas {
   /**
    * Refuses an allocation if too many addresses are held under a quota. Held addresses do not count as allocated, so repeated replacements
    * or releases could otherwise exhaust a network. Holds are counted separately from allocations, so that a caller at its quota can still
-   * replace an address. Releasing an address, or taking back a held one, is never refused.
+   * replace an address. This check does not refuse a release, or taking back a held address.
    */
   #refuseExcessHolds(token: Token | undefined, events: readonly PoolEvent[]): void {
     const checked = new Set<string>();

@@ -46,7 +46,7 @@ export class SerialChanges {
     return this.#mutex.runExclusive(() => this.runUnordered(scope, decide));
   }
 
-  /** As {@link run}, but without waiting for other changes. It is for frequent events on which no decision depends. */
+  /** As {@link run}, but without waiting for other changes. It is for events that need no order, such as reports about guests. */
   runUnordered<E extends DomainEvent>({ actor, requestId }: Scope, decide: (origin: Origin) => E[]): Promise<E[]> {
     const attempt = async () => {
       await this.#transactions.latest();

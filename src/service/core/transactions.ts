@@ -122,7 +122,7 @@ export class Transactions {
    * Changes allocations, and resolves with the result of the decision when its events are durable. Each attempt takes these steps:
    *
    * 1. Find the networks and owners that the change affects.
-   * 2. If another change of one of them is in flight, wait for it and start again.
+   * 2. If one of these networks is closed, or another change of one of these owners is in flight, wait and start again.
    * 3. If one of these owners has an expired lease, release it and start again.
    * 4. Decide, and run the checks.
    * 5. Earmark the chosen addresses, so that later decisions skip them, and pass the events to the gate.
@@ -153,8 +153,8 @@ export class Transactions {
   }
 
   /**
-   * Decides a change and runs the checks, but commits nothing. No network is closed and nothing is earmarked, so no other request waits,
-   * and the state may change while `decide` pauses.
+   * Releases expired leases, and then decides a change and runs the checks without committing it. No network is closed and nothing is
+   * earmarked, so other requests do not wait for the decision, and the state may change while `decide` pauses.
    */
   rehearse<T>(scope: Scope, decide: (origin: Origin) => Promise<Decision<T>>): Promise<T> {
     return this.#run(scope, true, async () => {
@@ -194,7 +194,7 @@ export class Transactions {
     });
   }
 
-  /** Releases everything in a network that has expired. @throws PoolError if that cannot be committed */
+  /** Releases the expired leases of a network. @throws PoolError if that cannot be committed */
   sweep(network: Network): Promise<void> {
     return this.#expiry.sweep(network);
   }

@@ -148,7 +148,7 @@ export class Visibility {
   }
 
   /**
-   * Returns the visible networks in address order. It only copies references, so it is fast enough without time slices.
+   * Returns the visible networks, by VRF and then by address. It only copies references, so it is fast enough without time slices.
    *
    * @param vrf if undefined, all VRFs are included
    */

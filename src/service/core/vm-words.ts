@@ -2,7 +2,7 @@ import type { Allocation } from '../../pool/allocation/allocation.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { isUuid } from '../../pool/owner/uuid.ts';
 
-/** Names the owner of an address in a message, such as `VM web1 on hv1`. People know a VM with a UUID by its host name. */
+/** Names the owner of an address in a message, such as `VM web1 on hv1`. If the VM's ID is a UUID, its host name is preferred. */
 export function describeVm({ vm_id, attributes: { hostname, host } }: Allocation): string {
   if (vm_id === '') return hostname ?? 'an owner without a VM';
   return `VM ${isUuid(vm_id) ? (hostname ?? vm_id) : vm_id}${host === undefined ? '' : ` on ${host}`}`;

@@ -23,9 +23,9 @@ import type { Realms } from '../core/realms.ts';
 
 /**
  * Agents keep serving addresses, and start VMs, while they cannot reach the service. This guard sees every change of the pool, and makes
- * sure that no address that an agent may be serving goes to another VM. When a commit takes an address from a host, the guard adds a hold:
- * a reservation that lasts until the host's agent confirms that no guest has the address. Even an agent's own release creates a hold, so a
- * release request that arrives late cannot free an address that is in use again.
+ * sure that no address that an agent may be serving goes to another VM, unless the address is floating. When a commit takes an address from
+ * a host, the guard adds a hold: a reservation that lasts until the host's agent confirms that no guest has the address. Even an agent's
+ * own release creates a hold if it has an epoch, so a release request that arrives late cannot free an address that is in use again.
  *
  * `ServingHosts` tells which hosts may serve an address, `CommitHolds` computes the holds that a commit needs, and held-addresses.ts
  * reads and writes holds. Other files in this folder protect disputed addresses, static addresses, the hosts' own addresses, and
@@ -70,14 +70,14 @@ export class AgentGuard {
   }
 
   /**
-   * Whether all nodes of the cluster can store these details of a report: the host's settings, the reason why it skips a guest, the leases
-   * of other DHCP servers, and which of the port filter's findings are no longer current.
+   * Whether all nodes of the cluster can store these details of a report: the host's settings and connection, the reason why it skips a
+   * guest, the leases of other DHCP servers, and which of the port filter's findings are no longer current.
    */
   get storesReportDetails(): boolean {
     return supports(this.#store, 'subnets');
   }
 
-  /** Whether a cluster has a node of an earlier release. */
+  /** Whether a cluster has a node of a release that predates epochs. */
   get hasEarlierNode(): boolean {
     return !supports(this.#store, 'epochs');
   }
@@ -100,7 +100,7 @@ export class AgentGuard {
    * Returns the events with two additions: a hold for each address that the events take from an agent, and a reservation for each of a
    * host's own addresses that the events make available to VMs. Also, a new address of a linked VM inherits the VM's link.
    *
-   * @throws PoolError `agents_pending`, `address_taken`, `address_reserved`, `network_in_use`
+   * @throws PoolError `agents_pending`, `address_taken`, `address_reserved`, `network_in_use`, `invalid_request`, `store_unavailable`
    */
   protect(decided: readonly PoolEvent[], origin: Origin, assurances: Assurances = {}): readonly PoolEvent[] {
     if (!this.#canLink && decided.some((event) => 'linked_uuid' in event)) {
@@ -156,8 +156,8 @@ export class AgentGuard {
   }
 
   /**
-   * Refuses to remove the reservation of a host's own address, unless the host has lost that address or is dead, or the commit resizes the
-   * network.
+   * Refuses to remove the reservation of a host's own address, unless the host has lost that address, has left the network, or is dead, or
+   * the commit resizes the network.
    */
   #refuseExposure(network: Network, reservation: Reservation | undefined, events: readonly PoolEvent[]): void {
     const host = reservation && reservingHostOf(reservation);

@@ -61,8 +61,8 @@ export class GrowthGuard {
   }
 
   /**
-   * Returns a warning if an import or a merge enlarges a served network. The added range cannot be reserved in these cases, because it may
-   * already contain allocations. Call this before the event is applied.
+   * Returns a warning if an import enlarges a served network, or a merge joins networks whose DHCP servers differ. The added range cannot
+   * be reserved in these cases, because it may already contain allocations. Call this before the event is applied.
    */
   warningOf(event: PoolEvent): string | undefined {
     if (event.type === 'network_added' && this.#enlargesServed(event)) return unservedWarning(event.cidr);

@@ -60,10 +60,7 @@ export function isReservedByUser(network: Network, offset: bigint): boolean {
   return network.reservationIndex.at(offset).some(({ kind }) => kind !== 'hold');
 }
 
-/**
- * Returns a user's reservation that includes an address. Holds and reservations of hosts' addresses are skipped: they end
- * automatically.
- */
+/** Returns a reservation that includes an address. Holds and reservations of hosts' addresses are skipped: they end automatically. */
 export function userReservationAt(network: Network, offset: bigint): Reservation | undefined {
   return network.reservationIndex.at(offset).find(({ kind }) => kind !== 'hold' && kind !== 'host');
 }

@@ -1,5 +1,5 @@
-// Keeps VMs from getting the addresses that a host itself uses. Each such address gets a reservation without an owner, which every way
-// of allocating respects.
+// Keeps VMs from getting the addresses that a host itself uses. If a VM could get such an address, the address gets a reservation without
+// an owner, up to a limit for each host and network.
 import { formatAddress, parseAddress } from '../../net/address.ts';
 import { contains, parseCidr } from '../../net/cidr.ts';
 import { standsForHost } from '../../pool/decide/host.ts';
@@ -14,7 +14,7 @@ import { newId, numbersFrom } from '../core/id.ts';
 
 /**
  * The maximum number of addresses that one host may reserve in one network, so that a faulty host cannot exhaust the network. A host also
- * never reserves more than a quarter of the network.
+ * never reserves more than a quarter of the network, rounded up.
  */
 const MAX_RESERVED = 32n;
 /** How long an address stays reserved after its host has lost it, which happens during a boot or a failover; milliseconds. */

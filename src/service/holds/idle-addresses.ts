@@ -22,8 +22,8 @@ export function isIdle(hosts: HostTable, network: Network, { offset, attributes 
 }
 
 /**
- * Whether another device may use an allocated address: the address lies outside the ranges, where a router's DHCP server assigns addresses,
- * and its guest is not running.
+ * Whether a router's DHCP server may give an allocated address to another device: a host of the network has `keep_dhcp`, the address lies
+ * outside the network's ranges, and its guest is not running.
  */
 export function isLeftToRouter(hosts: HostTable, network: Network, allocation: Allocation): boolean {
   if (network.assignable.isInRanges({ first: allocation.offset, last: allocation.last })) return false;

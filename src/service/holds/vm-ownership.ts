@@ -20,7 +20,8 @@ type VmEvent = IpAllocated | IpAdopted | IpUpdated;
  */
 export function refuseForeignVms(options: CoreState, scope: Scope, decision: Decision<unknown>): void {
   const { host } = scope;
-  // Only the routes of agents set `assurances`. Those routes have their own check, which lets a host take over a VM whose MAC it knows.
+  // With a host's token, only the routes of agents set `assurances`. Those routes have their own check, which lets a host take over a VM
+  // whose MAC it knows.
   if (host === undefined || decision.assurances) return;
   for (const event of decision.events) {
     refuseLinked(options.pool, event);

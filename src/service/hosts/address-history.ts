@@ -11,9 +11,9 @@ const TYPES = ['ip_allocated', 'ip_updated', 'ip_adopted', 'ip_released', 'reser
 type AddressEvent = Extract<PoolEvent, { readonly type: (typeof TYPES)[number] }>;
 
 /**
- * Whether a guest can safely resume from any of its save files. That requires that the VM has started, and that every address that it has
- * ever had in the host's networks is still allocated or held for it on that host. The search does not stop at the last start, because that
- * start may have failed.
+ * Whether a guest can safely resume from any of its save files. That requires that the VM has started, and that every non-floating DHCP
+ * address that it has ever had in the host's networks is still allocated or held for it on that host. The search does not stop at the last
+ * start, because that start may have failed.
  *
  * Returns false if the history does not reach back to when the VM got its addresses.
  */

@@ -14,7 +14,7 @@ import type { HostOptions } from './options.ts';
 /** The networks that one dnsmasq of a host is to serve. */
 export interface BindingRequest {
   readonly vrf?: string | undefined;
-  /** Each network by ID, name, or CIDR. Defaults to all networks of the VRF that enforce unique MACs. */
+  /** Each network by ID, name, or CIDR. Defaults to the VRF's visible networks that have `unique_mac` and no `subnet_length`. */
   readonly networks?: readonly string[] | undefined;
 }
 

@@ -116,6 +116,7 @@ export class HostVms {
   /**
    * Releases the addresses that a VM has on a host. Addresses on other hosts stay. If the VM is migrating away, the target gets it
    * instead, and nothing is released. An address that a user has entered for a linked VM is only unlinked, and becomes a leak suspect.
+   * Unless the request names a NIC, a VM of a fenced group keeps its addresses, and only loses its host.
    *
    * If the request has an epoch, the released addresses are held until the agent confirms them. So the request frees nothing even if it
    * arrives after the VM has started again from the agent's cache. A request without an epoch creates no holds for this host: its sender

@@ -15,7 +15,7 @@ type Trace = IpAllocated | IpUpdated | IpReleased | StartForced;
 
 const TYPES: readonly Trace['type'][] = ['ip_allocated', 'ip_updated', 'ip_released', 'start_forced'];
 
-/** Finds a VM's last start in the history. It searches only if none of the VM's addresses has an epoch, and another host has a hold. */
+/** Finds a VM's last start in the history. It searches only if none of the VM's addresses records a start, and another host has a hold. */
 export async function findLastStart(
   options: HostOptions,
   scope: Scope,

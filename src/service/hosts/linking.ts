@@ -116,7 +116,10 @@ function refuseOtherDomain(
     );
 }
 
-/** Whether the VM's former domain was lost with its host, so that a new domain may take its place. */
+/**
+ * Whether a new domain may take the place of the VM's former domain. That is so if the former domain was lost with its host, or if the
+ * request is forced and this host reports the former guest's state as `unknown`.
+ */
 function isPredecessorGone(
   { hosts }: HostOptions,
   { local, force, past }: ReportedDomain,

@@ -20,7 +20,10 @@ export class MissedRenewals {
   readonly #serving: ServingHosts;
   /** How long the service has been running; milliseconds. */
   readonly #uptime: () => number;
-  /** The end of the grace period. It is set at the first expiry, because loading the data may take longer than the grace period. */
+  /**
+   * The end of the grace period. The period begins at the first expiry that might need it, rather than when the service starts, because
+   * loading the data may take longer than the period.
+   */
   #graceEnd: number | undefined;
 
   constructor(options: HoldOptions) {

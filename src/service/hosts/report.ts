@@ -189,7 +189,10 @@ function formerNetworksOf(
   });
 }
 
-/** Combines what the host's bindings still need for a grown network. Several bindings may serve one network, and all must be ready. */
+/**
+ * Returns the steps (a new netmask, a restart of dnsmasq) that the host needs before it can serve all of an enlarged network. Several
+ * bindings may serve the network, so their steps are merged.
+ */
 function grownSubnetOf(
   network: Network | undefined,
   coverage: AgentReport['subnets'] = [],

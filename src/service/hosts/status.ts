@@ -13,7 +13,7 @@ import { type WrongLease, wrongLeasesOn } from './other-leases.ts';
 import { peerProblems } from './peers.ts';
 import type { HostOptions } from './options.ts';
 
-/** A host is offline after this many milliseconds without a report. An agent reports every 30 s. */
+/** A host is offline after this many milliseconds without a report, plus {@link STORE_MS} in a cluster. Agents report every 30 s. */
 const SILENCE_MS = 90_000;
 /** How often an unchanged report is stored; milliseconds. Other nodes of a cluster know only the stored reports. */
 export const STORE_MS = 300_000;
@@ -44,7 +44,7 @@ export interface HostStatus {
   readonly missing: readonly StoredMissingVm[];
   /** The guests to which another DHCP server has given a wrong address. Empty for a host's token. */
   readonly wrongLeases: readonly WrongLease[];
-  /** The port filter's findings. Undefined if the filter is off, and for a host's token, because they name other VMs. */
+  /** The port filter's findings. Undefined if the filter is off or the host is dead, and for a host's token: they name other VMs. */
   readonly filterFindings: readonly ExplainedFinding[] | undefined;
 }
 

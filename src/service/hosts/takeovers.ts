@@ -40,7 +40,8 @@ export class HostTakeovers {
   /**
    * Returns the request with `vacated` set to the hosts from which it may take the VM.
    *
-   * @throws PoolError `host_mismatch` if the VM is running on a host that was asked; as {@link refuseClaim}; the errors of {@link declarationFor}
+   * @throws PoolError `host_mismatch` if the VM is running on a host that was asked; the errors of {@link refuseClaim} and
+   * {@link declarationFor}
    */
   async clear(scope: Scope, domain: ReportedDomain, request: LocalRequest): Promise<LocalRequest> {
     const options = this.#options;

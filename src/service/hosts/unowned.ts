@@ -9,7 +9,7 @@ import type { ReportedDomain, ResolvedNic } from './domain.ts';
 import type { MacMatch } from './linking.ts';
 import type { HostOptions } from './options.ts';
 
-/** Returns the addresses without a VM that a domain claims by its MACs: at most one for each NIC and network. */
+/** Returns the unowned addresses whose MAC matches one of the domain's NICs: at most one for each NIC and network. */
 export function addressesToClaim({ id, local, nics }: ReportedDomain): MacMatch[] {
   if (!isUuid(id)) return [];
   return nics.flatMap((nic) =>

@@ -44,8 +44,8 @@ export interface FeedRequest {
 }
 
 /**
- * Streams to each agent the changes of its host's VMs, and of the DNS names in its networks. An agent learns nothing about other VMs except
- * their names and addresses.
+ * Streams to each agent the changes of its host's VMs, and of the DNS names in its networks. The feed tells an agent nothing about other
+ * VMs except their names and addresses.
  *
  *     events ──► HostFeeds ──── the VMs of one host ────┐
  *                                                       ├──► Reader ──► agent

@@ -8,7 +8,7 @@ import { factMaskOf, type RecordPredicate } from '../../../pool/table/record-cur
 import type { HostTable } from '../../../system/hosts/table.ts';
 import { isIdle } from '../../holds/idle-addresses.ts';
 
-/** Only the first /96 of an IPv6 network is guarded, because guests choose addresses in the rest with SLAAC. */
+/** An IPv6 network's ranges are guarded only within its first /96, because guests choose addresses in the rest with SLAAC. */
 const MAX_SIZE = 2n ** 32n;
 /** The maximum number of guarded ranges in a network. Further ranges are not guarded. */
 const MAX_RANGES = 4096;
@@ -97,8 +97,8 @@ function isGap({ size, attributes }: Allocation): boolean {
 }
 
 /**
- * Returns the single allocated addresses outside the network's ranges. The other addresses out there are not guarded, because they belong
- * to another DHCP server or to hosts.
+ * Returns the single allocated addresses outside the network's ranges, except floating and excluded ones. Unallocated addresses outside the
+ * ranges are not guarded, because they belong to another DHCP server or to hosts.
  */
 function recordedIn(network: Network, limit: number): bigint[] {
   const { assignable } = network;
