@@ -85,6 +85,7 @@ export const USAGE = `npm run bench -- [SUITE…] [flags]
   import     the CPU time for importing lists of 2,000 and 20,000 NICs
   sightings  the service's CPU time for what ten agents see among 20,000 addresses
   filter     what the port filter costs a packet and a start, with 1,000 ports; needs root
+  dnsmasq    what a new VM costs a dnsmasq with many names and leases, and the queries lost in a storm; needs root
   cni        CPU time of the CNI plugin beside host-local, in an empty pool and with 20,000 allocated
   image      size of the container image; needs root
 

@@ -339,6 +339,13 @@ describe('bench', { concurrency: 2 }, () => {
     assert.match(stdout, /IPv6 packet with enforce.*\d/);
   });
 
+  it('measures what a change costs dnsmasq', { skip: missingHost() }, async () => {
+    const { code, stdout, stderr } = await bench('dnsmasq', '--quick', '--markdown');
+    assert.equal(code, 0, stderr);
+    assert.match(stdout, /a first start( +\| +\d[^|]*){4}\|/);
+    assertTable(stdout, { heading: 'DNS during', rows: ['only ippool.conf', 'with a domain setting'], columns: 3 });
+  });
+
   it('compares the CNI plugin with host-local', async () => {
     const { code, stdout, stderr } = await bench('cni', '--quick', '--markdown');
     assert.equal(code, 0, stderr);

@@ -30,6 +30,7 @@ const SUITES = {
   holds: async () => (await import('./holds/suite.ts')).holds,
   sightings: async () => (await import('./sightings/suite.ts')).sightings,
   filter: async () => (await import('./filter/suite.ts')).filter,
+  dnsmasq: async () => (await import('./dnsmasq/suite.ts')).dnsmasq,
   cni: async () => (await import('./cni/suite.ts')).cni,
   image: async () => (await import('./image/suite.ts')).image,
 } satisfies Record<string, () => Promise<Suite>>;
