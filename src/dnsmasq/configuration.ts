@@ -8,6 +8,8 @@ import { netmaskOf } from '../net/netmask.ts';
 
 /** The settings of dnsmasq that matter to ippool. */
 export interface Configuration {
+  /** The command line, without the program. */
+  readonly args: readonly string[];
   /** The paths of the configuration files. */
   readonly files: string[];
   /** The values of `dhcp-range`. */
@@ -37,7 +39,7 @@ const RESOLVER_OPTIONS = { 4: ['6', 'option:dns-server'], 6: ['option6:23', 'opt
 
 /** Returns the configuration of a process. Files that we cannot read are skipped. */
 export function configurationOf(pid: number): Configuration {
-  return parseConfiguration(readOrEmpty(`/proc/${pid}/cmdline`).split('\0').slice(1));
+  return parseConfiguration(readOrEmpty(`/proc/${pid}/cmdline`).split('\0').slice(1, -1));
 }
 
 /** The configuration that the dnsmasq service of a distribution would have. */
@@ -55,6 +57,7 @@ export function parseConfiguration(args: readonly string[]): Configuration {
   });
   if (!options.some(([name]) => name === 'conf-file')) options.push(['conf-file', DEFAULT_FILE]);
   const found: Configuration = {
+    args,
     files: [],
     ranges: [],
     hosts: [],

@@ -5,19 +5,25 @@
 const LINES_PER_FILE = 16;
 /** The fixed cost of a reload, which reads all names again, empties the DNS cache, and runs libvirt's script for each lease. */
 const RELOAD_STEPS = 20_000_000;
+/** A dnsmasq with lease labels runs no script, so its reload costs only this, and {@link RELOAD_STEPS_PER_NAME}. */
+const LABELED_RELOAD_STEPS = 1_000_000;
+const RELOAD_STEPS_PER_NAME = 80;
 
 interface Load {
   /** How many files change. */
   readonly files: number;
   readonly names: number;
+  /** The IPv4 leases without a label; see {@link ./lease-labels.ts}. */
   readonly leases: number;
   readonly dhcpLines: number;
+  readonly usesLabels?: boolean;
 }
 
 /**
  * Whether one reload is cheaper than letting dnsmasq pick up each changed file by itself. After each such file, and after a reload, dnsmasq
- * scans all names once for each lease. A reload also compares each DHCP line with all earlier ones.
+ * scans all names once for each unlabeled lease. A reload also compares each DHCP line with all earlier ones.
  */
-export function isReloadCheaper({ files, names, leases, dhcpLines }: Load): boolean {
-  return (files - 1) * (leases + LINES_PER_FILE) * names > RELOAD_STEPS + dhcpLines ** 2 / 2;
+export function isReloadCheaper({ files, names, leases, dhcpLines, usesLabels }: Load): boolean {
+  const reload = usesLabels ? LABELED_RELOAD_STEPS + RELOAD_STEPS_PER_NAME * names : RELOAD_STEPS;
+  return (files - 1) * (leases + LINES_PER_FILE) * names > reload + dhcpLines ** 2 / 2;
 }

@@ -35,6 +35,7 @@ import { type DnsmasqEntry, type DnsmasqSubnet, type OwnFiles, routedGatewayOf }
 import { type DnsmasqChange, Files, unwritable } from './files.ts';
 import { createDnsmasqFolder, readIfExists } from './folder.ts';
 import { devicesIn, readOwnAddresses, spansSubnet } from './interfaces.ts';
+import { allowsLabels } from './lease-labels.ts';
 import { type DnsmasqLease, parseExpiries, parseLeases } from './leases.ts';
 import { LocalNames } from './local-names.ts';
 import type { MacConflict } from './mac-claims.ts';
@@ -65,7 +66,7 @@ interface LeaseFile {
   readonly expiries: ReadonlyMap<string, string>;
 }
 
-/** Keeps an externally managed dnsmasq in step with a list of entries. Change {@link files}, and then call {@link sync}. */
+/** Keeps an externally managed dnsmasq in step with a list of entries. DnsmasqChange {@link files}, and then call {@link sync}. */
 export class Dnsmasq {
   readonly files: Pick<Files, 'get' | 'nameFaultAt' | 'set' | 'replace' | 'configPath'>;
   readonly #files: Files;
@@ -244,8 +245,8 @@ export class Dnsmasq {
     const written = this.#files.subnets;
     const changes = this.#changes;
     const running = findDnsmasq(this.#pidFile);
-    if (running !== undefined) this.#files.omitDefaultResolvers(resolverFamiliesOf(this.#configurationOf(running)));
-    const noSpace = await this.#files.write(this.#note, () => this.#readLeases().leases.length);
+    if (running !== undefined) this.#adaptFilesTo(this.#configurationOf(running));
+    const noSpace = await this.#files.write(this.#note, () => this.#readLeases().leases);
     const pid = findDnsmasq(this.#pidFile);
     if (pid === undefined) {
       this.#unreached = [];
@@ -268,6 +269,12 @@ export class Dnsmasq {
     this.#loaded = new Set(written.filter(isLoaded).map(({ cidr }) => formatCidr(cidr)));
     const fault = this.#misconfiguration(configuration, source);
     return noSpace ?? (fault && `${fault}${this.#howToRestart()}`);
+  }
+
+  #adaptFilesTo(configuration: Configuration): void {
+    const files = this.#files;
+    files.omitDefaultResolvers(resolverFamiliesOf(configuration));
+    files.allowLabels(allowsLabels(configuration, [files.configPath, files.tagsPath]));
   }
 
   #howToStart(): string {
@@ -368,7 +375,10 @@ export class Dnsmasq {
     this.#isSettled = this.#unreached.length === 0;
   }
 
-  /** Returns the leases of changed addresses, and the leases that a client with the wrong MAC holds on one of our addresses. */
+  /**
+   * Returns the leases of changed addresses, the leases that a client with the wrong MAC holds on one of our addresses, and the leases
+   * that keep a label which the files no longer have.
+   */
   async #staleLeases(server: string): Promise<DnsmasqLease[]> {
     // dnsmasq rewrites the file in place, so one read may miss leases.
     const first = this.#readLeases();
@@ -379,7 +389,8 @@ export class Dnsmasq {
       const mac = this.#files.get(lease.ip)?.mac;
       // An IPv6 lease does not name the MAC of its client.
       const isStale = 'mac' in lease ? mac !== undefined && mac !== lease.mac : this.#changed.has(lease.ip);
-      if (isStale) stale.set(lease.ip, lease);
+      const keepsOldLabel = 'mac' in lease && lease.isLabeled === true && !this.#files.hasLabel(lease.ip);
+      if (isStale || keepsOldLabel) stale.set(lease.ip, lease);
     }
     return [...stale.values()];
   }

@@ -25,6 +25,15 @@ import {
   namesInHostsLine,
   serversFileLine,
 } from './format.ts';
+import {
+  isLeaseLabel,
+  labelDhcpLine,
+  leaseLabelOf,
+  LABELS_ADDRESS,
+  labelsHostsLine,
+  MIN_LABELED_SIZE,
+} from './lease-labels.ts';
+import type { DnsmasqLease } from './leases.ts';
 import { MacClaims, type MacConflict, type MacSurroundings } from './mac-claims.ts';
 import { NameClaims, type NameFault } from './name-claims.ts';
 import { bootsByHttp, nicOptionLines, optionLines } from './options.ts';
@@ -90,6 +99,10 @@ export class Files {
   /** Whether the last scan found that dnsmasq has a `servers-file` besides ours. */
   #hasOtherServersFile = false;
   #resolverFamilies: readonly Cidr['family'][] = [];
+  /** Whether dnsmasq's configuration allows lease labels. Undefined until a running dnsmasq has been seen. */
+  #allowsLabels: boolean | undefined;
+  /** Whether leases get labels. Only the files record this across a restart. */
+  #usesLabels = false;
 
   /** @param dir an absolute path */
   constructor(dir: string, own: OwnFiles, surroundings: FileSurroundings) {
@@ -168,6 +181,16 @@ export class Files {
     this.#resolverFamilies = families;
   }
 
+  /** See {@link ./lease-labels.ts}. Until the first call, the files keep the labels that they have. */
+  allowLabels(isAllowed: boolean): void {
+    this.#allowsLabels = isAllowed;
+  }
+
+  /** Whether a file of names has the lease label of an address. */
+  hasLabel(ip: string): boolean {
+    return this.#hosts.get(blockOf(ip))?.includes(` ${leaseLabelOf(ip)}\n`) ?? false;
+  }
+
   /** Makes the next {@link write} reread the files from disk instead of relying on their cached contents. */
   distrust(): void {
     this.#needsScan = true;
@@ -176,24 +199,32 @@ export class Files {
   /**
    * Writes the files that are out of date. After an error, the next call continues. Only one call may run at a time.
    *
-   * @param countLeases returns the number of leases that dnsmasq has
+   * @param readLeases returns the leases that dnsmasq has
    * @returns the problem if the disk is too full for some files. Even then, no file keeps a DHCP entry that was removed
    */
-  async write(onChange: (change: DnsmasqChange) => void, countLeases: () => number): Promise<string | undefined> {
+  async write(
+    onChange: (change: DnsmasqChange) => void,
+    readLeases: () => readonly DnsmasqLease[],
+  ): Promise<string | undefined> {
     const unwritten: string[] = [];
     let problem: string | undefined;
     try {
       if (this.#needsScan) await this.#scan();
+      this.#decideOnLabels();
       const edits = await this.#findEdits(onChange);
       if (edits.length === 0) return undefined;
       const files = edits.length;
+      const leases = readLeases();
       const needsReload =
         edits.some(({ folder, key }) => folder !== this.#hosts && folder.get(key) !== undefined) ||
+        // If the PTR record of an address comes from the name of its lease, a label in a changed file could get a second one.
+        leases.some(({ ip }) => this.#getsLabel(ip) && !this.hasLabel(ip)) ||
         isReloadCheaper({
           files,
           names: this.#entries.size + files,
-          leases: countLeases(),
+          leases: leases.filter((lease) => 'mac' in lease && !lease.isLabeled).length,
           dhcpLines: this.#dhcp.size,
+          usesLabels: this.#usesLabels,
         });
       onChange({ needsReload });
       for (const [index, { folder, key, text }] of edits.entries()) {
@@ -221,6 +252,22 @@ export class Files {
     }
   }
 
+  /** Once the files have labels, they keep them at any size, so that a network near the threshold does not cause a reload at each change. */
+  #decideOnLabels(): void {
+    if (this.#allowsLabels === undefined) return;
+    const usesLabels = this.#allowsLabels && (this.#usesLabels || this.#entries.size >= MIN_LABELED_SIZE);
+    this.#isAllDirty ||= usesLabels !== this.#usesLabels;
+    this.#usesLabels = usesLabels;
+  }
+
+  /** Whether an address gets a lease label. dnsmasq selects a label by the MAC alone, so the MAC must have no other IPv4 line. */
+  #getsLabel(ip: string): boolean {
+    const mac = this.#usesLabels ? this.#macs.servedAt(ip)?.mac : undefined;
+    if (mac === undefined || this.#claims.grantedTo(ip).length === 0) return false;
+    const served = this.#macs.entriesOf(mac, 4).filter((entry) => this.#macs.servedAt(entry.ip));
+    return served.length === 1 && served[0]?.ip === ip;
+  }
+
   async #findEdits(onChange: (change: DnsmasqChange) => void): Promise<Edit[]> {
     const edits: Edit[] = [];
     const blocks = new Map<string, string[]>();
@@ -245,15 +292,17 @@ export class Files {
       ({ ip, mac }) => macInDhcpLine(this.#dhcp.get(ip)) === mac,
       this.#surroundings,
     );
-    for (const [index, ip] of [...new Set([...dirty, ...rivals])].entries()) {
-      edits.push(...this.#optionsEdit(ip), ...this.#dhcpEdit(ip, onChange));
-      if (index % FILES_PER_TURN === FILES_PER_TURN - 1) await nextTurn();
-    }
-    this.#claims
-      .settle((ip, name) => namesInHostsLine(this.#hostsLines(blockOf(ip)).get(ip)).includes(name))
-      .forEach(addToBlock);
+    const renamed = this.#claims.settle((ip, name) =>
+      namesInHostsLine(this.#hostsLines(blockOf(ip)).get(ip)).includes(name),
+    );
+    [...rivals, ...renamed].forEach(addToBlock);
+    // The names come first, because a DHCP line must not have a label before the file of names has it.
     for (const [index, [block, ips]] of [...blocks].entries()) {
       edits.push(...this.#hostsEdit(block, ips, onChange));
+      if (index % FILES_PER_TURN === FILES_PER_TURN - 1) await nextTurn();
+    }
+    for (const [index, ip] of [...new Set([...dirty, ...rivals, ...renamed])].entries()) {
+      edits.push(...this.#optionsEdit(ip), ...this.#dhcpEdit(ip, onChange));
       if (index % FILES_PER_TURN === FILES_PER_TURN - 1) await nextTurn();
     }
     return edits;
@@ -270,6 +319,7 @@ export class Files {
       if (folder.create()) writeNoticed(this.configPath, this.#configAfter(readIfExists(this.configPath)));
       if (await folder.scan()) this.#isAllDirty = true;
     }
+    this.#usesLabels ||= [...this.#dhcp.keys].some((ip) => this.#dhcp.get(ip)?.includes(leaseLabelOf(ip)));
     this.#needsScan = false;
     if (!this.#isAllDirty) this.#updateConfig();
   }
@@ -344,30 +394,40 @@ export class Files {
 
   #dhcpEdit(ip: string, onChange: (change: DnsmasqChange) => void): Edit[] {
     const entry = this.#macs.servedAt(ip);
-    const [former, text] = [this.#dhcp.get(ip), entry && dhcpLine(entry)];
+    const [former, line] = [this.#dhcp.get(ip), entry && dhcpLine(entry)];
+    const mac = macInDhcpLine(line);
+    const text = line && mac && this.#getsLabel(ip) ? line + labelDhcpLine(ip, mac) : line;
     if (text === former) return [];
     // A guest keeps its lease when only the lease time changes.
-    if (macInDhcpLine(former) !== macInDhcpLine(text)) onChange({ ip, formerMac: macInDhcpLine(former) });
+    if (macInDhcpLine(former) !== mac) onChange({ ip, formerMac: macInDhcpLine(former) });
     return [{ folder: this.#dhcp, key: ip, text }];
   }
 
   /** The lines of a file of names, by address. */
   #hostsLines(block: string): Map<string, string> {
     const lines = this.#hosts.get(block)?.match(/.*\n/g) ?? [];
-    return new Map(lines.map((line) => [line.split(' ', 1).join(), line]));
+    const byAddress = new Map(lines.map((line) => [line.split(' ', 1).join(), line]));
+    byAddress.delete(LABELS_ADDRESS);
+    return byAddress;
+  }
+
+  #namesOf(ip: string): string[] {
+    return [...this.#claims.grantedTo(ip), ...(this.#getsLabel(ip) ? [leaseLabelOf(ip)] : [])];
   }
 
   /** @param ips the addresses of the block that may be missing from its file */
   #hostsEdit(block: string, ips: readonly string[], onChange: (change: DnsmasqChange) => void): Edit[] {
     const former = this.#hostsLines(block);
     const all = [...new Set([...former.keys(), ...ips])].sort();
-    const lines = all.map((ip) => hostsLine(ip, blockOf(ip) === block ? this.#claims.grantedTo(ip) : []));
-    const text = lines.join('') || undefined;
+    const names = all.map((ip) => (blockOf(ip) === block ? this.#namesOf(ip) : []));
+    const lines = all.map((ip, index) => hostsLine(ip, names[index] ?? []));
+    const text = lines.join('') + labelsHostsLine(names.flat().filter(isLeaseLabel)) || undefined;
     if (text === this.#hosts.get(block)) return [];
     for (const [index, ip] of all.entries()) {
-      if (!former.has(ip) || former.get(ip) === lines[index]) continue;
+      const [before, after] = [namesInHostsLine(former.get(ip)), namesInHostsLine(lines[index])];
+      if (!former.has(ip) || before.join() === after.join()) continue;
       onChange({ dropsName: true });
-      if (namesInHostsLine(former.get(ip))[0] === namesInHostsLine(lines[index])[0]) continue;
+      if (before[0] === after[0]) continue;
       // dnsmasq copies the first name into an IPv4 lease, and serves it from there even after the file has changed.
       if (parseAddress(ip)?.family === 4) onChange({ ip, formerMac: macInDhcpLine(this.#dhcp.get(ip)) });
     }

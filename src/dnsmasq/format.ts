@@ -4,6 +4,7 @@ import { type Cidr, formatCidr, lastHost } from '../net/cidr.ts';
 import { parseMac } from '../net/mac.ts';
 import { netmaskOf } from '../net/netmask.ts';
 import { type DnsmasqEntry, type DnsmasqSubnet, type OwnFiles, routedGatewayOf } from './entry.ts';
+import { isLeaseLabel } from './lease-labels.ts';
 import { defaultPidFile } from './process.ts';
 import { tagOf } from './tags.ts';
 
@@ -34,9 +35,13 @@ export function hostsLine(ip: string, names: readonly string[]): string | undefi
   return names.length === 0 ? undefined : `${ip} ${names.join(' ')}\n`;
 }
 
-/** The names of a line from {@link hostsLine}. */
+/** The names of a line from {@link hostsLine}, without a lease label. */
 export function namesInHostsLine(line = ''): string[] {
-  return line.trimEnd().split(' ').slice(1);
+  return line
+    .trimEnd()
+    .split(' ')
+    .slice(1)
+    .filter((name) => !isLeaseLabel(name));
 }
 
 /** Returns a configuration file with everything except the interfaces. @param dir an absolute path */

@@ -1,5 +1,6 @@
 import { parseAddress } from '../net/address.ts';
 import { parseMac } from '../net/mac.ts';
+import { leaseLabelOf } from './lease-labels.ts';
 
 /** A lease that dnsmasq has granted. While it lasts, no other client gets its address, whatever the files say. */
 export type DnsmasqLease = Ipv4Lease | Ipv6Lease;
@@ -7,6 +8,8 @@ export type DnsmasqLease = Ipv4Lease | Ipv6Lease;
 interface Ipv4Lease {
   readonly ip: string;
   readonly mac: string;
+  /** Whether its name is the label of its address; see {@link ./lease-labels.ts}. */
+  readonly isLabeled?: true;
 }
 
 interface Ipv6Lease {
@@ -31,11 +34,12 @@ export function parseLeases(text: string): DnsmasqLease[] {
   const leases: DnsmasqLease[] = [];
   let server = '';
   for (const line of text.split('\n')) {
-    const [first, second = '', ip = '', , client = ''] = line.split(' ');
+    const [first, second = '', ip = '', name, client = ''] = line.split(' ');
     if (first === 'duid') server = second;
     const family = parseAddress(ip)?.family;
     const mac = parseMac(second);
-    if (family === 4 && mac !== undefined) leases.push({ ip, mac });
+    if (family === 4 && mac !== undefined)
+      leases.push({ ip, mac, ...(name === leaseLabelOf(ip) && { isLabeled: true }) });
     if (family === 6 && /^\d+$/.test(second) && OCTETS.test(client) && OCTETS.test(server))
       leases.push({ ip, iaid: Number(second) >>> 0, client, server });
   }

@@ -343,7 +343,11 @@ describe('bench', { concurrency: 2 }, () => {
     const { code, stdout, stderr } = await bench('dnsmasq', '--quick', '--markdown');
     assert.equal(code, 0, stderr);
     assert.match(stdout, /a first start( +\| +\d[^|]*){4}\|/);
-    assertTable(stdout, { heading: 'DNS during', rows: ['only ippool.conf', 'with a domain setting'], columns: 3 });
+    const rows = ['only ippool.conf', 'with a domain setting'].flatMap((name) => [
+      `${name} consecutive`,
+      `${name} scattered`,
+    ]);
+    assertTable(stdout, { heading: 'DNS during', rows, columns: 4, names: 2 });
   });
 
   it('compares the CNI plugin with host-local', async () => {

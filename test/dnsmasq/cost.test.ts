@@ -8,6 +8,8 @@ describe('isReloadCheaper', () => {
     ['one start on a crowded host', { ...crowded, files: 2 }, false],
     ['three starts on a crowded host', { ...crowded, files: 6 }, true],
     ['three starts before any guest has a lease', { ...crowded, leases: 0, files: 6 }, false],
+    ['two starts with lease labels', { ...crowded, leases: 2, usesLabels: true, files: 6 }, false],
+    ['twenty scattered names with lease labels', { ...crowded, leases: 0, usesLabels: true, files: 20 }, true],
     ['a hundred starts in a small network', { names: 250, leases: 100, dhcpLines: 200, files: 110 }, false],
     ['a hundred addresses among 20,000 DHCP lines', { names: 20_000, leases: 0, dhcpLines: 20_000, files: 110 }, false],
   ] as const;

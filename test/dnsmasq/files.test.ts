@@ -30,7 +30,7 @@ function setUp(t: TestContext) {
   };
   /** Writes the files, and returns the text of all names. */
   const write = async (files: Files, onChange = () => undefined) => {
-    await files.write(onChange, () => 0);
+    await files.write(onChange, () => []);
     const names = readdirSync(join(dir, 'hosts'));
     return names.map((name) => readFileSync(join(dir, 'hosts', name), 'utf8')).join('');
   };
@@ -66,7 +66,7 @@ describe('the options of a NIC', () => {
     const changes: object[] = [];
     await files.write(
       (change) => changes.push(change),
-      () => 0,
+      () => [],
     );
     assert.deepEqual(changes, [{ needsReload: true }]);
   });

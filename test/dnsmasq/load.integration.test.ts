@@ -88,7 +88,9 @@ describe('dnsmasq under load', { skip: missingHost() }, () => {
 
   it('notices the three files of one start, without a reload', async () => {
     const log = await logOf(() => start(2));
-    assert.deepEqual([noticedIn(log), reloadsIn(log)], [['dhcp', 'hosts', 'options'], 0]);
+    // If the agent learns the name before the MAC, the file of names changes again for the lease label.
+    assert.match(noticedIn(log).join(), /^dhcp,hosts,(hosts,)?options$/);
+    assert.equal(reloadsIn(log), 0);
     assert.equal(await lease(2), '10.88.0.3');
   });
 

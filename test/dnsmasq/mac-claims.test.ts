@@ -40,7 +40,7 @@ function setUp(t: TestContext, pair: readonly DnsmasqEntry[]) {
   const write = async (files: Files) => {
     await files.write(
       () => undefined,
-      () => 0,
+      () => [],
     );
     return readdirSync(join(dir, 'dhcp')).map((name) => name.replace('ippool-', ''));
   };

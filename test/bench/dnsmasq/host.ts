@@ -23,11 +23,17 @@ for (const [name, flags] of Object.entries(plan.flags)) {
   const crowded = await start(plan.crowded, flags);
   for (let round = 0; round < plan.rounds; round++)
     for (const { site, costs } of round % 2 === 0 ? [few, many, crowded] : [many, few, crowded]) {
-      costs.start.push(await site.costOf(() => site.add('here')));
+      // At a first start, the agent may learn the name before the MAC, which is the more expensive order.
+      const named = await site.costOf(() => site.add());
+      costs.elsewhere.push(named);
+      costs.start.push(named + (await site.costOf(() => site.addMac())));
       costs.removal.push(await site.costOf(() => site.remove()));
-      costs.elsewhere.push(await site.costOf(() => site.add('elsewhere')));
     }
-  const outcome = await storm(crowded.site, plan.stormVms);
-  setups.push({ name, few: few.costs, many: many.costs, crowded: crowded.costs, storm: outcome });
+  const { site } = crowded;
+  const storms = {
+    consecutive: await storm(site, plan.stormVms, () => site.append()),
+    scattered: await storm(site, plan.stormVms, () => site.add()),
+  };
+  setups.push({ name, few: few.costs, many: many.costs, crowded: crowded.costs, storms });
 }
 process.stdout.write(JSON.stringify({ plan, setups } satisfies Result), () => process.exit());

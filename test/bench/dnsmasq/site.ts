@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Dnsmasq } from '../../../src/dnsmasq/dnsmasq.ts';
-import type { Entry, Subnet } from '../../../src/dnsmasq/entry.ts';
+import type { DnsmasqEntry, DnsmasqSubnet } from '../../../src/dnsmasq/entry.ts';
 import { formatAddress } from '../../../src/net/address.ts';
 import { parseCidr } from '../../../src/net/cidr.ts';
 import { macOf } from '../../agent/libvirt/xml.ts';
@@ -12,7 +12,7 @@ import { cached } from '../../support/programs/cache.ts';
 import { quoted } from '../../support/programs/machine.ts';
 import { cpuMicroseconds } from '../machine.ts';
 
-/** The addresses in a file of names. One of them stays free, so that each new VM changes a full file. */
+/** The addresses in a file of names. One of them stays free, so that a new VM can change a full file. */
 const BLOCK = 16;
 const MAX_RETRIES = 10;
 
@@ -25,11 +25,12 @@ export interface Size {
 export class Site {
   /** The address on which dnsmasq answers. */
   readonly server: string;
-  readonly #subnet: Subnet;
+  readonly #subnet: DnsmasqSubnet;
   readonly #dnsmasq: Dnsmasq;
   readonly #blocks: number;
   #pid = 0;
   #added = 0;
+  #appended = 0;
 
   private constructor(number: number, dnsmasq: Dnsmasq, { names }: Size) {
     this.server = `10.${number}.0.1`;
@@ -66,16 +67,28 @@ export class Site {
     return site;
   }
 
-  /** Adds a VM, each time to another file of names. */
-  add(where: 'here' | 'elsewhere'): void {
+  /** Adds a VM on another host, each time to another file of names. */
+  add(): void {
     assert.ok(++this.#added <= this.#blocks, 'no file of names has a free address left');
-    const entry = this.#entry(BLOCK * this.#added + BLOCK - 1, where === 'here');
+    const entry = this.#lastEntry(false);
     this.#dnsmasq.files.set(entry.ip, entry);
   }
 
-  /** Removes the VM that was added last. */
+  /** Makes the VM of the last {@link add} a guest of this host. */
+  addMac(): void {
+    const entry = this.#lastEntry(true);
+    this.#dnsmasq.files.set(entry.ip, entry);
+  }
+
+  /** Removes the VM of the last {@link add}. */
   remove(): void {
-    this.#dnsmasq.files.set(this.#entry(BLOCK * this.#added + BLOCK - 1, false).ip, undefined);
+    this.#dnsmasq.files.set(this.#lastEntry(false).ip, undefined);
+  }
+
+  /** Adds a VM on another host at the next address after all others, as the default strategy does. */
+  append(): void {
+    const entry = this.#entry(BLOCK * (this.#blocks + 2) + this.#appended++, false);
+    this.#dnsmasq.files.set(entry.ip, entry);
   }
 
   /** Waits until dnsmasq has caught up. A full socket can lose the query with which a pass waits, so a silent dnsmasq is asked again. */
@@ -93,7 +106,11 @@ export class Site {
     return (cpuMicroseconds(this.#pid) - before) / 1000;
   }
 
-  #entry(offset: number, isLocal: boolean): Entry {
+  #lastEntry(isLocal: boolean): DnsmasqEntry {
+    return this.#entry(BLOCK * this.#added + BLOCK - 1, isLocal);
+  }
+
+  #entry(offset: number, isLocal: boolean): DnsmasqEntry {
     const ip = formatAddress(4, this.#subnet.cidr.base + BigInt(offset));
     return { ip, subnet: this.#subnet, name: `vm${offset}`, mac: isLocal ? macOf(offset) : undefined };
   }

@@ -5,7 +5,7 @@ import { roundTrip } from '../../../src/dnsmasq/datagrams.ts';
 import type { Site } from './site.ts';
 
 /** Each tick adds one VM, and sends {@link QUERIES_PER_TICK} queries. */
-export const TICK_MS = 20;
+export const TICK_MS = 40;
 export const QUERIES_PER_TICK = 20;
 /** The A record of the first VM; RFC 1035, section 4.1. */
 const QUERY = Buffer.from('\0\0\x01\0\0\x01\0\0\0\0\0\0\x04vm16\x02vm\x04test\0\0\x01\0\x01', 'latin1');
@@ -16,8 +16,8 @@ export interface Storm {
   readonly longestMs: number;
 }
 
-/** Adds VMs on other hosts, while guests send DNS queries that they never repeat. */
-export async function storm(site: Site, vms: number): Promise<Storm> {
+/** Adds VMs, while guests send DNS queries that they never repeat. */
+export async function storm(site: Site, vms: number, addVm: () => void): Promise<Storm> {
   const socket = createSocket({ type: 'udp4', recvBufferSize: 1 << 22 });
   const sentAt = new Map<number, number>();
   let longestMs = 0;
@@ -30,7 +30,7 @@ export async function storm(site: Site, vms: number): Promise<Storm> {
   await once(socket, 'connect');
   const syncs: Promise<void>[] = [];
   for (let id = 0; id < vms * QUERIES_PER_TICK;) {
-    site.add('elsewhere');
+    addVm();
     syncs.push(site.sync());
     for (const end = id + QUERIES_PER_TICK; id < end; id++) {
       const query = Buffer.from(QUERY);

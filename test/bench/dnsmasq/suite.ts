@@ -28,7 +28,7 @@ export type Costs = Record<keyof typeof CHANGES, number[]>;
 
 export interface Result {
   readonly plan: Plan;
-  readonly setups: { name: string; few: Costs; many: Costs; crowded: Costs; storm: Storm }[];
+  readonly setups: { name: string; few: Costs; many: Costs; crowded: Costs; storms: Record<string, Storm> }[];
 }
 
 /** What a change of its files costs a real dnsmasq that has many names and leases. It needs root, for a network namespace. */
@@ -41,7 +41,7 @@ export const dnsmasq: Suite<Result> = {
       few: { names, leases: 10 },
       many: { names, leases: names / 25 },
       crowded: { names: 2 * names, leases: names / 20 },
-      stormVms: names / 20,
+      stormVms: names / 50,
     };
     progress(`changing the files of dnsmasq with ${formatNumber(names, 0)} names and more`);
     const args = [...NAMESPACES, process.execPath, ...(await compiled(HOST)), JSON.stringify(plan)];
@@ -78,8 +78,15 @@ function stormTable({ plan, setups }: Result): Table {
   const queries = formatNumber(plan.stormVms * QUERIES_PER_TICK, 0);
   return {
     title: `DNS during ${plan.stormVms} new VMs on other hosts, with ${sizeText(plan.crowded)}`,
-    head: ['dnsmasq', `lost of ${queries} queries`, 'longest wait, ms'],
-    rows: setups.map(({ name, storm }) => [name, formatNumber(storm.lost, 0), formatNumber(storm.longestMs, 0)]),
+    head: ['dnsmasq', 'new addresses', `lost of ${queries} queries`, 'longest wait, ms'],
+    rows: setups.flatMap(({ name, storms }) =>
+      Object.entries(storms).map(([order, { lost, longestMs }]) => [
+        name,
+        order,
+        formatNumber(lost, 0),
+        formatNumber(longestMs, 0),
+      ]),
+    ),
     notes: [`One VM and ${QUERIES_PER_TICK} queries arrive every ${TICK_MS} ms. No query is repeated.`],
   };
 }
