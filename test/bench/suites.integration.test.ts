@@ -347,7 +347,7 @@ describe('bench', { concurrency: 2 }, () => {
       `${name} consecutive`,
       `${name} scattered`,
     ]);
-    assertTable(stdout, { heading: 'DNS during', rows, columns: 4, names: 2 });
+    assertTable(stdout, { heading: 'DNS during', rows, columns: 5, names: 2 });
   });
 
   it('compares the CNI plugin with host-local', async () => {

@@ -106,6 +106,12 @@ export class Site {
     return (cpuMicroseconds(this.#pid) - before) / 1000;
   }
 
+  /** A clock in milliseconds that stops while dnsmasq waits for a core, so that other work on the machine does not count. */
+  now(): number {
+    const waitedNs = Number(readFileSync(`/proc/${this.#pid}/schedstat`, 'latin1').split(' ')[1]);
+    return performance.now() - waitedNs / 1e6;
+  }
+
   #lastEntry(isLocal: boolean): DnsmasqEntry {
     return this.#entry(BLOCK * this.#added + BLOCK - 1, isLocal);
   }

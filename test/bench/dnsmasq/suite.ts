@@ -78,16 +78,20 @@ function stormTable({ plan, setups }: Result): Table {
   const queries = formatNumber(plan.stormVms * QUERIES_PER_TICK, 0);
   return {
     title: `DNS during ${plan.stormVms} new VMs on other hosts, with ${sizeText(plan.crowded)}`,
-    head: ['dnsmasq', 'new addresses', `lost of ${queries} queries`, 'longest wait, ms'],
+    head: ['dnsmasq', 'new addresses', 'queries a second', `lost of ${queries} queries`, 'longest wait, ms'],
     rows: setups.flatMap(({ name, storms }) =>
-      Object.entries(storms).map(([order, { lost, longestMs }]) => [
+      Object.entries(storms).map(([order, { queriesPerSecond, lost, longestMs }]) => [
         name,
         order,
+        formatNumber(queriesPerSecond, 0),
         formatNumber(lost, 0),
         formatNumber(longestMs, 0),
       ]),
     ),
-    notes: [`One VM and ${QUERIES_PER_TICK} queries arrive every ${TICK_MS} ms. No query is repeated.`],
+    notes: [
+      `One VM and ${QUERIES_PER_TICK} queries arrive every ${TICK_MS} ms. No query is repeated.`,
+      'The clock stops while dnsmasq waits for a core.',
+    ],
   };
 }
 
