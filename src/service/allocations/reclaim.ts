@@ -101,8 +101,9 @@ export class Reclaim {
    * Compares allocations with a list of live VMs. It marks the allocations whose VM is missing, and clears the mark if the VM is back.
    * Unless this is a dry run, it also releases the allocations whose grace period has ended.
    *
-   * Without `force`, a list is considered unsafe if it is empty, or if more than half of the allocations would be missing. Nothing is
-   * recorded for an unsafe list, not even in a dry run, so that a broken list does not start the grace period.
+   * Without `force`, a list is considered unsafe if it is empty, or if more than half of the allocations would be missing. An empty list is
+   * accepted if both `hosts` and `allowsEmpty` are set. Nothing is recorded for an unsafe list, not even in a dry run, so that a broken
+   * list does not start the grace period.
    *
    * @throws PoolError `unsafe_reconcile` for such a list, unless it is a dry run; `forbidden`; as {@link DestructionApprovals.run}
    */

@@ -38,7 +38,7 @@ export interface RequestedAllocation extends AllocationSpec, NetworkReference {
   readonly wishes?: Wishes | undefined;
 }
 
-/** One of several requests, with the network that it names. */
+/** A request, with the network that serves it: the named network, or the one to which a renumbering forwards the request. */
 export interface RequestPart {
   readonly network: Network;
   readonly request: RequestedAllocation;

@@ -54,7 +54,8 @@ export class VmAddresses {
   /**
    * Releases all allocations of a VM, or none.
    *
-   * @throws PoolError `allocation_not_found`, `address_mismatch`, `host_mismatch`, `lifetime_mismatch`, `ambiguous_vrf`, `storage_full`, `store_unavailable`
+   * @throws PoolError `allocation_not_found`, `address_mismatch`, `host_mismatch`, `lifetime_mismatch`, `ambiguous_vrf`, `storage_full`,
+   *   `store_unavailable`
    */
   async release(scope: Scope, { vmId, vrf, ip, host = scope.host, lifetime }: VmRelease): Promise<LocatedAllocation[]> {
     const affected = () => {

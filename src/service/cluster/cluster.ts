@@ -59,7 +59,7 @@ export class Cluster {
     this.#options = options;
   }
 
-  /** @throws PoolError `node_not_found` when the scope is limited to networks */
+  /** @throws PoolError `node_not_found` if the scope is limited to networks, a tenant, or a host */
   async status(scope: Scope): Promise<ClusterOverview> {
     refuseLimited(scope);
     const { node, name } = this.#options;
@@ -90,7 +90,7 @@ export class Cluster {
     return { own, live, members: cluster?.members.map(({ node }) => node) };
   }
 
-  /** Returns the cluster as its database knows it. It probes no process, so all nodes get the same result. */
+  /** Returns the cluster as its database knows it. It probes no process, so a node that this one cannot reach is still listed. */
   async seen(): Promise<SeenCluster> {
     const { membership, node } = this.#options;
     const [{ members }, live] = await Promise.all([membership.cluster(), membership.nodes()]);
@@ -99,7 +99,8 @@ export class Cluster {
   }
 
   /**
-   * Adds a member as a learner, which is promoted when it has started and caught up. Waits while another learner awaits promotion.
+   * Adds a member as a learner, which is promoted when it has started and caught up. While another learner awaits promotion, it
+   * retries for up to `settleMs`.
    *
    * @throws PoolError `node_exists`, `quorum_at_risk`
    */

@@ -61,7 +61,7 @@ const NETWORK_ID = /^(?:default|net[-_]\w+)$/;
 /** The cost of testing an event, in steps of the time slicer. */
 const SELECT = 2;
 
-/** Lists past events, oldest first, and streams new ones. The audit log has the same events with the same IDs. */
+/** Lists past events, oldest first, and streams new ones. An event has the same ID here as in the audit log. */
 export class Events {
   readonly #core: Core;
 
@@ -94,7 +94,7 @@ export class Events {
     };
   }
 
-  /** Returns the part of the history that contains all events that a caller wants and may see, so that nothing else is read. */
+  /** Returns the part of the history that contains all events that a caller wants and may see, so that the store can skip the rest. */
   where(scope: Scope, { network, tenant, types }: EventCriteria): Where {
     const { visibility } = this.#core;
     const within = visibility.within(scope) ?? visibility.within({ tenant });

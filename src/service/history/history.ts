@@ -78,7 +78,7 @@ export class HistoryService {
       ...defined({ since, until, after, actor, request_id }),
       ...(action === undefined ? {} : { types: [ALIASES.get(action) ?? action] }),
       ...(resource === undefined ? defined({ vrf }) : resourceQuery(this.#visibility, scope, resource, vrf)),
-      // An action or a resource narrows the search more than this does.
+      // Have the store skip the bookkeeping events, unless an action or a resource already narrows the search more.
       ...((action ?? resource) === undefined && { exceptTypes: UNAUDITED }),
     };
     const isWanted = await auditTest(filter, () => this.#visibility.blocks(scope));
@@ -123,7 +123,7 @@ export class HistoryService {
     throw notFoundError({ id: id.slice(0, 64) });
   }
 
-  /** Whether a text is the position of a record in the history. */
+  /** Whether a text has the format of a record's ID. The record does not have to exist. */
   isRecord(text: string): boolean {
     return this.#history.isId(text);
   }

@@ -32,7 +32,7 @@ export function resourceQuery(
   }
   const network = visibility.findNetwork(scope, resource, vrf);
   const only = vrf ?? network?.vrf;
-  // A removed network can be found only by its ID.
+  // If no network matches, treat the resource as an ID, because the name of a removed network can no longer be resolved.
   return { about: { network: network?.id ?? resource, texts }, ...(only === undefined ? {} : { vrf: only }) };
 }
 

@@ -30,7 +30,7 @@ export interface TenureWalkOptions {
  *     red     allocated ────── move
  *     green                    move ────── released
  *
- * Each method returns the tenures that start with its event.
+ * `allocated` and `moved` return the tenures that start with their event.
  */
 export class TenureWalk {
   readonly #options: TenureWalkOptions;

@@ -187,8 +187,8 @@ export class Carving {
   }
 
   /**
-   * Whether {@link blocks} would list more than `most` blocks. It counts without listing them, so the cost depends only on the number of
-   * the container's children.
+   * Whether {@link blocks} would list more than `most` blocks. It counts by free and used region without listing the blocks, so the cost
+   * does not grow with their number.
    *
    * @throws PoolError as {@link blocks}
    */
@@ -208,7 +208,7 @@ export class Carving {
     return false;
   }
 
-  /** Runs a decision that must not choose any of these blocks. They stay earmarked until the draft is released. */
+  /** Runs a decision that must not choose any of the `occupied` blocks. They stay earmarked until the draft is released. */
   *#avoiding<T>(container: Container, occupied: readonly Cidr[], { pending }: CarveDraft, decide: Steps<T>): Steps<T> {
     const before = pending.count;
     for (const block of occupied) {
@@ -228,8 +228,8 @@ export class Carving {
   }
 
   /**
-   * Returns the block that an earlier, identical request has carved. A block that the caller may not see causes a conflict later, as it
-   * does for any other addition.
+   * Returns the block that an earlier, identical request has carved. Blocks that the caller may not see are ignored here; adding the new
+   * block then fails with the usual conflict.
    */
   #existing(
     scope: Scope,

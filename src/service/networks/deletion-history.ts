@@ -8,7 +8,7 @@ import { HOUR_MS } from '../../time-units.ts';
 // The state keeps only the settings and reservations of a deleted network. Its allocations are in the history, which a repair, the
 // retention, a restored backup, or a migration may have cut.
 
-/** A deletion that releases many allocations takes several commits, all within this time. */
+/** A deletion that releases many allocations takes several commits. Its releases are searched only this far back. */
 const DELETION_MS = HOUR_MS;
 
 type Searchable = Pick<History, 'search'>;

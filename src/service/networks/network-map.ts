@@ -165,7 +165,10 @@ function letterOf(values: readonly string[], value: string | undefined): string 
   return index < 0 ? '*' : String.fromCharCode(A + index);
 }
 
-/** Returns the smallest prefix of a large network that contains all of its allocations. Prefix lengths are tried in steps of 4 bits. */
+/**
+ * Returns the smallest prefix of a large network that contains all of its allocations and has at least `cells` addresses. Prefix lengths
+ * are tried in steps of 4 bits. A small or empty network is returned whole.
+ */
 function partInUse(network: Network, cells: number): Cidr {
   const { cidr, origin, assignable } = network;
   const { last } = assignable.space;

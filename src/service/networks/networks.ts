@@ -181,7 +181,7 @@ export class Networks {
   }
 
   /**
-   * Releases the expired leases in all networks, and returns a function that computes a network's statistics. Lists use it.
+   * Releases the expired leases in the visible networks, and returns a function that computes a network's statistics. Lists use it.
    *
    * @throws PoolError `forbidden` for a caller that is limited to one host, because the counts would include other hosts' allocations
    */

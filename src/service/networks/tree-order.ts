@@ -12,7 +12,7 @@ type MetadataField = 'account' | 'environment' | 'tier' | 'region' | 'site' | 'p
 
 const metadata = (field: MetadataField) => (block: Block) => block.settings.meta?.[field] ?? '';
 
-/** The fields that the tree can be sorted by. Containers have no counts, so by a count they sort below all networks. */
+/** The fields that the tree can be sorted by. Containers have no counts, so they get -1, which is less than any network's count. */
 const KEYS = {
   cidr: ({ cidr }) => (BigInt(cidr.family) << 128n) + cidr.base,
   name: ({ settings }) => settings.name ?? '',
@@ -39,7 +39,7 @@ type Order = keyof typeof KEYS | `-${keyof typeof KEYS}`;
 
 /**
  * Returns the first `count` entries of the tree in the given order; ties stay in address order. It discards other entries as it goes, so
- * that a first page never needs a sort of all networks.
+ * that the first page of a large tree needs no sort of all networks.
  *
  * @param list lists the tree, and may skip the networks for which `isNeeded` returns false
  */

@@ -5,7 +5,7 @@ import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
 import type { Core } from '../core/core.ts';
 
-/** Exports the complete state, from which an import restores it. */
+/** Exports the state in a form that an import can restore. Unlike a backup, an export has no tokens, tenants, or history. */
 export class Exports {
   readonly #reducers: Pick<Reducers, 'export'>;
   readonly #transactions: Transactions;
@@ -36,7 +36,8 @@ export class Exports {
   }
 
   /**
-   * Returns a predicate for the networks that a scope may see now. It keeps whole VRFs by name, because a VRF may have 100,000 networks.
+   * Returns a predicate for the networks that a scope may see now. For a VRF that is visible as a whole, it stores the VRF's name instead
+   * of the IDs of its networks, because there may be 100,000 of them.
    */
   #visibleNow(scope: Scope, now: number, vrf: string | undefined): ExportFilter['includes'] {
     const vrfs = this.#visibility.vrfs(scope, vrf);

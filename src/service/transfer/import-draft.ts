@@ -65,7 +65,7 @@ export class ImportDraft {
   /** The new networks and their allocations. */
   readonly #fresh = new AddressSpace();
   readonly #freshVisibility = new Visibility(this.#fresh);
-  /** The caller's scope without its limits. It is used for the new networks, because the caller may see all networks that it imports. */
+  /** The caller's scope without its limits to networks or a tenant. It is used for the new networks, all of which the caller may see. */
   readonly #freshScope: Scope;
   /** The lock keys of the rows so far: each row's owner, or its address if it has no owner. They detect duplicate rows. */
   readonly #subjects = new Set<LockKey>();
@@ -103,8 +103,8 @@ export class ImportDraft {
     const id = newId('net', random);
     decideAddNetwork(this.#fresh, id, spec, origin); // checks for conflicts with earlier rows
     const events = decideAddNetwork(pool, id, spec, origin);
-    // Make the draft's copy of the network active, so that it accepts the allocations in later rows. Those were made before the network got
-    // its current status.
+    // Make the draft's copy of the network active, so that it accepts the allocations in later rows even if the imported network is not
+    // active. Those allocations were made before the network got its current status.
     for (const event of events) this.#fresh.apply(event.type === 'network_added' ? activated(event) : event);
     this.events.push(...events);
     return 'new';
@@ -169,7 +169,8 @@ export class ImportDraft {
     try {
       return decide();
     } catch (error) {
-      // No other transaction is in flight, or the rehearsal has ruled that cause out. So a conflict means that an earlier row has the address or the MAC.
+      // No other transaction is in flight, or the rehearsal has ruled that cause out. So a conflict means that an earlier row has
+      // the address or the MAC.
       if (!(error instanceof PoolError) || error.code !== 'conflict') throw error;
       const { details } = error;
       if (details.field === 'mac') {

@@ -2,7 +2,7 @@
  * This folder moves state in and out of the service. `Imports`, in this file, takes two kinds of input: rows that are decided like ordinary
  * requests (import-draft.ts), and the records of an export, which are restored as they were (restore-draft.ts and restore-networks.ts).
  * Either way, a draft decides the rows while all networks are closed, and records each row's outcome in an `ImportReport`
- * (import-report.ts), before anything is committed. A dry run leaves the networks open; see rehearsal.ts.
+ * (import-report.ts), before anything is committed. A dry run normally leaves the networks open; see rehearsal.ts.
  *
  * exports.ts writes an export in the format of export-text.ts. backups.ts writes a backup, which also has tokens, tenants, and the history.
  */
@@ -65,7 +65,7 @@ interface Run<R> {
 
 /**
  * Imports the exports of other programs and of other ippool servers. Every row is decided before the first change, and nothing changes if
- * any row is refused.
+ * any row is refused then.
  *
  * A single server commits all rows or none. A cluster limits the size of a commit, so it imports part by part. If an error interrupts that,
  * repeating the import continues it, because rows that were already imported stay unchanged.
@@ -138,7 +138,7 @@ export class Imports {
     return { ...summary, withMac: run.withMac };
   }
 
-  /** Makes a dry run while the networks stay open. Only if that is inconclusive, the dry run is repeated like a real import. */
+  /** Makes a dry run while the networks stay open. If that is inconclusive, it repeats the dry run with all networks closed. */
   async #rehearse<R, T>(run: Run<R>, decide: (draft: Draft<R>) => Promise<Decision<T>>): Promise<T> {
     try {
       return await this.#options.transactions.rehearse(run.scope, (origin) => decide(run.draftOf(origin)));

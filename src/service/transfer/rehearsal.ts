@@ -16,14 +16,14 @@ interface Search {
 }
 
 /**
- * Keeps the rows of a dry run from each other's addresses and MACs in existing networks. A real import earmarks them instead. A dry run
- * must not, because its networks stay open, and an earmark would keep the address from a VM that starts meanwhile.
+ * Prevents two rows of a dry run from getting the same address or MAC in an existing network. A real import uses earmarks for that. A dry
+ * run must not, because its networks stay open, and an earmark would keep the address from a VM that starts meanwhile.
  */
 export class Rehearsal {
   readonly #taken = new TakenAddresses();
   /** The VM of each MAC that must be unique, by network and MAC. */
   readonly #vms = new Map<string, string>();
-  /** There is one for each network, pool, and size, because a small allocation may fit where a large one did not. */
+  /** A separate search for each network, pool, and size, because a small allocation may fit where a large one did not. */
   readonly #searches = new Map<string, Search>();
 
   /**
@@ -61,7 +61,7 @@ export class Rehearsal {
     const end = this.#taken.endIn(network, event);
     if (event.requested) {
       if (end === undefined) return true;
-      // Without `ip`, the allocator has chosen a reserved, sticky, or cooling address, and only it knows the next best.
+      // The row names no address, so the allocator has chosen a reserved, sticky, or cooling one. Its next choice cannot be predicted here.
       if (ip === undefined) throw new InconclusiveRehearsal();
       throw new PoolError('conflict', `ip ${ip} is in an earlier row`, { field: 'ip' });
     }
@@ -80,13 +80,13 @@ export class Rehearsal {
     const other = this.#vms.get(key);
     if (other === undefined) this.#vms.set(key, vm_id);
     if (other === undefined || isSameVm(other, vm_id)) return;
-    // An update may keep a MAC that its allocation shares with another VM.
+    // For an update, the duplicate may be no conflict: an allocation may keep a MAC that it already shares with another VM.
     if (event.type === 'ip_updated') throw new InconclusiveRehearsal();
     throw new PoolError('conflict', `mac ${mac} is in an earlier row`, { field: 'mac', mac, vm_id: other });
   }
 }
 
-/** The allocator reports a conflict only with a request in flight, whose outcome is not known yet. */
+/** Runs a decision, and treats a conflict as inconclusive. The conflict is with a request in flight, whose outcome is not known yet. */
 function withoutConflict(decide: () => PoolEvent[]): PoolEvent[] {
   try {
     return decide();

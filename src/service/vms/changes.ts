@@ -86,11 +86,11 @@ export class VmChanges {
   }
 
   /**
-   * Allocates the declared addresses that the VM lacks, and releases nothing. It does not enforce a token's limit to a host; `prepare`
-   * must.
+   * Allocates the declared addresses that the VM lacks, and releases nothing. It does not check that a host's token stays within its own
+   * host; `prepare` must do that.
    *
-   * @param prepare called once, on the latest state. It returns a function, called for each attempt, that enforces the limits of a
-   *   host's token
+   * @param prepare called once, on the latest state. It returns a function that is called for each attempt, enforces the limits of a
+   *   host's token, and returns the declaration
    * @throws PoolError as {@link declare}
    */
   add(scope: Scope, prepare: () => Promise<() => Declaration>, assurances: Assurances): Promise<DeclarationResult> {

@@ -149,7 +149,7 @@ export class VmDirectory {
       const first = allocations.find((located) => isAt(located, named, host));
       return first?.allocation.vm_id === vmId ? { first, allocations } : undefined;
     };
-    // A VM may have its name or its host in any visible network, so a window is valid only for the same networks.
+    // Include the visible networks in the query that identifies a window, because a VM's name or host may come from any of them.
     const visible = this.#visibility.ordered(scope, vrf).map(({ sequence }) => sequence);
     const sorting: VmSorting = {
       query: JSON.stringify([sort, host, named?.id, scope.host, vrf, visible]),
@@ -170,7 +170,7 @@ export class VmDirectory {
       for (let start = 0; start < vms.length; start += SLICE) {
         if (start > 0) await slicer.pause();
         yield vms.slice(start, start + SLICE).flatMap(({ key, entry: vmId }) => {
-          const entry = matchOf(vmId); // Its lease may have expired, which changes nothing until it is released.
+          const entry = matchOf(vmId); // Check again: the window does not notice an expired lease until it is released.
           return entry ? [{ key, entry }] : [];
         });
       }

@@ -191,8 +191,8 @@ export class GuestWarnings {
   }
 
   /**
-   * Whether DHCP may serve a network on a host. If the host has no agent, `serve --dnsmasq` is assumed to serve any network with unique
-   * MACs.
+   * Whether DHCP may serve a network on a host. If the host has no agent, `serve --dnsmasq` is assumed to serve every network that is
+   * meant for DHCP and that dnsmasq can serve.
    */
   #hasDhcp(host: string, network: Network): boolean {
     const { hosts } = this.#options;

@@ -27,7 +27,10 @@ interface Moved {
   readonly from: string | undefined;
 }
 
-/** Assigns a VM to another host, and changes nothing else. If the former host is alive, the agent guard holds the VM's addresses for it. */
+/**
+ * Assigns a VM to another host, and ends a pending migration. The VM keeps its addresses. If the former host is alive, the agent guard
+ * holds them for that host.
+ */
 export class VmMoves {
   readonly #options: VmOptions;
 

@@ -15,7 +15,10 @@ export interface VmPlacement {
   /** The host of each declared address. */
   readonly host: string | null;
   readonly migrating_to: string | null;
-  /** The epoch of each new address. It is inherited from the VM, whose epoch would otherwise fall when the older addresses are released. */
+  /**
+   * The epoch of each new address. Unless the declaration sets one, it is the epoch of the VM's latest start, which would otherwise be lost
+   * when the older addresses are released.
+   */
   readonly epoch: number | undefined;
   /** Whether the declaration reports a host; otherwise, existing addresses keep theirs. */
   readonly isReported: boolean;

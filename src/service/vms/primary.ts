@@ -20,7 +20,7 @@ function isMarkedPrimary({ allocation }: LocatedAllocation): boolean {
  * Whether the address of a slot is marked as primary after a declaration.
  *
  * @param slots all slots of the declaration
- * @param released the allocations that it releases; a new address inherits the mark from a released one of its NIC and family
+ * @param released the allocations that the declaration releases; a new address inherits the mark from one with the same NIC and family
  */
 export function isPrimarySlot(slot: Slot, slots: readonly Slot[], released: readonly LocatedAllocation[]): boolean {
   const { nic } = slot;

@@ -13,8 +13,8 @@ interface Reallocation extends Pick<AllocationSpec, 'owner' | 'count' | 'pool' |
 }
 
 /**
- * Allocates an address with all attributes of an earlier allocation, under the same rules as any requested address. It may lie outside
- * the ranges.
+ * Allocates an address with the attributes of an earlier allocation, except `missing_since`. The usual rules for a requested address apply,
+ * but the address may lie outside the network's ranges.
  *
  * @throws PoolError as {@link decideAllocate}
  */

@@ -90,7 +90,7 @@ class Window {
     });
   }
 
-  /** Stops following changes. A request that is already reading the window still gets the state of its own start. */
+  /** Stops following changes. A request that is already reading the window still sees the changes from before it began. */
   close(): void {
     this.isOpen = false;
     this.#unwatch();

@@ -37,7 +37,7 @@ export function configurationLink({ hosts, visibility }: Sources, scope: Scope, 
     if (problem !== undefined) return brokenBy(scope, problem, 'The guest cannot be served');
   }
   if (!isEmpty) return undefined;
-  // A clone can have the name of its template.
+  // Prefer guests that are not templates, because a clone can have the name of its template.
   const others = guests.filter((guest) => guest.skipped !== 'template');
   for (const guest of others.length > 0 ? others : guests) {
     const reason = guest.skipped ?? guest.left_out;

@@ -38,7 +38,7 @@ export interface SeenDevices {
   straysOf(network: Network, mac: string): AgentSighting[];
 }
 
-/** Names the device with a MAC, as the subject of a sentence. A limited token learns nothing about other VMs. */
+/** Names the device with a MAC, as the subject of a sentence. For a limited token, it reveals neither the VM nor the MAC. */
 export function describeDevice({ scope, network }: WhySubject, mac: string): string {
   return isLimited(scope) ? 'Another device' : `${vmWithMac(network, mac) ?? 'Another device'} (${mac})`;
 }

@@ -1,4 +1,4 @@
-// The links that follow from the pool alone: whether an address has a MAC, and a host whose agent serves it.
+// Checks the `mac` and `host` links: whether an address has a MAC, and a host whose agent serves it.
 import { isWithinEdits } from '../../api/edit-distance.ts';
 import { command, vrfFlagOf } from '../core/remedy.ts';
 import { isLimited } from '../core/scope.ts';

@@ -26,14 +26,14 @@ export function latestRefusal(hosts: HostTable, scope: Scope, vm: Vm): HostRefus
       addresses.some(
         ({ network, allocation }) => macs.includes(allocation.attributes.mac ?? '') && hosts.serves(host, network.id),
       );
-    // Another tenant may have a VM with the same ID.
+    // For a limited token, the ID alone is not enough, because another tenant may have a VM with the same ID.
     if (isLimited(scope)) return hasId && (scope.host === undefined ? hasMac() : scope.host === host);
     return hasId || hasMac();
   };
   return latest(hosts, scope, matches, hasDomain || isLimited(scope) ? ids : undefined);
 }
 
-/** Finds a refusal by host name or MAC. A VM that was refused its first address is not in the pool, so it cannot be found there. */
+/** Finds a refusal by host name or MAC. This is for a VM that was refused its first address, and so is not in the pool. */
 export function refusalNamed(hosts: HostTable, scope: Scope, text: string): HostRefusal | undefined {
   if (isLimited(scope)) return undefined;
   const mac = readMac(text) ?? '';
