@@ -22,7 +22,8 @@ export class AddressBook {
   readonly #saving = new Mutex();
   #names: ServedNames;
   /**
-   * The VMs that use each address. An address has several users only while a guest still uses it after the pool has given it to another VM.
+   * The VMs that use each address. There can be several, for example while a guest still has an address that the pool has given to another
+   * VM.
    */
   readonly #users = new Map<string, Map<string, VmRecord>>();
   #isSaved = true;

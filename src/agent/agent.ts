@@ -162,7 +162,8 @@ export class Agent {
   }
 
   /**
-   * Starts the agent, and resolves when dnsmasq's files are up to date with the service, or with the cache if the service is unreachable.
+   * Starts the agent, and resolves when dnsmasq's files are up to date with the service. If the service is unreachable or slow, the files
+   * are written from the cache instead, or left alone if there is no cache.
    *
    * @throws PoolError `usage`, `data_locked`, `data_io` if a folder cannot be used
    */

@@ -30,7 +30,8 @@ export class Claims {
   }
 
   /**
-   * Claims the VMs that run here although a restored backup places them elsewhere. It never throws; the next call retries failed claims.
+   * Claims the VMs that started here without the service, and that a restored backup places elsewhere. It never throws; the next call
+   * retries failed claims.
    */
   async afterRestore(): Promise<void> {
     const { host, records, running } = this.#options;
@@ -46,7 +47,7 @@ export class Claims {
    * Claims one VM. It never throws.
    *
    * @param startedAt milliseconds since 1970
-   * @returns false if the claim must be repeated, because the hypervisor or the service has not answered
+   * @returns false if the claim must be repeated, for example because the hypervisor or the service has not answered
    */
   async claim(record: VmRecord, startedAt: number): Promise<boolean> {
     const { hosts, host, running, starts, log } = this.#options;

@@ -8,7 +8,7 @@ import { CONFLICT } from './refusals.ts';
 
 /** How long one node may take to respond: twice as long as a node waits for its store. Milliseconds. */
 const ATTEMPT_MS = 5000;
-/** How often, and after what pause, a request is repeated while etcd may be electing a new leader because a node has failed. */
+/** How many rounds of attempts a request gets while etcd may be electing a new leader, and the pause between them in milliseconds. */
 const [ELECTION_ROUNDS, ELECTION_PAUSE_MS] = [6, 1000] as const;
 /**
  * How often an agent checks whether a preferred node is ready again, in milliseconds. Each host waits one to two times this long, depending

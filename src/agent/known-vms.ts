@@ -76,7 +76,7 @@ interface KnownVmsOptions {
 
 /**
  * Keeps the records in step with what the hypervisor reports about its VMs. The calls for one VM take effect in their order. They ignore
- * unknown VMs, and work without the service, which learns of them later.
+ * VMs without a record, and work without the service, which learns of them later.
  */
 export class KnownVms {
   readonly #records: Records;
@@ -121,7 +121,7 @@ export class KnownVms {
     await this.#tell(id);
   }
 
-  /** Notes that a VM runs here. A migration to this host is complete. */
+  /** Notes that a VM runs here. This completes a migration to this host. */
   async running(id: string): Promise<void> {
     await this.#change(id, asRunning);
     await this.#tell(id);

@@ -58,7 +58,10 @@ export class Ownership {
     this.#set(false);
   }
 
-  /** Records whether the service accepts this machine as the host, or refuses it. A failed write is retried after the next report. */
+  /**
+   * Records whether the service accepts this machine as the host, or refuses it. A refusal is ignored while {@link isVouched} is true. A
+   * failed write is retried after the next report.
+   */
   async decide({ isRefused }: Pick<CacheOwner, 'isRefused'>): Promise<void> {
     if (isRefused && this.#isVouched) return;
     this.#isVouched = false;

@@ -10,7 +10,7 @@ export interface Peers {
    * and reconciling the VMs that started from shared files.
    */
   readonly cleanedAfter: string | undefined;
-  /** Called after each report. @param states undefined if the service does not keep track of peers */
+  /** Called after each successful report. @param states undefined if the service does not keep track of peers */
   onReport(states: PeerStates | undefined, restoredAt?: string): void;
   /**
    * Stops peers from starting a VM with the addresses that it has lost. The agent calls it with the VM's lock, before it confirms any of

@@ -42,7 +42,7 @@ const CONCURRENCY = 16;
 interface Disagreement {
   /** Undefined while the agent only waits for the hypervisor, whose failures are reported elsewhere. */
   readonly problem?: string;
-  /** The addresses that the service has not accepted. It is undefined if the service has not answered. */
+  /** The addresses that the service has not accepted. It is undefined if the attempt has failed, or waits for the hypervisor. */
   readonly disputed?: readonly Remembered[];
 }
 
@@ -157,7 +157,8 @@ export class ServiceReconciler {
   /**
    * Fetches the service's view of a VM, sends this host's changes, and confirms the holds that are no longer needed.
    *
-   * @returns a disagreement if the service does not accept an address that a guest here may have
+   * @returns a disagreement if the service does not accept an address that a guest here may have, or an empty one while the agent waits for
+   * the hypervisor
    */
   async #settle(before: VmRecord): Promise<Disagreement | undefined> {
     const { hosts, host, book, records, reporter, running } = this.#options;

@@ -67,7 +67,7 @@ export interface VmRecord {
   readonly lastRun?: readonly Remembered[] | undefined;
   /** The host name that the hypervisor reported last. */
   readonly hostname?: string | undefined;
-  /** Whether only the service can let the VM start here again, because its guest has migrated away or its release was requested. */
+  /** Whether the VM must not start from the cache, because its guest has migrated away or its release was requested. */
   readonly hasDeparted?: true | undefined;
   /** Whether the guest has stopped here for a reason that is not known yet, and may therefore have migrated away. */
   readonly isStopUnexplained?: true | undefined;
@@ -77,7 +77,7 @@ export interface VmRecord {
   readonly isFromBackup?: true | undefined;
   /** The boot ID of the host when the VM was last seen running without a definition. Such a domain cannot outlive that boot. */
   readonly transientInBoot?: string | undefined;
-  /** Whether the VM keeps its addresses although the hypervisor lacks it. */
+  /** Whether the VM keeps its addresses although the hypervisor lacks it; set only on Proxmox. */
   readonly isMissing?: true | undefined;
   /** Whether its last start here was forced. */
   readonly isForced?: true | undefined;

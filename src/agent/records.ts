@@ -123,8 +123,8 @@ export class Records {
   }
 
   /**
-   * Like {@link putDurably}, but a record that cannot be written still takes effect, except for its new addresses. Those take effect once
-   * {@link saveAgain} succeeds.
+   * Like {@link putDurably}, but a record that cannot be written still takes effect, except for its new guarded addresses (see `addedOf`).
+   * Those take effect once {@link saveAgain} succeeds.
    *
    * @throws PoolError `data_io`, only while the agent is replacing a lost cache
    */

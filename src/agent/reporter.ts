@@ -97,7 +97,11 @@ export class Reporter {
     return this.#next;
   }
 
-  /** Sends a report if this host or a guest may have a new address, which the service might otherwise give to a VM. @throws as {@link report} */
+  /**
+   * Sends a report if this host or a guest may have a new address, which the service might otherwise give to a VM.
+   *
+   * @throws as {@link report}
+   */
   async reportNewAddresses(): Promise<void> {
     if (this.hasNewInventory || this.#options.ownAddresses().some((ip) => !this.#addresses.includes(ip)))
       await this.report();

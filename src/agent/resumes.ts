@@ -60,7 +60,8 @@ function mayHaveMissedSave(record: VmRecord): boolean {
  */
 export function refuseLostAddress(record: VmRecord, resumes: boolean | undefined, book: AddressBook): void {
   for (const image of record.images.filter((each) => resumes !== false || !isSaved(each))) {
-    // Skip networks that this host no longer serves, because the service sends it no allocations or holds for them.
+    // Skip addresses in networks that this host no longer serves. The service reports neither allocations nor holds for those networks, so
+    // their addresses would look lost.
     const ip = image.addresses.find((address) => book.includes(address) && !isProtected(record, address))?.ip;
     if (ip !== undefined) throw new PoolError('address_mismatch', lostText(image, ip), { ip });
   }

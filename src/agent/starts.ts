@@ -53,7 +53,7 @@ const STORE_WAIT_MS = 6000;
 
 export interface Served {
   readonly vm: Vm;
-  /** Whether the service was not available. */
+  /** Whether the service has not confirmed the start, because it was unavailable or a forced start overrode an error. */
   readonly isCached: boolean;
   /** Why the guest's first DHCP request will fail, with the remedy. Its addresses stay allocated. */
   readonly failure?: string | undefined;
@@ -246,8 +246,8 @@ export class Starts {
   }
 
   /**
-   * Stores the record of a start. New or borrowed addresses must be on disk before a guest gets them. Any other start may proceed even if
-   * the write fails.
+   * Stores the record of a start. Borrowed addresses and new guarded ones (see {@link addedOf}) must be on disk before a guest gets them.
+   * Any other start may proceed even if the write fails.
    */
   #store(record: VmRecord, before: VmRecord): Promise<VmRecord> {
     const { records } = this.#options;
@@ -331,7 +331,7 @@ export class Starts {
       return hosts.declareVm(host, before.id, request, { epoch });
     };
     // The service refuses a request with an outdated epoch, because it may be an old request that was delayed. This request is current,
-    // since a hook is still waiting for it, so retry it with the current epoch.
+    // since its caller is still waiting for it, so retry it with the current epoch.
     const catchUp = (error: unknown, attempt: number) => {
       const current = currentEpochOf(error);
       if (current === undefined || attempt === ATTEMPTS || isLate?.()) return undefined;

@@ -23,7 +23,7 @@ export interface AgentStatus {
   readonly host: string;
   /** The version of ippool. Agents of the first releases report none. */
   readonly version?: string;
-  /** The URL of the service, or of the node in use if there are several. */
+  /** The URL of the service, or of the node in use if the settings have a list of nodes. */
   readonly server: string;
   readonly is_connected: boolean;
   /** The problems of the state folder, the connection, and the VMs, each with its remedy. */

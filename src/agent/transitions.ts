@@ -232,7 +232,7 @@ export function withEpochOfRunningGuest(record: VmRecord, restored: HostVm): VmR
   return { ...record, epoch: record.epoch + 1 };
 }
 
-/** Raises the epoch to that of the view. */
+/** Raises the epoch to that of the view, unless the view has no NICs. */
 export function withEpochOfView(record: VmRecord): VmRecord {
   const { epoch, view } = record;
   return { ...record, epoch: Math.max(epoch, view.vm.nics.length > 0 ? (view.epoch ?? 0) : 0) };

@@ -41,8 +41,8 @@ export function zoneIdOf({ dnsmasq }: Binding): string {
 }
 
 /**
- * Keeps the rules in the kernel in step with the records and ports of the guests. No method throws: if nft fails, the table is removed,
- * so that all traffic passes. The table outlives the agent.
+ * Keeps the rules in the kernel in step with the records and ports of the guests. No method throws: if a write fails, the filter tries to
+ * remove the table, so that all traffic passes. The table outlives the agent.
  */
 export class PortFilter {
   /** Asks the hypervisor for its ports again, if they can change without an event. */
@@ -56,7 +56,7 @@ export class PortFilter {
    * The VMs' records. This copy is updated before the one in ../records.ts, so that an address passes the filter before dnsmasq offers it.
    */
   readonly #records = new Map<string, VmRecord>();
-  /** The ports, by name. `#rules` has the same keys. */
+  /** The ports, by name. `#rules` has an entry for each of them that is filtered. */
   readonly #ports = new Map<string, FilteredPort>();
   readonly #rules = new Map<string, PortRules>();
   #zones: ReadonlyMap<string, FilterZone> = new Map();
@@ -103,8 +103,8 @@ export class PortFilter {
   }
 
   /**
-   * Resolves when the rules of the VM's ports match its new record. Other ports are checked against the VM's new MACs only after the next
-   * {@link takeUses}.
+   * Resolves when the rules of the VM's ports match its new record, or after a time limit. Other ports are checked against the VM's new
+   * MACs only after the next {@link takeUses} or {@link refresh}.
    */
   async setRecord(record: VmRecord): Promise<void> {
     if (isEmptyRecord(record)) this.#records.delete(record.id);

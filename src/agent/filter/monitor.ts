@@ -96,8 +96,8 @@ export class FilterMonitor {
   }
 
   /**
-   * Reports misused addresses that were not blocked to the service as sightings. This applies only to bindings with `observe`, because only
-   * there does the agent notice when an address is no longer used.
+   * Reports misused addresses to the service as sightings, unless the filter has blocked them. This applies only to bindings with
+   * `observe`, because only there does the agent notice when an address is no longer used.
    */
   #reportSightings(findings: readonly FilterFinding[]): void {
     const { hosts, host, book, log } = this.#options;

@@ -97,9 +97,9 @@ export function parseUses(listing: string, kind: PortUse['kind']): PortUse[] {
 /**
  * Returns the sets and the chain of a zone. Some rules need an explanation:
  *
- * Fragments are accepted early, because Linux 6.1 would read their payload as port numbers. `meta protocol` is needed because nft would
- * otherwise compare the Ethernet type, which differs in VLAN 0. DHCP requests are accepted from any address, because a client may try to
- * renew an address that it has lost.
+ * Fragments after the first are accepted early, because Linux 6.1 would read their payload as port numbers. `meta protocol` is needed
+ * because nft would otherwise compare the Ethernet type, which differs in VLAN 0. DHCP requests are accepted from any address, because a
+ * client may try to renew an address that it has lost.
  */
 function zoneText({ id }: FilterZone): string {
   return `set ${id}_macs { type ether_addr; }

@@ -43,7 +43,8 @@ export class AddressProbes {
   }
 
   /**
-   * Adds the known answers, and sends the probes that are due. An address without any lease is left out until its first probe has ended.
+   * Adds the known answers, and sends the probes that are due. An address that needs a probe is left out until the first one has ended,
+   * unless it has a current lease or a lease from another DHCP server.
    *
    * @param now milliseconds since 1970
    */

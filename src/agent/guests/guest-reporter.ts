@@ -51,7 +51,7 @@ export class GuestReporter {
   readonly #states = new GuestStates();
   readonly #rounds = new Mutex();
   readonly #answers: AddressProbes;
-  /** Undefined if the agent has no right to use nftables. */
+  /** Undefined unless a binding uses nftables. */
   readonly #acks: DhcpAcks | undefined;
   #refusals: readonly (Omit<RefusedStart, 'age'> & { readonly at: number })[] = [];
   /** The addresses and faults that were last sent to the service, as JSON, and the time of the last full report. */

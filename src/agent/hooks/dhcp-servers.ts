@@ -7,7 +7,7 @@ import { STATE_FILES } from '../state-folder.ts';
 
 /**
  * Tells the hooks where each dnsmasq is: one line with the folder of its DHCP entries, and one with its pid file. They need that to
- * withdraw the floating addresses of a VM that is forced to start while the agent is down.
+ * withdraw the floating and expiring addresses of a VM that is forced to start while the agent is down.
  */
 export function listDhcpServers({ state_dir, bindings }: AgentSettings, log: DnsmasqLog): void {
   const path = join(state_dir, STATE_FILES.dhcpServers);

@@ -20,7 +20,10 @@ const GENERAL_RISK = 'it may get no address, or use one that another guest has';
 
 /** The hypervisor's terms for the commands that a refusal recommends. */
 export interface HypervisorTerms {
-  /** The VM's argument for `ippool force`. It is undefined for an incoming migration, whose guest keeps running on its source. */
+  /**
+   * The VM's argument for `ippool force`. It is undefined if a refusal should not recommend that command, as for an incoming migration,
+   * whose guest keeps running on its source.
+   */
   readonly vm: string | undefined;
   /** The verb that deletes a VM. */
   readonly remove: string;

@@ -67,8 +67,8 @@ async function answer(request: IncomingMessage, routes: Routes): Promise<[status
 }
 
 /**
- * Whether the hook has given up, as it does while the agent is paused. Its request is then outdated: a forced start would take the VM from a
- * host that has started it since. A hook that gets no answer leaves a note about any start or stop instead.
+ * Whether the hook has given up, as it does while the agent is paused. Its request is then outdated: a forced start would take the VM from
+ * a host that has started it since. A hook that gets no answer leaves a note about a forced start or a stop instead.
  */
 async function hasHungUp({ socket }: IncomingMessage): Promise<boolean> {
   // A closed connection is noticed only after the request has been read, so let the event loop poll for I/O once more.

@@ -43,7 +43,7 @@ export class DomainDeletions {
     this.#last = this.#last.then(() => this.#releaseMissing()).catch(() => undefined);
   }
 
-  /** Call it for a stop that deletes a transient domain. */
+  /** Call it for a stop that would delete the domain if it is transient. */
   stopped(uuid: string): void {
     this.#evidence.set(uuid, { event: this.#evidence.get(uuid)?.event === 'undefined' ? 'undefined' : 'stopped' });
   }

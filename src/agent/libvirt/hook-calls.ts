@@ -10,7 +10,7 @@ import { refusesStart } from '../refusals.ts';
 import { domainPortsOf, localVmOf } from './nics.ts';
 
 /*
- * The order in which libvirt calls its hooks (qemu_process.c and qemu_migration.c). Only the capitalized ones reach the agent.
+ * The order in which libvirt calls its hooks (qemu_process.c and qemu_migration.c). The capitalized ones reach the agent.
  *
  *     start, revert                  PREPARE  PORT-CREATED…  start  started
  *     restore             RESTORE    PREPARE  PORT-CREATED…  start  started

@@ -172,7 +172,7 @@ export class LibvirtReconciler {
     return state === 'stopped' && isMoving && images.length === 0;
   }
 
-  /** The steps for a VM that is neither defined nor running. Unless its deletion was seen, it keeps its addresses and its images. */
+  /** The steps for a VM that is neither defined nor running. They release it only if its deletion was seen, or it is migrating away. */
   *#absenceSteps(id: string, inspection: VmInspection): Steps {
     const agent = this.#agent;
     const known = agent.vms.get(id);

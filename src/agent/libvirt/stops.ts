@@ -17,7 +17,10 @@ export class Stops {
   readonly #agent: Agent;
   readonly #deletions: DomainDeletions;
   readonly #missed: MissedStops;
-  /** The domains that have passed `prepare` and have had no event since. If one of them stops, its guest has never run. */
+  /**
+   * The domains that have reached `restore` or `prepare`, and for which no event has shown a guest since. If one of them stops, its guest
+   * has never run.
+   */
   readonly #starting = new Set<string>();
   #isWatching = false;
   #booted: Promise<void> | undefined;

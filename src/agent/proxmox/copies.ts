@@ -4,7 +4,10 @@ import type { ProxmoxCluster } from './cluster.ts';
 import { guestLabelOf, isTemplate, uuidOf, type VmConfig } from './config.ts';
 import type { ProxmoxGuests } from './guests.ts';
 
-/** Maps each VMID to the other files with the same ID, or with the same MAC on the same bridge. Guests without a copy are left out. */
+/**
+ * Maps each VMID to the other files with the same ID, or with the same MAC on the same bridge. Templates, and guests without a bound NIC or
+ * without a copy, are left out.
+ */
 export function findCopies({ vms }: ProxmoxCluster, guests: ProxmoxGuests): Map<string, VmConfig[]> {
   const users = new SetMap<string, VmConfig>();
   const marked = vms.map((config) => {

@@ -41,7 +41,7 @@ export class ProxmoxGuests {
   readonly #agent: Agent;
   readonly #files: ProxmoxFiles;
   readonly #takeovers: ProxmoxTakeovers;
-  /** The offers of other nodes (see takeovers.ts), by guest ID. The value is undefined if the offer's content was not needed. */
+  /** The offers of other nodes (see takeovers.ts), by guest ID. The value is undefined if the offer was not needed or not understood. */
   #offers: ReadonlyMap<string, GuestOffer | undefined> = new Map();
 
   constructor(agent: Agent, files: ProxmoxFiles, takeovers: ProxmoxTakeovers) {

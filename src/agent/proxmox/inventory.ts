@@ -23,7 +23,7 @@ interface Served {
 export class InventoryReporter {
   readonly #agent: Agent;
   readonly #served: Served;
-  /** The guests, by VMID. `#problems` has the same keys. */
+  /** The guests, by VMID. `#problems` is keyed by VMID too. */
   #guests: ReadonlyMap<string, ConfiguredGuest> = new Map();
   #problems: ReadonlyMap<string, string> = new Map();
   #firstOmitted: ConfiguredGuest | undefined;

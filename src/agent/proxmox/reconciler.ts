@@ -24,7 +24,7 @@ import { PollSchedule } from './schedule.ts';
 const MAX_DESTROYED_TOGETHER = 2;
 /** How many guests are admitted at once. */
 const BATCH = 16;
-/** A pass that had problems is repeated after this many polls. */
+/** A pass that had problems is repeated after at most this many polls. */
 const RETRY_POLLS = 30;
 
 /** A guest of this node that lacks addresses. */
@@ -47,7 +47,10 @@ export class ProxmoxReconciler {
   readonly #steps: GuestSteps;
   readonly #schedule = new PollSchedule();
   #problems: string[] = [];
-  /** The records that a pass has left unchanged, each with the options and number of processes that it saw. Later passes skip them. */
+  /**
+   * The records that a pass has left unchanged, each with the options and number of processes that it saw. Later passes skip most steps for
+   * them.
+   */
   readonly #settled = new WeakMap<VmRecord, { readonly options: object; readonly processes: number }>();
 
   constructor(agent: Agent, hooks: ProxmoxHookCalls, files: ProxmoxFiles) {
@@ -63,7 +66,7 @@ export class ProxmoxReconciler {
    * Compares all guests with the agent's records once.
    *
    * @returns the problems of individual VMs
-   * @throws Error if the files cannot be trusted; nothing has been changed then
+   * @throws Error if the files cannot be read, or this node has no quorum
    */
   pass(): Promise<string[]> {
     return this.#mutex.runExclusive(() => {
@@ -153,7 +156,10 @@ export class ProxmoxReconciler {
     return [...problems, ...inventory.problems];
   }
 
-  /** Lets later passes skip a guest. This applies only in the usual case, where its steps depend only on its file, process, and record. */
+  /**
+   * Lets later passes skip most steps for a guest. This applies only in the usual case, where its steps depend only on its file, process,
+   * and record.
+   */
   #noteSettled(before: VmRecord | undefined, { cluster, configs: [config, twin], processes }: GuestObservation): void {
     const { records, settings, isConnected } = this.#agent;
     const record = before && records.find(before.id);

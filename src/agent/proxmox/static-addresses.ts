@@ -65,8 +65,8 @@ export async function withStaticAddresses<T>(
 }
 
 /**
- * Refuses a guest whose static address another running guest is configured with. The service may know that the address is allocated to this
- * guest, but not that the other guest is using it.
+ * Refuses a guest if another running guest is configured with the same static address. The service may know that the address is allocated
+ * to this guest, but not that the other guest is using it.
  *
  * @param running returns the VMIDs that run in the cluster
  * @throws Error if this node has no record that the address is the guest's, and such a guest runs

@@ -38,7 +38,9 @@ export class ProxmoxTakeovers implements Peers {
   #areNamesReported = false;
   /** Undefined if the service does not keep track of peers. */
   #states: PeerStates | undefined;
-  /** Whether the files of dead peers may have to be removed. It is done once after each report, because a peer can return at any time. */
+  /**
+   * Whether the files of dead peers may have to be removed. Each report triggers only one cleanup, because a peer can return at any time.
+   */
   #isCleanupDue = false;
   #restoredAt: string | undefined;
   /** A cache of this node's offers by UUID, with undefined for an offer that has not been read yet. No safety check relies on it. */
@@ -128,12 +130,12 @@ export class ProxmoxTakeovers implements Peers {
     return { view: offer.view, claim, lender: this.#hostOf(newest.node, cluster) };
   }
 
-  /** The VMIDs with this UUID that have started from an offer on other nodes. The service may not know of those starts. */
+  /** The VMIDs with this UUID that have started on other nodes from an offer. The service may not know of those starts. */
   async claimants(id: string, cluster: ProxmoxMembership): Promise<string[]> {
     return vmidsOf(await this.#find(othersOf(cluster), 'claim', id));
   }
 
-  /** Whether a VM has started from an offer on this node. */
+  /** Whether a VM has started on this node from an offer. */
   async hasClaimed(id: string, vmid: string, { node }: ProxmoxMembership): Promise<boolean> {
     const [claim] = await this.#find([node], 'claim', id);
     return claim?.content?.vmid === vmid && this.#agent.vms.get(id)?.isBorrowed === true;

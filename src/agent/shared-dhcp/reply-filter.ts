@@ -62,7 +62,7 @@ export class ReplyFilter {
     await this.#mutex.waitForUnlock();
   }
 
-  /** Resolves when the rules cover the NICs of a changed VM, whose guest may be about to ask for its address. */
+  /** Waits a limited time until the rules cover the NICs of a changed VM, whose guest may be about to ask for its address. */
   async admit(record: VmRecord): Promise<void> {
     const entries = this.#segments.flatMap((segment) => this.#entriesOf([record], segment));
     // A write that is under way may be removing one of these NICs.

@@ -15,7 +15,7 @@ const PROXMOX_PORT = /^(?:fwpr\d+p|veth\d+i)\d+$/;
 export interface Neighbor {
   readonly ip: string;
   readonly device: string;
-  /** Undefined unless a device has answered. */
+  /** Undefined unless the entry was learned from the wire. */
   readonly mac: string | undefined;
   /** As in ip-neighbour(8), such as `REACHABLE`. */
   readonly state: string;

@@ -8,7 +8,7 @@ import { attachmentTo } from './probe.ts';
 
 export type ObservedSegment = Pick<Segment, 'binding' | 'vrf' | 'networks' | 'leases'>;
 
-/** A sighting of any age. The age of a lease is infinite until the lease is seen being renewed. */
+/** A sighting of any age. The age of a lease is infinite until the lease is seen being granted or renewed. */
 export interface WireEvidence extends Seen {
   /** Whether the kernel considers the entry reachable, in which case a probe would not make it send a request. */
   readonly isTrusted?: boolean;
