@@ -30,8 +30,8 @@ export interface DnsmasqEntriesOptions {
 }
 
 /**
- * Decides what dnsmasq serves: the single addresses of those networks of one VRF that enforce unique MACs. Within a VRF, no two
- * networks overlap.
+ * Decides what dnsmasq serves: single addresses in those networks of one VRF that enforce unique MACs and have no per-VM subnets. It is
+ * limited to one VRF because the networks of different VRFs may overlap.
  */
 export class DnsmasqEntries {
   readonly #options: DnsmasqEntriesOptions;
@@ -111,7 +111,7 @@ export class DnsmasqEntries {
     this.#files.replace([...this.#subnets.values()], entries);
   }
 
-  /** Updates the address of an event, and the other addresses that may take its place or give way to it. */
+  /** Updates the entry for an event's address and, during a renumbering, the entry for its owner's address in the other network. */
   #follow(event: AddressEvent): void {
     const network = this.#options.pool.find(event.network);
     if (!network || !this.#subnets.has(network)) return;

@@ -63,7 +63,7 @@ export class DnsmasqSync implements LocalDhcp {
     const before = () => {
       this.#entries.update();
       this.#logNetworks();
-      // Every request triggers a sync, so concurrent requests share one read of the network interfaces.
+      // Queue at most one run of `#reserve`, so that the syncs of concurrent requests share one read of the network interfaces.
       if (!this.#isReserveQueued) this.#reserving = this.#reserving.then(() => this.#reserve());
       this.#isReserveQueued = true;
       this.#updateGaps(); // a request whose wait times out needs the gaps too

@@ -4,7 +4,7 @@ import type { DriftRecords } from '../../drift/records/records.ts';
 import type { ProposalTable } from '../../drift/proposals/table.ts';
 import type { ProviderConnections } from './discovery/connections.ts';
 
-/** The dependencies that the folders of this room share. */
+/** The dependencies that discovery, drift, proposals, realization, and execution share. */
 export interface CloudOptions extends Core {
   readonly observed: Observed;
   readonly records: DriftRecords;

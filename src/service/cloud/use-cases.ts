@@ -37,7 +37,7 @@ interface Parts extends Pick<CloudOptions, 'observed' | 'records' | 'table'> {
   readonly hasSignIn: boolean;
 }
 
-/** Connects discovery, drift, proposals, and their execution. `occupancy` tells other rooms which blocks the providers use. */
+/** Connects discovery, drift, proposals, and their execution. `occupancy` tells other use cases which blocks the providers use. */
 export function cloudUseCases(core: Core, parts: Parts): { cases: CloudUseCases & CloudTasks; occupancy: Occupancy } {
   const { observed, records, table, renumberings, guard, destructions, hasSignIn } = parts;
   const connections = new ProviderConnections(parts.access, core.now, core.random);

@@ -45,7 +45,7 @@ export interface RequestedPlan extends PlanSpec {
 /** Plans networks: finds room for them, stores the result as a plan, and later adds all of them atomically. */
 export class Plans {
   readonly #options: PlanningOptions;
-  /** Applying a plan bypasses `SerialChanges`, and must not overlap with rebasing or discarding it. */
+  /** Keeps applying a plan from overlapping with rebasing or discarding it. `SerialChanges` cannot, because applying may bypass it. */
   readonly #mutex = new Mutex();
 
   constructor(options: PlanningOptions) {
@@ -80,7 +80,7 @@ export class Plans {
     }
   }
 
-  /** Plans that the caller may apply, oldest first. */
+  /** Lists the plans that the caller may see, including applied plans, oldest first. */
   list(scope: Scope, filter: MetadataFilter & AddressFilter = {}): StoredPlan[] {
     const visible = [...this.#options.plans.all.values()].filter((plan) => this.#canSee(scope, plan));
     if (Object.values(filter).every((value) => value === undefined)) return visible;

@@ -40,13 +40,18 @@ export class RenumberingJob {
   #running: Promise<void> | undefined;
   #isClosed = false;
 
-  /** @param batch lowers the number of addresses in one commit */
+  /** @param options its `batch` may lower the number of addresses in one commit */
   constructor(options: PlanningOptions) {
     this.#options = options;
     this.#batch = Math.min(options.batch, BATCH);
   }
 
-  /** Takes each renumbering as far as it can go now. Concurrent calls share one pass. @throws PoolError when the store refuses */
+  /**
+   * Advances each renumbering as far as it can go now, unless it is unchanged and was visited within {@link REST_MS}. Concurrent calls
+   * share one pass.
+   *
+   * @throws PoolError when the store refuses
+   */
   run(): Promise<void> {
     return (this.#running ??= this.#run().finally(() => (this.#running = undefined)));
   }

@@ -32,7 +32,7 @@ interface Ranking {
 
 const MAX_NETWORKS = 10;
 const DAYS = 30;
-/** A result is reused for this many times as long as it took, so that forecasts take at most 1 % of the time of a large site. */
+/** The shared ranking is reused for this many times as long as it took to compute, so that computing it takes at most 1 % of the time. */
 const REUSE = 100;
 
 /** Ranks networks by the day on which they will be full. */

@@ -28,7 +28,7 @@ export class FillLevels {
     for (const network of this.#pool.networks) this.#check(network);
   }
 
-  /** Handles a delivery that has been applied. Only if a level may have changed does it schedule a later check, which writes the log. */
+  /** Handles a delivery that has been applied. If a level may have changed, it schedules a later check, which writes the log. */
   add({ events }: Delivered): void {
     let previous: string | undefined;
     for (const event of events) {

@@ -126,7 +126,7 @@ export class Recommendations {
     yield* sorted.filter(({ score }) => score < CONSOLIDATE);
   }
 
-  /** Runs a health check, and returns the recommendations that follow from its findings: at most 1,000 for each rule. */
+  /** Runs a health check, and returns the recommendations that follow from its findings. The check lists up to 1,000 per rule. */
   async #find(scope: Scope): Promise<ScoredRecommendation[]> {
     const { visibility } = this.#core;
     const { checks } = this.#options;

@@ -32,8 +32,8 @@ export function poolSourcesOf(network: Network): UsageSource[] {
 }
 
 /**
- * Returns the capacity that a network's usage can actually grow into. The free addresses of unused pools do not count. If the default
- * pool is full, requests without a pool are refused, so the free addresses of the other pools do not count either.
+ * Returns the capacity that a network's usage can actually grow into. The free addresses of an unused pool do not count, unless it is
+ * the default pool. If the default pool is full, requests without a pool are refused, so no free addresses of other pools count.
  */
 export function reachableCapacity(network: Network): bigint {
   const pools = poolStatsOf(network);

@@ -51,7 +51,7 @@ export interface VerifiedPool {
 }
 
 const MAX_CONFLICTS = 100;
-/** The number of allocations per network to compare with the history. Each takes up to 20 ms while a journal is not yet compacted. */
+/** The maximum number of allocations per network to compare with the history. Each takes up to 20 ms in an uncompacted journal. */
 const SAMPLES = 10;
 /** No more networks are sampled once this many allocations have been compared in total. */
 const MAX_SAMPLES = 100;
@@ -96,7 +96,7 @@ export class Verification {
     for (const { network, count } of view) {
       networks++;
       allocations += count;
-      // A server that has just started may not have swept yet.
+      // Release expired leases before reporting them as overdue, because a server that has just started may not have done so yet.
       if (this.#hasOverdueLease(network)) await transactions.settle(network);
       this.#checkNetwork(network, add);
       for (const each of checkConsistency(network)) {

@@ -65,8 +65,8 @@ export class AddressLister {
   }
 
   /**
-   * Lists a network's addresses as runs. A page that is sorted by address reads only its own entries; any other order reads the whole
-   * network.
+   * Lists a network's addresses as runs. In ascending order of address, a page starts reading where the previous page ended. Any other
+   * order reads the whole network.
    *
    * @param text the ID, name, or CIDR of the network
    * @throws PoolError `network_not_found`, `ambiguous_vrf`; `conflict` if the network is replaced meanwhile

@@ -11,7 +11,7 @@ export interface AddressDetails {
   readonly offset: bigint;
   readonly ip: string;
   readonly state: 'free' | 'allocated' | 'cooling' | 'reserved' | 'excluded';
-  /** Why the address cannot be allocated, or undefined if a VM can get it. */
+  /** Why the address is unavailable, or undefined if it is available. Some unavailable addresses can still be requested explicitly. */
   readonly reason: string | undefined;
   /** The allocation that has the address. */
   readonly allocation: Allocation | undefined;

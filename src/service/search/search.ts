@@ -118,8 +118,8 @@ export class SearchService {
   }
 
   /**
-   * Yields each match once. An allocation may be found twice if the text can be interpreted in several ways, or if a change moves the
-   * allocation during the search.
+   * Yields the matching allocations that have not expired, without duplicates. `#candidates` may yield an allocation twice if the text can
+   * be interpreted in several ways, or if a change moves the allocation during the search.
    */
   async *#allocations(scope: Scope, text: string, slicer: TimeSlicer): Results {
     const seen = new Set<string>();

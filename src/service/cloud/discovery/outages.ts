@@ -6,7 +6,7 @@ const MAX_FAILURES = 16;
 
 /** Tracks unreachable accounts and regions, so that their thousands of listings do not delay the other listings for hours. */
 export class Outages {
-  /** The failures since the last response, by account and by region. */
+  /** The temporary failures since the last listing that succeeded, by account and by region. */
   readonly #failures = new Map<string, ProviderError[]>();
 
   /** Returns the error that made the location's account or region count as unreachable, or undefined if it is worth calling. */

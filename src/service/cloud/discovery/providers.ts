@@ -27,10 +27,13 @@ export interface ProviderTrial {
   readonly problem?: SyncProblem;
 }
 
-/** The time limit of a test, including retries, in milliseconds. The server closes a connection that is silent for 30 s. */
+/** The time limit of a test, including retries, in milliseconds. A client or proxy may not wait much longer for a response. */
 const TEST_MS = 20_000;
 
-/** The use cases of providers. Each throws PoolError `forbidden` for a limited scope, and `provider_not_found` for an unknown name. */
+/**
+ * The use cases of providers. Each throws PoolError `forbidden` for a limited scope. Those that need an existing provider throw
+ * `provider_not_found` for an unknown name.
+ */
 export class Providers {
   readonly #options: CloudOptions;
   readonly #syncs: Syncs;

@@ -21,7 +21,7 @@ export interface RecorderOptions extends CloudOptions {
   readonly vmReclaim: VmReclaim;
 }
 
-/** The interval at which progress is committed, in milliseconds. After a crash, at most this much of a sync is read again. */
+/** The interval at which progress is committed, in milliseconds, so that a sync does not start over after a crash. */
 export const PROGRESS_MS = 5000;
 /** Commit once this many resources are pending. A larger commit would delay other requests for over a millisecond. */
 const MAX_WAITING = 200;

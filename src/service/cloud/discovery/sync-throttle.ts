@@ -15,7 +15,7 @@ export class SyncThrottle {
   #seen: number;
   #rested = Promise.resolve();
 
-  /** @param activity returns a counter that increases with every request for an address */
+  /** @param activity returns a counter that increases with each successful request for an address */
   constructor(activity: () => number) {
     this.#activity = activity;
     this.#seen = activity();

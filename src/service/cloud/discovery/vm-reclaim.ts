@@ -39,7 +39,7 @@ export class VmReclaim {
     const isComplete = (listing: ListingId) => source.listings.get(listingKey(listing))?.completed?.sync === sync.sync;
     if (needed.length === 0 || !needed.every(isComplete)) return {};
     try {
-      // If this provider lists no VMs, the VMs of other providers must not make the empty list look plausible.
+      // If this provider lists no VMs, pass an empty list. Adding the VMs of other providers would make that list look plausible.
       const sources = vmsOf(source).length === 0 ? [] : [...this.#observed.sources.values()];
       const { missing } = await this.#reclaim.run(
         { actor: `provider:${provider}`, requestId: sync.request_id },

@@ -14,8 +14,8 @@ const MAX_FOUND = 1000;
 const LONGEST_WAIT_MS = 300_000;
 
 /**
- * Emits one event for each new drift, for webhooks and the event stream. It compares right after a sync: later, a released address
- * would appear to be in use only because the observation is old.
+ * Emits an event, for webhooks and the event stream, when a warning or critical drift appears and when it is resolved. Ignored drifts are
+ * not announced. It compares right after a sync: later, a released address would appear to be in use only because the observation is old.
  */
 export class DriftAnnouncer {
   readonly #options: DriftOptions;

@@ -20,7 +20,7 @@ import { ownerLockKey } from '../../core/inflight.ts';
 import { exclusionsOf, type RemedyChange, toRange } from './decide-link.ts';
 import type { DriftOptions } from './options.ts';
 
-/** IDs and host names that a provider reports may be invalid in our API, so they are checked. */
+/** A host name that a provider reports may be invalid in our API, so it is stored only if it matches this pattern. */
 const HOSTNAME = /^[^\p{C}\u2028\u2029\ufffd]{1,255}$/u;
 const NOBODY: Owner = { vm_id: '', nic: '' };
 

@@ -142,7 +142,7 @@ export class Drifts {
     );
   }
 
-  /** A limited scope sees a drift only if it can see the drift's block, and an admin has linked that block to the drift's resource. */
+  /** A limited scope sees a drift only if it can see the drift's block, and that block is linked to the drift's resource. */
   #canSee(scope: Scope, { block, link }: Drift): boolean {
     if (!isLimited(scope)) return true;
     const current = block && link && this.#options.desired.find(block.id);

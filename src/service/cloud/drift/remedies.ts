@@ -28,7 +28,7 @@ export interface DriftsToRemedy {
   readonly limit: number;
 }
 
-/** After this many milliseconds, the remaining drifts are left to the next request, because a silent connection is closed after 30 s. */
+/** After this many milliseconds, the remaining drifts are left to the next request, so that a client or proxy does not time out. */
 const BUDGET_MS = 10_000;
 /** The number of drifts decided in one turn of the event loop. The address imports of one batch are committed concurrently. */
 const BATCH = 50;
@@ -202,7 +202,7 @@ function addNetworks(pool: AddressSpace, events: readonly PoolEvent[]): void {
     if (event.type === 'network_added' && violation(pool, event) === undefined) pool.apply(event);
 }
 
-/** Counts the distinct observed addresses that match the filter and are free in the networks of `pool`. */
+/** Counts the distinct observed addresses that are free in `pool` and match the filter's provider, account, and region. */
 async function countFree(pool: AddressSpace, addresses: readonly Unplanned[], filter: DriftCriteria): Promise<number> {
   const desired = new DesiredPool(pool);
   const free = new Set<string>();

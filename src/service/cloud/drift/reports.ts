@@ -110,7 +110,10 @@ export class DriftReports {
   }
 }
 
-/** Returns a sort key that is compared as a string. A container sorts before its networks, and a network before its addresses. */
+/**
+ * Returns a sort key that is compared as a string. Within one severity and VRF, a container sorts before its networks, and a network
+ * before its addresses.
+ */
 function positionOf({ severity, vrf, subject, id }: Drift): string {
   const cidr = enclosingNetwork(subject.includes('/') ? subject : `${subject}/${subject.includes(':') ? 128 : 32}`);
   const address = cidr?.base.toString(16).padStart(cidr.family === 4 ? 8 : 32, '0');

@@ -115,7 +115,10 @@ export class Executor {
     }
   }
 
-  /** Returns the ready proposal that has waited longest, or the oldest new one, so that none starves and few are in progress at once. */
+  /**
+   * Returns the ready proposal to work on next. Proposals that have not been postponed yet come first, oldest first. The others follow in
+   * the order in which their waits ended.
+   */
   #findReady(provider: string): ProviderProposal | undefined {
     const { table, clock } = this.#options;
     const holds = new ExecutionHolds(table, clock.now());

@@ -49,7 +49,11 @@ export class Interventions {
     }));
   }
 
-  /** Freezes changes. Once this resolves, no node begins another call to a frozen provider. @throws the errors of {@link decideFreeze} */
+  /**
+   * Freezes changes at one provider or at all of them. Calls that have already begun may still finish, and providers are still read.
+   *
+   * @throws the errors of {@link decideFreeze}
+   */
   async freeze(scope: Scope, request: Pick<FreezeSet, 'provider' | 'reason'>): Promise<ActiveFreeze[]> {
     requireWholeSite(scope, 'providers');
     await this.#options.changes.run(scope, (origin) => decideFreeze(this.#options, request, origin));

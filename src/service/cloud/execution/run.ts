@@ -23,7 +23,7 @@ interface Plan {
   readonly undoes?: string;
 }
 
-/** The shortest wait between two reads, or between two attempts of a throttled call, in milliseconds. */
+/** The shortest wait after a step that sent no call, and the base of the backoff for a throttled call, in milliseconds. */
 const MIN_WAIT_MS = 1000;
 const MAX_READ_WAIT_MS = 30_000;
 const MAX_BACK_OFF_MS = 300_000;
@@ -32,7 +32,7 @@ const MAX_RETRY_AFTER_MS = 900_000;
 
 /**
  * This node's work on one proposal. Each step is derived from the stored proposal and a fresh read of the provider. A run keeps only
- * timing information, so losing it causes nothing worse than a delay.
+ * its timing, the reason for its wait, and a call's outcome until that is committed. So a new run can take over, even on another node.
  */
 export class Run {
   /** The reason why the last step had to wait. */

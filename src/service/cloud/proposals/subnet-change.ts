@@ -40,7 +40,7 @@ export function resolveAction(options: ProposalOptions, change: SubnetChange): P
   return { kind, ...subnet, ...(hasTags && { tags }), ...(hasUntags && { untags: [...new Set(untags)].sort() }) };
 }
 
-/** Returns the prefix by which policies measure a subnet: the largest, preferring IPv4, because IPv6 prefixes all have the same size. */
+/** Returns the prefix by which policies measure a subnet: the largest, preferring IPv4, because IPv6 subnets rarely differ in size. */
 function mainPrefixOf({ cidrs }: ObservedSubnet): string {
   const rankOf = (text: string) => {
     const { family = 6, prefixLength = 128 } = parseCidr(text) ?? {};

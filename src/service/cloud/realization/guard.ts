@@ -133,7 +133,7 @@ export class RealizationGuard {
   }
 }
 
-/** Whether the settings of a network keep an address from being allocated. */
+/** Whether an address is excluded or is the gateway, which keeps it from being allocated. */
 export function isWithheld(ip: string, settings: { excluded: readonly string[]; gateway: string | null | undefined }) {
   const value = parseAddress(ip)?.value ?? -1n;
   const ranges = settings.excluded.flatMap((text) => parseRange(text) ?? []);

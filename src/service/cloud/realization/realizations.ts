@@ -136,7 +136,11 @@ export class Realizations {
     return this.#change(scope, choice, terms, new Map(), (change) => change.letGo(spec));
   }
 
-  /** Deletes the subnet of a network, and then the network. @throws PoolError as {@link RealizationChange.decommission} */
+  /**
+   * Proposes to delete the subnet of a network. The network is deleted once its subnet is gone.
+   *
+   * @throws PoolError as {@link RealizationChange.decommission}
+   */
   async decommission(scope: Scope, choice: NetworkChoice, terms: ProposingOptions): Promise<Realized> {
     requireWholeSite(scope, 'providers');
     await this.#options.transactions.latest();

@@ -86,7 +86,7 @@ export class ObservedStrangers implements Strangers {
     return `${ip} was in use by ${mac} at ${time}. Unless this allocation is for that device, choose another address`;
   }
 
-  /** Returns the observations that show a device at an address that is assumed to be unallocated. */
+  /** Returns the observations that show a device at an address. It treats the address as unallocated, without checking that. */
   #at(network: Network, offset: bigint): Observation<ObservedAddress>[] {
     return this.#options.observed
       .addressesAt(network.ipAt(offset))
