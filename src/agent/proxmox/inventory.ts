@@ -26,6 +26,8 @@ export class InventoryReporter {
   /** The guests, by VMID. `#problems` is keyed by VMID too. */
   #guests: ReadonlyMap<string, ConfiguredGuest> = new Map();
   #problems: ReadonlyMap<string, string> = new Map();
+  /** The guests that are configured with each address, by VRF and address. Dormant addresses are left out. */
+  #byAddress = new SetMap<string, ConfiguredGuest>();
   #firstOmitted: ConfiguredGuest | undefined;
 
   constructor(agent: Agent, served: Served) {
@@ -54,6 +56,10 @@ export class InventoryReporter {
     const rankOf = ({ addresses, skipped }: ConfiguredGuest) => (addresses ? 0 : skipped ? 2 : 1);
     all.sort((a, b) => rankOf(a) - rankOf(b) || Number(a.vmid) - Number(b.vmid));
     this.#guests = new Map(all.map((guest) => [guest.vmid, guest]));
+    this.#byAddress = new SetMap();
+    for (const guest of this.#guests.values())
+      for (const { vrf, ip, dormant } of guest.addresses ?? [])
+        if (!dormant) this.#byAddress.add(`${vrf} ${ip}`, guest);
     this.#publish();
   }
 
@@ -69,10 +75,7 @@ export class InventoryReporter {
   }
 
   rivalsOf(id: string, ip: string, vrf = DEFAULT_VRF): ConfiguredGuest[] {
-    return [...this.#guests.values()].filter(
-      ({ vm_id, addresses }) =>
-        vm_id !== id && addresses?.some((each) => each.ip === ip && each.vrf === vrf && !each.dormant),
-    );
+    return this.#byAddress.get(`${vrf} ${ip}`).filter(({ vm_id }) => vm_id !== id);
   }
 
   /**
