@@ -9,13 +9,15 @@ session.post('Profiler.startPreciseCoverage', { callCount: true, detailed: true 
 const { exportDuringChanges, firstPageOfVms, runCase, sharedStaticAddress } = await import('./cases.ts');
 
 const SOURCE = new URL('../../../src/', import.meta.url).href;
+/** Only a large body is parsed by our own code. Counting that would make the step from a small body to a large one look like growth. */
+const isCounted = ({ url }: { readonly url: string }) => url.startsWith(SOURCE) && !url.endsWith('/large-json.ts');
 let steps = 0;
 
 /** A session in the same thread answers synchronously, and each answer resets the counts. */
 function meter(): number {
   session.post('Profiler.takePreciseCoverage', (error, coverage) => {
     if (error) throw error;
-    for (const { functions } of coverage.result.filter(({ url }) => url.startsWith(SOURCE)))
+    for (const { functions } of coverage.result.filter(isCounted))
       for (const { count } of functions.flatMap(({ ranges }) => ranges)) steps += count;
   });
   return steps;
