@@ -2,7 +2,7 @@ const UNITS = ['M', 'B', 'T'] as const;
 
 /**
  * Formats a number of addresses: exactly up to six digits, then abbreviated, and beyond trillions as IPv6 prefixes, such as `3 × /64`. The
- * output matches `Intl.NumberFormat` in English, which is avoided because its first use takes as long as rendering a page.
+ * first two forms match `Intl.NumberFormat` in English, which is avoided because its first use takes as long as rendering a page.
  */
 export function amount(value: number | string): string {
   const number = Number(value);

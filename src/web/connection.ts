@@ -6,7 +6,7 @@ const CONNECT_MS = 2000;
 /** The delay before reconnecting after the service has refused the stream, in milliseconds. */
 const RETRY_MS = 2000;
 
-/** @param activity undefined when the stream has opened or reopened, so anything may have changed in the meantime */
+/** Receives each message of the stream. It gets undefined when the stream opens or reopens, because changes may have been missed. */
 type Listener = (activity: Activity | undefined) => void;
 
 /** The stream of server-sent events in which the service summarizes changes. It reconnects until it is closed. */

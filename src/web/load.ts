@@ -7,9 +7,12 @@ const LONGEST_MS = 8000;
 const PER_CHANGE_MS = 20;
 /** The maximum pause that the number of changes alone can cause, in milliseconds. It is reached at 2,000 changes a second. */
 const BUSIEST_MS = 20_000;
-/** After this many milliseconds without a message, changes count as ended. The service sends one every 500 ms, and one may be late. */
+/** A burst of changes ends after this many milliseconds without a message. A busy stream sends one every 500 ms, and one may be late. */
 const QUIET_MS = 1200;
-/** After a response, the next request waits this many times as long as the last one took, so a slow list is reloaded less often. */
+/**
+ * After a response, the next request waits this many times as long as the last one took, up to {@link LONGEST_MS}. So a slow list is
+ * reloaded less often.
+ */
 const RESTS = 5;
 /** The delay before a retry when the service is unreachable, in milliseconds. */
 const RETRY_MS = 2000;
@@ -42,7 +45,7 @@ export class Load<T> {
     this.#show = show;
   }
 
-  /** Loads the data now, or as soon as the previous request and the rest after it are over. */
+  /** Loads the data now, or as soon as the previous request and the wait after it (see {@link RESTS}) are over. */
   run(): void {
     clearTimeout(this.#waiting);
     [this.#waiting, this.#isDue] = [undefined, this.#isBusy];

@@ -83,7 +83,7 @@ export function CopyButton({ text }: { readonly text: string }) {
 /**
  * Shows a time in the user's time zone, with the exact time in the tooltip.
  *
- * @param props.hasDay includes the date even if it is today, which the end of a period needs
+ * @param props.hasDay whether to include the date even if it is today, as for the start or end of a period
  */
 export function LocalTime({ at, hasDay = false }: { readonly at: string; readonly hasDay?: boolean }) {
   const [date, now] = [new Date(at), new Date()];

@@ -7,7 +7,7 @@ export interface ConsoleSession {
   readonly role: string | null;
   /** Set if the user has the role `approver` in addition to `role`. */
   readonly is_approver?: true;
-  /** Null if the service does not require a sign-in. */
+  /** The token to send with every change. It is null if nobody has signed in, as when the service requires no sign-in. */
   readonly csrf_token: string | null;
   /** Whether users can sign in through an OpenID Connect provider. */
   readonly has_provider: boolean;
@@ -42,7 +42,7 @@ export async function signIn(token: string): Promise<void> {
   );
 }
 
-/** Ends the session in ippool, and at the OpenID Connect provider if there is one. */
+/** Ends the session in ippool, and then opens the OpenID Connect provider's sign-out page if the service names one. */
 export async function signOut({ csrf_token }: ConsoleSession): Promise<void> {
   const headers = { 'X-CSRF-Token': csrf_token ?? '' };
   const response = await checked(await fetch(consoleUrlOf('/logout'), { method: 'POST', headers }));

@@ -92,7 +92,7 @@ export class ConsoleStore {
     };
   }
 
-  /** @param onWarning also receives the warnings of dry runs, which {@link warnings} leaves out */
+  /** Creates an API client. @param onWarning receives its warnings, including those of dry runs, which {@link warnings} leaves out */
   createClient(onWarning?: (text: string) => void): Client {
     return new Client({
       server: consoleUrlOf(''),
@@ -150,7 +150,7 @@ export class ConsoleStore {
   };
 }
 
-/** Some routes take the flag in the query, and others in the body. */
+/** Whether a request is a dry run. Some routes take `dry_run` in the query, and others in the body. */
 function isDryRun(url: string, body: unknown): boolean {
   return url.includes('dry_run=true') || (typeof body === 'string' && body.includes('"dry_run":true'));
 }

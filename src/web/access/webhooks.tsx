@@ -116,7 +116,7 @@ function AddWebhook({ client, onClose }: FormProps) {
   );
 }
 
-/** Lists the events that could not be delivered to a webhook within a day, and offers to send them again. */
+/** Lists the events that the service has given up delivering to a webhook, and offers to send them again. */
 function Failed({ client, webhook, onClose }: FormProps & { readonly webhook: Webhook }) {
   const { value = [], error } = useLoaded<FailedEvent[]>(undefined, () => client.webhooks.failed(webhook.id), [
     webhook,

@@ -2,9 +2,10 @@ import type { Client, NetworkAllocation } from '../../client/client.ts';
 import { formatAllocation } from './addresses.ts';
 
 /**
- * Reads an allocation again before it is changed. Its ID stays when it moves to another VM, as a floating address does.
+ * Reads an allocation again before it is changed, and checks its VM. The ID alone does not prove the owner, because an allocation keeps
+ * its ID when it moves to another VM, as a floating address does.
  *
- * @param shown as the user saw it
+ * @param shown the allocation as the user saw it
  * @throws Error if it belongs to another VM by now
  */
 export async function withSameOwner(client: Client, shown: NetworkAllocation): Promise<NetworkAllocation> {

@@ -16,8 +16,8 @@ interface Found extends Page<NetworkAllocation> {
 
 /**
  * Returns a page of the allocations that match the filters. A search normally uses the search index, which is fast enough for typing but
- * has no paging. The list route has paging but scans every allocation, so a search uses it only when the index is not enough, as for an
- * export of many matches.
+ * has no paging. The list route has paging but may scan every allocation, so a search uses it only when the index is not enough, as for
+ * an export of many matches.
  */
 export async function findAllocations(client: Client, request: RowsRequest): Promise<Found> {
   const { text: typed = '', every, ...filters } = request.filters;

@@ -100,7 +100,7 @@ function Weekdays({ day, onChoose }: { readonly day: string; readonly onChoose: 
     <span class="weekdays">
       or last
       {dates.map((date) => {
-        const text = date.toLocaleDateString('sv'); // Swedish has the format of ISO 8601
+        const text = date.toLocaleDateString('sv'); // the Swedish locale formats dates as YYYY-MM-DD
         return (
           <button
             type="button"

@@ -6,7 +6,7 @@ type Facts = Readonly<Record<string, unknown>>;
 
 /** Attributes that concern only ippool and its agents. */
 const INTERNAL: ReadonlySet<string> = new Set(['epoch', 'allocated_by']);
-/** Longer values are cut; the details of the entry have them in full. */
+/** The maximum number of characters of a value in a sentence. The details of the entry show longer values in full. */
 const MAX_LENGTH = 60;
 
 const UPDATES: ReadonlySet<string> = new Set(['ip_updated', 'network_updated', 'container_updated']);

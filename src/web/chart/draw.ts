@@ -16,7 +16,7 @@ export interface Series {
 export type Colors = Readonly<Record<'accent' | 'band' | 'quiet' | 'line' | 'bad', string>>;
 
 const SHORT = { notation: 'compact', maximumFractionDigits: 1 } as const;
-/** In seconds. Importing time-units.ts here would split it off as one more file for the first page to load. */
+/** A day, in seconds. If it came from time-units.ts, the bundler would make that module one more file for the first page to load. */
 const DAY = 86_400;
 /** The intervals between ticks that an axis may use. They are whole numbers for counts, and whole days for daily values. */
 const COUNT_STEPS: readonly number[] = Array.from({ length: 20 }, (_, power) =>

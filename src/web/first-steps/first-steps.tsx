@@ -100,7 +100,7 @@ function Steps({ client, can, summary, hasAllocations }: StepsProps & { readonly
   );
 }
 
-/** Polls until a host has registered, because the registration of an agent does not produce an event. */
+/** Polls until a host has registered, because the stream of changes does not report the registration of an agent. */
 function useFirstHost(client: Client): Host | undefined {
   const [round, setRound] = useState(0);
   const loaded = useLoaded(undefined, () => client.hosts.list(), [client, round]);

@@ -36,8 +36,8 @@ function placeOf(name: string, text: string | undefined): Range | undefined {
 }
 
 /**
- * Returns a test of whether an object lies in a network that matches the filters. A finding does not name the network of an address, but
- * every network is aligned to its size, so one lookup for each network size finds it.
+ * Returns a test of whether an object lies in a network that matches the filters. A finding does not name the network of an address.
+ * But every network starts at a multiple of its size, so for each size, only one network could contain the address and is looked up.
  */
 async function networkTest(
   client: Client,

@@ -17,7 +17,7 @@ import { DeclareDead, RemoveHost } from './forms.tsx';
 import { HoldList, MissingVms } from './kept.tsx';
 import { AgentStatusBadge } from './status.tsx';
 
-/** An agent that falls silent causes no event, so the page asks again after this time; milliseconds. */
+/** The polling interval, in milliseconds. The page polls because an agent that falls silent causes no event. */
 const POLL_MS = 10_000;
 
 const FORMS = { 'Declare dead': DeclareDead, 'Move VMs': MoveAllVms, Remove: RemoveHost } as const;
@@ -102,7 +102,7 @@ const COLUMNS: readonly TableColumn<Row>[] = [
   },
 ];
 
-/** Whether the DHCP and DNS of a hypervisor match the allocations, and if not, why. */
+/** Shows whether the DHCP and DNS of a hypervisor match the allocations, and if not, why. */
 function Step({ host }: { readonly host: Host }) {
   const { status, in_step, problems, restored_at, holds = [], missing_vms = [] } = host;
   const notes = [

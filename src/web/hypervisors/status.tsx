@@ -8,7 +8,7 @@ const STATUSES = {
   none: ['No agent', ''],
 } as const;
 
-/** @param props.status null: the hypervisor has no agent */
+/** Shows the status of a hypervisor's agent. A null status means that the hypervisor has no agent. */
 export function AgentStatusBadge({ status }: { readonly status: Host['status'] | null }) {
   const [title, look] = STATUSES[status ?? 'none'];
   return <small class={`pill ${look}`}>{title}</small>;

@@ -39,7 +39,7 @@ export function ImportOptionsForm({ choices, tables, onChange }: OptionsProps) {
     const columns = choices.columns.filter((choice) =>
       headers.some((cells) => cells.some((heading, index) => isChoiceOf(choice, heading, index))),
     );
-    // The last sheet cannot be deselected, because an empty list would mean the default sheets.
+    // At least one sheet must stay selected, because an empty list would mean the default sheets.
     onChange(next.length === 0 ? {} : { sheets: next.join('/') === usual.join('/') ? [] : next, columns });
   };
   return (

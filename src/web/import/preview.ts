@@ -30,7 +30,7 @@ export interface Understood {
 /** The result of a dry run. */
 export interface CheckedImport {
   readonly totals: Totals;
-  /** Absent for an export of ippool. */
+  /** The rows that were read from the file. Absent if the file is one of ippool's own exports. */
   readonly rows?: FileRows;
   /** Imports the data that was checked. @param warn is told how far the import got if it stops partway */
   readonly run: (warn: Warn) => Promise<Totals>;

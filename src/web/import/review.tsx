@@ -13,7 +13,7 @@ import { FirstRows, Notes } from './outcome.tsx';
 import { type CheckedImport, type ImportChoices, type ImportPreview, previewOf, type Understood } from './preview.ts';
 import { reworded } from './wording.ts';
 
-/** A pause in typing after which the file is checked again; milliseconds. */
+/** How long the user's choices must stay the same before the file is checked again, in milliseconds. */
 const PAUSE_MS = 200;
 
 const FORMAT_NAMES: Readonly<Record<string, string>> = {

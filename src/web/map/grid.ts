@@ -1,4 +1,4 @@
-/** The number of cells per row in the row layout. As in a hex dump, the addresses in a column then share their low bits. */
+/** The maximum number of cells per row in the row layout. As in a hex dump, the addresses in a column then share their low bits. */
 const IN_ROW = 32;
 /** Maps the index of each cell to its place on the screen, and back. A place is y × columns + x. */
 export interface MapGrid {
@@ -12,14 +12,15 @@ export interface MapGrid {
 const TURNS = [1, 0, 0, 2] as const;
 
 /**
- * Lays out the cells of a part of a network. Many cells follow a Hilbert curve, on which neighbors in the network are neighbors in
- * the picture, and a prefix is a square.
+ * Lays out the cells of a part of a network, in rows or along a Hilbert curve. On the curve, neighbors in the network are neighbors in
+ * the picture, and a prefix is a square or half of one. Without mirroring, the curve visits the four quarters in this order:
  *
- *     0 → 1        a turn is two bits: 1 mirrors at one diagonal, 2 at the other, 3 at both
+ *     0 → 1
  *         ↓
  *     3 ← 2
  *
- * @param turn of the curve in this part, see {@link turnIn}; undefined: the cells are few, or no power of 4, and in rows
+ * @param turn how the curve is mirrored (see {@link turnIn}): 0 not at all, 1 across one diagonal, 2 across the other, 3 across both.
+ *   If it is undefined, the cells are laid out in rows. A curve needs a `count` that is a power of 4.
  */
 export function gridOf(count: number, turn?: number): MapGrid {
   const columns = turn === undefined ? Math.min(count, IN_ROW) : Math.sqrt(count);

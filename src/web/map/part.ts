@@ -3,7 +3,7 @@ import { formatAddress } from '../../net/address.ts';
 import { parseRange, type Range } from '../../net/range.ts';
 import { gridOf, type MapGrid, turnIn } from './grid.ts';
 
-/** The maximum number of addresses (a /22) that are drawn in rows. Up to this size, rows are easier to read than a Hilbert curve. */
+/** A part with up to this many addresses (a /22) is always drawn in rows, which at that size are easier to read than a Hilbert curve. */
 const MAX_IN_ROWS = 1024n;
 /** The number of prefix bits that one zoom step adds or removes: one hexadecimal digit. */
 const STEP = 4;

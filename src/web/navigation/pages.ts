@@ -11,7 +11,7 @@ export interface ConsolePage {
   readonly icon: IconName;
   /** The permission that a user needs to see the page. */
   readonly permission: Permission;
-  /** Whether the site uses the page's feature; true by default. An unused page is hidden in the sidebar, but links to it work. */
+  /** Whether the site uses the page's feature; true by default. The sidebar lists an unused page only while that page is shown. */
   readonly isInUse?: (session: ConsoleSession) => boolean;
 }
 

@@ -36,7 +36,7 @@ export function viewIn(query: URLSearchParams) {
 interface SectionProps extends PageProps {
   readonly network: Network;
   readonly map: NetworkMap;
-  /** The network's audit entries, newest first, or undefined until they have loaded. */
+  /** The latest audit entries for coloring by last change, newest first, or undefined until they have loaded. */
   readonly changes: readonly AuditEntry[] | undefined;
   readonly label_keys: readonly string[];
   readonly onRange: (addresses: string) => void;

@@ -91,7 +91,7 @@ export function LetGo({ client, network: { id, cidr }, onClose }: FormProps) {
   );
 }
 
-/** The dialog that deletes a network with a subnet at a provider. After a dry run and an approval, the subnet is deleted first. */
+/** The dialog that deletes a network with a subnet at a provider. It shows a dry run, and proposes deleting the subnet first. */
 export function Decommission({ client, network: { id, cidr }, onClose }: FormProps) {
   const { value, error } = useLoaded(undefined, () => client.networks.decommission(id), [client, id]);
   const [reason, setReason] = useState('');

@@ -9,7 +9,7 @@ import { textsOf } from '../settings/setting.ts';
 /** The settings that the page's title already shows. */
 const IN_TITLE: readonly string[] = ['cidr', 'name'];
 
-/** Lists the settings of a network that have a value, with the same labels as the edit form. */
+/** Lists a network's settings, with the labels of the edit form. It omits those that are unset, off, irrelevant, or in the title. */
 export function SettingList({ network }: { readonly network: Network }) {
   const texts = textsOf(NETWORK_FORM_SETTINGS, network);
   const rows = NETWORK_FORM_SETTINGS.flatMap(({ name, label, kind, choices }) => {

@@ -21,7 +21,7 @@ interface Timed {
 
 /**
  * Returns the latest changes of a network, newest first, for its list of changes and its map. The list is updated from the stream, and is
- * reloaded only if a message omits some of the changes.
+ * reloaded if a message omits some of the changes or the stream reconnects. The map's entries are reloaded after each change.
  *
  * @param resource the ID of the network; if it is undefined, nothing is loaded
  */

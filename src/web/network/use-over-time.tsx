@@ -22,7 +22,7 @@ interface UseProps extends Pick<PageProps, 'client'> {
   readonly reserved: number | string;
 }
 
-/** Charts a network's past usage and its forecast. These change slowly, so events cause a reload only if they change the capacity. */
+/** Charts a network's past usage and its forecast. These change slowly, so events cause a reload only if they change `reserved`. */
 export function UseOverTime({ client, network, reserved }: UseProps) {
   const [days, setDays] = useState<number>(30);
   const load = () => {

@@ -71,7 +71,7 @@ export function Blocks({ client, container, prefixLength, chosen, onChoose }: Bl
   );
 }
 
-/** Why a block is not available. */
+/** Says that a block is free, or else why it is not available. */
 function whyOf({ status, used_by }: ContainerBlock): string {
   if (status === 'free') return 'free';
   const names = used_by.map(({ cidr, name }) => (name === '' ? cidr : `${cidr} (${name})`));

@@ -1,7 +1,7 @@
 import { parseAddress } from '../../net/address.ts';
 import { NETWORK_FILTERS, type TableFilter } from '../table/filter.ts';
 
-/** The filters of the tree and of the table. The service applies them, so the number of networks does not matter. */
+/** The filters of the tree and of the table. The service applies them, so the browser does not have to load all networks. */
 export const FILTERS: readonly TableFilter[] = [
   { name: 'text', title: 'Search', example: 'CIDR, name, VRF, or tag' },
   { name: 'vrf', title: 'VRF', example: 'default' },

@@ -5,7 +5,7 @@ const PAGE = 10_000;
 
 type Filters = Readonly<Record<string, string | undefined>>;
 
-/** Yields all networks that match the filters. Lists whose rows lack their network's metadata use this to filter by it. */
+/** Yields all networks that match the filters. With these, a table can filter rows that lack their network's metadata. */
 export async function* networksMatching(client: Client, filters: Filters): AsyncGenerator<ListedNetwork> {
   let cursor: string | undefined;
   do {

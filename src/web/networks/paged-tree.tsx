@@ -23,7 +23,7 @@ export function PagedTree({ client, live, filters, selection }: PagedTreeProps) 
   const [container, setContainer] = useState<ListedNetwork>();
   const cursors = place.key === key ? place.cursors : [];
   const cursor = cursors.at(-1);
-  // These two filters select whole containers. The others pick rows from anywhere, which are shown as a flat list.
+  // `vrf` and `within` keep whole subtrees. Other filters pick rows from anywhere in the tree, so their result is shown as a flat list.
   const isFlat = Object.keys(filters).some((name) => name !== 'vrf' && name !== 'within');
   const load = () => {
     const collapsed = isFlat || closed.length === 0 ? undefined : closed.join(',');

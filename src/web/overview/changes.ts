@@ -9,11 +9,12 @@ export interface ChangeSummary {
   readonly user: string;
 }
 
-/** Clients may reuse a request ID, so entries that are further apart are separate changes; milliseconds. */
+/** Entries that are this many milliseconds or more apart count as separate requests, because clients may reuse a request ID. */
 const SAME_REQUEST_MS = 5000;
 
 /**
- * One change for each request, without the holds that ippool adds and removes by itself. Both lists have the newest first.
+ * Groups audit entries by request, and returns one summary for each request. It skips holds, the reservations that ippool adds and
+ * removes by itself. Both `entries` and the result have the newest first.
  *
  * @param isCut whether older entries are missing, so that the oldest request may be incomplete
  */

@@ -109,7 +109,7 @@ export function Created({ days }: Pick<SummaryForecast, 'days'>) {
   );
 }
 
-/** The panel that shows, for each container, the share that its networks occupy and the share that is allocated. */
+/** The panel that shows, for up to eight containers, the share that its networks occupy and the share that is allocated. */
 export function ContainersPanel({ containers }: Pick<Summary, 'containers'>) {
   if (containers.length === 0) return null;
   return (

@@ -18,8 +18,8 @@ interface SharesProps {
 }
 
 /**
- * Charts the allocated addresses by the first grouping that has at least two groups, or else by network. Renders nothing if there would be
- * only one slice.
+ * Charts the allocated addresses by the first grouping in which at least two groups have allocations, or else by network. Renders
+ * nothing if fewer than two of the fullest networks have allocations either.
  */
 export function Shares({ summary: { groups, fullest, addresses }, onSelect }: SharesProps) {
   for (const [by, noun] of GROUPINGS) {

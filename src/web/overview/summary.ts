@@ -4,7 +4,7 @@ import { type Loaded, useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
 import type { FacetSelection } from './facets.tsx';
 
-/** A failing cluster member or a silent agent causes no event, so the page asks again after this time; milliseconds. */
+/** The polling interval, in milliseconds. The page polls because a failing cluster member or a silent agent causes no event. */
 const POLL_MS = 10_000;
 /** The polling interval while the service counts the VMs of a large site for the first time, in milliseconds. */
 const COUNTING_MS = 2000;

@@ -3,7 +3,7 @@ import type { Client } from '../../client/client.ts';
 import { ErrorMessage } from '../parts.tsx';
 import { type PaletteEntry, entriesOf, historyOf, matching } from './entries.ts';
 
-/** A pause in typing after which the service searches; milliseconds. */
+/** How long the user must pause typing before a search is sent, in milliseconds. */
 const PAUSE_MS = 120;
 /** The minimum length of a search text. The service does not search for a single character. */
 const SHORTEST = 2;

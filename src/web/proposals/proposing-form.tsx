@@ -28,7 +28,7 @@ interface ProposingProps<Body> {
   readonly children: ComponentChildren;
 }
 
-/** A form whose request may propose subnets. It then shows the dry run first, and proposes only what has been shown. */
+/** A form whose request may propose subnets. If it does, the first submit shows a dry run, and a second with the same input proposes. */
 export function ProposingForm<Body extends object>(props: ProposingProps<Body>) {
   const { title, action, method, path, body, send, onClose, children } = props;
   const [dryRun, setDryRun] = useState<{ readonly key: string; readonly confirmations: readonly ProposalPreview[] }>();

@@ -11,7 +11,7 @@ export interface LineGroup {
   readonly name: string;
   /** The link to the page that lists these networks. */
   readonly href: string | undefined;
-  /** Steps with the same time are added up. */
+  /** The counts over time. If several steps have the same time, the chart adds them up. */
   readonly steps: UseOfGroup['steps'];
 }
 

@@ -24,8 +24,8 @@ const STICKY = '1 day';
 const OF_SUBNETS: readonly string[] = ['account', 'region'];
 
 /**
- * Provides the form fields for all settings of a network. The request for an edit includes only the fields that the user has changed, so
- * that concurrent changes to other fields are kept.
+ * Provides the form fields for all settings of a network. The request for an edit includes only the fields that the user has edited, and
+ * those that these require, so that concurrent changes to other fields are kept.
  *
  * @param network the network to edit; absent for a new network
  * @returns the request body, and the fields to render

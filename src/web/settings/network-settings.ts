@@ -38,7 +38,7 @@ function metadata(name: MetadataName, label: string, example = ''): FormSetting 
   return { name, label, example, kind: kinds[kind] };
 }
 
-/** The settings that are always in view. */
+/** The settings at the top of the form, outside the collapsible sections. */
 export const MAIN = {
   cidr: { name: 'cidr', label: 'CIDR', kind: 'text', example: '10.1.0.0/24 or fd00:1::/64' },
   name: { name: 'name', label: 'Name', kind: 'text', example: 'web' },

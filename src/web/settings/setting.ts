@@ -65,7 +65,7 @@ function fieldTextOf({ kind }: FormSetting, value: unknown): string {
   }
 }
 
-/** Parses a field's text. An invalid text is sent unchanged, so that the service refuses it and explains the rule. */
+/** Parses a field's text. An invalid number or duration is sent unchanged, so that the service refuses it and explains the rule. */
 function valueOf({ kind, empty }: FormSetting, text: string): unknown {
   if (kind === 'flag') return text === 'true';
   if (text === '') return empty ?? null;

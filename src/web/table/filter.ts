@@ -2,7 +2,7 @@ import { TIERS } from '../../api/metadata-fields.ts';
 
 /** One filter of a table. */
 export interface TableFilter {
-  /** The name of the parameter, both in the page's URL and in the API. */
+  /** The name of the parameter in the page's URL. Most filters have the same name in the API. */
   readonly name: string;
   readonly title: string;
   readonly example?: string;

@@ -4,9 +4,9 @@ import { parseRange } from '../../net/range.ts';
 
 /** A named value that can be read from each row, for searching, sorting, and exporting. */
 export interface Valued<Row> {
-  /** The API's name for the value. It is used in the URL's `sort` parameter and in the header of a CSV file. */
+  /** The value's name, usually the same as in the API. It is used in the URL's `sort` parameter and in the header of a CSV file. */
   readonly name: string;
-  /** Returns the exact value as the API has it, which is used for sorting and in CSV files. */
+  /** Returns the value without markup, for searching, sorting, and CSV files. */
   readonly value: (row: Row) => string | number | null | undefined;
 }
 

@@ -69,7 +69,7 @@ interface TableProps<Row> {
 /**
  * A list of any length, with its filters in the URL, as a page of the console shows it:
  *
- *     const COLUMNS: readonly Column<Token>[] = [{ name: 'name', title: 'Name', value: ({ name }) => name, canSort: true }];
+ *     const COLUMNS: readonly TableColumn<Token>[] = [{ name: 'name', title: 'Name', value: ({ name }) => name, canSort: true }];
  *
  *     <Table title="Tokens" route={route} live={live} columns={COLUMNS} filters={[TEXT_FILTER]} path="/api/v1/tokens"
  *       load={async (request) => pageOf(await client.tokens.list(), COLUMNS, request)}

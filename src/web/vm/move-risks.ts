@@ -2,7 +2,7 @@ import { ApiError, type Client, type Host, type Vm } from '../../client/client.t
 
 type Place = Pick<Vm, 'host' | 'migrating_to'>;
 
-/** The reasons for which the service would refuse a move. `force` overrides them all, so the user must confirm each one. */
+/** The risks for which the service refuses a move without `force`. That flag overrides all at once, so the user must confirm each one. */
 export interface Risks {
   /** The hypervisors that may still run the VM. */
   readonly rivals: readonly string[];
@@ -27,8 +27,8 @@ export function risksOf(hosts: readonly Host[], { host, migrating_to }: Place, t
 }
 
 /**
- * Throws if a forced move has a risk that the user has not confirmed. Since the confirmation, a migration may have begun, or a dead
- * hypervisor may have returned.
+ * Throws if a VM may be running on a hypervisor that the user has not confirmed. Since the confirmation, a migration may have begun,
+ * or a dead hypervisor may have returned.
  */
 export async function refuseUnconfirmed(
   client: Client,

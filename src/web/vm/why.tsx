@@ -7,7 +7,7 @@ import { Panel } from '../overview/panels.tsx';
 import type { PageProps } from '../page.ts';
 import { counted, ErrorMessage, LocalTime } from '../parts.tsx';
 
-/** The reports of agents are not in the stream of changes, so the panel polls; milliseconds. */
+/** The polling interval, in milliseconds. The panel polls because the reports of agents are not in the stream of changes. */
 const POLL_MS = 5000;
 
 interface WhyProps extends Pick<PageProps, 'client' | 'live'> {

@@ -86,7 +86,7 @@ const columnsOf = (hosts: readonly Host[]): readonly TableColumn<ListedVm>[] => 
   { name: 'vm_id', value: ({ vm_id }) => vm_id },
 ];
 
-/** The VMs that have an address, by name. */
+/** The page that lists the VMs that have an address, sorted by name by default. */
 export function VmsPage({ client, live, route, can }: PageProps) {
   const hosts = useHosts(client, live);
   const close = () => changeQuery(route.query, { add: '', restore: '' });

@@ -5,7 +5,10 @@ import { parseAddress } from '../../../net/address.ts';
 import { contains, parseCidr } from '../../../net/cidr.ts';
 import { removedIn, replacedIn, type VmDraft } from './draft.ts';
 
-/** Throws if the VM has changed since the dialog opened, because a declaration would release addresses that the user has not seen. */
+/**
+ * Throws if the VM's addresses or hypervisor have changed since the dialog opened, or if a new VM's ID is taken. Declaring the VM (with
+ * PUT) could then release addresses that the user has not seen.
+ */
 export function refuseOutdated(shown: Vm | undefined, current: Vm | null): void {
   if (!shown && current)
     throw new Error(`A VM with the ID ${current.vm_id} already exists: edit it, or choose another ID`);
@@ -43,7 +46,7 @@ export function refuseAmbiguous(vm: Vm | undefined, draft: VmDraft): void {
     );
 }
 
-/** Throws if the addresses that a dry run has `released` differ from the losses that the dialog announces. */
+/** Throws if a dry run would release or replace other addresses (`released`) than those that the dialog has told the user about. */
 export function refuseUnannounced(vm: Vm | undefined, draft: VmDraft, released: DeclaredVm['released']): void {
   const describeEffects = (effects: string[]) => effects.sort().join(' and ') || 'keep all addresses';
   const announced = describeEffects([

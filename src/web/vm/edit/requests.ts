@@ -1,4 +1,5 @@
-// The requests that save a draft. They name only what was changed, so that the VM keeps everything else.
+// The requests that save a draft. They omit unchanged settings, so that the VM keeps those. A declaration (PUT) lists all of the draft's
+// NICs, though.
 import type { DeclaredVm, VmChange, VmRequest } from '../../../api/schemas/vms.ts';
 import type { Client, Vm } from '../../../client/client.ts';
 import { vmPath } from '../path.ts';
