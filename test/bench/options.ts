@@ -82,6 +82,7 @@ export const USAGE = `npm run bench -- [SUITE…] [flags]
   fleet      1,000 agents: starts while they connect, a restart, and what they cost; Linux only
   proxmox    the idle agent of a Proxmox node with 1,000 guests; needs root
   holds      the service's CPU time for adding, replaying, and removing 800 and 8,000 holds
+  history    searches by host name, the audit log, and the growth of a data folder; needs npm run test:setup
   import     the CPU time for importing lists of 2,000 and 20,000 NICs
   sightings  the service's CPU time for what ten agents see among 20,000 addresses
   filter     what the port filter costs a packet and a start, with 1,000 ports; needs root
@@ -104,7 +105,8 @@ Without a name: ${USUAL.join(', ')}.
   --only 'GET|split'      a regular expression: the rows that isolation measures; its other tables are 'empty' and 'sizes'.
                           The tables of fleet are 'connect' and 'steady'. The parts of footprint are 'idle', 'list',
                           'peak', and 'koa', each with the version of Node.js, as in 'idle on 24'.
-                          The cases of growth are 'export', 'import', 'hosts', and 'vms'
+                          The cases of growth are 'export', 'import', 'hosts', and 'vms'.
+                          The parts of history are 'journal', 'etcd', 'PostgreSQL', and 'disk'
   --minutes 60            of churn
   --kills 5               of the leader
   --against DIR           another built checkout, which compare, cluster, postgres, and fleet measure in turn with this one

@@ -28,6 +28,7 @@ const SUITES = {
   fleet: async () => (await import('./fleet/suite.ts')).fleet,
   proxmox: async () => (await import('./proxmox/suite.ts')).proxmox,
   holds: async () => (await import('./holds/suite.ts')).holds,
+  history: async () => (await import('./history/suite.ts')).history,
   sightings: async () => (await import('./sightings/suite.ts')).sightings,
   filter: async () => (await import('./filter/suite.ts')).filter,
   dnsmasq: async () => (await import('./dnsmasq/suite.ts')).dnsmasq,
