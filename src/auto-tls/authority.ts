@@ -1,4 +1,4 @@
-// The service's own CA. It is kept in two files and never in the store, so no backup, export, or API can contain its key.
+// The service's own CA. It is kept in two files and never in the store, so no backup or export of the store can contain its key.
 import { createPrivateKey, randomUUID, X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { link, mkdir, readFile, rm, writeFile } from 'node:fs/promises';

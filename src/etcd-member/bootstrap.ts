@@ -25,9 +25,10 @@ const SAY_AGAIN_MS = 10_000;
  * Decides whether the node's member starts as part of a new cluster, or is added to a running one. `cluster join` is used in both cases:
  * for the second and third node of a new cluster, and for an additional node. So this function asks the other members for their list:
  *
- *     no member responds, or they list this node by name     part of a new cluster
+ *     they list this node by name                            part of a new cluster
  *     they list the address of this node without a name      added to an existing cluster
  *     they do not list this node                             wait until an operator adds it
+ *     no member responds                                     part of a new cluster if `initial_members` has this node; otherwise wait
  *
  * A member that already has data resumes from it, and etcd then ignores these arguments.
  */

@@ -128,7 +128,7 @@ export class MemberProcess {
     if (message === '') return;
     this.#lastMessage = message;
     this.#isRemoved ||= REMOVED.test(message);
-    // etcd may repeat a message ten times a second: it is logged every ten seconds.
+    // etcd may repeat a message ten times a second, so skip the repeats for ten seconds.
     const now = this.#options.clock();
     if (now - (this.#loggedAt.get(message) ?? -REPEAT_MS) < REPEAT_MS) return;
     if (this.#loggedAt.size >= MAX_MESSAGES) this.#loggedAt.clear();

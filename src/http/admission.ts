@@ -32,7 +32,7 @@ function pathOf(ctx: Context): string | null {
 
 /**
  * Creates the middleware with the checks that apply to every API of the server. It refuses requests from web pages of other sites. It also
- * refuses everything but health checks until the state has been loaded, because the free addresses are not yet known.
+ * refuses everything but {@link HEALTH_PATHS} until the state has been loaded, because the free addresses are not yet known.
  */
 export function admission(options: AdmissionOptions): Middleware {
   const check = admissionCheck(options);

@@ -49,7 +49,7 @@ export interface AppOptions {
   readonly tls?: { readonly current: { readonly cert?: Buffer | undefined } } | undefined;
   readonly version: string;
   readonly isDemo?: true | undefined;
-  /** Host names that clients may use, besides IP addresses and names without a dot. Undefined allows any name, for a Unix socket. */
+  /** Host names that clients may use, besides IP addresses and local names (see origin.ts). Undefined allows any, for a Unix socket. */
   readonly allowedHosts: readonly string[] | undefined;
   /** Origins of other sites whose pages may use the service. */
   readonly allowedOrigins?: readonly string[];
@@ -72,7 +72,7 @@ export interface AppOptions {
   readonly login?: BrowserLogin | undefined;
   /** Loads the files of the console. If absent, the console is not served. */
   readonly consoleFiles?: (() => Promise<readonly PageFile[]>) | undefined;
-  /** The rate limits. If absent, no caller is limited. */
+  /** The rate limits. If absent, no caller is rate-limited. */
   readonly limits?: RateLimits | undefined;
   /** Limits the number of concurrent requests. If absent, only the number of connections limits them. */
   readonly load?: LoadBounds | undefined;

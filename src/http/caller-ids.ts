@@ -45,7 +45,7 @@ export class CallerIds {
     return this.#seal(scope, id, randomBytes(4).toString('hex'));
   }
 
-  /** Decodes an ID that came from {@link show} or {@link showPosition}. Returns undefined for any other text. */
+  /** Decodes an ID that came from {@link show} or {@link showPosition}. Returns undefined if the text is not a valid ID. */
   read(scope: Scope, text: string): string | undefined {
     const id = isLimited(scope) ? this.#open(scope, text) : text;
     return this.#services.history.isRecord(id) ? id : undefined;

@@ -43,7 +43,7 @@ export class Caller {
     return found instanceof Promise ? found.then((scope) => (this.scope = scope)) : (this.scope = found);
   }
 
-  /** Ends a long-running response as soon as the caller's rights differ from those in `scope`. */
+  /** Rechecks the caller every second, and ends a long-running response if its rights differ from those in `scope`. */
   watch(response: ServerResponse, scope: Scope): void {
     endWhenRefused(response, scope, () => this.identify());
   }

@@ -16,8 +16,9 @@ export interface HttpLog {
 }
 
 /**
- * The outermost middleware. It sets the headers of every response, and turns errors into responses and log entries. A handler that reports
- * errors in its own response, such as for the items of a bulk request, puts them in `ctx.state.refusals` to have them logged.
+ * The middleware around all checks and routes. It sets the common response headers, and turns errors into responses and log entries. A
+ * handler that reports errors in its own response, such as for the items of a bulk request, puts them in `ctx.state.refusals` to have them
+ * logged.
  *
  * @param logRequests whether to log every request; internal errors are always logged
  */

@@ -3,7 +3,7 @@ import type { ErrorBody } from '../api/schema.ts';
 import { type ErrorCode, PoolError } from '../errors.ts';
 import { respondJson } from './respond.ts';
 
-/** The HTTP status of each error code. Codes that occur only at startup have 500, but never appear in a response. */
+/** The HTTP status of each error code. Codes that are not meant for responses, such as those of a failed start, have 500. */
 export const STATUS = {
   invalid_request: 400,
   invalid_address: 400,

@@ -7,8 +7,8 @@ import { warningOf } from './warning.ts';
 const MAX_NAMES = 1000;
 
 /**
- * The unknown names that frozen APIs ignore: reported to the client in a `Warning` header, to the operator in the log, and
- * counted for /api/v1/health.
+ * Tracks the names in requests that were ignored instead of refused (see api/names.ts). They are reported to the client in a `Warning`
+ * header and to the operator in the log, and are counted for /api/v1/health.
  */
 export class IgnoredNames {
   readonly #log: HttpLog;
@@ -48,7 +48,7 @@ export class IgnoredNames {
   }
 }
 
-/** Returns one sentence that lists the unknown names, and one sentence for each invalid value. */
+/** Returns one sentence that lists the unknown names, and one sentence for each of the first ten invalid values. */
 export function describeIgnored(ignored: readonly Ignored[]): string[] {
   const unknown = ignored.filter(({ problem }) => problem === undefined);
   const shown = unknown
@@ -69,7 +69,7 @@ export function handlingOf({ headers }: IncomingMessage): Handling {
   return /\bhandling\s*=\s*"?strict\b/i.test(String(headers.prefer ?? '')) ? 'strict' : 'lenient';
 }
 
-/** Shortens a name and makes it safe for a header, which cannot contain quotes, control characters, or non-ASCII characters. */
+/** Shortens a name and makes it safe for a `Warning` header, by replacing quotes and other unusual characters with `?`. */
 function printable(name: string): string {
   return name.slice(0, 64).replaceAll(/[^\w.[\]-]/g, '?');
 }

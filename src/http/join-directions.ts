@@ -50,7 +50,7 @@ export async function nodesFor(ctx: Context, directions: Directions, urls?: read
   throw new PoolError('invalid_request', text, { field: 'urls' });
 }
 
-/** Selects the URLs of a node that a host should try. Addresses in the host's own networks come first, since it can surely reach them. */
+/** Selects the URLs of a node that a host should try. Addresses in the host's own networks come first, as it most likely reaches them. */
 export function bestUrls(urls: readonly string[], networks: readonly { readonly cidr: Cidr }[]): string[] {
   const near = urls.filter((url) => {
     const address = parseAddress(new URL(url).hostname.replaceAll(/^\[|\]$/g, ''));
@@ -78,7 +78,7 @@ function requireOneAuthority(members: readonly LiveNode[]): void {
   throw new PoolError('invalid_request', text, { field: 'urls' });
 }
 
-/** Returns the URLs that only this node publishes. A load balancer's name, or a NAT bridge's address, leads to no particular node. */
+/** Returns the URLs that only the named node publishes. A load balancer's name, or a NAT bridge's address, leads to no particular node. */
 export function ownUrlsOf(name: string, members: readonly LiveNode[]): string[] {
   const publishedBy = ({ url, urls = [] }: LiveNode) => (ANY_ADDRESS.test(url) ? urls : distinct([url]));
   const foreign = new Set(members.filter(({ node }) => node !== name).flatMap(publishedBy));
@@ -121,7 +121,7 @@ export function distinct(urls: readonly string[]): string[] {
 }
 
 /**
- * Returns the CA that the host should trust. Trusting the CA instead of the service's own certificate lets that be renewed.
+ * Returns the CA that the host should trust. A host that trusted only the service's own certificate would reject it after a renewal.
  *
  * @param ca the CA that the user has chosen, in PEM format
  * @throws PoolError `invalid_request`

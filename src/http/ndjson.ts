@@ -69,7 +69,8 @@ async function* chunksOf<T>(
       await nextSlice(); // lets other requests proceed
     }
     if (res.destroyed) break;
-    if (req.method === 'HEAD' && slice.length > 0) yield text; // the response to HEAD needs no more than this: it has neither body nor length
+    // A response to HEAD has neither a body nor a length, so it can be sent as soon as the first entries have been read.
+    if (req.method === 'HEAD' && slice.length > 0) yield text;
   }
   return text + format.close;
 }

@@ -21,7 +21,7 @@ export const PROBE = /^\/(?:livez|readyz|healthz|api\/v1\/health)(?:\?|$)/;
  * @param allowedHosts names of this service, such as the machine's name, and suffixes such as `.svc`. Undefined turns the check off, for a
  * Unix socket, which web pages cannot reach and whose clients send arbitrary names.
  * @param allowedOrigins origins of other sites whose pages may send any request
- * @returns a check that throws PoolError `foreign_origin`
+ * @returns a check that throws PoolError `foreign_origin`, or `invalid_request` for a change with more than one `Host` header
  */
 export function foreignRefusal(
   allowedHosts: readonly string[] | undefined,

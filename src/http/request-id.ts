@@ -23,7 +23,7 @@ const VALID = /^[\w.:-]{1,128}$/;
 const BYTES = 8;
 
 /**
- * Generates request IDs such as `9f3c0a7e51d2a1f4`. They are short, because every event contains one. They are random, because sequential
+ * Generates request IDs such as `9f3c0a7e51d2a1f4`. They are short, because they are stored in events. They are random, because sequential
  * numbers would reveal how many requests other callers send.
  */
 export class RequestIds {
@@ -41,7 +41,7 @@ export class RequestIds {
     return (headers.traceparent && parseTraceparent(headers.traceparent)?.trace) ?? this.next();
   }
 
-  /** Returns an id that is unique among all processes. */
+  /** Returns a new ID. It has 64 random bits, so a collision is very unlikely, even among several processes. */
   next(): string {
     if (this.#used === this.#bytes.length) {
       randomFillSync(this.#bytes);

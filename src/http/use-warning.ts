@@ -18,7 +18,7 @@ export function warnOfClearedRanges(ctx: Context, { cidrText, settings }: Networ
   addWarnings(ctx, `${cidrText}: ${text}`);
 }
 
-/** A fixed MAC outside the ranges is probably a typo, which lets the intended address go to any MAC. */
+/** Warns if `fixed_macs` lists an address outside the ranges. It is probably mistyped, so any MAC could get the intended address. */
 export function warnOfStrayMacs(ctx: Context, network: Network): void {
   const [first, ...others] = Object.keys(network.settings.meta?.fixed_macs ?? {}).filter((ip) => {
     const offset = network.offsetOf(ip);

@@ -4,7 +4,7 @@ import type { ServiceRecovered } from '../system/events.ts';
 import type { HostReported } from '../system/hosts/events.ts';
 import { readSuccession, writeSuccession } from './file.ts';
 
-/** The maximum number of URLs of replaced services that a successor keeps polling. Without it, the list would grow with every recovery. */
+/** The maximum number of URLs of replaced services that a recovery saves for polling. Otherwise, each recovery would grow the list. */
 const MAX_REPLACED = 32;
 
 interface Backup {

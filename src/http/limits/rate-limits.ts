@@ -95,7 +95,7 @@ export class RateLimits {
   }
 
   /**
-   * Identifies the caller. Only failed attempts count against the `login` limit, so they never block a valid token from the same address.
+   * Identifies the caller. The `login` limit is checked only after a failure, so others' failures do not block a valid token here.
    */
   async #identified(
     request: IncomingMessage,

@@ -24,7 +24,7 @@ export class WaitingRoom {
   #slots = 0;
   #state: 'holding' | 'releasing' | 'open' = 'holding';
 
-  /** @param probes paths that never wait, besides those of the health checks */
+  /** @param probes paths that never wait, besides {@link HEALTH_PATHS} */
   constructor(handler: Handler, probes: readonly string[] = []) {
     this.#handler = handler;
     this.#probes = new Set([...HEALTH_PATHS, ...probes]);

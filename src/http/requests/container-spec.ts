@@ -2,8 +2,8 @@ import { PoolError } from '../../errors.ts';
 import type { ContainerSpec } from '../../service/networks/containers.ts';
 
 /**
- * The settings that concern addresses, and are invalid for a container. `strategy` and `cooldown_policy` are ignored instead, because they
- * are never empty.
+ * The settings that concern addresses, and are invalid for a container. `strategy` and `cooldown_policy` are ignored instead, because a
+ * container's response always has values for them, and a client may send that response back.
  */
 const OF_ADDRESSES: readonly string[] = [
   ...['gateway', 'subnet_length', 'ranges', 'excluded', 'unique_mac', 'expires_at'],

@@ -87,7 +87,7 @@ const BACKSLASH = 0x5c;
 
 /**
  * Counts the members of a parsed value. It does not recurse, because 64 KiB can nest 30,000 levels, which would overflow the
- * stack. It avoids Object.values, which would allocate an array for each of ten thousand requests.
+ * stack. It avoids Object.values, which would allocate an array for each of the thousands of objects in a bulk request.
  */
 function countMembers(body: unknown): number {
   let count = 0;

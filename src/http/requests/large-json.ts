@@ -4,7 +4,7 @@ import { PoolError } from '../../errors.ts';
 import { type Body, hasDuplicateName, parseSafeJson } from './json.ts';
 
 // JSON.parse cannot be interrupted, and needs a third of a second for 8 MiB of small objects. So a first pass, which also enforces
-// the limits, divides the text at commas, and JSON.parse gets one piece at a time. Only JSON.parse decides what is valid.
+// the limits, divides the text at commas, and JSON.parse gets one piece at a time. JSON.parse checks the syntax within each piece.
 //
 //     {"provider":"a","listings":[ {…},{…},{…},{…} , {…},{…},{…} ]}
 //      └── piece ───┘ └───────── piece with an inner container ──┘
@@ -73,7 +73,7 @@ class Container {
   }
 }
 
-/** Parses valid UTF-8 as {@link parseSafeJson} does. @throws SyntaxError; PoolError `invalid_json` beyond a limit */
+/** Parses an object or a list in valid UTF-8, like {@link parseSafeJson}. @throws SyntaxError; PoolError `invalid_json` beyond a limit */
 export function* parseStepwise(bytes: Buffer, isEssential: IsEssential = refuseName): Steps<Body> {
   const parsing = { isEssential, isAmbiguous: false };
   const values = (yield* parse(bytes, yield* divide(bytes), parsing)) as unknown[];

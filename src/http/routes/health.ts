@@ -59,7 +59,7 @@ export function healthHandlers(
       const hasDetails = (!ignoredNames.isEmpty || replaced.length > 0) && (await seesEverything(ctx));
       const { status, reason } = health.summary;
       if (status === 'draining') ctx.set('Retry-After', '1');
-      // Some deployments use this route as a liveness probe. It stays 200 while the process works, because a restart would not help.
+      // Some deployments use this route as a liveness probe. It stays 200 until the shutdown begins, because a restart would not help.
       respondJson(ctx, status === 'draining' ? 503 : 200, {
         status,
         ...(reason === undefined ? {} : { reason }),

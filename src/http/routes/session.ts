@@ -11,7 +11,7 @@ import { respondEmpty, respondJson } from '../respond.ts';
 import { csrfTokenOf, sessionCookie, sessionOf } from '../session.ts';
 import type { BrowserLogin } from './login.ts';
 
-/** The operation used to identify a session, because every authenticated caller may call it. */
+/** The operation used to identify a session, because every role may call it. */
 const ANY = 'GET /api/v1/health';
 /** Matches the secrets that `--admin-token-file` accepts, all of which are valid in a cookie. */
 const SECRET = /^Bearer ([\w~+/=-]{32,256})$/;

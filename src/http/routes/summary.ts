@@ -32,7 +32,7 @@ import { Views } from '../views/view.ts';
 import { viewCluster } from './cluster.ts';
 import { creatorFor } from './networks.ts';
 
-/** How many hosts without an agent a summary lists. Any caller can make up such names. */
+/** How many hosts without an agent a summary lists. A caller that allocates can make up any number of such names. */
 const MAX_OTHER_HOSTS = 20;
 const MAX_CONFLICTS = 3;
 

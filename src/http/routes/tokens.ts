@@ -13,7 +13,7 @@ interface Services {
   readonly tokens: Tokens;
 }
 
-/** The handlers of tokens and tenants. A token's secret exists only here and in the response; the use cases get only its hash. */
+/** The handlers of tokens and tenants. The use cases get only the hash of a token's secret. */
 export function tokenHandlers({ tokens }: Services): Handlers<typeof TOKEN_OPERATIONS> {
   return {
     'GET /api/v1/tokens': async (ctx) => {

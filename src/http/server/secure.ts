@@ -6,7 +6,7 @@ import { PoolError } from '../../errors.ts';
 import { PROBE } from '../origin.ts';
 import type { Refuse } from '../send.ts';
 
-/** The server's certificate, whose files may be replaced while the server runs. config/ implements this interface. */
+/** The server's certificate, whose files may be replaced while the server runs. config/ and auto-tls/ implement this interface. */
 export interface Certificate {
   readonly current: SecureContextOptions;
   /** Resolves with the new content of the files, or with undefined if they are unchanged. Rejects if the content is unusable. */
@@ -29,8 +29,8 @@ const CHECK_MS = 1_000;
 const HANDSHAKE_MS = 5_000;
 
 /**
- * Makes a server for HTTP/1.1 over TLS 1.2 or 1.3. It uses a new certificate for new connections as soon as the files have
- * changed; connections that are open stay open.
+ * Makes a server for HTTP/1.1 over TLS 1.2 or 1.3. It checks periodically for a new certificate, and uses it for new
+ * connections; connections that are open stay open.
  */
 export function secureServer(options: ServerOptions, { certificate, log, checkMs = CHECK_MS }: SecureOptions): Server {
   // These modules are loaded only here, so that a server without TLS uses less memory.

@@ -10,7 +10,7 @@ import { plainSocket, requireCertificate, type SecureOptions, secureServer } fro
 import { createRefuser } from '../send.ts';
 import { bindSocket } from './socket.ts';
 
-/** Limits that disconnect slow clients, so that they can neither occupy connections nor delay a shutdown. Milliseconds. */
+/** Limits that disconnect slow clients, so that they can neither occupy connections nor delay a shutdown. Times are in milliseconds. */
 const LIMITS = {
   maxHeaderSize: 8 * 1024,
   headersTimeout: 5_000,
@@ -22,7 +22,7 @@ const LIMITS = {
 const BACKLOG = 4096;
 /** A client that neither sends nor reads for this long is disconnected, unless it is waiting for a response. */
 const STALLED_MS = 30_000;
-/** How long a shutdown waits for active requests. The whole shutdown takes at most 8 s. */
+/** How long a shutdown waits for active requests. The whole shutdown takes at most 8 s, or 10 s if the node runs an etcd member. */
 const DRAIN_MS = 6_000;
 
 export interface RunningServer {

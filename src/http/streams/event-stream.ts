@@ -17,7 +17,7 @@ export class EventStream extends Readable {
     done(error);
   }
 
-  /** Whether the client has read everything that was sent so far. */
+  /** Whether everything that was sent so far has been passed on to the connection. */
   get isIdle(): boolean {
     return this.readableLength === 0;
   }

@@ -10,7 +10,7 @@ interface StreamBounds {
 }
 
 const MAX_STREAMS: StreamBounds = { all: 1024, each: 128 };
-/** Heartbeats keep a connection open. This server closes a silent connection after 30 s, and nginx after 60 s. */
+/** Heartbeats keep a connection open through proxies. By default, nginx closes a silent connection after 60 s. */
 const HEARTBEAT_MS = 15_000;
 /** How long a client waits before it reconnects, in milliseconds. */
 export const RETRY_MS = 2000;

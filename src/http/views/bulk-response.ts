@@ -7,8 +7,8 @@ import type { Serializable, Views } from './view.ts';
 type Result = Serializable<Omit<BulkResponse['results'][number], 'allocation'>> & { readonly allocation?: object };
 
 /**
- * The JSON of the response to a bulk request, encoded slice by slice: the results of one slice become bytes before the next
- * is decided, so that the garbage collector never traverses ten thousand allocations.
+ * The JSON of the response to a bulk request, encoded slice by slice: the results of a slice become bytes as soon as they
+ * are added, so that the garbage collector does not have to traverse ten thousand response objects.
  */
 export class BulkBody {
   readonly #view: Views;

@@ -58,7 +58,7 @@ export async function* withFreeRanges(
   for await (const slice of slices) yield await Promise.all(slice.map(spaced));
 }
 
-/** A container may be removed while the list is made. */
+/** Ignores the error for a container that was removed while the tree was being listed. */
 function unlessRemoved(error: unknown): undefined {
   if (!(error instanceof PoolError) || error.code !== 'network_not_found') throw error;
 }
