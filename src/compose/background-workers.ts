@@ -99,7 +99,7 @@ export function backgroundWorkers({ cases, system, store, cluster, config, log, 
       poll();
       timer = setInterval(poll, POLL_INTERVAL_MS).unref();
     },
-    /** Call this while the store is still open: it waits for running jobs, and saves each webhook's delivery position. */
+    /** Call this while the store is still open: it waits briefly for running jobs, and saves each webhook's delivery position. */
     close: async () => {
       clearInterval(timer);
       clearInterval(jobTimer);

@@ -14,8 +14,8 @@ interface Callers {
 }
 
 /**
- * Creates the first token from `--admin-token-file` if no token exists. Without a token, anyone who can connect may change everything.
- * If other machines can connect, that is allowed only with existing data or with `--insecure-no-auth`.
+ * Creates the first token from `--admin-token-file` if no token exists. With neither a token nor OIDC, anyone who can connect may change
+ * everything. If other machines can connect, that is allowed only with existing data or with `--insecure-no-auth`.
  *
  * @throws PoolError `usage` when a new service, or one with `--require-token`, would be open to other machines
  */

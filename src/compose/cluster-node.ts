@@ -40,8 +40,9 @@ const SPACE_TURNS = 60;
 const SETTLE_MS = 10_000;
 /** Timeout for one page of a migration. */
 const MIGRATION_MS = 10_000;
-/** How often a starting node checks whether it waits for other machines, and how long members that respond may take to elect a leader. */
+/** How often a starting node checks whether it is waiting for other machines. */
 const QUORUM_CHECK_MS = 200;
+/** How long members that respond may take to elect a leader. */
 const ELECTION_MS = 5000;
 
 /** Returns the certificates with which this process connects to etcd. @throws PoolError `usage` */
@@ -185,8 +186,8 @@ export class EtcdNode {
   }
 
   /**
-   * Tells systemd that the node has started as soon as it is waiting for other nodes. Otherwise it would block the agent and the VMs, which
-   * systemd starts after it.
+   * As soon as the node has to wait for other nodes, reports it to systemd as started. Otherwise it would block the agent and the VMs,
+   * which systemd starts after it.
    */
   async #releaseBoot(member: MemberSettings): Promise<void> {
     const { config, log, clock } = this.#options;

@@ -4,8 +4,8 @@
  * turns a `Config` into the state (reducers.ts), the store (stores.ts), the use cases, the background workers, and the options of the
  * HTTP app. `build` returns the steps of the life cycle: `open`, `run`, `drain`, and `close`.
  *
- * Optional features, such as etcd (cluster-node.ts), PostgreSQL, OIDC, and tracing, have their own files and are imported only if the
- * settings need them. agent.ts wires the agent, and offline.ts the commands that run without a server.
+ * Optional features, such as etcd (cluster-node.ts), PostgreSQL, OIDC, and tracing, have their own files, and their libraries are
+ * loaded only if the settings need them. agent.ts wires the agent, and offline.ts the commands that run without a server.
  */
 
 import type { DnsStatus } from '../api/schemas/dns.ts';
@@ -67,7 +67,7 @@ const SWEEP_MS = 1000;
 
 export interface Running {
   readonly url: string;
-  /** Finishes the current requests and the last group commit. Resolves within 8 s, or 10 s if the node runs an etcd member. */
+  /** Finishes the current requests and the last group commit. Normally takes at most 8 s, or 10 s if the node runs an etcd member. */
   stop(): Promise<void>;
 }
 
@@ -76,7 +76,7 @@ export interface Running {
  *
  * @param fatal called when the process must end at once, for example after a failed sync
  * @param now the wall clock; milliseconds since 1970
- * @throws PoolError with a code that cli/exit.ts maps to an exit code; then nothing in the data folder has changed
+ * @throws PoolError with a code that cli/exit.ts maps to an exit code
  */
 export async function start(
   settings: Config,
@@ -271,7 +271,7 @@ async function build(
   const signIn =
     config.oidc &&
     (await import('./oidc.ts')).signingIn(config.oidc, { tokens, useCase: cases.tokens, now: time, log });
-  // Loaded only when needed: a sidecar on loopback has no limits.
+  // Load the rate limits only if they are on. By default, a sidecar on loopback has none.
   const { profile } = config.limits;
   const limited =
     profile === 'off'

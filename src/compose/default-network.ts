@@ -27,7 +27,7 @@ export class DefaultNetwork {
     this.#pool = pool;
   }
 
-  /** The network; undefined when an operator has removed it. */
+  /** The network, or undefined if it was never added or has been removed. */
   get network(): Network | undefined {
     return this.#pool.find(DEFAULT_NETWORK_ID);
   }

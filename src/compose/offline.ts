@@ -64,7 +64,7 @@ export const offline = {
   format: async (dir: string) => ({ version: await journalFormatOf(dir), newest: FORMAT_VERSION }),
   /**
    * Replays a folder without locking it, and returns the number of allocations, the newest timestamp, and the tokens that expire. Call
-   * this while no server uses the folder; a server may start in the meantime.
+   * this while no server uses the folder. Since no lock is taken, the call does not keep a server from starting.
    */
   look: async (dir: string) => {
     const reducers = emptyReducers();

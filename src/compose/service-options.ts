@@ -10,7 +10,7 @@ import type { ReplicatedStore } from '../store/replicated-store.ts';
  * long texts, the events that end this many leases fit into one etcd request.
  */
 const CLUSTER_COMMIT = 250;
-/** A cluster responds to a change within 3 s. */
+/** The time limit of a transaction in a cluster. It is chosen so that a change gets its response within 3 s. */
 const CLUSTER_TIMEOUT_MS = 2800;
 
 /** Returns the options of the use cases that come from the settings. @param cluster undefined on a single node */

@@ -15,7 +15,7 @@ export interface SharedLogOptions {
   readonly config: Config;
   readonly reducers: Reducers;
   readonly searchOrigin: SearchOrigin;
-  /** Called when the process must end: the node's own etcd member has exited, or another process uses this node's id. */
+  /** Called when the process must end, for example because its etcd member has exited, or another process uses this node's id. */
   readonly fatal: (error: PoolError) => void;
   readonly onBatch: OnBatch;
   readonly log: (level: 'info' | 'warn', facts: object, message: string) => void;

@@ -10,7 +10,8 @@ type Texts = Readonly<Partial<Record<Name, string>>>;
 
 /**
  * The settings of `serve` for an existing network. The network records the settings of the last start. A setting that has not changed
- * since then yields to what an operator has set through the API, and a changed setting replaces it.
+ * since then yields to what an operator has set through the API, and a changed setting replaces it. The exceptions are the gateway and the
+ * subnet length: if a changed one differs from the network's, `DefaultNetwork.accept` refuses the start.
  *
  * `--network` never changes an existing network. A cluster records it only when it creates the network: after a resize, the nodes may get
  * the new value one at a time, and must not lock each other out.

@@ -48,7 +48,7 @@ export function logClockSet(log: Logger, set: { readonly now: number; readonly b
 function ownAddressWarnings(pool: AddressSpace): string[] {
   const exposed = new Map<Network, string[]>();
   for (const { ip, family, value } of readOwnAddresses()) {
-    // An IPv6 address from SLAAC may change every day, and no allocation is likely to hit it.
+    // Skip IPv6 addresses with a large host part, as from SLAAC: they may change every day, and an allocation is unlikely to hit one.
     if (family === 6 && BigInt.asUintN(64, value) >= 2n ** 32n) continue;
     // eslint-disable-next-line ippool/no-unfiltered-lookup -- the warning goes to the server's log, which no caller sees
     for (const network of pool.networksAt(ip, DEFAULT_VRF)) {

@@ -13,7 +13,7 @@ import type { Cluster } from '../service/cluster/cluster.ts';
 import { DAY_MS } from '../time-units.ts';
 import { word } from './offline.ts';
 
-/** The journal may grow to twice the size of its snapshot. This halves the number of snapshots, but makes startup slower. */
+/** The journal may grow to twice the size of its snapshot. Compared with a ratio of 1, snapshots are rarer, but startup is slower. */
 const COMPACT_RATIO = 2;
 
 interface StoreOptions {
@@ -65,7 +65,7 @@ export async function openableStore(options: StoreOptions): Promise<OpenableStor
     clock: () => performance.now(),
     word,
   };
-  // gRPC takes more time and memory to load than everything that a single node needs.
+  // Import the cluster's code only now, because gRPC takes more time and memory to load than everything that a single node needs.
   const { cluster, node } =
     postgres === undefined
       ? await (await import('./cluster-node.ts')).clusterParts({ endpoints: endpoints ?? [], ...shared })

@@ -75,8 +75,8 @@ const EARLY_ROUNDS: readonly number[] = [2, 5, 10, 20, 40];
 const SELF: Scope = { actor: 'ippool', requestId: 'succession' };
 
 /**
- * Starts the service, unless it has been replaced. Then a small server takes its place, which opens no store, until an operator reinstates
- * the service. A running service that finds its successor ends through `fatal`, which stops all of its work at once.
+ * Starts the service. If it has been replaced, a small server that opens no store runs instead, until an operator reinstates the
+ * service. A running service that finds its successor ends through `fatal`, which stops all of its work at once.
  */
 export async function startReplaceable(
   options: Options,

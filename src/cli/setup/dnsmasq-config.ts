@@ -8,8 +8,8 @@ import { tagsText } from '../../dnsmasq/tags.ts';
 import { readTextIfExists, writeSetupFile } from './files.ts';
 import type { SetupStep } from './steps.ts';
 
-// Updates an ippool.conf that an earlier release has written. The agent does not, because the change needs a restart of dnsmasq, which only
-// setup may do.
+// Updates an ippool.conf that an earlier release has written. The agent puts off that update while it can, because the update needs a
+// restart of dnsmasq, which only setup may do.
 
 /** Matches the DHCP option for a domain name, or for the host name of a guest (option 12). */
 const NAME_OPTION = /,(?:option:domain-name|12)(?:,|$)/m;

@@ -35,7 +35,7 @@ interface FilterSetup {
 /**
  * Chooses the filter mode of a segment's binding. For `off`, the field is omitted, because earlier agents refuse the setting.
  *
- * @throws PoolError only for an explicit `--filter`
+ * @throws PoolError if the mode that `--filter` asks for cannot work here, or could cut off running guests
  */
 export async function filterOf(
   segment: SetupSegment,

@@ -21,7 +21,7 @@ export interface Hypervisor {
   existingVms(segment: SetupSegment): Promise<ExistingVm[]>;
   /** @throws PoolError if a running VM would lose its address */
   planRemoval(segment: SetupSegment): Promise<StepPlan>;
-  /** Plans the installation of the hooks. These steps run after all other changes, so that a failed setup does not block VM starts. */
+  /** Plans the installation of the hooks. They are installed after the agent and dnsmasq, so that a failed setup blocks no VM start. */
   planHooks(settings: AgentSettings): StepPlan;
   hookRemovalSteps(): SetupStep[];
   /** Removes what the agent has stored in the hypervisor's folders, after the agent has stopped. */

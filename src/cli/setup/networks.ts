@@ -29,8 +29,8 @@ export interface SetupSite {
 /**
  * Chooses the VRF of a segment, and which of its networks to create.
  *
- * Every libvirt host has the same NAT subnet, for different VMs. So a host-local segment gets a VRF named after its host, unless the
- * service runs on this host and the segment conflicts with nothing in the default VRF.
+ * libvirt hosts often use the same NAT subnet for different VMs. So without `--vrf`, a host-local segment gets a VRF named after its host,
+ * unless the service runs on this host and the segment conflicts with nothing in the default VRF.
  *
  * @throws PoolError if a network overlaps another one, or is local to another host
  */

@@ -149,7 +149,7 @@ export async function planSegments(
       service.join?.isFinished && served.some((each) => bindingLabelOf(each) === bindingLabelOf(segment));
     const adopted = isAdopted ? planOf([]) : await adoption.plan(current, site, served);
     adoptions.push(...adopted.steps);
-    // An upgrade sets `exact_name` to leave some guests unserved. Drop it once setup has looked for those guests' addresses.
+    // An upgrade sets `exact_name` to leave some guests unserved (proxmox/exact-names.ts). Drop it once setup has sought their addresses.
     const isSurveyed = !isAdopted && setup.input.text('bridge') === segment.bridge;
     const { exact_name } = served.find((each) => bindingLabelOf(each) === bindingLabelOf(segment)) ?? {};
     own.push({
@@ -214,7 +214,7 @@ async function requireUnusedName({ client, settings: { host } }: Service): Promi
   );
 }
 
-/** Refuses flags that differ from the recorded segment. Setup never changes a segment's networks, and must not ignore such a request. */
+/** Refuses flags that differ from the recorded segment. Setup cannot apply them to an existing segment, and must not ignore them. */
 function requireSame(segment: SetupSegment, input: Input): void {
   const { networks, vrf } = segment;
   const recorded = {

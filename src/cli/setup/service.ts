@@ -94,7 +94,7 @@ export class Service {
     this.#token = givenToken ?? this.hostSecret ?? token ?? this.storedSecret;
   }
 
-  /** A client with the token of the user who runs the setup, or with the join secret. */
+  /** A client with the join's current secret, or else the token that the user has passed or logged in with, or else the agent's token. */
   get client(): Client {
     return this.clientWith(this.join?.token ?? this.#token);
   }

@@ -17,7 +17,7 @@ export function hasSystemd(): boolean {
 
 /**
  * A systemd unit, such as `ippool-dnsmasq@br0.service`. Its file comes from the Debian package, from setup, or from the user. In a file
- * that the user has edited, only the path of ippool is ever changed.
+ * that the user has written, only the paths of ippool are changed, unless it is an exact copy of a released unit.
  */
 export class SystemdUnit {
   readonly name: string;

@@ -28,7 +28,7 @@ export async function joinSteps({ join, settings: { token_file } }: Service, pro
   return [...join.firstSteps(), { text: `Switch the agent to the new token in ${token_file}`, run }];
 }
 
-/** Gives the agent a token that can allocate only for this host, and only in its networks. */
+/** Plans the agent's token. A token that setup creates can allocate only for this host, and only in its networks. */
 export async function planToken(service: Service, { segments, has_token }: SetupRecord): Promise<TokenPlan> {
   const { settings, client, hostSecret, storedSecret, join } = service;
   const { host, token_file: file = TOKEN_PATH } = settings;

@@ -20,7 +20,11 @@ import { CA_PATH, ifPermitted, type Service, TOKEN_PATH } from './service.ts';
 import { joinPlans, planOf, setupRefusal, type SetupStep, type StepPlan } from './steps.ts';
 import { hasSystemd } from './systemd.ts';
 
-/** Removes the selected segment, or all. Removing the last segment also removes the hooks and the agent. @throws PoolError, ApiError */
+/**
+ * Plans the removal of the selected segment, or of all. If no segment or other binding remains, the hooks and the agent are removed too.
+ *
+ * @throws PoolError, ApiError
+ */
 export async function planUndo(setup: Setup): Promise<StepPlan> {
   const { selected, hypervisor, service, programs } = setup;
   const record = readRecord();

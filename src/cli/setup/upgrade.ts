@@ -17,8 +17,8 @@ import { hasSystemd } from './systemd.ts';
 import { requireRunnable } from './unit-program.ts';
 
 /**
- * Upgrades this host's setup to the installed version. It needs neither a token nor the service, starts no stopped service or agent, and
- * leaves dnsmasq and the hypervisor running, so the package can run it unattended.
+ * Upgrades this host's setup to the installed version. It needs neither a token nor the service, starts no service or agent that the user
+ * has stopped, and leaves dnsmasq and the hypervisor running, so the package can run it unattended.
  */
 export async function planUpgrade(programs: Programs): Promise<StepPlan> {
   if (!hasSystemd())

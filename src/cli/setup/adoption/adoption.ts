@@ -210,7 +210,7 @@ function isObstacle({ conflict, ip, subnet }: NicFinding, isServed: boolean): bo
   return conflict !== undefined && !isServed && ip !== subnet.gateway;
 }
 
-/** The addresses in use that belong to no VM. */
+/** Returns the clues for a subnet's addresses that are neither being adopted nor already allocated to a VM. */
 function otherClients(subnet: AdoptionSubnet, clues: readonly Clue[], kept: readonly NicFinding[]): Clue[] {
   const adopted = new Set(kept.map(({ ip }) => ip));
   return clues.filter(({ ip }) => isInRanges([subnet.cidr], ip) && !adopted.has(ip) && !subnet.allocationAt(ip)?.vm_id);

@@ -87,7 +87,7 @@ function inNetwork(found: Found, all: readonly Found[]): string | undefined {
   if (ip === subnet.gateway) return 'it is the gateway';
   if (isInRanges(subnet.excluded, ip) || !isForHosts(subnet.cidr, ip)) return 'the network excludes this address';
   const reservation = subnet.reservationAt(ip);
-  // `reservationKindOf` also handles an older service, which sends no kind.
+  // A `preexisting` reservation is no conflict. `reservationKindOf` also handles an older service, which sends no kind.
   if (!reservation || reservationKindOf({ ...reservation, reservation: reservation.id }) === 'preexisting')
     return undefined;
   return reservation.vm_id === adoptedVmIdOf(found, all)

@@ -29,7 +29,8 @@ interface ThisHost {
  * The new host's side of joining; see access/decide-join.ts.
  *
  * A claim sends two new secrets: one for the host's token, and one that replaces the join secret. Both are derived from a random key
- * on this machine, which is saved first. Only this machine can therefore repeat a failed setup, even if a response was lost.
+ * on this machine, which the claiming step saves first. So this machine, and no other, can repeat a failed setup, even if a response
+ * was lost.
  */
 export class HostJoin {
   readonly host: string;
@@ -87,7 +88,7 @@ export class HostJoin {
     return this.#stage === 'created' && /^[!-~]+$/.test(storedSecret) && this.#isValid(storedSecret);
   }
 
-  /** Returns the step that claims the join secret. It must run before any other change, and the caller must plan again afterwards. */
+  /** Returns the step that claims the join secret. It must run before the steps of the segments, which must then be planned again. */
   firstSteps(): SetupStep[] {
     const run = async () => {
       this.#key.save();

@@ -22,7 +22,7 @@ export class MachineKey {
       .digest('base64url')}`;
   }
 
-  /** Call it before a derived secret is sent. */
+  /** Saves the key. Call it before a claim that should register a derived secret, so that a crash cannot lose that secret. */
   save(): void {
     writeSetupFile(this.#path, `${this.#key}\n`, 0o600);
   }

@@ -77,7 +77,7 @@ export function newXml(segment: SetupSegment): string {
   return boundXml(format(root), segment);
 }
 
-/** Removes a network's own DHCP settings from its XML, and makes its dnsmasq read the agent's files. Everything else is kept. */
+/** Removes a network's own DHCP settings from its XML, and makes its dnsmasq read the agent's files. All other settings are kept. */
 export function boundXml(xml: string, segment: SetupSegment): string {
   const root = parse(unboundXml(xml, { ...segment, former_dhcp: {} }));
   for (const ip of below(root, 'ip')) remove(ip, below(ip, 'dhcp'));

@@ -21,7 +21,10 @@ interface Node {
   readonly servesAll: boolean;
 }
 
-/** Returns the guests with a NIC on the segment's bridge. Without `--all-guests`, a container is included only if it has a hookscript. */
+/**
+ * Returns the guests with a NIC on the segment's bridge, except templates, ignored guests, and guests without an ID. Without
+ * `--all-guests`, a container is included only if it has a hookscript.
+ */
 export function existingProxmoxVms(
   { configs, processes, vlans, servesAll }: Node,
   segment: SetupSegment,

@@ -38,7 +38,7 @@ export async function backupTokenSteps(admin: Admin): Promise<SetupStep[]> {
 }
 
 /**
- * Sets up the nightly backup. After any change, it also makes one backup, so that a mistake shows now and not at night.
+ * Sets up the nightly backup. After a change, it normally makes one backup at once, so that a mistake shows now and not at night.
  *
  * @param variables the variables with which the backup reaches the service
  */

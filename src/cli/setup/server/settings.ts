@@ -16,7 +16,7 @@ import { textWith, type Variables, writeOrRemove } from './variables.ts';
 
 export class ServiceSettings {
   readonly unit: SystemdUnit;
-  /** The user's own settings, without the lines that setup has added. */
+  /** The service's settings without the block of variables.ts. Setup's lines for the port and for a cluster node are included. */
   readonly users: Config;
   readonly #programs: Programs;
 

@@ -1,4 +1,4 @@
-// Setup's own lines in an environment file of systemd. They come last, so they override the user's lines without changing them.
+// Setup's own lines in an environment file of systemd. They follow the user's lines, and so override those without changing them.
 import { rmSync } from 'node:fs';
 import { readTextIfExists, rewriteFile } from '../files.ts';
 

@@ -10,8 +10,9 @@ type Member = ClusterStatus['members'][number];
 const CONNECT_MS = 10_000;
 
 /**
- * Returns the cluster's members, except a learner with this name, which an interrupted join has left. @throws PoolError if a node with this
- * name cannot join now
+ * Returns the cluster's members, except a learner with this name. Such a learner is a leftover of an interrupted join.
+ *
+ * @throws PoolError if a node with this name cannot join now
  */
 export function membersToJoin({ members }: ClusterStatus, name: string): Member[] {
   const others = members.filter(({ node_id, role }) => node_id !== name || role !== 'learner');
@@ -26,7 +27,8 @@ export function membersToJoin({ members }: ClusterStatus, name: string): Member[
 }
 
 /**
- * etcd supports two consecutive minor versions in one cluster, and never a member that is older than all the others.
+ * Checks that this machine's etcd may join: its minor version must be that of the oldest member, or the next one. etcd supports two
+ * consecutive minor versions in one cluster, and refuses a new member that is older than all the others.
  *
  * @param own the version of this machine's etcd, such as 3.5.16
  * @returns notes for the user

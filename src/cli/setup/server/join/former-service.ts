@@ -80,7 +80,10 @@ export async function clearingSteps(
   ];
 }
 
-/** Deletes what a failed join has got from the cluster. The service must be stopped, and {@link clearingSteps} must have run before the join. */
+/**
+ * Deletes the etcd data, the CA, and the other files of a failed join. The service must be stopped, and {@link clearingSteps} must have run
+ * before the join.
+ */
 export function deleteJoinedData({ data, autoTls }: Pick<Config, 'data' | 'autoTls'>): void {
   const ca = autoTls ? [CA_KEY, CA_CERTIFICATE].map((name) => join(autoTls.dir, name)) : [];
   const own = ['etcd', CA_FOLDER, MEMBER_CERTIFICATE, API_URL_FILE, SUCCESSION_FILE].map((name) => join(data, name));

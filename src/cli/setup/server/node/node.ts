@@ -108,7 +108,7 @@ export function timedName(prefix: string): string {
  * Returns the steps that retire this machine's node: stop the service, remove the node's settings, cluster file, and member certificate,
  * and move its data to a subfolder without deleting it.
  *
- * @param options.withCa whether the CA is moved too, so that this machine can never start a second service that the hosts trust
+ * @param options.withCa whether the CA is moved too, so that a service started later on this machine is not trusted by the hosts
  */
 export function retireNodeSteps(programs: Programs, { withCa = false } = {}): SetupStep[] {
   const node = readNode();

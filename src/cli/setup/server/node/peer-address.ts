@@ -11,7 +11,7 @@ import { setupRefusal } from '../../steps.ts';
 
 /** etcd's usual ports, 2379 and 2380, are left to the distribution's own service. */
 const PEER_PORT = 7380;
-/** The bridges of libvirt's and Docker's private networks, whose addresses repeat on every host. */
+/** The private bridges of libvirt, Docker, LXC, and Podman, which usually have the same addresses on every host. */
 const PRIVATE_BRIDGE = /^(?:virbr|docker|lxcbr|podman)\d/;
 
 interface Link {

@@ -61,7 +61,7 @@ export async function undoNode(
   return progress.finish(['This machine is no longer a node.']);
 }
 
-/** Asks the node about its cluster. Returns undefined if the node has already been removed, or if it is not ready and the undo is forced. */
+/** Asks the node about its cluster. Returns undefined if the node was already removed, or if it is not ready and the undo is forced. */
 async function clusterOf(
   settings: ServiceSettings,
   endpoint: ServiceEndpoint,

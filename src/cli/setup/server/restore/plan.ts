@@ -1,7 +1,7 @@
 /*
  * This folder implements `ippool setup server --restore`. `planRecovery` checks the user's backup and secrets (backup.ts, secrets.ts) and
- * makes sure that the old service is gone (old-service.ts). Its steps only put files in place, for a stopped single server. The ordinary
- * setup then starts that server, and next-steps.ts says what to do about the other hosts.
+ * makes sure that the old service is gone (old-service.ts). Its steps stop any service on this machine, and put the files of a single
+ * server in place. The ordinary setup then starts that server, and next-steps.ts says what to do about the other hosts.
  */
 
 import { existsSync, readdirSync, rmSync } from 'node:fs';

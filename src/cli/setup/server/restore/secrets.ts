@@ -24,7 +24,7 @@ export interface Secrets {
   readonly adminToken: string | undefined;
 }
 
-/** @throws PoolError if a secret is missing or wrong, unless the user has passed `--force` */
+/** @throws PoolError if the CA is incomplete or damaged; without `--force`, also if a secret is missing or does not match */
 export async function secretsOf({
   backup,
   goal: { config },
@@ -33,7 +33,7 @@ export async function secretsOf({
   programs,
 }: RecoverySituation): Promise<Secrets> {
   const { input, env } = context;
-  // Use this machine's CA only if the machine was part of the old service. Otherwise, the CA belongs to a trial installation.
+  // Use this machine's CA only if the machine was part of the old service. Otherwise, the CA may be from a trial installation.
   const wasPart = readNode() !== undefined || backup.isAdmin(savedSecretIn(ADMIN_TOKEN_PATH) ?? '');
   const authority =
     config.autoTls && (await findAuthority(backup.folder, wasPart ? config.autoTls.dir : undefined, programs));
