@@ -1,4 +1,4 @@
-/** Every error code of ippool. The list is closed: http/errors.ts and cli/exit.ts map each code. */
+/** Every error code of ippool. The list is closed. http/errors.ts maps the codes to HTTP statuses, and cli/exit.ts to exit codes. */
 export type ErrorCode =
   // errors caused by the request
   | 'invalid_request'
@@ -89,7 +89,7 @@ export type ErrorCode =
   | 'member_ended'
   | 'node_removed';
 
-/** The only error class. `code` is for programs; `message` is for people, and names the field and the remedy. */
+/** An error with an {@link ErrorCode}. `code` is for programs; `message` is for people, and should name the field and the remedy. */
 export class PoolError extends Error {
   override readonly name: string = 'PoolError';
   readonly code: ErrorCode;

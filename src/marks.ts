@@ -160,7 +160,7 @@ function referenceText({ cluster, workload }: OvnReference): string {
   return `${cluster}/${workload}`;
 }
 
-/** Undefined if the mark is not set. */
+/** Returns the value of a mark, or undefined if it is not set. */
 export function markOf<Name extends keyof Marks>(labeled: Labeled, name: Name): Marks[Name] | undefined {
   return labeled?.labels && CODECS[name].read(labeled.labels);
 }
@@ -170,7 +170,7 @@ export function isMarkLabel(label: string): boolean {
   return ALL_CODECS.some(({ owns }) => owns(label));
 }
 
-/** The labels without the marks. Only these may be copied to another network, or to a provider. */
+/** Returns the labels without the marks. Use it to copy labels to another network or to a provider, where most marks would be wrong. */
 export function userLabelsOf(labeled: Labeled): Labels {
   return Object.fromEntries(Object.entries(labeled?.labels ?? {}).filter(([label]) => !isMarkLabel(label)));
 }

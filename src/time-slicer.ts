@@ -31,7 +31,7 @@ export function nextUrgentSlice(): Promise<void> {
   });
 }
 
-/** Skips the next slice of long work for one turn of the event loop, unless an urgent job is waiting. */
+/** Delays the next slice of long work by one turn of the event loop, unless an urgent job is waiting. */
 export function deferSlices(): void {
   isDeferred = true;
 }
@@ -114,7 +114,7 @@ export class TimeSlicer {
 export class Lane {
   readonly #jobs = new Map<Steps, (error: unknown) => void>();
 
-  /** Queues a job, which starts in a later turn of the event loop. */
+  /** Queues a job, which runs after the earlier jobs and never during this call. An idle lane starts in a later turn of the event loop. */
   add(job: Steps, onError: (error: unknown) => void): void {
     if (this.#jobs.set(job, onError).size === 1) void this.#run();
   }

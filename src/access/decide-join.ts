@@ -58,7 +58,8 @@ export interface JoinClaim extends Pick<TokenSpec, 'id_key'> {
 }
 
 /**
- * Decides to claim a join token, and to create the host's own token. If that replaces an existing token, it keeps its tenant and quotas.
+ * Decides to claim a join token, and to create the host's own token. If the host already has a token, the new token replaces it and
+ * inherits its tenant and quotas.
  *
  * @throws PoolError `token_not_found`, `unauthorized`, `token_exists`
  */

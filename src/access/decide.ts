@@ -25,7 +25,7 @@ export interface TokenSpec extends CallerQuota {
 /**
  * Decides to add a token. Returns no event if an identical token exists, so that setup can be repeated.
  *
- * @throws PoolError `invalid_request`, `token_exists`, `last_admin`
+ * @throws PoolError `invalid_request`, `tenant_not_found`, `token_exists`, `last_admin`
  */
 export function decideAddToken(tokens: TokenTable, id: string, spec: TokenSpec, origin: AccessOrigin): TokenAdded[] {
   const { name, digest, networks, tenant, own, expires_at, id_key, people } = spec;
@@ -92,7 +92,7 @@ export function decideAddToken(tokens: TokenTable, id: string, spec: TokenSpec, 
  *
  * @param graceMs how long the old secret is still accepted
  * @param people the users who receive the new secret
- * @throws PoolError `token_not_found`, `token_expired`
+ * @throws PoolError `token_not_found`, `token_expired`, `token_exists`; `invalid_request` for a join token
  */
 export function decideRotateToken(
   tokens: TokenTable,

@@ -2,7 +2,7 @@ import { ALL_ROLES, type Role } from './roles.ts';
 
 /** The roles that have each permission. Every operation in api/operations/ names the permission that it requires. */
 export const ROLES_BY_PERMISSION = {
-  /** Needs no token: the probes and the OpenAPI document. */
+  /** Needs no token: the probes and the OpenAPI documents. */
   public: ALL_ROLES,
   watch: ['viewer', 'approver', 'auditor', 'allocator', 'operator', 'admin'],
   read: ['viewer', 'approver', 'allocator', 'operator', 'admin'],

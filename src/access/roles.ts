@@ -1,4 +1,4 @@
-/** The roles that a person can have, from the least to the most privileged. {@link ./permissions.ts} says what each may do. */
+/** The roles that a person can have, roughly from the least to the most privileged. {@link ./permissions.ts} says what each may do. */
 export const ROLES = ['viewer', 'approver', 'auditor', 'allocator', 'operator', 'admin'] as const;
 /**
  * `backup` is for tokens only. An identity provider may well have an unrelated group of that name, whose members must not gain

@@ -46,7 +46,7 @@ export class TokenTable {
   /** The tokens that have a quota, by name. */
   readonly #limited = new Map<string, Token>();
 
-  /** Whether there are no tokens, in which case requests need no token. */
+  /** Whether there are no tokens, in which case requests need no token unless OIDC is configured. */
   get isEmpty(): boolean {
     return this.#byId.size === 0;
   }
@@ -86,7 +86,7 @@ export class TokenTable {
     return [...this.#byId.values()].some(({ added }) => added.joined_with === digest) ? 'used' : 'unknown';
   }
 
-  /** The token with a name, if it has a quota of addresses or prefixes. */
+  /** Returns the token with this name, if it has a quota of addresses or prefixes. */
   limited(name: string): Token | undefined {
     const token = this.#limited.size === 0 ? undefined : this.#limited.get(name);
     return token && hasQuota(token) ? token : undefined;

@@ -35,7 +35,7 @@ export interface ObservedSubnet extends Named {
   readonly kind: 'subnet';
   /** The ID of the subnet's network. That network is in the same account, and either in the same region or global. */
   readonly network: string;
-  /** At least one CIDR. A dual-stack subnet, or a subnet with secondary ranges, has several. */
+  /** Usually one CIDR. A dual-stack subnet, or one with secondary ranges, has several; a half-created or half-deleted one may have none. */
   readonly cidrs: readonly string[];
   readonly gateway?: string;
   /** Addresses that the provider keeps for itself, such as the first four and the last one of a subnet of AWS. */
@@ -97,7 +97,8 @@ export interface Observation<R extends Resource = Resource> extends Location {
 /** Read access to everything that providers have reported. */
 export interface ObservedState {
   /**
-   * Increases with every change, so that derived results can be cached. An agent's sighting that agrees with ippool does not increase it.
+   * Increases when a provider or its observations change, so that derived results can be cached. An agent's sighting that agrees with
+   * ippool does not increase it.
    */
   readonly version: number;
   find(key: string): Observation | undefined;

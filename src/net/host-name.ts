@@ -15,7 +15,7 @@ export function isHostName(text: string): boolean {
 
 /**
  * Returns a valid host name unchanged, and converts any other text to a similar host name, such as `My VM_1` to `My-VM-1`. Returns
- * undefined if the text has no letter or digit.
+ * undefined if the text has no ASCII letter or digit, even after its accents are removed.
  */
 export function nearestHostName(text: string): string | undefined {
   if (isHostName(text)) return text;
@@ -32,7 +32,7 @@ export function dnsName(text = ''): string | undefined {
   return isHostName(name) ? name : undefined;
 }
 
-/** Whether two names differ at most in case, or in that one lacks the domain. Names in different domains are different hosts. */
+/** Whether two names are equal, or one is the first label of the other. Case and a final dot are ignored. */
 export function isSameHostOrShortName(one: string, other: string): boolean {
   const [a = '', b = ''] = [one, other].map((name) => name.toLowerCase().replace(/\.$/, ''));
   const labelOf = (name: string) => name.replace(/\..*/s, '');

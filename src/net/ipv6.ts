@@ -7,8 +7,8 @@ import { formatIPv4, parseIPv4 } from './ipv4.ts';
 
 /**
  * Parses the three forms of RFC 4291, section 2.2: eight groups, `::` for one or more zero groups, and a dotted quad in place of
- * the last two groups, in either case. Undefined for any other text, including zones (`fe80::1%eth0`), brackets, and quads with
- * leading zeros.
+ * the last two groups. Letters may be in upper or lower case. Undefined for any other text, including zones (`fe80::1%eth0`), brackets,
+ * and quads with leading zeros.
  */
 export function parseIPv6(text: string): bigint | undefined {
   const length = text.length;

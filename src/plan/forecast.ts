@@ -130,7 +130,10 @@ function slopeOf(weeks: readonly number[], window: number): number {
   return median(slopes);
 }
 
-/** Estimates the uncertainty of the trend: the largest difference between `slope` and the trend of any window. */
+/**
+ * Estimates the uncertainty of the trend: the largest difference between `slope` and the trend of any window. If the data is too short for
+ * two windows, the estimate is half of the slope.
+ */
 function driftOf(weeks: readonly number[], slope: number): number {
   const slopes = WINDOWS.filter((window) => window <= weeks.length).map((window) => slopeOf(weeks, window));
   return slopes.length < 2 ? Math.abs(slope) / 2 : Math.max(...slopes.map((other) => Math.abs(other - slope)));

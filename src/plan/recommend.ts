@@ -43,7 +43,7 @@ const OF_RULES: Readonly<Partial<Record<RuleName, readonly [RecommendationKind, 
   empty_container: ['reclaim', 20],
 };
 const ALLOCATE = 80;
-/** The score of all {@link consolidations}. */
+/** The score of each recommendation from {@link consolidations}. */
 export const CONSOLIDATE = 30;
 
 /** Merging is recommended only for networks that use at most 1/`USED` of their addresses and are at least `GROWN_MS` old. */

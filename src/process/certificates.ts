@@ -5,7 +5,7 @@ export function pemCertificates(text = ''): string[] {
   return text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
 }
 
-/** Returns an empty list if a certificate is damaged. */
+/** Parses the certificates in a PEM text. Returns an empty list if any of them is damaged. */
 export function certificatesIn(pem = ''): X509Certificate[] {
   try {
     return pemCertificates(pem).map((block) => new X509Certificate(block));

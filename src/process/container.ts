@@ -60,7 +60,7 @@ function listeningUrls(): Map<string, string> {
 
 /** @param hex an address as 32-bit words, in the byte order of the processor */
 function hostOf(hex: string): string {
-  const bytes = Buffer.from(hex, 'hex').swap32(); // every processor that Node supports and Docker runs on is little-endian
+  const bytes = Buffer.from(hex, 'hex').swap32(); // assumes a little-endian processor, such as x86-64 or ARM64
   if (bytes.length === 4) return LOOPBACK_OF[bytes.join('.')] ?? bytes.join('.');
   const groups = Array.from({ length: 8 }, (_, at) => bytes.readUInt16BE(at * 2).toString(16)).join(':');
   return `[${LOOPBACK_OF[groups] ?? groups}]`;

@@ -47,7 +47,7 @@ export function unwritableText(what: string, dir: string, cause: unknown): strin
 
 /**
  * Returns advice if access was denied to another user's file in our own folder, such as a file left by a run with sudo. Returns
- * undefined for any other error: a folder that another user owns may belong to a service, and must keep its owner.
+ * undefined for any other error. The advice is to run chown, which would be wrong in another user's folder: it may belong to a service.
  */
 export function foreignFileAdvice(cause: unknown): string | undefined {
   const { code, path } = cause as NodeJS.ErrnoException;

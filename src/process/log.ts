@@ -13,7 +13,7 @@ const DEBUG = 7;
  * A line that cannot be written is dropped. pino's own destination ends the process when the disk with the log is full,
  * and blocks on a pipe that nobody reads; no VM would get an address then.
  *
- * Secrets are left out of all lines.
+ * Every line passes through {@link redaction}, which removes the secrets that it recognizes.
  *
  * @param format the default is text on a terminal, and JSON otherwise
  * @param journalStream the variable JOURNAL_STREAM of systemd

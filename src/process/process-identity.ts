@@ -1,5 +1,5 @@
 /*
- * This folder is about the process and the operating system that it runs on. Its files are independent helpers:
+ * This folder is about the process and the operating system that it runs on. Its files are small helpers, such as those for
  * the identity of the process (this file), the log and the redaction of secrets, file and folder locks, notifications to systemd, heap
  * usage, and finding the server inside a container.
  */

@@ -1,7 +1,7 @@
 /*
- * The CA's key on its way to a new node. Root on a node encrypts it with a random password, which becomes part of the invitation's secret
- * and is never sent to the service. Root also signs the result with the CA's key, which proves to the service that the caller can read
- * that key.
+ * Protects the CA's key on its way to a new node. The root user of an existing node encrypts the key with a random password, which becomes
+ * part of the invitation's secret and is never sent to the service. That user also signs the result with the CA's key, which proves to the
+ * service that the caller can read that key.
  */
 import {
   createCipheriv,

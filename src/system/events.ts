@@ -16,7 +16,7 @@ export interface WebhookAdded extends SystemOrigin {
   readonly secret: string;
   /** The event types to deliver. If absent, all are delivered. */
   readonly types?: readonly string[];
-  /** The ID of the last delivered event, or of the newest event when the webhook was added. Absent if there was no event yet. */
+  /** The ID of the event after which delivery starts: the newest event when the webhook was added, or in a snapshot, the saved position. */
   readonly after?: string;
 }
 
@@ -39,7 +39,10 @@ export interface WebhookAdvanced {
   readonly after_at?: number;
 }
 
-/** Records that an event could not be delivered for a day (`webhook_failed`), or was delivered later after all (`webhook_resent`). */
+/**
+ * Records that the delivery of an event was given up, after a day or at a 410 Gone (`webhook_failed`), or that the event was delivered
+ * later after all (`webhook_resent`).
+ */
 export interface WebhookFailed {
   readonly type: 'webhook_failed' | 'webhook_resent';
   readonly at: number;
@@ -145,7 +148,7 @@ export interface Recovery extends Succession {
 /** Records that this service has replaced another one, by a recovery or because it was reinstated. */
 export interface ServiceRecovered extends SystemOrigin, Recovery {
   readonly type: 'service_recovered';
-  /** The data was restored from that service's backup. Such a service keeps the rank, but makes no other service step down. */
+  /** Set if this event was restored from a backup. The restored service keeps the rank, but makes no other service step down. */
   readonly is_copy?: true;
 }
 

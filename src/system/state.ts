@@ -24,7 +24,7 @@ import type {
 
 export interface Webhook {
   readonly added: WebhookAdded;
-  /** The ID of the last event that is known to have been delivered. */
+  /** The ID of the event after which delivery resumes, if there is one. */
   readonly after: string | undefined;
   /** The events that could not be delivered, by event ID, oldest first. */
   readonly failed: ReadonlyMap<string, WebhookFailed>;

@@ -75,8 +75,8 @@ function toDrift({ records }: DiffInput, difference: Difference): Drift {
 }
 
 /**
- * Returns the text from which a drift's ID is derived. It does not depend on which provider reports an address, or on how a linked block
- * differs.
+ * Returns the text that, together with the kind, determines a drift's ID. The text does not depend on which provider reports an address,
+ * or on the current CIDR of a linked resource.
  */
 function identityOf({ kind, subject, observation, block, link }: Difference): string {
   if (kind === 'default_network') return observation?.key ?? '';

@@ -51,7 +51,8 @@ export function* findDomains(input: DiffInput): DiffSteps<Iterable<RoutingDomain
 }
 
 /**
- * Chooses the VRF of a domain. Links take precedence, then a manual mapping, and then the rules.
+ * Chooses the VRF of a domain. Links take precedence, then a manual mapping. Without either, a provider's default network gets a VRF of
+ * its own, and the rules decide for any other network.
  *
  * @param vrfs the VRFs of the blocks that the domain's network and subnets are linked to
  */

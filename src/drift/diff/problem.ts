@@ -33,7 +33,7 @@ const PROBLEMS: Readonly<Record<DriftKind, (drift: Drift) => string>> = {
     `The default ${nameOf(observation)} in ${placeOf(observation)} is not in the plan`,
 };
 
-/** Describes a drift in one sentence for users. */
+/** Describes a drift briefly for users. */
 export function describeDrift(drift: Drift): string {
   return PROBLEMS[drift.kind](drift);
 }

@@ -75,7 +75,7 @@ export function decideSetLimits(
 /**
  * Returns the events that a restore adds to the state of a backup. The providers have changed since the backup: an approved action may have
  * been carried out and undone, and the plan is outdated. So approved proposals are ended, and all providers are frozen until an admin has
- * reviewed them.
+ * reviewed them. Returns no event if the backup has no proposals, policies, or realizations.
  *
  * @param at the time of the restore, in milliseconds since 1970
  */

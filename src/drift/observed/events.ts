@@ -43,7 +43,7 @@ export interface ProviderRemoved extends ObservationOrigin {
   readonly provider: string;
 }
 
-/** A sync is `partial` if some listings could not be read, and `failed` if none could be read. */
+/** A sync with problems ends as `partial`, or as `failed` if no listing could be read or an error aborted the whole sync. */
 export type SyncStatus = 'running' | 'succeeded' | 'partial' | 'failed' | 'cancelled';
 
 export interface SyncCounts {
@@ -105,8 +105,8 @@ export interface ResourcesObserved extends OfListing {
 }
 
 /**
- * Updates known resources. `seen`: a partial listing showed them unchanged. `missed`: a complete listing lacked them, so they are stale.
- * `forgotten`: they have been stale or unreported for a long time, and are removed.
+ * Updates known resources. `seen`: a partial listing or an agent reported them unchanged. `missed`: a complete listing lacked them, so they
+ * are stale. `forgotten`: they are removed, usually because they have been stale or unreported for a long time.
  */
 export interface ResourcesMarked extends OfListing {
   readonly type: 'resources_seen' | 'resources_missed' | 'resources_forgotten';

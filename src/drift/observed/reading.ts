@@ -28,7 +28,7 @@ export interface SyncChange {
  * Compares the pages of one listing with the stored observations, and decides the events. Times are milliseconds since 1970.
  *
  * The methods that end a listing may pause. That is safe: in the meantime, only this sync changes the listing, and only the resources that
- * it has read. If the sync is cancelled, none of its events is committed.
+ * it has read. Once the sync is cancelled, none of its remaining events is committed.
  */
 export class ListingComparison {
   /** The position after which the listing continues, or undefined to start from the beginning. */

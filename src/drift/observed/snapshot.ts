@@ -4,7 +4,7 @@ import { encodeListings, groupsOf, inOrder, splitForEvents } from './parts.ts';
 import type { KnownListing, ProviderSource, Sighting } from './source.ts';
 
 /**
- * Returns the fewest events that recreate the state at the time of the call. Equal states give equal events, regardless of their history.
+ * Returns events that recreate the state at the time of the call. Equal states give equal events, regardless of their history.
  * The call only copies references; sorting and splitting happen as the events are consumed.
  */
 export function observedSnapshotOf({ sources }: Observed): Iterable<ProviderEvent> {

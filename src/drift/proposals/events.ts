@@ -77,7 +77,10 @@ export interface CallBegun extends OfProposal {
 
 export interface CallEnded extends OfProposal, Pick<CallBegun, 'call' | 'provider' | 'operation'> {
   readonly type: 'call_ended';
-  /** The call had no effect if it was `throttled`, `refused`, or `unsent` (its node was fenced). If `unknown`, it may have had one. */
+  /**
+   * The call had no effect if it was `throttled`, `refused`, or `unsent` (stopped after its intent was stored, for example by a freeze).
+   * If the outcome is `unknown`, the call may have had an effect.
+   */
   readonly outcome: 'ok' | 'throttled' | 'refused' | 'unsent' | 'unknown';
   /** The provider's id of the request. */
   readonly provider_request_id?: string;

@@ -106,7 +106,7 @@ export interface DeclineLifted extends DriftOrigin {
   readonly address: string;
 }
 
-/** Announces a newly found drift. Each drift is announced only once. */
+/** Announces a newly found drift. It is not announced again unless it has been resolved in between. */
 export interface DriftFound extends DriftOrigin {
   readonly type: 'drift_found';
   readonly drift: string;

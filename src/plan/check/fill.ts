@@ -24,7 +24,10 @@ export interface AddressShortage {
   readonly isOutsidePools: boolean;
 }
 
-/** Returns the network's shortage, or undefined if it has enough room, both overall and for requests that name no pool. */
+/**
+ * Returns the network's shortage, or undefined if it has enough room, both overall and for requests that name no pool. A full network with
+ * a capacity below {@link MIN_CAPACITY} has no shortage.
+ */
 export function shortageOf(network: Network, occupied: readonly bigint[]): AddressShortage | undefined {
   const isShort = (allocated: bigint, capacity: bigint) => allocated > 0n && allocated * 100n >= capacity * FULL;
   const counts = countsOf(network, occupied);

@@ -76,7 +76,7 @@ export interface HostReported extends SystemOrigin {
   readonly named_by_cidr?: readonly string[];
   /** The IDs of the networks that the agent no longer serves, but in which its guests may still have addresses. Absent: none. */
   readonly former_networks?: readonly string[];
-  /** Reported only for the networks that still have reservations from a resize. */
+  /** The host's progress after a resize, only for the networks that still have reservations from that resize. */
   readonly subnets?: readonly ReportedSubnet[];
   /** The host's own addresses in its networks. Absent if it has none, or if the agent does not report them. */
   readonly addresses?: readonly string[];
@@ -84,7 +84,7 @@ export interface HostReported extends SystemOrigin {
   readonly problems: readonly string[];
   /** When a backup was restored, in milliseconds since 1970. It is present until the agent has registered its VMs again. */
   readonly restored_at?: number;
-  /** With `restored_at`: the agent has registered everything else, so only these addresses still wait for it. Never empty. */
+  /** The addresses that the backup contradicts. Set only with `restored_at`, once the agent has registered the rest. Never empty. */
   readonly disputed?: readonly StoredDisputedAddress[];
   /** The version of the agent, if it has sent one. */
   readonly version?: string;
@@ -105,11 +105,11 @@ export interface HostReported extends SystemOrigin {
   readonly inventory?: readonly InventoryGuest[];
   /** The recent findings of the host's port filter. Absent if the filter is off. */
   readonly filter?: readonly StoredFilterFinding[];
-  /** At most one entry for each network, by its ID. Absent: the agent does not report them. */
+  /** How the host serves its networks, with at most one entry for each network ID. Absent if the agent does not report its settings. */
   readonly settings?: readonly (StoredHostSettings & { readonly network: string })[];
   /** Whether the agent keeps the state of its guests up to date; see {@link ./guests.ts}. */
   readonly reports_guests?: true;
-  /** The last connection from another machine. A service looks there for its successor. */
+  /** The agent's last connection from another machine. The service probes the host's address to find out whether a successor runs there. */
   readonly connection?: HostConnection;
 }
 

@@ -53,7 +53,10 @@ export class HostReducer {
     else if (isHostEvent(event)) this.#hosts.apply(event);
   }
 
-  /** A death or a removal has a content of its own, so it ends a run of reports, and is never dropped itself. */
+  /**
+   * Returns the content by which the history recognizes repeated reports of a host, so that it can drop the middle of a run. The content
+   * of a death or a removal differs from that of every report, so such an event ends the run and is kept.
+   */
   signOfLife(event: FamilyEvent): { readonly subject: string; readonly content: string } | undefined {
     if (!isHostEvent(event)) return undefined;
     // Behind a load balancer, the addresses of the connection may differ in every report.

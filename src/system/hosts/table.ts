@@ -40,7 +40,7 @@ export class HostTable {
   readonly #disputing = new Set<string>();
   #revision = 0;
 
-  /** Changes with every event about a host, so that values derived from the reports can be cached. */
+  /** Changes with every {@link HostEvent}, so that values derived from the reports can be cached. */
   get revision(): number {
     return this.#revision;
   }
@@ -87,7 +87,7 @@ export class HostTable {
     return this.#hosts.get(name)?.death !== undefined;
   }
 
-  /** The hosts that {@link serves} is true for. */
+  /** Returns the names of the hosts that serve a network; see {@link serves}. */
   namesServing(network: string): readonly string[] {
     return this.#serving.get(network);
   }
