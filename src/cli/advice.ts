@@ -4,8 +4,8 @@ import { plural } from '../plural.ts';
 import { shellWord } from '../shell-quote.ts';
 import type { Command } from './command.ts';
 
-// The service advises routes and JSON fields, which are of no use at a shell. For those errors, the command line writes its own
-// message from the code and the details. It never looks at the service's text, which may change.
+// Some error messages of the service recommend routes and JSON fields, which are of no use at a shell. For those errors, the command line
+// writes its own message from the code and the details. It never looks at the service's text, which may change.
 
 type Details = ApiError['details'];
 /** Writes the message for one error code. Returns undefined if it has no advice for these details, so the service's text is used. */
@@ -144,7 +144,10 @@ const FLAG_OF_FIELD: Readonly<Record<string, string>> = {
   types: 'event',
 };
 
-/** Returns the flag that sets a request field. Returns undefined if there is no such flag, or if it has the field's exact name. */
+/**
+ * Returns the flag that sets a request field. Returns undefined if there is no such flag, or if the flag has the field's exact name and so
+ * needs no hint.
+ */
 function flagFor(field: unknown, { flags }: Pick<Command, 'flags'>): string | undefined {
   if (typeof field !== 'string') return undefined;
   const names = [field.replaceAll('_', '-'), FLAG_OF_FIELD[field]];

@@ -35,8 +35,9 @@ export class AdvisedNames {
   }
 
   /**
-   * Whether this token sees all VMs, which is tested by listing the hosts: a limited token may not do that. With a limited token, a name is
-   * not safe to suggest. The user may run the command with a more powerful token, for which the name could match another VM.
+   * Whether this token sees all VMs. The test is to list the hosts, which a limited token is not allowed to do. With a limited token, a
+   * name is not safe to suggest, because the user might run the command with a more powerful token, for which the name could match another
+   * VM.
    */
   #seesAllVms(): Promise<boolean> {
     return this.#client.hosts.list().then(

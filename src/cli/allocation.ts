@@ -54,7 +54,7 @@ export function formatOwner({ vm_id, nic }: { readonly vm_id: string | null; rea
   return `${vm_id ?? ''}${nic === '' ? '' : `/${nic}`}`;
 }
 
-/** The minimum width of a column of VM IDs in a narrow terminal. A UUID is never shortened, because people copy it. */
+/** The minimum width of a column of VM IDs in a narrow terminal. It fits a whole UUID, because people copy it. */
 export const VM_WIDTH = 36;
 
 export const ALLOCATIONS: ListLayout<NetworkAllocation> = {

@@ -26,7 +26,7 @@ interface Row {
 
 type Outcome = Partial<BulkResponse['results'][number]> & { readonly line: number; readonly refusal?: string };
 
-/** Allocates for each row of a file. Returns 1 if a row was refused; the other rows keep their addresses. */
+/** Allocates for each row of a file. Returns 1 if a row was refused; without --atomic, the other rows keep their addresses. */
 export async function allocateRows(context: Context, file: string): Promise<number> {
   const { input } = context;
   const atomic = input.on('atomic');
@@ -127,7 +127,7 @@ async function report(
   return refused.length > 0 ? EXIT_REFUSED : 0;
 }
 
-/** The fields of a row come from the file, so the message names no flag for them. */
+/** Describes why a row was refused. The message suggests no flag for a field, because a row's fields come from the file. */
 function refusalOf(error: ApiError): string {
   return `${messageOf(error, { words: 'allocate', flags: [] })} (${error.code})`;
 }

@@ -24,7 +24,7 @@ interface Invocation {
 }
 
 /**
- * Runs one command line, and returns the exit code. An error is printed as one line on stderr.
+ * Runs one command line, and returns the exit code. An error is printed on stderr instead of being thrown.
  *
  * @param argv the arguments, without the paths of node and of the script
  */

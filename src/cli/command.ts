@@ -35,8 +35,8 @@ export interface Command {
    */
   readonly missingFolder?: 'create' | 'empty';
   /**
-   * Returns the exit code. Reads all of its input before it connects. Imports what only this command needs when it runs, so
-   * that the other commands start faster.
+   * Runs the command, and returns the exit code. It should read its input before it connects. Modules that only this command needs should
+   * be imported inside this function, so that the other commands start faster.
    */
   run(context: Context): Promise<number>;
 }

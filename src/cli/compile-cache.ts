@@ -1,6 +1,6 @@
 import module from 'node:module';
 
-/** Node.js has this function since 22.1, and accepts the options since 24.12. */
+/** Node.js has this function since 22.8, and accepts the options since 24.12. */
 interface Caching {
   readonly enableCompileCache?: (where: string | { directory: string; portable: boolean }) => unknown;
 }

@@ -10,7 +10,8 @@ type Regions = AsyncIterable<{ readonly cidr: string }>;
  *
  * @param limit the number of rows that the user has asked for
  *
- * @param regions fetches the same address space as the fewest CIDRs, to count the blocks; it is called only for a long list
+ * @param regions fetches the same addresses, merged into as few CIDRs as possible, from which the blocks are counted; it is called only for
+ * a long list
  *
  * @throws PoolError `usage`
  */

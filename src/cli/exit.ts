@@ -7,8 +7,8 @@ import type { OutputStream } from './output/output.ts';
 import { oneLine } from './output/printable.ts';
 
 /**
- * The exit code for each error code, following sysexits.h where that defines one. An error has the same exit code whether the command line,
- * a data folder, or the service detects it. The systemd unit does not restart after 2, 65, 74, and 78.
+ * Maps error codes to exit codes, following sysexits.h where that defines one. Other errors get {@link EXIT_REFUSED}. An error has the same
+ * exit code whether the command line, a data folder, or the service detects it. The systemd unit does not restart after 2, 65, 74, and 78.
  */
 const EXIT: Readonly<Partial<Record<ErrorCode, number>>> = {
   node_removed: 0, // a removed node exits with success, so that its supervisor does not restart it
@@ -51,7 +51,10 @@ interface ErrorFormat {
   readonly cause?: string | undefined;
 }
 
-/** Prints an error on stderr: one line, or as JSON the same object that the API responds with. */
+/**
+ * Prints an error on stderr: as one line, or as JSON in the form of the API's errors. Without --json, an unexpected error is printed
+ * with its stack.
+ */
 export function printError(stderr: OutputStream, error: unknown, format: ErrorFormat): void {
   const lead = format.cause === undefined ? '' : `${oneLine(format.cause)}. `;
   if (format.isJson) {

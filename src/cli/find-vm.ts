@@ -102,7 +102,10 @@ async function idKnownAs(client: Client, name: string, vrf?: string): Promise<st
   throw ambiguousError(name, ids);
 }
 
-/** Whether any VM has ever had this ID. Returns true if the service refuses the lookup, so the text is still treated as an ID. */
+/**
+ * Whether the service lists a current or past allocation for this VM ID. Returns true if the service refuses the lookup, so the text is
+ * still treated as an ID.
+ */
 export async function wasId(client: Client, text: string): Promise<boolean> {
   const page = await client.allocations.page({ vm_id: text, all: true }, { limit: 1 }).catch(refusalOf);
   return page instanceof ApiError || page.rows.length > 0;

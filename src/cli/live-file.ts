@@ -2,7 +2,7 @@ import { lineError, quotedExcerpt } from '../input/file-error.ts';
 import { MIB } from '../input/limits.ts';
 import { readText } from './file.ts';
 
-/** The pattern of a VM's ID. It is repeated here because importing api/schema.ts would load the schema library. */
+/** The characters and the length of a VM's ID. api/vm-id.ts has the complete pattern. */
 const VM_ID = /^[\w.:@+~{}-]{1,128}$/;
 
 /**

@@ -52,8 +52,8 @@ function collectGarbage(): void {
 }
 
 /**
- * Serves until SIGTERM, SIGINT, or SIGQUIT. A signal during the start ends the process at once with 0, because no request has had a
- * response yet. A second signal also ends it at once, with 128 plus the number of the signal.
+ * Serves until SIGTERM, SIGINT, or SIGQUIT. A signal during the start ends the process at once with 0, because no change has been confirmed
+ * to a client yet. A second signal also ends it at once, with 128 plus the number of the signal.
  *
  * @returns the exit code
  */

@@ -107,7 +107,10 @@ export async function showStatus({ input, out, env, client }: Context): Promise<
   return 0;
 }
 
-/** A service that is shutting down responds with 503, and so does a proxy without a backend. */
+/**
+ * Fetches the health, and turns a 503 into the status `unavailable`. A service responds with 503 while it shuts down or after it has been
+ * replaced, and so does a proxy without a backend.
+ */
 async function healthOf(client: Client): Promise<Health> {
   try {
     return await client.health();
@@ -274,7 +277,7 @@ function refusedHostAttention({ refused_hosts = [] }: Summary, hosts: readonly H
   });
 }
 
-/** Dead hosts need no attention, because an operator has declared them so. */
+/** Counts the hosts that are awaited after a restore, offline, or not in step. Hosts that an operator has declared dead are skipped. */
 function hostAttention(hosts: readonly Host[]): Attention[] {
   const living = hosts.filter(({ status }) => status !== 'dead');
   const groups = [

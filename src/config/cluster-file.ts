@@ -19,7 +19,10 @@ export interface ClusterFile {
   readonly raft_addr: string;
   /** The host:port of the API. If it is empty, the settings apply. */
   readonly api_addr: string;
-  /** host:port at which ippool reaches its own member; default: 127.0.0.1 and the port of raft_addr plus 1000. */
+  /**
+   * The host:port at which ippool reaches its own member. The default is 127.0.0.1, with the port of raft_addr plus 1000 (minus 1000 if the
+   * sum is not a valid port).
+   */
   readonly client_addr?: string;
   readonly data_dir: string;
   /** Whether this node joins a cluster that may already be running. */

@@ -4,7 +4,7 @@ import { CA_CERTIFICATE, CA_FOLDER, MEMBER_CERTIFICATE } from './auto-tls.ts';
 import { type ClusterFile, memberClientAddress, parseHostPort, memberUrlOf } from './cluster-file.ts';
 import type { MemberSettings } from './member-settings.ts';
 
-/** The settings that a cluster file implies, by name. Flags and variables take precedence. */
+/** The settings that a cluster file implies, by name. Flags, variables, and the settings file take precedence. */
 export function settingsOfFile({ node_id, api_addr }: ClusterFile): Readonly<Record<string, string>> {
   const api = parseHostPort(api_addr);
   return {

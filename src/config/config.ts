@@ -62,9 +62,9 @@ export interface Config extends SharedSettings, CallerSettings, MonitoringSettin
   readonly hasConsole: boolean;
   /** If set, the console says that its data is a made-up demo. */
   readonly isDemo?: true;
-  /** Whether it serves the NetBox-compatible API. */
+  /** Whether to serve the NetBox-compatible API. */
   readonly hasNetbox: boolean;
-  /** Whether it serves the API that OVN-Kubernetes proposes for an external IPAM. */
+  /** Whether to serve the API that OVN-Kubernetes proposes for an external IPAM. */
   readonly hasOvn: boolean;
   /** The local dnsmasq to keep in sync with the pool, if any. */
   readonly dnsmasq: DnsmasqSettings | undefined;
@@ -162,5 +162,7 @@ export const OFFLINE: Config = {
 };
 
 export const DEFAULT_STRATEGY: StrategyName = 'round-robin';
-/** In seconds: a day, so that a VM that is stopped overnight or moved to another host gets its address back. */
+/**
+ * The default of --sticky, in seconds. It is a day, so that a VM that is stopped overnight or moved to another host gets its address back.
+ */
 export const DEFAULT_STICKY = DAY_SECONDS;

@@ -1,9 +1,9 @@
-/** The environment of this process. Everything else receives it as a parameter. */
+/** Returns the environment of this process. This is the only function that reads `process.env`. */
 export function environment(): NodeJS.ProcessEnv {
   return process.env;
 }
 
-/** The value of a variable. An empty variable counts as not set, and so does a service link. */
+/** The value of a variable. An empty variable counts as not set, and so does one that {@link isServiceLink} matches. */
 export function setIn(env: NodeJS.ProcessEnv, name: string): string | undefined {
   return env[name] === '' || isServiceLink(env, name) ? undefined : env[name];
 }
@@ -25,9 +25,9 @@ export const NEEDLESS: Readonly<Record<string, string>> = {
 };
 
 /**
- * Returns a warning for each variable that looks like a setting but has no effect. Otherwise a misspelled exclusion would be ignored
- * silently, and its addresses allocated. IPPOOL_URL and IPPOOL_SECONDS belong to the hook, and Kubernetes sets IPPOOL_SERVICE_… and
- * IPPOOL_PORT_….
+ * Returns a warning for each variable that looks like a setting but has no effect. Otherwise a misspelled IPPOOL_EXCLUDE would be ignored
+ * silently, and its addresses allocated. There is no warning for the variables of the command line, for those of the hook (IPPOOL_URL,
+ * IPPOOL_SECONDS), or for those that Kubernetes adds (IPPOOL_SERVICE_…, IPPOOL_PORT_…).
  */
 export function withoutEffect(env: NodeJS.ProcessEnv, settings: readonly { readonly name: string }[]): string[] {
   const known = new Set([

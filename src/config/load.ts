@@ -188,7 +188,7 @@ export function loadConfig(
   };
 }
 
-/** @param implied the names and addresses in other settings */
+/** @param implied the names and addresses from other settings, such as --host, that the certificate should also cover */
 function autoTlsSettings(values: SettingValues, data: string, implied: readonly string[]): Config['autoTls'] {
   const dir = values.text('tls-dir', parsePath, 'must be a folder');
   const added = values.text('tls-name', parseTlsNames, TLS_NAMES_RULE) ?? [];

@@ -70,8 +70,8 @@ export class ServerTls implements ServedTls {
   }
 
   /**
-   * Reads the files again. Returns their contents if they have changed and are the same as at the previous call, which shows that the
-   * files are no longer being written.
+   * Reads the files again. Returns new contents once two calls in a row have read the same bytes, which suggests that the files are no
+   * longer being written. Otherwise returns undefined.
    *
    * @throws PoolError `usage`, once, if the new contents are invalid; {@link current} then keeps its value
    */

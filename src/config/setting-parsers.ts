@@ -51,7 +51,7 @@ export function parseStrategy(text: string): StrategyName | undefined {
   return STRATEGY_NAMES.find((name) => name === text);
 }
 
-/** The maximum cool-down of a network, in seconds. */
+/** The maximum of --cooldown, --sticky, and --deleted-retention, in seconds. */
 const YEAR = 365 * DAY_SECONDS;
 
 export const SPAN_RULE = `${DURATION_RULE}; at most 365d`;

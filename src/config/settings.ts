@@ -7,12 +7,15 @@ export interface ServeSetting {
   readonly kind: 'text' | 'switch' | 'list';
   /** Another program's variable with the same meaning, such as one of go-ipam. IPPOOL_NAME takes precedence. */
   readonly variable?: string;
-  /** The default for the help text; undefined when it depends on other things. */
+  /** The default for the help text; undefined if there is no fixed default. */
   readonly fallback?: string;
   readonly help: string;
 }
 
-/** Every setting of `serve`: the only source for flags, environment, file, help, and docs/reference/settings.md. */
+/**
+ * The settings of `serve`. Each is a flag, a variable, and a key of the settings file, and appears in the help text and in
+ * docs/reference/settings.md.
+ */
 export const SERVE_SETTINGS: readonly ServeSetting[] = [
   {
     name: 'network',

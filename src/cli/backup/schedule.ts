@@ -19,7 +19,7 @@ export interface BackupSchedule {
   readonly failed: (error: unknown, retry: number) => void;
 }
 
-/** Repeats a task until the process ends. A failed run is retried with backoff, and waits at most one interval. */
+/** Repeats a task until the process ends. A failed run is retried with backoff; the delay is at most `every`. */
 export async function repeat(task: () => Promise<void>, { every, last, now, failed }: BackupSchedule): Promise<never> {
   let due = last === undefined || last > now() ? now() : last + every;
   for (let failures = 0; ;) {

@@ -15,7 +15,7 @@ const ABOUT_FILE: readonly string[] = [
   'atomic',
   ...[MAP_FLAG, RENAME_VRF_FLAG, ...DATE_FLAGS].map(({ name }) => name),
 ];
-/** All flags that can be combined with --from. Every other value comes from the rows of the file. */
+/** The flags that can be combined with --from, besides the connection flags. The other values come from the rows of the file. */
 const WITH_FILE: readonly string[] = ['from', ...ABOUT_FILE, 'network', 'cidr', 'vrf', 'quiet'];
 
 /** The flags for the attributes of an allocation, which `allocation edit` shares. */

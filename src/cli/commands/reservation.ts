@@ -137,7 +137,7 @@ async function reservationsOf({ input, client }: Context): Promise<Row[]> {
   return rows;
 }
 
-/** The id of the only network that contains a range. */
+/** Returns the ID of the network that contains a range's first address. Throws unless there is exactly one. */
 async function networkWith(client: Client, text: string): Promise<string> {
   const range = parseRange(text);
   if (!range) throw new PoolError('usage', `${text} is not an address, a range a-b, or a CIDR`, { field: '<range>' });

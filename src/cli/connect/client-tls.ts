@@ -12,8 +12,9 @@ interface Pem {
 }
 
 /**
- * Returns the TLS options from --cacert, --cert, and --key, from their variables, or else from the login. If no server is named and the
- * server's own variable IPPOOL_TLS_CERT is set, exactly that certificate is trusted, without a check of its names.
+ * Returns the TLS options from --cacert, --cert, and --key, from their variables, or else from the login. If the user names neither a CA
+ * nor a server, the server's own variables are also read. With IPPOOL_TLS_CERT, exactly that certificate is trusted, without a check of its
+ * names. With IPPOOL_TLS_AUTO, the service's own CA is trusted, unless the login has a CA.
  *
  * @param login the saved login, which must belong to this server
  *

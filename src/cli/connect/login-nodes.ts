@@ -10,7 +10,7 @@ const LEARN_MS = 2000;
 
 type Options = ClientOptions & { readonly fetch: Fetch };
 
-/** Connects to a ready node of the login's service. Closing the connection updates the saved nodes, if the service has answered. */
+/** Connects to a ready node of the login's service. Closing the connection updates the saved nodes, if the last request succeeded. */
 export function connectToLogin(login: SavedLogin, options: Options): { client: Client; close: () => Promise<void> } {
   const known = loginNodes(login);
   const urls = [...new Set([...preferredUrls(known), ...known.flatMap((node) => node.urls)])];

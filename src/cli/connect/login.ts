@@ -118,7 +118,7 @@ function change(path: string, work: () => void): void {
   }
 }
 
-/** Drops the parser's error, which could quote the token. */
+/** Parses the login file. Invalid JSON gives an empty object, because the parser's error could quote the token. */
 function fieldsOf(text: string): Readonly<Record<string, unknown>> {
   try {
     return { ...(JSON.parse(text) as object) };

@@ -43,7 +43,7 @@ export class DemoAgent {
     await this.register(held.map((hold) => hold.id));
   }
 
-  /** Confirms all holds, and reports the guests as leased and seen. A host that was declared dead stays silent. */
+  /** Confirms up to 100 holds, and reports the guests as leased and seen. A host that was declared dead stays silent. */
   async report(): Promise<void> {
     if (!this.isRunning) return;
     const { status, holds = [] } = await this.#hosts.get(this.#host);

@@ -4,7 +4,7 @@ import { type Diagnosis, ok, problem, warning } from './diagnosis.ts';
 
 /** The fraction of etcd's quota above which doctor warns. The service uses the same threshold; see store/membership.ts. */
 const NEARLY_FULL = 0.8;
-/** The tolerated clock difference in milliseconds. A node whose clock differs by more uses the time of the other nodes. */
+/** The tolerated clock difference in milliseconds. The nodes use the same tolerance; see store/replicated/skew.ts. */
 const CLOCK_MS = 15_000;
 
 /** Checks the members of the database, the nodes that use it, and their clocks. @param now returns milliseconds since 1970 */

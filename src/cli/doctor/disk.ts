@@ -6,7 +6,7 @@ import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
 
 const GB = 1e9;
 const SCARCE_INODES = 1000;
-/** Opens a file without a name (see open(2)), which leaves nothing behind, even after a kill. The value is the same on x86 and Arm. */
+/** Opens a file without a name (see open(2)), which leaves nothing behind, even after a kill. The octal constant holds on x86 and Arm. */
 const O_TMPFILE = 0o20000000 | constants.O_DIRECTORY;
 const SYNCS = 20;
 const BYTES = 4096;

@@ -1,5 +1,5 @@
 /*
- * This folder implements `ippool doctor`. Each file checks one topic, and returns `Diagnosis` objects (diagnosis.ts) with a level, a
+ * This folder implements `ippool doctor`. Most files check one topic, and return `Diagnosis` objects (diagnosis.ts) with a level, a
  * description, and a remedy. `examine` chooses the checks that apply to this host, and print.ts prints their results.
  *
  * On a host with an agent, hypervisor.ts adds the checks for everything that a VM's start depends on. firewall/ tests a copy of the host's
@@ -42,7 +42,7 @@ import { STEPPED_DOWN } from './succession.ts';
 const TIMEOUT_MS = 5000;
 
 /**
- * Checks everything that a service with these settings needs, and changes nothing.
+ * Runs the checks that apply to this host and to a service with these settings. It makes no lasting change.
  *
  * @param input the flags of `serve` and of `doctor`
  *
@@ -108,7 +108,7 @@ async function clientOf(flags: Raw, config: Config, env: NodeJS.ProcessEnv): Pro
   const given = defined(flags);
   const isNamed = (flags.server ?? setIn(env, 'IPPOOL_SERVER')) !== undefined;
   const { server, token, login } = targetOf(isNamed ? given : { ...given, server: await ownUrl(config, env) }, env);
-  // Trust exactly the service's certificate or its own CA, whatever names the certificate has.
+  // Unless another server is named, trust only the service's certificate or its own CA, whatever names the certificate has.
   const trusted = config.tls?.current.cert ?? autoCaOf(config);
   const pinned = trusted &&
     !isNamed && {
@@ -122,7 +122,10 @@ async function clientOf(flags: Raw, config: Config, env: NodeJS.ProcessEnv): Pro
   return new Client({ server, token, fetch, timeout: TIMEOUT_MS });
 }
 
-/** Returns the URL of the service with these settings. It prefers the URL of the login, because a saved token is sent only there. */
+/**
+ * Returns the URL of the service with these settings. It prefers the login's URL if that leads to the same service, because the login's
+ * token is not sent to an unknown URL.
+ */
 async function ownUrl({ socket, host, port, tls }: Config, env: NodeJS.ProcessEnv): Promise<string> {
   if (socket !== undefined) return `unix:${resolve(socket)}`;
   const scheme = tls ? 'https' : 'http';

@@ -43,7 +43,7 @@ export async function checkOffer(
   return [problem(ABOUT, `${what} instead of ${ip}`, `stop any other DHCP server that this host runs on ${bridge}`)];
 }
 
-/** Whether the running guests are plugged into their bridges. */
+/** Reports whether the running guests are plugged into their bridges. */
 export function diagnosePorts({ ports }: AgentStatus): Diagnosis[] {
   const about = 'Ports';
   if (!ports) return [unknown(about, 'the running agent is too old to check the ports of guests')];

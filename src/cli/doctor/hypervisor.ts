@@ -122,7 +122,7 @@ async function checkNodes(settings: AgentSettings): Promise<Diagnosis[]> {
       ? [warning, 'the agent uses the other nodes']
       : [problem, 'only VMs that this host knows can start'];
   const remedy = `repair the node or correct its address; until then, ${effect}`;
-  // All nodes have the same networks, so check the networks on the last node only.
+  // All nodes have the same networks, so check the networks on the last healthy node only.
   const accesses = healthy.map((server) =>
     checkAccess(server === healthy.at(-1) ? settings : { ...settings, bindings: [] }, server),
   );

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
 
-/** The oldest kernel that Node 20 and later run on. */
+/** The oldest kernel that Node 20 and later support. */
 const KERNEL = '4.18';
 /** The oldest major version of Node.js that still gets security fixes. */
 const MAINTAINED_NODE = '22';

@@ -11,7 +11,11 @@ import type { ReadOptions } from '../../importer/table-rows.ts';
 import { readContent } from './content.ts';
 import { isStreamable, recordsOf } from './export-file.ts';
 
-/** Opens a file of any known format. An export of ippool is read a line at a time. @throws PoolError `usage`, `import_refused` */
+/**
+ * Opens a file of any known format. If possible, an export of ippool is read a line at a time.
+ *
+ * @throws PoolError `usage`, `import_refused`
+ */
 export async function openImportFile(options: ReadOptions): Promise<ExportFile | FileRows> {
   const { file, choices, warn } = options;
   if (choices.format !== 'csv' && !isMapped(choices) && !choices.networks && (await isStreamable(file)))

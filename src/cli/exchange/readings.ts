@@ -23,7 +23,10 @@ export function commandWith(input: Input, choices: readonly ColumnChoice[]): str
   return commandLine('import', input, added);
 }
 
-/** Prints the error for a table that can be read in several ways. Unlike other errors, it needs several lines. Rethrows any other error. */
+/**
+ * Prints the error for a table that can be read in several ways. Unlike other errors, it needs several lines. Rethrows any other error, and
+ * with --json, this one too.
+ */
 export function printAmbiguity(out: Output, error: unknown): void {
   if (out.isJson || !(error instanceof PoolError) || error.details.readings === undefined) throw error;
   for (const line of `ippool: ${error.message}`.split('\n'))

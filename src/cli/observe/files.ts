@@ -31,7 +31,7 @@ interface Options {
   /** The --map choices, which apply only to exports of phpIPAM. */
   readonly columns?: readonly ColumnChoice[];
   readonly warn?: Warn;
-  /** Called for each lease that has expired. */
+  /** Called for each lease that has expired or was released. */
   readonly onExpired?: ((lease: LeaseFileEntry) => void) | undefined;
 }
 

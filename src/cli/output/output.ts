@@ -92,7 +92,10 @@ export class Output {
     for (const [name, text] of known) await this.line(`  ${`${name}:`.padEnd(width)} ${printable(text ?? '')}`);
   }
 
-  /** A list, in the format, order, and number of rows that the user chose. A long list is printed while it arrives. */
+  /**
+   * Prints a list in the format, order, and number of rows that the user chose. A long list is printed while it arrives, unless it must be
+   * sorted or reversed.
+   */
   async list<T>(all: Items<T>, listed: ListLayout<T>): Promise<void> {
     const items = await this.#select(all, listed);
     switch (this.#view.format) {

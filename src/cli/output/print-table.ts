@@ -44,7 +44,7 @@ export async function printTable<T>(
       .map(({ at, width }, place) => {
         const isRight = columns[at]?.right === true;
         const text = cells[at] ?? '';
-        // The last column is trimmed below, so that no line ends with spaces.
+        // The padding of the last column is trimmed below, to avoid trailing spaces.
         const padded = isTTY ? cellOf(text, width, isRight) : isRight ? text.padStart(width) : text.padEnd(width);
         return paint(place === fitted.length - 1 ? padded.trimEnd() : padded, columns[at]);
       })

@@ -1,7 +1,7 @@
 import measure from 'fast-string-truncated-width';
 
 export interface OutputColumn<T> {
-  /** The name of the field in JSON, which is also the CSV header and the value for --sort. */
+  /** The CSV header and the value for --sort. It is usually also the name of the field in JSON. */
   readonly name: string;
   readonly head: string;
   readonly cell: (item: T) => string;
@@ -10,7 +10,10 @@ export interface OutputColumn<T> {
   /** Returns the full value for CSV and --sort, if `cell` shortens it. */
   readonly exact?: (item: T) => string;
   readonly right?: true;
-  /** The width to which a narrow terminal may shorten the cells. If it is absent, they are never shortened, so people can copy them. */
+  /**
+   * The width to which a narrow terminal may shorten the cells; see also {@link BESIDE_ONE}. Omit it for values that people copy: the
+   * column is then not narrowed to make room for others.
+   */
   readonly shrinksTo?: number;
   /** A narrow terminal drops the column with the highest number first. */
   readonly rank: number;
@@ -20,7 +23,7 @@ export interface OutputColumn<T> {
 /** How a list of items is printed. */
 export interface ListLayout<T> {
   readonly columns: readonly OutputColumn<T>[];
-  /** Returns the name that `-o name` prints, and that other commands accept. */
+  /** Returns the name that `-o name` prints, such as an ID to pass to another command. */
   readonly nameOf: (item: T) => string;
   /** Printed instead of a table without rows. */
   readonly none: string;

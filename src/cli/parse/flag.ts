@@ -6,7 +6,7 @@ export interface Flag {
   readonly alias?: string;
   readonly kind: 'text' | 'list' | 'switch';
   readonly help: string;
-  /** The default value, which is used only in the help text. */
+  /** The default value to show in the help text and the manual page. The parser does not apply it. */
   readonly fallback?: string;
   /** The only values that the flag accepts. */
   readonly choices?: readonly string[];

@@ -71,7 +71,7 @@ export const providerAdd: Command = {
   },
 };
 
-/** Reads the --set flags. Unlike other lists, they are not split at commas, because a value such as `regions` may contain commas. */
+/** Reads the --set flags. Unlike most lists, they are not split at commas, because a value such as `regions` may contain commas. */
 export function readSetFlags({ flags }: Input): Record<string, string> {
   const pairs = [flags.set ?? []].flat().map((text) => {
     const [, name, value = ''] = /^([^=]+)=(.*)$/s.exec(String(text)) ?? [];

@@ -111,7 +111,7 @@ export const sweep: Command = {
   },
 };
 
-/** Flags take precedence over the file. */
+/** Reads the agent's settings. Flags take precedence over the file, and the file over environment variables. */
 async function settingsOf({ input, env }: Context): Promise<AgentSettings> {
   const { checkSettings, DEFAULT_SETTINGS_FILE, readAgentSettingsFile, withDefaults } =
     await import('../../../agent/settings.ts');
