@@ -2,7 +2,7 @@ import type { AuditEntry } from './schemas/history.ts';
 
 type Facts = Readonly<Record<string, unknown>>;
 
-/** The sentence for each action. A resource is an address, a range, the CIDR of a network, or the name of a token. */
+/** The sentence for each action. The resource identifies the changed object, for example by its address, CIDR, name, or ID. */
 const SENTENCES: Readonly<Record<string, (resource: string, details: Facts) => string>> = {
   network_added: (cidr, { restored }) => `${restored ? 'Restored' : 'Created'} network ${cidr}`,
   network_updated: (cidr) => `Updated network ${cidr}`,
@@ -91,7 +91,7 @@ const SENTENCES: Readonly<Record<string, (resource: string, details: Facts) => s
 /** The actions that an entry of the audit log can have. */
 export const ACTIONS: readonly string[] = Object.keys(SENTENCES);
 
-/** Describes an audit entry in a sentence. go-ipam's clients decode `details` into a string, and fail if it is an object. */
+/** Describes an audit entry in a sentence. The API can send it as `details`, because go-ipam's clients fail if that is an object. */
 export function auditText({ action, resource, details }: Pick<AuditEntry, 'action' | 'resource' | 'details'>): string {
   return SENTENCES[action]?.(resource, details) ?? `${action.replaceAll('_', ' ')} ${resource}`;
 }

@@ -36,7 +36,7 @@ import { WEBHOOK_OPERATIONS } from './operations/webhooks.ts';
 import { WHY_OPERATIONS } from './operations/why.ts';
 
 /*
- * This folder defines the API as data, for the server, the client, the CLI, and the console. Each file in operations/ exports a table of
+ * This folder defines the API as data, for the server, the client, the CLI, and the console. The files in operations/ export tables of
  * `Operation`s by path and method, and schemas/ has the schemas of their bodies. This file joins the tables, and derives types such as
  * `OperationId` and `ResultOf` from them. The router, access control, rate limits, parsing, the OpenAPI document (openapi.ts), and the API
  * reference all use these tables.

@@ -1,5 +1,6 @@
-// Lenient calls ignore unknown names, so their clients may already send any name that a later release gives a meaning. Only the
-// names in this file can therefore make such a call fail, whether by an invalid value, a wrong place, or a similar spelling.
+// Lenient calls ignore unknown names, so their clients may already send any name that a later release gives a meaning. Such a
+// request must keep working. So this file lists the *established* names, which even a lenient call checks strictly: it refuses an invalid
+// value, a wrong place, or a similar spelling. names.ts has the rules for other names.
 //
 // Never add a name here. A new field or parameter needs no entry.
 

@@ -56,14 +56,14 @@ export function isOverride(name: string): boolean {
   return name === 'force';
 }
 
-/** Whether a name protects a VM from a late deletion. A deletion that ignored it would release the address of a running VM. */
+/** Whether a name protects a VM from a late deletion. A deletion that ignored it could release the address of a running VM. */
 export function isDeletionGuard(name: string): boolean {
   return name === 'instance';
 }
 
 /**
- * Whether an unknown name can probably be ignored without changing the intended result. That is false for a name that has an effect on
- * another endpoint, for a name that looks like a filter, a condition, or a lifetime, and for any name whose value is a list or an object.
+ * Whether an unknown name can probably be ignored without changing the intended result. That is false for any name whose value is a list or
+ * an object, and for most names that have an effect on another endpoint or look like a filter, a condition, or a lifetime.
  */
 export function isHarmless(name: string, value: unknown, purpose: 'list' | 'change'): boolean {
   if (typeof value === 'object' && value !== null) return false;

@@ -4,8 +4,8 @@ import type { JoinSecretRequest, NewJoinSecret } from './schemas/joining.ts';
 export const USUAL_BRIDGES = { libvirt: 'br0', proxmox: 'vmbr0' } as const;
 
 /**
- * Returns the setup command to run on the joining host. A host that keeps its networks needs no `--bridge`, because setup has recorded its
- * segments.
+ * Returns the setup command to run on the joining host. A request without `networks` is for a known host, which needs no `--bridge`
+ * because setup has recorded its segments.
  */
 export function joinCommand(
   request: JoinSecretRequest,

@@ -7,7 +7,7 @@ export interface JoinSecret {
   readonly nodes: readonly (readonly string[])[];
   /** The SHA-256 of the CA's certificate, in hexadecimal digits. */
   readonly fingerprint?: string;
-  /** CA certificates that the service does not present, in PEM format. Without either field, the host trusts the public CAs. */
+  /** CA certificates that the service does not present, in PEM format. Without these or `fingerprint`, the host trusts public CAs. */
   readonly ca?: string;
 }
 
@@ -75,7 +75,7 @@ function isJoinSecret(value: unknown): value is JoinSecret {
   );
 }
 
-/** Whether a secret may be sent to a URL. Without TLS, a host cannot tell who answers on another machine. */
+/** Whether a secret may be sent to a URL. It must use HTTPS or be a loopback URL, because only TLS proves a remote server's identity. */
 export function isJoinUrl(text: string): boolean {
   if (!/^https?:\/\/[^\s,?#@]+$/.test(text) || !URL.canParse(text)) return false;
   return text.startsWith('https:') || isLoopbackUrl(text);

@@ -8,7 +8,7 @@ export const COUNT_LIMIT = 65_536;
 export const CARVE_LIMIT = 1000;
 /** Maximum number of networks and containers in one plan. */
 export const PLAN_LIMIT = 10_000;
-/** How long a request may wait for an address, in seconds. The server closes connections that are silent for 30 s. */
+/** The maximum time that a request may wait for a free address, in seconds. */
 export const WAIT_LIMIT = 25;
 /** Maximum size of a request body, in bytes. */
 export const BODY_LIMIT = 64 * 1024;
@@ -16,7 +16,7 @@ export const BODY_LIMIT = 64 * 1024;
 export const BULK_BODY_LIMIT = 8 * 1024 * 1024;
 /** Maximum nesting of the JSON in a body, far more than any request has. */
 export const MAX_LEVELS = 1000;
-/** Maximum number of objects and lists in a body. With the field names of this API, no more fit into 8 MiB. */
+/** Maximum number of objects and lists in a body. A request with this API's fields reaches {@link BULK_BODY_LIMIT} first. */
 export const MAX_CONTAINERS = 1_000_000;
 /** The number of keys in one object after which unknown keys are skipped. No more fit into a body of {@link BODY_LIMIT}. */
 export const MAX_NAMES = 10_000;
@@ -27,8 +27,14 @@ export const MAX_FREE_BLOCKS = 2500;
 /** The highest epoch of a VM. It has 15 digits, so it is exact in JSON. */
 export const MAX_EPOCH = 999_999_999_999_999;
 
-/** A longer list of blocks requires a `limit`. This is the number of addresses in a /8; an IPv6 /32 has 256 times as many /64s. */
+/**
+ * Maximum number of blocks that are listed without a `limit`. This is the number of addresses in a /8; an IPv6 /32 has 256 times as many
+ * /64s.
+ */
 export const BLOCK_LIST_LIMIT = 2n ** 24n;
 
-/** How many rows of a list above that limit are sent before it breaks off, so that piping into `head` works. A /48 has this many /64s. */
+/**
+ * A list that exceeds {@link BLOCK_LIST_LIMIT} breaks off only after this many rows, so that piping it into `head` works. A /48 has this
+ * many /64s.
+ */
 export const FIRST_BLOCKS = 65_536;

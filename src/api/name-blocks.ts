@@ -1,7 +1,7 @@
 import { KeyedHash } from '../collections/keyed-hash.ts';
 import { hex32 } from '../net/hex.ts';
 
-/** Each run of 64 adjacent addresses shares a block, because VMs that start together usually get adjacent addresses. */
+/** Each aligned run of 64 addresses shares a block, because VMs that start together usually get adjacent addresses. */
 const NEIGHBOR_BITS = 6n;
 /** The maximum number of blocks in a network. It is prime, so that addresses at regular intervals are also spread over the blocks. */
 const BLOCKS = 509n;
@@ -87,7 +87,10 @@ export class NameBlocks {
   }
 }
 
-/** No name contains a tab. An agent that knows no aliases computes the same digest for each block that has none. */
+/**
+ * Formats an entry for the digest. Aliases follow a tab, which no name contains. An entry without aliases has no tab, so that an agent that
+ * does not support aliases still computes the same digest for a block without any.
+ */
 function lineOf({ ip, name, aliases }: NamedAddress): string {
   return `${ip} ${name ?? ''}${aliases ? `\t${aliases.join()}` : ''}`;
 }

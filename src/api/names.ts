@@ -47,7 +47,10 @@ interface Members extends Names {
 interface Member {
   /** The members of this member's value, if the value is an object or a list of objects. */
   readonly inner: Members | undefined;
-  /** Returns what is wrong with a value. It is set only if the member's name is not established; see established-names.ts. */
+  /**
+   * Validates the member's value and returns the problem, if any. Only newer members have this function, so that a lenient call can ignore
+   * their invalid values instead of failing; see established-names.ts.
+   */
   readonly problemOf: ((value: unknown) => string | undefined) | undefined;
 }
 
@@ -195,7 +198,8 @@ export function parameterRule(
 
 /**
  * Creates a check for the body of a call that declares no body. It refuses members that are named like a query parameter: for example,
- * ignoring the `ip` of a conditional release would release the address unconditionally. Other members are ignored.
+ * ignoring the `ip` of a conditional release would release the address unconditionally. Other members are ignored. A lenient call also
+ * ignores `force`, and parameters that are not established (see established-names.ts).
  *
  * @returns a function that returns the ignored names, and throws PoolError `invalid_request` for a misplaced parameter or a dry run
  */

@@ -73,7 +73,7 @@ function problemsOf({ unsatisfied, missing, container }: Plan): string[] {
 
 const COLUMNS = ['cidr', 'kind', 'name', 'purpose', 'ref', 'parent_ref', 'priority'] as const;
 
-/** RFC 4180, with the columns that `ippool import` reads. */
+/** Formats the blocks as CSV (RFC 4180), which `ippool import` can read. */
 function csvOf({ blocks }: Plan): string {
   const rows = blocks.map((block) => COLUMNS.map((column) => cellOf(block[column])));
   return [COLUMNS, ...rows].map((cells) => `${cells.join(',')}\r\n`).join('');

@@ -37,7 +37,7 @@ export const VmId = Type.String({
 
 export const HOSTNAME_RULE = 'a string of at most 255 printable characters, or null';
 
-/** Control characters, line separators, directional overrides, lone surrogates, and the replacement character. */
+/** Control characters, line separators, directional overrides, lone surrogates, the byte order mark, and the replacement character. */
 export const UNPRINTABLE = '\\u0000-\\u001f\\u007f-\\u009f\\u2028-\\u202e\\u2066-\\u2069\\ud800-\\udfff\\ufeff\\ufffd';
 
 /** The name of a VM, which need not be a valid DNS name; code that writes DNS records checks that. An empty string means no name. */

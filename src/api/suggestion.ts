@@ -3,8 +3,9 @@ import { editDistance, isWithinEdits } from './edit-distance.ts';
 // Finds the known name that an unknown name of a request probably stands for.
 
 /**
- * Names that other products use for the owner of an address: `owner`, `instance_id`, `targetVm`. Without this rule, the address
- * would have no owner. The second line has words that mean an owner only by themselves, unlike `dns_server`.
+ * Names that other products use for the owner of an address: `owner`, `instance_id`, `targetVm`. They count as misspellings of
+ * `vm_id`, because ignoring them would leave the address without an owner. The words in the second line must be the whole name: `server`
+ * means an owner, but `dns_server` does not.
  */
 const OWNER = new RegExp(
   String.raw`(?:^|[-_.])(?:vm|virtualmachine|instance|machine|guest|owner|resource|assignee)$|` +

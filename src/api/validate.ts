@@ -72,8 +72,8 @@ interface Located {
 }
 
 /**
- * Finds the field that a path of steps leads to. A field of an object in a list is named in full,
- * such as `requests[3].vm_id`; for other nested values, the outermost field is named.
+ * Finds the field that a path of steps leads to. A declared field is named in full, such as `requests[3].vm_id` or `scope.tag`. For an
+ * entry of a map, or of a list of plain values, the map or the list is named.
  */
 function locate(schema: Described, body: unknown, steps: readonly string[]): Located {
   let value = body;

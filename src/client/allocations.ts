@@ -41,7 +41,7 @@ export interface AllocationFilter {
   readonly platform?: string | undefined;
   readonly tier?: string | undefined;
   readonly region?: string | undefined;
-  /** A substring of any text field of the allocation. */
+  /** A substring of a text of the allocation, such as its VM ID, host name, MAC, description, or a tag. */
   readonly q?: string | undefined;
   /** Only leases that expire within this many seconds. */
   readonly expires_within?: number | undefined;

@@ -203,7 +203,7 @@ export class Client {
   }
 
   /**
-   * Finds networks and allocations by an address, a MAC, or a substring of any text field.
+   * Finds networks and allocations by an address, a MAC, or a substring of a text such as a name, a description, or a tag.
    *
    * @param options.limit the maximum number of networks, and of allocations; at most 100
    */
@@ -270,12 +270,16 @@ export class Client {
     return this.#transport.json('POST /api/v1/reconcile', { body: request });
   }
 
-  /** Yields the complete state as text, from which {@link import} restores it. @param network exports only this network */
+  /**
+   * Yields networks, reservations, allocations, released addresses, and accounts as JSON text, from which {@link import} restores them.
+   *
+   * @param network exports only this network
+   */
   export({ network, vrf }: { readonly network?: string | undefined; readonly vrf?: string | undefined } = {}) {
     return this.#transport.text('GET /api/v1/export', { query: { network, vrf } });
   }
 
-  /** Yields everything as text, from which `ippool restore` restores it. */
+  /** Yields the text of a full backup, including tokens, for `ippool restore`. */
   backup({ history = true }: { readonly history?: boolean } = {}) {
     return this.#transport.text('GET /api/v1/backup', {
       query: { history: history ? undefined : false },

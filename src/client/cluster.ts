@@ -24,7 +24,7 @@ export class ClusterClient {
     await this.#transport.json('POST /api/v1/cluster/nodes', { body: { node_id: node, addr } });
   }
 
-  /** Creates the invitation for a new node. It is meant for `ippool cluster invite`, because only that command can sign the request. */
+  /** Creates the invitation for a new node. It is meant for `ippool cluster invite`, which signs the request with the CA's key. */
   invite(request: InvitationRequest): Promise<NewInvitation> {
     return this.#transport.json('POST /api/v1/cluster/invitations', { body: request });
   }

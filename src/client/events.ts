@@ -19,7 +19,7 @@ export interface WatchOptions extends EventFilter {
   readonly after?: string | undefined;
   /** The RFC 3339 time to start from. Without `since` and `after`, only new events are returned. */
   readonly since?: string | undefined;
-  /** Called each time the stream is interrupted. The stream then resumes where it stopped. */
+  /** Called each time the stream, or an attempt to reconnect, fails with a temporary error. The stream then resumes where it stopped. */
   readonly onInterrupted?: (error: unknown) => void;
 }
 

@@ -14,10 +14,10 @@ import type { SightingChecks, SightingReport } from '../api/schemas/sightings.ts
 import { ApiError, Unreachable } from './errors.ts';
 import type { Transport } from './transport.ts';
 
-/** The service sends a line at least every 15 s. Milliseconds. */
+/** A feed that is silent for this many milliseconds counts as broken. The service sends a line at least every 15 s. */
 const SILENCE_MS = 45_000;
 
-/** What an agent tells the service about itself with each request. */
+/** What an agent tells the service about itself, in the headers of most requests. */
 export interface AgentIdentity {
   readonly version: string;
   /** The identifiers of the hardware, each as `KIND:HASH`. The list is empty if the machine has none. */

@@ -3,7 +3,10 @@ import { isLoopbackUrl } from '../api/join-secret.ts';
 import type { ServiceNodes } from '../api/schemas/cluster.ts';
 
 export interface KnownNode {
-  /** Absent for a URL from the settings that no node has claimed, such as the URL of a proxy. Such a URL is never dropped. */
+  /**
+   * Absent for a URL from the settings that belongs to no listed node, such as the URL of a proxy. Such a URL is kept even if the service's
+   * list is complete, within the limit of {@link MAX_ABSENT}.
+   */
   readonly name?: string;
   /** The preferred URL is first. */
   readonly urls: readonly [string, ...string[]];
@@ -26,7 +29,8 @@ export function preferredUrls(nodes: readonly KnownNode[]): string[] {
 }
 
 /**
- * Updates the known nodes with an answer of the service. Nodes keep their order and their preferred URLs.
+ * Updates the known nodes with an answer of the service. Nodes keep their order. The answering node gets `used` as its preferred URL, and
+ * the others keep theirs unless the service has replaced it.
  *
  * @param used the URL at which the answering node was reached
  */

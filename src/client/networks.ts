@@ -80,7 +80,11 @@ export class NetworksClient {
     });
   }
 
-  /** Carves networks or containers from the free space of a container. @param options.idempotencyKey makes it safe to repeat, as a name does */
+  /**
+   * Carves networks or containers from the free space of a container.
+   *
+   * @param options.idempotencyKey makes the call safe to repeat; a `name` in the request has the same effect
+   */
   carve(
     container: string,
     request: CarveRequest,

@@ -9,8 +9,8 @@ const FIRST_REDIRECT = 300;
 const FIRST_ERROR = 400;
 
 /**
- * Returns a fetch built on node:http. Unlike Node's own fetch, it can connect to Unix sockets, and it loads faster than most commands
- * run. It does not follow redirects, because a change would be resent as a GET; instead, the error names the address to use.
+ * Returns a fetch built on node:http. Unlike Node's own fetch, it can connect to Unix sockets, and it loads quickly, which matters for
+ * short commands. It does not follow redirects, because a change could be resent as a GET; instead, the error names the address to use.
  *
  * @param socketPath the Unix socket to connect to, whatever host the URL names
  * @param tls for https URLs

@@ -19,7 +19,7 @@ export class PlansClient {
     return this.#transport.json('POST /api/v1/plans', { query: { save: true }, body: request }) as Promise<SavedPlan>;
   }
 
-  /** @param filter selects the plans that add a matching network; takes the filters of the network list, such as `region` and `within` */
+  /** @param filter selects the plans that add a matching network; takes some filters of the network list, such as `region` and `within` */
   list(filter: Query = {}): Promise<ListedPlan[]> {
     return this.#transport.json('GET /api/v1/plans', { query: filter });
   }

@@ -70,7 +70,7 @@ export class ProvidersClient {
     return this.#transport.json('GET /api/v1/freezes');
   }
 
-  /** Stops all changes to one provider, or to all providers. Resolves with the list of all freezes. */
+  /** Blocks new changes to one provider, or to all providers; a call in progress may still finish. Resolves with all freezes. */
   freeze(request: FreezeRequest = {}): Promise<Freeze[]> {
     return this.#transport.json('POST /api/v1/freezes', { body: request });
   }

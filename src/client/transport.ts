@@ -86,7 +86,7 @@ export const LINES_TYPE = 'application/x-ndjson';
  *
  * A request names its operation by its ID in the table of operations, such as `GET /api/v1/networks/{network}`, and the compiler
  * takes the type of the result from that table. At run time, the client trusts that a response matches its schema.
- * The published declarations omit these methods, so that the compilers of other projects need not read the table.
+ * The published declarations omit the methods that use the table, so that the compilers of other projects need not read it.
  */
 export class Transport {
   readonly #serverInUse: () => string;
@@ -246,7 +246,7 @@ export class Transport {
         ...this.#headers,
         ...headers,
       },
-      // The server refuses a literal U+FFFD, which is what bytes that are not UTF-8 are decoded to.
+      // Escape U+FFFD. The server refuses the literal character, because invalid UTF-8 is decoded to it.
       ...(body === undefined ? {} : { body: JSON.stringify(body).replaceAll('\ufffd', '\\ufffd') }),
       signal,
     };

@@ -143,7 +143,7 @@ export class VmsClient {
     });
   }
 
-  /** Assigns a VM to another host, and releases nothing. It needs `force` unless the VM's host is dead. Safe to repeat. */
+  /** Assigns a VM to another host, and releases nothing. Taking it from a host that was not declared dead needs `force`. Safe to repeat. */
   move(vmId: string, request: VmMove, options: DryRunOptions = {}): Promise<MovedVm> {
     return this.#transport.json('POST /api/v1/vms/{vm_id}/move', {
       params: { vm_id: vmId },
@@ -167,7 +167,7 @@ export class VmsClient {
     return moves;
   }
 
-  /** Gives a deleted VM its addresses and metadata back, all or none. Safe to repeat. */
+  /** Gives a deleted VM its addresses and metadata back, all or none, apart from the addresses listed in `skipped`. Safe to repeat. */
   restore(vmId: string, options: DryRunOptions = {}): Promise<RestoredVm> {
     return this.#transport.json('POST /api/v1/vms/{vm_id}/restore', { params: { vm_id: vmId }, query: { ...options } });
   }

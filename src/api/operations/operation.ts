@@ -3,8 +3,8 @@ import type { AccessRule } from '../../access/permissions.ts';
 import { header, ID_TEXT, integer, NAME, oneOf, type Parameter, query, RANGE, TEXT, VRF } from './parameter.ts';
 
 /*
- * operations/ has a file for each topic, whose `Operations` ../endpoints.ts joins. An `Operation` declares who may call it, its
- * rate class, its parameters (parameter.ts), and the schemas of its body and responses (../schemas/). The tables are constant types, so the
+ * operations/ has a file for each topic, and ../endpoints.ts joins their tables. An `Operation` declares who may call it, its rate class,
+ * its parameters (parameter.ts), and the schemas of its body and responses (../schemas/). The tables are declared `as const`, so the
  * compiler derives the inputs of the handlers and the results of the client from them. This file also has the parameters that many
  * operations share.
  */
@@ -37,18 +37,21 @@ export interface Operation extends AccessRule {
   /** Whether the list is also available as text/event-stream, which stays open and sends new entries. */
   readonly isStream?: boolean;
   /**
-   * Marks an operation that is compatible with another product, whose clients may send names that ippool does not know. Such names are
+   * Marks an operation that is compatible with another product, whose clients may send names that ippool does not know. Most such names are
    * ignored with a warning instead of refused. See names.ts.
    */
   readonly isFrozen?: boolean;
   /** Marks a route of our first release, which ignored unknown names. Names that would not affect the result still only cause a warning. */
   readonly isTolerant?: boolean;
-  /** Fields of the response that a request cannot set. They are refused, because ignoring them would give an unintended result. */
+  /**
+   * Fields of the response that a request cannot set. They are refused, because ignoring them would give an unintended result. They are
+   * still ignored if they have a default value, or if the client is sending a response back.
+   */
   readonly refusedMembers?: readonly string[];
   readonly addedMembers?: readonly AddedMembers[];
   /** Whether its successful responses have an ETag, for the header If-Match of a change. */
   readonly hasETag?: boolean;
-  /** Error statuses, in addition to 405 and 500. */
+  /** The error statuses. The OpenAPI document adds 405 and 500, and also 401 and 403 unless this list is empty. */
   readonly errors: readonly number[];
 }
 
@@ -61,7 +64,7 @@ export interface AddedMembers {
 /** A table of operations, by path and then by lowercase method. */
 export type Operations = Readonly<Record<string, Readonly<Record<string, Operation>>>>;
 
-/** Error statuses of every change: a request from another site, a service that is not ready, a full disk. */
+/** The error statuses that most changes share: a request from another site, a service that is not ready, a full disk. */
 export const CHANGE = [403, 503, 507] as const;
 
 export const LIMIT_QUERY = query(

@@ -129,7 +129,7 @@ export function query<Name extends string, Value>(
   return { name, in: 'query', description, type };
 }
 
-/** Declares a header for the OpenAPI document only. Middleware and handlers read headers themselves. */
+/** Declares a header, mainly for the OpenAPI document. Its value is not parsed here: middleware and handlers read headers themselves. */
 export function header<Name extends string>(name: Name, description: string): Parameter<Name, 'header', string> {
   return { name, in: 'header', description, type: TEXT };
 }

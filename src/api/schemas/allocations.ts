@@ -28,7 +28,7 @@ const Ttl = Type.Integer({
   maximum: 315_360_000,
   description: 'a whole number of seconds from 1 to 315360000',
 });
-/** go-ipam's struct has no `omitempty`, so its clients send "" and 0 for absent values of exactly these members. */
+/** go-ipam's struct has no `omitempty`, so its clients send "" and 0 for absent values. The next two schemas accept those. */
 const GoNetworkRef = Type.String({ maxLength: 64, description: 'the id, name, or CIDR of a network' });
 const GoTtlHours = Type.Number({
   minimum: 0,

@@ -8,7 +8,7 @@ import { Pool } from './pools.ts';
 import { ReservationKind } from './reservations.ts';
 
 // The records of an export. An import restores them unchanged, and a running service may hold data that a new request would refuse, such as
-// an allocated address that was excluded later. So these schemas check only types, and the pool checks the rest.
+// an allocated address that was excluded later. So these schemas check little more than types, and the pool checks the rest.
 
 /** The newest version that an import reads. */
 export const EXPORT_VERSION = 1;

@@ -10,7 +10,7 @@ import { PlainNetworkRequest } from './networks.ts';
 
 /** Maximum number of allocations in one import. */
 export const IMPORT_LIMIT = 50_000;
-/** Maximum number of networks in one import. Each is compared with all others. */
+/** Maximum number of networks in one import. */
 export const IMPORT_NETWORKS = 1000;
 
 const Rows = (name: string) =>

@@ -90,7 +90,7 @@ export const METADATA = Object.fromEntries(
 /** The schema of labels, which CloudPAM and DotMac call tags. */
 export const LABELS = Type.Unsafe<KindValues['labels']>(schemaOf(METADATA_FIELDS.labels));
 
-/** The metadata of a network that a VM receives together with its address. */
+/** The fields of a network's metadata that a VM receives together with its address. */
 export const GUEST_METADATA = {
   dns_servers: METADATA.dns_servers,
   domain: METADATA.domain,
