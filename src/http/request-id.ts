@@ -14,7 +14,7 @@ export interface RequestFacts {
 
 /** @param request_id the result of {@link RequestIds.of} */
 export function requestFactsOf({ headers }: IncomingMessage, request_id: string): RequestFacts {
-  const trace_id = headers.traceparent === undefined ? undefined : parseTraceparent(headers.traceparent)?.trace;
+  const trace_id = parseTraceparent(headers.traceparent)?.trace;
   return trace_id === undefined || trace_id === request_id ? { request_id } : { request_id, trace_id };
 }
 
@@ -38,7 +38,7 @@ export class RequestIds {
   of({ headers }: IncomingMessage): string {
     const sent = headers['x-request-id'];
     if (typeof sent === 'string' && VALID.test(sent)) return sent;
-    return (headers.traceparent && parseTraceparent(headers.traceparent)?.trace) ?? this.next();
+    return parseTraceparent(headers.traceparent)?.trace ?? this.next();
   }
 
   /** Returns a new ID. It has 64 random bits, so a collision is very unlikely, even among several processes. */

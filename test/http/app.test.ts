@@ -36,6 +36,11 @@ describe('X-Request-Id', () => {
       assertError(answer, 404, 'route_not_found');
     }
   });
+
+  it('is generated if the header traceparent is empty', async () => {
+    const { api } = await start();
+    await api.get('/livez').set('traceparent', '').expect('X-Request-Id', OWN_ID);
+  });
 });
 
 describe('an unknown route', () => {
