@@ -10,6 +10,7 @@ import { AddressSpace } from '../../../pool/address-space.ts';
 import { nextSlice } from '../../../time-slicer.ts';
 import { type Affected, type Decision, hasEvents } from '../../core/decision.ts';
 import { describeRelease, type Permit } from '../../access/destructions.ts';
+import { regionMatcherOf } from '../../core/network-filter.ts';
 import type { Scope } from '../../core/scope.ts';
 import { AddressRemedy } from './decide-address.ts';
 import { BlockRemedies } from './decide-block.ts';
@@ -34,7 +35,7 @@ const BUDGET_MS = 10_000;
 const BATCH = 50;
 /** These errors are not specific to one drift, so they fail the whole request. */
 const OUTAGES: ReadonlySet<ErrorCode> = new Set(['store_unavailable', 'storage_full', 'internal']);
-const PLACE = ['provider', 'account', 'region'] as const;
+const PLACE = ['provider', 'account'] as const;
 const NOTHING: Affected = { networks: [], owners: [] };
 
 /** Resolves drift by changing the plan. Each remedy is committed atomically, so a run can safely be interrupted and repeated. */
@@ -205,10 +206,12 @@ function addNetworks(pool: AddressSpace, events: readonly PoolEvent[]): void {
 /** Counts the distinct observed addresses that are free in `pool` and match the filter's provider, account, and region. */
 async function countFree(pool: AddressSpace, addresses: readonly Unplanned[], filter: DriftCriteria): Promise<number> {
   const desired = new DesiredPool(pool);
+  const isInRegion = regionMatcherOf(filter.region);
   const free = new Set<string>();
   for await (const slice of pausedSlicesOf(addresses)) {
     for (const { observation, vrf, address } of slice) {
       if (PLACE.some((name) => (filter[name] ?? observation[name]) !== observation[name])) continue;
+      if (!isInRegion(observation.region)) continue;
       const network = desired.findNetworkAt(address, vrf);
       if (network && desired.isFree(network, address))
         free.add(`${vrf} ${formatAddress(address.family, address.value)}`);

@@ -31,6 +31,8 @@ describe('the remedy import', () => {
     assert.equal(site.feed.position, position);
     await site.see([address('10.0.1.99')], { ...NORTH, provider: 'other' });
     assert.equal((await site.remedy({ remedy: 'import' }, '?provider=aws')).further_addresses, 4);
+    const inRegions = await site.remedy({ remedy: 'import' }, `?provider=aws&region=elsewhere,${NORTH.region}`);
+    assert.equal(inRegions.further_addresses, 4);
   });
 
   it('adds containers, networks, and then addresses, and nothing the second time', async () => {
