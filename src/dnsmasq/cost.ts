@@ -5,7 +5,7 @@
 const LINES_PER_FILE = 16;
 /** The fixed cost of a reload, which reads all names again, empties the DNS cache, and runs libvirt's script for each lease. */
 const RELOAD_STEPS = 20_000_000;
-/** A dnsmasq with lease labels runs no script, so its reload costs only this, and {@link RELOAD_STEPS_PER_NAME}. */
+/** A dnsmasq with lease labels runs no script, so its reload costs only this, plus {@link RELOAD_STEPS_PER_NAME} for each name. */
 const LABELED_RELOAD_STEPS = 1_000_000;
 const RELOAD_STEPS_PER_NAME = 80;
 

@@ -66,7 +66,7 @@ interface LeaseFile {
   readonly expiries: ReadonlyMap<string, string>;
 }
 
-/** Keeps an externally managed dnsmasq in step with a list of entries. DnsmasqChange {@link files}, and then call {@link sync}. */
+/** Keeps an externally managed dnsmasq in step with a list of entries. Change {@link files}, and then call {@link sync}. */
 export class Dnsmasq {
   readonly files: Pick<Files, 'get' | 'nameFaultAt' | 'set' | 'replace' | 'configPath'>;
   readonly #files: Files;

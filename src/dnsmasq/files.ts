@@ -68,7 +68,7 @@ interface Edit {
  * Holds the subnets and entries that dnsmasq should serve, and writes them to these files:
  *
  *     DIR/ippool.conf    the subnets, and the paths below
- *     DIR/tags.conf      the tags of MACs and firmware; it never changes
+ *     DIR/tags.conf      the tags of MACs and firmware; only an upgrade of ippool changes it
  *     DIR/local-names    the names that dnsmasq does not forward; see local-names.ts
  *     DIR/options/       a file for each subnet, and for each address whose NIC has options of its own
  *     DIR/dhcp/          a file for each address that DHCP offers
@@ -101,7 +101,7 @@ export class Files {
   #resolverFamilies: readonly Cidr['family'][] = [];
   /** Whether dnsmasq's configuration allows lease labels. Undefined until a running dnsmasq has been seen. */
   #allowsLabels: boolean | undefined;
-  /** Whether leases get labels. Only the files record this across a restart. */
+  /** Whether leases get labels. After a restart, this is read back from the files. */
   #usesLabels = false;
 
   /** @param dir an absolute path */

@@ -20,7 +20,7 @@ export const FILES_PER_TURN = 32;
 
 /**
  * Our files in a folder that dnsmasq watches. Each has an address or a CIDR as its key, and is named after it: `ippool-10.0.0.2`,
- * `ippool-10.0.0.0_24`. Files with other names are never read, changed, or removed.
+ * `ippool-10.0.0.0_24`. Apart from our temporary files, files with other names are never read, changed, or removed.
  */
 export class DnsmasqFolder {
   readonly #path: string;

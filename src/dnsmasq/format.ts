@@ -8,7 +8,7 @@ import { isLeaseLabel } from './lease-labels.ts';
 import { defaultPidFile } from './process.ts';
 import { tagOf } from './tags.ts';
 
-// The text of dnsmasq's files; see dnsmasq(8). Every value is checked before it is written, so none can add a field or a line.
+// The text of dnsmasq's files; see dnsmasq(8). Every value is checked or quoted, so none can add a field or a line.
 
 /**
  * A line for `dhcp-hostsdir`; undefined for an entry without a MAC.
@@ -44,7 +44,11 @@ export function namesInHostsLine(line = ''): string[] {
     .filter((name) => !isLeaseLabel(name));
 }
 
-/** Returns a configuration file with everything except the interfaces. @param dir an absolute path */
+/**
+ * Returns the main part of the configuration file, without the interfaces and the `servers-file` and `conf-file` lines.
+ *
+ * @param dir an absolute path
+ */
 export function configText(
   dir: string,
   subnets: readonly DnsmasqSubnet[],

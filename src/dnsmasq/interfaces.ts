@@ -33,7 +33,7 @@ export function devicesIn(cidr: Cidr, addresses: readonly OwnAddress[]): string[
   return [...new Set(addresses.filter((address) => contains(cidr, address)).flatMap(({ devices }) => devices))].sort();
 }
 
-/** Whether this machine has an address in a subnet, and each interface with such an address reaches all of the subnet directly. */
+/** Whether this machine has an address in a subnet, and each interface that has one reaches all of it directly. `lo` is ignored. */
 export function spansSubnet(cidr: Cidr, addresses: readonly OwnAddress[]): boolean {
   const devices = devicesIn(cidr, addresses).filter((device) => device !== 'lo');
   const wide = devicesIn(

@@ -23,7 +23,7 @@
 import type { Configuration } from './configuration.ts';
 import { tagsOfMac } from './tags.ts';
 
-/** With fewer addresses, the scans are short, and the files get no labels. */
+/** The number of addresses at which the files start to get labels. With fewer, the scans are short. */
 export const MIN_LABELED_SIZE = 1000;
 
 /** No VM can have such a name, because a host name cannot contain an underscore. */
@@ -33,7 +33,7 @@ const NO_SUBNET = '[100::]';
 /** The second address of each label. Addresses in 0.0.0.0/8 are not valid destinations; RFC 1122, section 3.2.1.3. */
 export const LABELS_ADDRESS = '0.255.255.254';
 
-/** The flags that neither name a lease nor pass its name on, as `--domain`, `--dhcp-host`, and `--dhcp-script` do. */
+/** The flags that neither name a lease nor pass its name on. Flags such as `--domain`, `--dhcp-host`, and `--dhcp-script` are not safe. */
 const HARMLESS_FLAG =
   /^--(?:conf-file|(?:except-)?interface|listen-address|bind-(?:dynamic|interfaces)|enable-ra|(?:rev-)?server|local|no-resolv|resolv-file|cache-size|dns-forward-max|user|group|keep-in-foreground|(?:log|quiet)-[a-z6]+)(?:=|$)/;
 

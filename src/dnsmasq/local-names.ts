@@ -9,9 +9,9 @@ const MIN_VERSION = 90;
 const NAMES_PER_PASS = 50;
 
 /**
- * Keeps dnsmasq from forwarding the AAAA query for a name that has only IPv4 addresses, and the reverse. The names are listed one by one,
- * because the upstream server may have other names in the same domain. dnsmasq reads the list only when it reloads, so the list is updated
- * with a delay.
+ * Keeps dnsmasq from forwarding the AAAA query for a name that has only IPv4 addresses, or the A query for one that has only IPv6
+ * addresses. The names are listed one by one, because the upstream server may have other names in the same domain. Each change of the list
+ * costs a reload of dnsmasq, so the list is updated with a delay.
  */
 export class LocalNames {
   readonly #path: string;

@@ -6,7 +6,7 @@ import { devicesIn, type OwnAddress } from './interfaces.ts';
 /** The maximum number of addresses that a message lists, because the message must fit into an HTTP header. */
 const MAX_LISTED = 3;
 
-/** The facts about the host that decide which address of a MAC is served. They are read only if a MAC has several of one family. */
+/** The facts about the host that decide which address is served when a MAC has several of one family. They are looked up on demand. */
 export interface MacSurroundings {
   ownAddresses(): readonly OwnAddress[];
   /** Resolves with a function that tells when the lease of an entry ends, in seconds since 1970, or 0 if it has none. */
@@ -17,7 +17,7 @@ export interface MacSurroundings {
 export interface MacConflict {
   /** The CIDRs of its subnets. */
   readonly cidrs: readonly string[];
-  /** The addresses whose guests would get another address instead, or none. */
+  /** The addresses whose guests would get a different address from DHCP, or no address at all. */
   readonly displaced: readonly string[];
   /** The cause and the remedy. */
   readonly text: string;
@@ -40,7 +40,7 @@ interface Contest {
  *
  * dnsmasq answers with the first line that has the client's MAC and an address in a subnet of the bridge (`find_config` in its source),
  * and each reload may change the order of the lines. So the address that is being served keeps its line for as long as it exists, and
- * the others get none. Only the files record which address that is, so the choice survives a restart. The exception is an address
+ * the others get none. That address is read back from the files, so the choice survives a restart. The exception is an address
  * whose gateway a user has chosen, which replaces the others of its VM.
  */
 export class MacClaims {

@@ -22,7 +22,7 @@ interface Claim {
 
 /**
  * Decides which addresses get each DNS name. If several tenants ask for the same name, because they share a domain or have none, the tenant
- * that currently has the name keeps it for as long as one of its addresses asks for it. Only the files record the current holder, so the
+ * that currently has the name keeps it for as long as one of its addresses asks for it. The holder is read back from the files, so the
  * choice survives a restart. Within that tenant, a host name displaces an alias.
  */
 export class NameClaims {

@@ -3,7 +3,7 @@ import { type Cidr, formatCidr } from '../net/cidr.ts';
 // The tags by which dnsmasq selects the options of a guest.
 //
 // A guest's own DHCP line cannot set one: dnsmasq 2.86 to 2.90 crashes when it reloads a line whose tag it has used. A `dhcp-mac` line
-// can, but is read only at the start. So a file that never changes sets a tag for each byte of any MAC, and six tags select one NIC.
+// can, but is read only at the start. So a file with fixed content sets a tag for each byte of any MAC, and six tags select one NIC.
 
 export const UEFI_TAG = 'ippool-uefi';
 export const HTTP_BOOT_TAG = 'ippool-http-boot';

@@ -73,7 +73,7 @@ export function formatError(text: string, field = 'format'): PoolError {
 
 /**
  * Computes the configuration of a VM's guest. It omits the addresses that ippool may give to another VM while this VM exists: floating
- * addresses, and addresses that a renumbering replaces.
+ * addresses, and addresses that are being replaced. It also omits ranges and delegated prefixes.
  *
  * @throws PoolError `invalid_request` if no address is left, or two NICs cannot be told apart
  */

@@ -27,7 +27,8 @@ const RENDERERS = {
 } as const satisfies Record<string, (guest: GuestNetworking, warn: WarnAboutGuest) => string[]>;
 
 /**
- * The network configuration of a VM's guest. A setting that the format cannot hold is left out with a warning; an address never is.
+ * Renders the network configuration of a VM's guest. A setting that the format cannot hold is left out with a warning; an address never is.
+ * The exception is `meta-data`, which has only the VM's ID and host name.
  *
  * @throws PoolError `invalid_request` if the format cannot express the addresses
  */

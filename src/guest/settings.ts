@@ -126,7 +126,7 @@ export function offersDefault(nic: GuestNic, family: Family): boolean {
   return nicGatewayOf(nic, family) !== undefined || (hasFamily(nic, family) && listsDefault(nic, family));
 }
 
-/** The NIC that has a VM's default route: the primary one if it has a gateway of that family, or else the first that has one. */
+/** The NIC that has a VM's default route of a family: the primary NIC if it offers such a route, or else the first NIC that does. */
 export function defaultNicOf<N extends GuestNic>(nics: readonly N[], family: Family): N | undefined {
   const candidates = nics.filter((nic) => offersDefault(nic, family));
   return candidates.find(isPrimary) ?? candidates[0];

@@ -24,7 +24,8 @@ import type { HasOwnAddress } from './safeguards.ts';
 import type { TableKind } from './table-kind.ts';
 import { OF_NO_MACHINE, PLAIN_ADDRESS } from './vocabulary.ts';
 
-// Decides which columns have the address and the MAC of a machine. The heading that fits best wins, and values only settle a tie.
+// Decides which columns have the address and the MAC of a machine. For the address, the heading that fits best wins, and the values rule
+// out columns or settle a tie. If no heading names the MAC, its column is found by its values.
 
 const OF_GUEST = /\b(?:vm|guest|primary|main)\b/;
 const OF_HYPERVISOR = /\b(?:(?<!ansible (?:ssh )?)host|hypervisor|hv|esxi?|node|pve|kvm|cluster|vcenter|sdk)\b/;

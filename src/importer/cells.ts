@@ -8,8 +8,8 @@ import { asTags, type VrfNames } from './foreign-names.ts';
 /** Describes which program's headings a table uses. */
 export interface Dialect {
   /**
-   * Whether the headings are those of another program. Its rows need not follow our rules, so an invalid row is left out instead of
-   * stopping the import.
+   * Whether the headings are those of another program. Its rows need not follow our rules, so by default an invalid row is repaired or
+   * left out instead of stopping the import.
    */
   readonly isForeign: boolean;
   /** Whether it is an export of NetBox or Nautobot, whose roles become tags. */
@@ -61,7 +61,7 @@ export function commonOf(values: Fields, { isForeign, isNetBox }: Dialect, vrfs:
   };
 }
 
-/** Parses a whole number. Other text, and a number too large for a double, is returned unchanged so that the service explains the error. */
+/** Parses a whole number. Other text, and a number of more than 15 digits, is returned unchanged so that the service explains the error. */
 export function parseWholeNumber(cell: string | undefined): number | string | undefined {
   // A spreadsheet may show 10 as 10.00 or 1.0E+01.
   const plain = /^\d(?:\.\d{1,14})?E\+?\d\d?$/i.test(cell ?? '') ? String(Number(cell)) : cell;

@@ -84,7 +84,7 @@ export function hasAddresses(column: ColumnEvidence): boolean {
 }
 
 /**
- * Whether most of a column's values are shared by different machines. An occasional duplicate is only a mistake in a row.
+ * Whether at least half of a column's values are shared by different machines. An occasional duplicate is only a mistake in a row.
  *
  * @param machine the column that identifies the machine; without it, each row is a separate machine
  * @param vrf the column of VRFs; equal values in different VRFs do not count as shared

@@ -82,8 +82,8 @@ async function readContent(found: FileContent, options: ReadOptions): Promise<Ex
 }
 
 /**
- * Applies --format, and corrects a detected format that is really a table. The extension `.json` counts only if the content is not
- * recognized, so that broken JSON is reported as such.
+ * Applies --format, and corrects a detected format that is really a table. A file named `*.json` whose content is not recognized counts as
+ * JSON, so that its syntax error is reported.
  */
 function overridden(content: FileContent, { file, choices }: ReadOptions): FileContent {
   if (content.format === 'workbook') return content;

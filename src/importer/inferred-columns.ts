@@ -20,9 +20,9 @@ import { hasOwnAddress, type KnownNetwork, networkOfRow } from './safeguards.ts'
 import { tableKindOf } from './table-kind.ts';
 import { ADDRESS_FIELDS, NETWORK_FIELDS, RANGE_HEADINGS } from './vocabulary.ts';
 
-// This file infers the meaning of a table's columns. The headings decide, and the values are used to check that decision. table-kind.ts
-// decides what a table lists, and name-columns.ts and address-columns.ts then choose its columns. The values in the first rows may break a
-// tie between two headings that fit. Otherwise they only cause a warning, or a question to the user.
+// This file infers the meaning of a table's columns. table-kind.ts decides what a table lists, and name-columns.ts and address-columns.ts
+// then choose its columns. The headings usually decide. The values in the first rows may break a tie, identify a column with an unknown
+// heading, or overrule a heading that they contradict. Where doubt remains, the user gets a warning or a question.
 
 /** The number of rows that are examined. */
 export const SAMPLE_ROWS = 100;

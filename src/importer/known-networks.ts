@@ -15,7 +15,7 @@ interface Known {
   readonly cidr: Cidr;
   readonly vrf: unknown;
   readonly gateway: unknown;
-  /** The addresses of a point-to-point network, whose CIDR may cover those of all other VRFs. */
+  /** The ranges of a point-to-point network. Its CIDR may be much wider than they are, and cover the networks of other VRFs. */
   readonly ranges?: readonly Range[];
 }
 
@@ -60,7 +60,10 @@ export class KnownNetworks {
     }
   }
 
-  /** Makes the first address in a known network the main address of a cell. Guests also report internal addresses, such as Docker's. */
+  /**
+   * If a cell lists several addresses, makes the first one that lies in a known network the main address. The others may be internal to the
+   * guest, such as Docker's.
+   */
   async preferKnown(): Promise<void> {
     const { allocations, withAddressList, seconds } = this.#rows;
     if (withAddressList.size === 0) return;

@@ -185,7 +185,7 @@ function foreignAddressFields(choices: readonly ColumnChoice[]): Vocabulary {
   };
 }
 
-/** Returns the headings for hosts. `Host` means the hypervisor if the table has a column of VMs, and the host name otherwise. */
+/** Returns the headings for hosts. `Host` usually means the hypervisor in a table with a column of VMs, and the host name otherwise. */
 function hostFields(hasField: (field: string) => boolean, choices: readonly ColumnChoice[], purpose: Purpose) {
   if (purpose === 'import' && hasField('vm_id')) return { host: HYPERVISOR_HEADINGS };
   if ((hasField('vm_id') && hasField('hostname')) || choices.some(({ field }) => field === 'host')) return { host: [] };
@@ -205,8 +205,8 @@ function refuseTypos(
     const name = plainOf(heading);
     const suggestion =
       field === undefined && !isChosen && !isJudged ? suggestionFor(name, known, isPresent) : undefined;
-    // A row is complete without `gateway`, `floating`, and the fields that are not established, so a heading that resembles one of them,
-    // such as subnet_id, does not stop the import.
+    // A row is complete without `gateway`, `floating`, and the newer fields (see api/established-names.ts), so a heading that resembles one
+    // of them, such as subnet_id, does not stop the import.
     if (suggestion === undefined || !established.has(suggestion) || /^(?:gateway|floating)$/.test(suggestion)) continue;
     const remedy = `add --map '${heading}=${suggestion}' or --map '${heading}=${IGNORE}'`;
     problems.push(`has the unknown column ${name} (did you mean ${suggestion}?): ${remedy}`);

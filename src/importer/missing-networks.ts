@@ -12,7 +12,10 @@ const USUAL_LENGTH = { 4: 24, 6: 64 } as const;
 /** The maximum number of suggestions, because nobody would review a longer list. */
 const MAX_SUGGESTIONS = 32;
 
-/** Suggests networks for the addresses that are in no network. They overlap neither each other nor the known networks. */
+/**
+ * Suggests networks for the addresses that are in no network. A suggestion overlaps neither another suggestion nor a known network, unless
+ * that network contains the address in another VRF.
+ */
 export function suggestNetworks({ outsideNetworks, prefixes }: FileRows, known: readonly Cidr[]): string[] {
   const suggested: Cidr[] = [];
   for (const ip of outsideNetworks.values()) {

@@ -31,7 +31,7 @@ export interface RowCheckOptions {
   readonly client: ImportClient;
   readonly rows: FileRows;
   readonly networks: KnownNetworks;
-  /** Whether a refused row is imported without the refused field, or else left out. If false, the row stays refused. */
+  /** Whether a refused row is imported without the refused field, or else left out. If false, only some problems are repaired. */
   readonly isLenient: boolean;
   /** Whether the user wants any invalid row to stop the import. */
   readonly isStrict: boolean;
@@ -46,7 +46,7 @@ export async function checkBatch(
   options: RowCheckOptions,
   whole: ImportBatch,
 ): Promise<{ part: ImportPart; result: ImportResult }> {
-  // The loop ends, because each iteration that does not return removes a field or a row.
+  // The loop ends, because each iteration that does not return removes a field or a row, or names a NIC that had no name.
   for (;;) {
     const batch = remainingOf(options.rows, whole);
     const part = partOfBatch(options.rows, batch);
@@ -149,8 +149,8 @@ function remedyOf(
 }
 
 /**
- * Describes a row that only lists a gateway, network, or broadcast address, as sheets often do. A row that also names a VM or a range
- * remains an error.
+ * Describes a row that only lists a gateway, network, or broadcast address, as sheets often do. Returns undefined if the row also names a
+ * VM, a range, or a prefix.
  */
 async function roleOf(row: Readonly<Record<string, unknown>>, networks: KnownNetworks): Promise<string | undefined> {
   const isPlain = [row.vm_id, row.end_ip, row.count, row.prefix].every((value) => value === undefined);

@@ -39,7 +39,7 @@ export function rvToolsColumns(table: InputTable, chosen: readonly ColumnChoice[
 }
 
 /**
- * Returns the lines of running VMs whose address an earlier VM also has. Stopped VMs are ignored, because their address may be
+ * Returns the lines of VMs whose address an earlier VM also has. VMs that are powered off are ignored, because their address may be
  * outdated.
  */
 export function conflictingLinesOf(table: InputTable): number[] {

@@ -50,7 +50,7 @@ export interface ReadOptions {
   /** Starts to show the progress through a number of lines. */
   readonly progress?: (lines: number) => Promise<Progress>;
   readonly describeReading?: DescribeReading;
-  /** Lists the networks of the service. It is called only if they decide how a table is read. */
+  /** Lists the networks of the service. It is called only if they may affect how a table is read. */
   readonly listNetworks?: () => Promise<readonly KnownNetwork[]>;
   /** Called with all tables of the file, before any is interpreted. */
   readonly onTables?: (tables: readonly InputTable[]) => void;

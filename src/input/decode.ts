@@ -7,7 +7,7 @@ export type Encoding = 'utf-8' | 'utf-16le' | 'utf-16be' | 'windows-1252';
 export type Warn = (text: string) => void;
 
 export interface Decoded {
-  /** Without byte order marks, and with \n at the end of each line. */
+  /** The text, without byte order marks, and with \n for every line break. */
   readonly text: string;
   /** Windows-1252 is a guess: any bytes are valid in it. */
   readonly encoding: Encoding;

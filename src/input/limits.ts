@@ -6,7 +6,7 @@ export const MIB = 1024 * 1024;
 export const FILE_BYTES = 500 * MIB;
 /** Maximum size of a file of settings, templates, or a secret. */
 export const SETTINGS_BYTES = 16 * MIB;
-/** Maximum number of rows in a table. An Excel sheet has about half as many. */
+/** Maximum number of rows in a table. Excel's own limit is about half of this. */
 export const ROW_LIMIT = 2_000_000;
 /** Maximum number of columns, the same as in Excel. */
 export const COLUMN_LIMIT = 16_384;

@@ -10,7 +10,7 @@ const MARKDOWN_RULE = /^(?=.*\|)(?=.*-)[ \t|:+-]+$/m;
 /** Stands for an escaped `|` while the cells are split. It is a character for private use. */
 const BAR = '\uE000';
 
-/** Reads the list of Incus, a table in Markdown, or any table with borders of `+---+`. Returns undefined for any other text. */
+/** Reads the output of `incus list`, a table in Markdown, or any table with borders of `+---+`. Returns undefined for any other text. */
 export function readPrintedTable(text: string, file: string, count: HeadingCounter): InputTable | undefined {
   if (/^\s*\+-[-+]+\n\|/.test(text)) {
     const borders = /^\+[-+= ]+\+$/gm;

@@ -47,7 +47,7 @@ export function completed(end: string, other: string): string {
 /** A range in a network, such as `10.0.1.2 to 10.0.1.9`, `10.0.1.2-9`, or `.2 - .9`; undefined for any other text. */
 export function rangeIn(text: string, { family, base }: Cidr): Range | undefined {
   const [start = '', end, more] = endsIn(text);
-  // A number alone is more likely a count than an address.
+  // Do not complete a single value from the network's address, because a lone number such as `20` is more likely a count than an address.
   if (end === undefined) return parseRange(withoutPadding(start));
   const first = withoutPadding(completed(start.replace(/\/\d+$/, ''), formatAddress(family, base)));
   const last = withoutPadding(completed(end.replace(/\/\d+$/, ''), first));

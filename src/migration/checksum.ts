@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { DomainEvent, Reducers } from '../store/reducers.ts';
 
-/** Counts and checksums for comparing the states of two stores. Other families add counts of their own kinds. */
+/** Counts and checksums for comparing the states of two stores. Event families other than the pool's may add further counts. */
 export interface StateSummary {
   readonly networks: number;
   readonly reservations: number;
@@ -16,7 +16,7 @@ export interface StateSummary {
 
 const LANES = 8;
 
-/** The kind that has a checksum of its own. */
+/** The kind of event that has a checksum of its own. */
 const ALLOCATIONS = 'allocations';
 
 /**

@@ -10,7 +10,7 @@ import { copy } from './migrate.ts';
 export interface ConversionOptions {
   readonly client: EtcdClient;
   readonly prefix: string;
-  /** The families that may be in the data; their state is not used. */
+  /** The event families that may be in the data; their state is not used. */
   readonly reducers: Reducers;
   readonly log: (level: 'info' | 'warn', facts: object, message: string) => void;
   /** A monotonic clock, in milliseconds. */
@@ -20,7 +20,7 @@ export interface ConversionOptions {
 }
 
 const POLL_MS = 250;
-/** A killed node stays registered for 15 s. */
+/** How long to wait for the legacy nodes' registrations to end. A killed node stays registered for 15 s. */
 const REGISTERED_MS = 20_000;
 /** How long another node's conversion may write nothing before this node takes over. Doubles with each attempt. */
 const SILENT_MS = 15_000;

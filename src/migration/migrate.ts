@@ -15,7 +15,7 @@ import { type StateSummary, stateSummaryOf } from './checksum.ts';
 /**
  * Copies the state of a data folder to a cluster. The folder does not change, and stays locked until the end.
  *
- * @param registry the families that may be in the folder; their state is not used
+ * @param registry the event families that may be in the folder; their state is not used
  * @throws PoolError `data_mismatch` when the cluster has data already; `data_locked` when a server uses the folder
  */
 export function toCluster(dir: string, cluster: ClusterState, registry: Reducers): Promise<StateSummary> {
@@ -25,7 +25,7 @@ export function toCluster(dir: string, cluster: ClusterState, registry: Reducers
 /**
  * Copies the state of a cluster to a new data folder. The cluster does not change.
  *
- * @param registry the families that may be in the cluster; their state is not used
+ * @param registry the event families that may be in the cluster; their state is not used
  * @param created milliseconds since 1970
  * @throws PoolError `data_mismatch` when the folder has data already, or the cluster has none; `data_locked` while nodes run
  */
@@ -64,7 +64,11 @@ async function stateOf(cluster: ClusterSource, registry: Reducers) {
   return { reducers, past };
 }
 
-/** @param confirm called before nodes may start on the copy; rejects when the original has changed */
+/**
+ * Writes a state to a cluster, verifies the copy, and publishes it, so that nodes can start on it.
+ *
+ * @param confirm called before the copy is published, to write the history or to check the original; a rejection stops the migration
+ */
 export async function copy(
   reducers: Reducers,
   cluster: ClusterState,

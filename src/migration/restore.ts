@@ -90,7 +90,7 @@ function pastOf({ file, head, counts: { history: count } }: LoadedBackup): Past 
   };
 }
 
-/** Reads a backup's history, and passes it to `receive` in batches that are larger than the file's lines. */
+/** Reads a backup's history, and passes it to `receive` in batches. Each but the last has at least {@link BATCH} events. */
 async function readCommits(file: string, receive: (commits: readonly BackupCommit[]) => Promise<void>): Promise<void> {
   let batch: BackupCommit[] = [];
   let count = 0;
