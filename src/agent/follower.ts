@@ -1,10 +1,12 @@
-import { type HostFeedMessage, MAX_KNOWN } from '../api/schemas/hosts.ts';
+import { type DisputedAddress, type HostFeedMessage, MAX_KNOWN } from '../api/schemas/hosts.ts';
 import type { Client } from '../client/client.ts';
 import { KeyedHash } from '../collections/keyed-hash.ts';
 import type { DnsmasqLog } from '../dnsmasq/keeper.ts';
+import { DEFAULT_VRF } from '../net/vrf.ts';
 import { foldVm } from '../pool/owner/uuid.ts';
 import { backoffMs, sleep } from '../retry.ts';
 import type { AddressBook } from './address-book.ts';
+import { withPossibleLease } from './memory.ts';
 import type { Ownership } from './ownership.ts';
 import type { ServiceReconciler } from './reconciler.ts';
 import type { Records } from './records.ts';
@@ -102,7 +104,7 @@ export class FeedFollower {
 
   async #follow(onOutcome: () => void): Promise<void> {
     const { client, host, book, reporter, reconciler } = this.#options;
-    await reporter.report();
+    const { disputed = [] } = await reporter.report();
     const { restoredAt } = reporter;
     this.#connection = new AbortController();
     const signal = AbortSignal.any([this.#connection.signal, this.#stopped.signal]);
@@ -121,7 +123,7 @@ export class FeedFollower {
           first.flatMap(({ names }) => names),
           confirmedOf(known, first),
         );
-        await this.#catchUp(first, restoredAt);
+        await this.#catchUp(first, restoredAt, disputed);
         first = undefined;
         onOutcome();
       }
@@ -131,7 +133,11 @@ export class FeedFollower {
   }
 
   /** Reconciles all VMs after connecting. @param messages the first messages of the feed, which together hold its complete state */
-  async #catchUp(messages: readonly HostFeedMessage[], restoredAt: string | undefined): Promise<void> {
+  async #catchUp(
+    messages: readonly HostFeedMessage[],
+    restoredAt: string | undefined,
+    disputed: readonly DisputedAddress[],
+  ): Promise<void> {
     const { book, records, reporter, reconciler, client, log } = this.#options;
     if (!this.#isConnected) log.info(`Connected to ${client.server}`);
     this.#isConnected = true;
@@ -141,11 +147,21 @@ export class FeedFollower {
     await Promise.all([...ids].map((id) => reconciler.reconcile(id, views.get(id))));
     const unread = book.isComplete ? undefined : [...views.keys()].find((id) => reconciler.isUnread(id));
     if (unread !== undefined) throw new Error(`Cannot read VM ${unread} from ${client.server}`);
+    if (!book.isComplete) await this.#recall(disputed);
     book.complete();
     this.#checkedAfter = restoredAt;
     await Promise.all([book.save(), ...book.segments.map(({ keeper }) => keeper.start())]);
     // Report again, because the response shows whether a network changed between the first report and the start of the feed.
     await reporter.report();
+  }
+
+  /** After the loss of the cache, only the service knows this host's disputes. Guests may still have those addresses. */
+  async #recall(disputed: readonly DisputedAddress[]): Promise<void> {
+    const { records, reconciler } = this.#options;
+    for (const { vm_id, vrf = DEFAULT_VRF, ip, mac } of disputed) {
+      await records.lock(vm_id, (record) => records.put(withPossibleLease(record, { vrf, ip, mac })));
+      await reconciler.reconcile(vm_id);
+    }
   }
 }
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { awaitHosts, startLan } from './service.ts';
@@ -128,6 +128,37 @@ describe('an address that a restored backup gives to a deleted VM', () => {
     await admin.vms.delete('vm1');
     await eventually(async () => assert.equal((await hv2.agent.starts.start(hv2.vm(3))).isCached, false));
     assert.equal(await hv2.boot(3), '10.9.0.2');
+  });
+
+  it('stays in dispute when its host loses its cache, and is held once the other lease has expired', async (t) => {
+    const { app, admin, url, tokenOf } = await startLan(t);
+    const hv = await new Hypervisor(t, 'hv1', url, { token: await tokenOf('hv1'), hasHypervisor: true }).start();
+    await hv.boot(1);
+    await hv.stop();
+    await admin.hosts.declareDead('hv1', { force: true });
+    await admin.vms.delete('vm1');
+    await admin.allocations.create({ network: 'lan', vm_id: 'former', ip: '10.9.0.2', ttl: 3600 });
+    awaitHosts(app, 'hv1');
+    const startAndReport = async () => {
+      await hv.start();
+      await hv.agent.vms.running('vm1');
+      await hv.inspect();
+      await hv.agent.reconciler.reconcile('vm1');
+      const isDisputed = async () => (await hv.agent.reporter.report()).disputed?.[0]?.ip === '10.9.0.2';
+      await eventually(async () => assert.ok(hv.agent.reconciler.disputed && (await isDisputed())));
+    };
+    await startAndReport();
+    await hv.stop();
+    rmSync(hv.settings.state_dir, { recursive: true });
+    await startAndReport();
+
+    app.pass(3_600_000);
+    await hv.agent.reconciler.reconcile('vm1');
+    const { holds } = await admin.hosts.get('hv1');
+    assert.deepEqual(
+      holds?.map(({ ip, vm_id }) => [ip, vm_id]),
+      [['10.9.0.2', 'vm1']],
+    );
   });
 });
 

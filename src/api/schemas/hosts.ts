@@ -288,6 +288,9 @@ export type PeerStates = Static<typeof PeerStates>;
 export const RegisteredHost = Type.Object({
   ...Host.properties,
   peers: Type.Optional(PeerStates),
+  disputed: Type.Optional(
+    Type.Array(DisputedAddress, { description: 'the addresses that the host disputes after a restore' }),
+  ),
   bindings: Type.Array(Type.Object({ networks: Type.Array(ServedNetwork), problems: Type.Array(Type.String()) }), {
     description: 'in the order of the request',
   }),

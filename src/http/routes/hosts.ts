@@ -76,14 +76,15 @@ export function hostHandlers(
         connection: remoteConnectionOf(ctx.req.socket),
         epoch: requestEpochOf(ctx),
       };
-      const { host, bindings, resolversOf, guardedOf, peers } = await hosts.report(
+      const { host, bindings, resolversOf, guardedOf, peers, disputed } = await hosts.report(
         scopeOf(ctx),
         agentOf(ctx, params.host),
         report,
       );
       const dnsGroups = dnsGroupsOf(bindings);
       const views = bindings.map((binding) => viewBinding(binding, resolversOf, guardedOf, dnsGroups));
-      respondJson(ctx, 200, { ...viewHost(host), bindings: views, ...(peers && { peers }) } satisfies RegisteredHost);
+      const optional = { ...(peers && { peers }), ...(disputed && { disputed: [...disputed] }) };
+      respondJson(ctx, 200, { ...viewHost(host), bindings: views, ...optional } satisfies RegisteredHost);
     },
 
     'DELETE /api/v1/hosts/{host}': async (ctx, { params }) => {

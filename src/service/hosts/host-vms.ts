@@ -161,7 +161,7 @@ export class HostVms {
   async #change(
     scope: Scope,
     agent: CallingAgent,
-    subject: Subject,
+    subject: Subject & Pick<LocalChange, 'hold'>,
     assurances: Assurances,
     decide: (all: readonly LocatedAllocation[], origin: Origin, local: LocalVms) => PoolEvent[],
   ): Promise<void> {
@@ -169,7 +169,9 @@ export class HostVms {
     const affected = () => {
       const local = this.#local(scope, agent);
       const all = local.allocationsOf(subject.vmId);
-      return { ...affectedOf(subject.vmId, all, []), all, local };
+      // A hold may be in a network in which the VM has no address. Naming that network lets an expired lease give way to the hold.
+      const slots = subject.hold?.length ? local.guarded.map((network) => ({ network, nic: { name: '' } })) : [];
+      return { ...affectedOf(subject.vmId, all, slots), all, local };
     };
     await transactions.latest();
     await transactions.commit(scope, affected, (origin, _earmark, { all, local }) => {

@@ -103,6 +103,7 @@ export class Hosts {
         guardedOf: (network: Network) =>
           host.report.filter && { guarded: this.#guarded.of(network), idle: this.#guarded.idleIn(network) },
         peers: peerStatesOf(hosts, agent.host),
+        disputed: host.report.disputed,
       };
     });
   }
