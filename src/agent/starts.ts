@@ -285,7 +285,13 @@ export class Starts {
       this.#slots.runExclusive(() => (isLate?.() ? undefined : this.#ask(before, request, intent, isLate)));
     // Do not retry if no hook is waiting, because the caller then tries again by itself.
     const pause = intent.isUnseen ? () => undefined : this.#retryPolicy(vm.id);
-    const view = (cached ?? loan) ? await this.#unlessAway(ask) : await retry(ask, pause).catch(refuseUnknown);
+    const insist = () => retry(ask, pause).catch(refuseUnknown);
+    // A refusal rules out the cache. If it lasts only until another host has reported, a known VM waits for that like any other.
+    const insistIfAwaited = (error: unknown) => {
+      if (!(error instanceof ApiError) || error.details.awaited === undefined) throw error;
+      return insist();
+    };
+    const view = (cached ?? loan) ? await this.#unlessAway(ask).catch(insistIfAwaited) : await insist();
     if (!view && loan) {
       await loan.claim();
       return { record: withLoan(started, loan.view, this.#options.now()), isCached: true };

@@ -54,6 +54,17 @@ describe('a known VM', () => {
     assert.equal(await hv.boot(1), IP);
   });
 
+  it('waits for the report of another host, if the service refuses it only until then', async (t) => {
+    const { app, hv } = await start(t);
+    const { handler } = app;
+    app.handler = (request, response) => {
+      if (request.method !== 'PUT' || !request.url?.endsWith('/vms/vm1')) return handler(request, response);
+      app.handler = handler;
+      return response.writeHead(409).end(errorOf('host_mismatch', { host: 'hv2', awaited: ['hv2'] }));
+    };
+    assert.equal((await hv.agent.starts.start(hv.vm(1))).isCached, false);
+  });
+
   it('is refused if the service refuses it or its host, also behind a proxy that replaces the body', async (t) => {
     const { hv, answer } = await start(t);
     const conflicts = ['host_mismatch', 'address_taken', 'address_reserved', 'address_mismatch', 'mac_taken'];
