@@ -91,7 +91,7 @@ export class Checks {
       const moved = service.ledger
         .grantsOf(vm.uuid)
         .find(({ host }) => host !== undefined && host !== spot.machine.host && host !== startedLastOn);
-      if (moved && !exceptions.mayShare(moved.ip))
+      if (moved && !exceptions.mayShare(moved.ip) && !exceptions.isUntraced(spot.guest))
         stage.fail('moved by a restore', `${describe(spot)} now belongs to ${moved.host}`, moved.ip, vm.name);
     }
     homes.clear();

@@ -81,6 +81,11 @@ export class Exceptions {
     return this.#addresses.has(ip);
   }
 
+  /** Whether a restore and a lost cache have left no trace of a guest. */
+  isUntraced(guest: Guest): boolean {
+    return this.#untraced.has(guest);
+  }
+
   /** Whether the agent can know that the domain has a save file. Otherwise, the file keeps no address, and only its resume is refused. */
   isFileKnown({ domain }: Spot): boolean {
     const isReported = domain.persistent !== undefined && domain.reason === 'saved';
