@@ -253,6 +253,7 @@ export const LAYERS = {
         'dnsmasq/datagrams.ts',
         'dnsmasq/format.ts',
         'dnsmasq/interfaces.ts',
+        'dnsmasq/lease-labels.ts',
         'dnsmasq/tags.ts',
         'pool/owner/uuid.ts',
         'pool/owner/nic-name.ts',

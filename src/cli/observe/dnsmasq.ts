@@ -1,3 +1,4 @@
+import { leaseLabelOf } from '../../dnsmasq/lease-labels.ts';
 import { lineError } from '../../input/file-error.ts';
 import type { Warn } from '../file.ts';
 import { addressAt, type LeaseFileEntry } from './lease.ts';
@@ -7,7 +8,7 @@ const FIRST_TIME = 1e9;
 
 /**
  * Parses dnsmasq.leases. A line has the expiry (0 means never), the MAC address (for IPv6, the IAID), the address, the hostname, and the
- * client ID. `*` stands for a missing value.
+ * client ID. `*` stands for a missing value. A lease label, which ippool's own dnsmasq has in place of the hostname, is left out.
  *
  * @throws PoolError `import_refused` that names the line
  */
@@ -21,7 +22,8 @@ export function parseDnsmasq(text: string, file: string, warn: Warn): LeaseFileE
     }
     const ip = addressAt(file, index + 1, address);
     const expiry = Number(first) || Infinity;
-    return { ip, expiry, mac: ip.includes(':') ? undefined : mac, hostname: hostname === '*' ? undefined : hostname };
+    const isNamed = hostname !== '*' && hostname !== leaseLabelOf(ip);
+    return { ip, expiry, mac: ip.includes(':') ? undefined : mac, hostname: isNamed ? hostname : undefined };
   });
   if (leases.some(({ expiry }) => expiry < FIRST_TIME))
     warn(`${file} has the lengths of leases instead of their ends, so these leases are reported as active`);

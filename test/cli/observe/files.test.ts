@@ -71,6 +71,12 @@ describe('the files of ippool observe', () => {
     assert.deepEqual(await idsIn(current, older), ['10.1.0.150']);
   });
 
+  it("do not take the lease label of ippool's own dnsmasq for a hostname", async () => {
+    const file = write('leases', '0 * 10.0.0.1 ippool_10_0_0_1 *\n0 * 10.0.0.2 ippool_server *\n');
+    const { resources } = await readFiles([file], NOW);
+    assert.deepEqual(resources, [lease('10.0.0.1'), lease('10.0.0.2', { hostname: 'ippool_server' })]);
+  });
+
   it('have no hostname that the API would refuse', async () => {
     const file = write('leases', `0 * 10.0.0.1 ${'a'.repeat(256)} *\n0 * 10.0.0.2 a\u001b[0m *`);
     assert.deepEqual((await readFiles([file], NOW)).resources, [lease('10.0.0.1'), lease('10.0.0.2')]);
