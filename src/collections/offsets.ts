@@ -8,7 +8,7 @@
  * their text. Long work is written as a generator (steps.ts), so that the caller can pause it.
  */
 
-/** A set of offsets that finds members and gaps without a scan. Offsets outside its space are never members. */
+/** A set of offsets that can be searched for members, runs, and gaps. Offsets outside its space are never members. */
 export interface Offsets {
   readonly count: bigint;
   copy(): Offsets;

@@ -12,7 +12,7 @@ const SKIPPED = 256;
 
 /**
  * Allocates slots of 8 bytes or more, for many millions of records. All slots of a block have the same size. Freed slots are reused
- * first, and an empty block is returned to the system.
+ * first, and an empty block is returned to the system unless no other block of its slot size has room.
  *
  *     blocks   1: [ 48 | 48 | 48 | … ]   2: [ 56 | 56 | … ]   3: [ 48 | … | free ]      64 KiB each
  *

@@ -1,4 +1,4 @@
-// A span is a range of offsets that includes both ends. The spans in a list are sorted, and neither overlap nor touch.
+// A span is a range of offsets that includes both ends. Most functions here expect a list of spans to be sorted and disjoint.
 //
 //     space     |.......................................|
 //     ranges       [---------------]      [-------]

@@ -3,7 +3,7 @@ export class TopK<Key, Value> {
   readonly #count: number;
   readonly #compare: (a: Key, b: Key) => number;
   #entries: { readonly key: Key; readonly value: Value }[] = [];
-  /** The last entry kept by the latest trim. A new value can be in the result only if its key sorts before this entry's key. */
+  /** The last entry kept when `add` last trimmed. A new value can be in the result only if its key sorts before this entry's key. */
   #last: { readonly key: Key } | undefined;
 
   /** @param count at least 1; may be Infinity */

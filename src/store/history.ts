@@ -30,7 +30,7 @@ export interface Within {
   readonly vrfs: ReadonlyMap<string, number>;
 }
 
-/** Selects the networks and event types to search. Only the selected networks are read, so activity in others does not slow a search. */
+/** Selects the networks and event types to search. Indexes let a store skip most events of the other networks. */
 export interface Where {
   readonly network?: string;
   /** If undefined, the search covers every network, and also events that belong to no network. */
@@ -50,7 +50,7 @@ export interface HistorySearch extends Where {
   readonly hostname?: string;
   /** In canonical text. */
   readonly mac?: string;
-  /** The event types to leave out. Parts of the history that have only such events, and none of a network, are not read. */
+  /** The event types to leave out. An indexed block is not read if all its events have these types and belong to no network. */
   readonly exceptTypes?: readonly string[];
   /** If true, events that move a network to another VRF match any `ip` and `vm_id`, because they do not list their allocations. */
   readonly withMoves?: boolean;
@@ -76,7 +76,7 @@ export interface PartOfUse {
   readonly use: Iterable<StoredHours>;
 }
 
-/** All committed events, newest first. An iteration that ends early closes its files. */
+/** The committed events that the store still keeps. A search yields them newest first. An iteration that ends early closes its files. */
 export interface History {
   /** @param isAbandoned if it returns true, the search aborts before it reads the next file or archived chunk */
   search(query: HistorySearch, isAbandoned?: IsAbandoned): AsyncIterable<Recorded>;

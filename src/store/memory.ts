@@ -109,7 +109,7 @@ class Ring implements History {
     }
   }
 
-  /** Yields nothing, because the whole history is in memory and `after` reads it quickly. */
+  /** This store keeps no precomputed hourly counts. Callers count the events from {@link after} instead, which is fast in memory. */
   async *use(): AsyncIterable<PartOfUse> {}
 
   isId(text: string): boolean {

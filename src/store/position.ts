@@ -1,6 +1,6 @@
 import { PoolError } from '../errors.ts';
 
-// A position is a string that says how far a store has delivered. It stays valid across restarts.
+// A position is a string that says how far a store has delivered. It stays valid across restarts, except with the memory store.
 
 /** The number of digits in `Number.MAX_SAFE_INTEGER`. */
 const DIGITS = 16;

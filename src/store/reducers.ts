@@ -36,8 +36,8 @@ export interface DomainEvent {
 
 /**
  * A reducer handles one family of events, such as those of the pool or of access control, and holds the state that they lead to. Each event
- * type belongs to one family. All code that reads or writes events (journal, snapshots, verify, repair, export, migration) goes through
- * {@link Reducers}, and knows no event type by name.
+ * type belongs to one family. The journal, snapshots, verify, repair, export, and migration reach the state through {@link Reducers}, so
+ * they work for any family.
  */
 export type Reducer<E extends DomainEvent = DomainEvent> = Family<E> &
   // A family that has rules must be able to check them against the earlier events of the same commit.
@@ -47,7 +47,10 @@ interface Family<E extends DomainEvent> {
   /** The family's name. It is stored in the header of snapshots, so it must never change. */
   readonly name: string;
   readonly types: readonly E['type'][];
-  /** Returns the rule that an event would break in the current state, or undefined. Called before each event is applied. */
+  /**
+   * Returns the rule that an event would break in the current state, or undefined. It checks stored events during a replay, and new events
+   * before they are committed.
+   */
   violation(event: E): string | undefined;
   /** Changes the state. Cannot fail for an event without a violation. */
   apply(event: E): void;
@@ -69,7 +72,10 @@ interface Family<E extends DomainEvent> {
   readonly offline: OfflineReducer<E>;
   /** Creates a {@link Tolerance} for one replay. Absent if no release has written contradictory events of this family. */
   tolerance?(): Tolerance<E>;
-  /** Only for a family that repeats events as signs of life. Returns undefined for an event that has no effect on such a subject. */
+  /**
+   * Describes an event as a {@link SignOfLife}, so that its repeats can be dropped from the history, or returns undefined if the event is
+   * not about a subject that sends such signs. Only a family with periodic reports, such as those of hosts, has this method.
+   */
   signOfLife?(event: E): SignOfLife | undefined;
 }
 

@@ -12,7 +12,8 @@ export interface Tolerated {
  * when requests collided. Those are applied as the earlier release applied them, because later records build on the result. {@link correct}
  * then brings the state back in line with the responses that clients received.
  *
- * Every reader of a data folder, a backup, or a cluster's log uses this class, so all readers arrive at the same state.
+ * A server's journal, the offline commands, a restore, and a migration use this class, so that they arrive at the same state. A cluster's
+ * node does not use it when it loads the log.
  */
 export class Replay implements EventSink {
   readonly reducers: Reducers;

@@ -8,7 +8,7 @@ import type { History } from './history.ts';
  * passes every durable commit to a callback as a `Delivered` (delivered.ts), first during replay at startup and then live. Each delivery
  * has a position (position.ts), from which a reader of the `History` (history.ts) can continue.
  *
- * The stores do not interpret events. They reach the state through `Reducers` (reducers.ts), which has one reducer for each family of event
+ * The stores reach the state in memory through `Reducers` (reducers.ts), which has one reducer for each family of event
  * types, and `Replay` (replay.ts) checks stored events while it loads them. memory.ts is the simplest store and the best place to start.
  * history-index/ has the search indexes that journal/ and replicated/ share, and backup/ has the file format of backups.
  */
@@ -49,14 +49,19 @@ export interface Store {
    */
   prepare?(events: readonly DomainEvent[]): Promise<void>;
   /**
-   * Makes one batch durable, all or nothing. Only the gate calls it ({@link ../service/core/gate.ts}). Resolves after its own delivery.
-   * Rejects with `conflict` when another writer was first, and with `storage_full` when there is no room; then nothing of
-   * the batch was or ever will be delivered. Rejects with `store_unavailable` when it cannot write. Then nothing was
-   * delivered either, unless several nodes share the store and this one lost contact: the batch may still be delivered
-   * later, and a repeated request then finds it.
+   * Makes a batch durable, all or nothing, and resolves once the batch has been passed to `deliver`. Only the gate calls it
+   * ({@link ../service/core/gate.ts}).
+   *
+   * @throws PoolError `conflict` if the batch must be decided again, as when another node's change came first; `storage_full` if there is
+   *   no room; `commit_too_large` if the batch exceeds a cluster's limit. The batch is then never delivered
+   * @throws PoolError `store_unavailable` if the store cannot write. If a node has lost contact with a shared store, the batch may still
+   *   be delivered later, and a repeated request then finds it. Otherwise it is never delivered
    */
   commit(events: readonly DomainEvent[]): Promise<void>;
-  /** Resolves when everything that was committed anywhere before this call has been delivered here. One barrier serves all waiters. */
+  /**
+   * Resolves when everything that was committed anywhere before this call has been delivered here. Concurrent calls may share one query to
+   * the database.
+   */
   barrier(): Promise<void>;
   /** For readiness probes; never touches the disk or the network. */
   health(): StoreHealth;

@@ -1,6 +1,6 @@
 import { PoolError } from '../errors.ts';
 
-/** The error of a shared store that cannot be reached. */
+/** The error for a shared store that cannot serve a request now, for example because it is unreachable. */
 export function storeUnavailable(reason: string, cause?: unknown): PoolError {
   return new PoolError('store_unavailable', `The cluster is not available now: ${reason}`, { retry_after: 1 }, cause);
 }

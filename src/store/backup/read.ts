@@ -19,7 +19,7 @@ export interface BackupFacts {
 }
 
 const NEWLINE = 0x0a;
-/** The maximum length of a line, in bytes. The longest possible line holds one commit, made by one API request. */
+/** The maximum length of a line, in bytes. It is this large because a commit is never split across lines. */
 const LONGEST = 256 * 1024 * 1024;
 const GZIP = 0x1f;
 const REMEDY = 'Nothing was changed. Copy the file again from its source, or use an earlier backup';

@@ -29,9 +29,8 @@ const TIMEOUT_MS = 1000;
 export type WatchStream = ClientDuplexStream<WatchRequest, WatchResponse>;
 
 /**
- * An etcd client that uses one of several endpoints, and switches to the next when it fails. A failed read is retried, at most once per
- * endpoint. A write is never sent twice, because it may already have been applied, or may still be. Every method rejects with an {@link
- * EngineError}.
+ * An etcd client that uses one of several endpoints, and switches to the next when it fails. A read tries each endpoint at most once. A
+ * write is never sent twice, because it may already have been applied, or may still be. A failed call rejects with an {@link EngineError}.
  */
 export class EtcdClient {
   readonly #endpoints: readonly EtcdEndpoint[];

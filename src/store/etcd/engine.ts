@@ -22,7 +22,7 @@ import type { Compare, KeyValue, RequestOp, WatchResponse } from './messages.ts'
 
 /** The lifetime of a document written by {@link Engine.announce}, in seconds. */
 const LEASE_SECONDS = 15;
-/** The number of keys to read per request. It is small because one value, a chunk of an archive or a snapshot, has up to 0.5 MiB. */
+/** The number of keys to read per request. It is small because one value, such as a chunk of a snapshot, may have 0.5 MiB or more. */
 const PAGE = 64;
 /**
  * The name of the key that says which layout a prefix has, and the key's two values. The key is named `moving` to lock out releases with

@@ -34,7 +34,7 @@ export interface LegacyHistory {
   pages(): AsyncIterable<DomainEvent[][]>;
 }
 
-/** Reads the legacy layout as of one revision. Every method throws an EngineError, or a PoolError `data_corrupt`. */
+/** Reads the legacy layout as of one revision. Its methods may throw an EngineError, or a PoolError `data_corrupt`. */
 export class LegacyKeys {
   readonly #client: EtcdClient;
   readonly #prefix: string;

@@ -2,9 +2,9 @@ import { fromJSON, type PackageDefinition } from '@grpc/proto-loader';
 import protobuf from 'protobufjs';
 
 /**
- * The part of etcd's gRPC interface that ippool uses, taken from etcd's rpc.proto. Unused fields are left out, so that they are not decoded
- * for every event. Keys are declared as strings instead of bytes, and `oneof` members as plain fields, which is the same on the wire. The
- * schema is in a module instead of a .proto file, so that the compiled service needs no extra files.
+ * The part of etcd's gRPC interface that ippool uses, taken from etcd's rpc.proto. Most unused fields are left out, so that they are not
+ * decoded for every event. Keys are declared as strings instead of bytes, and `oneof` members as plain fields, which is the same on the
+ * wire. The schema is in a module instead of a .proto file, so that the compiled service needs no extra files.
  */
 const PROTO = `
 syntax = "proto3";

@@ -25,7 +25,7 @@ interface VrfBlocks {
 
 /**
  * Maps each network to the blocks that contain its events, within one part of the history. Depending on the store, a block is a range of
- * bytes, a record, or a chunk. The time of a search for a few networks therefore depends only on the number of their own events.
+ * bytes, a record, or a chunk. A search for a few networks therefore skips the blocks that have none of their events.
  *
  * Events without a network are indexed by type, so that the audit log can skip months in which hosts have only reported that they are alive.
  */

@@ -8,7 +8,7 @@ const FNV = 0x01000193;
 const SPACE = 0x20;
 
 /**
- * A Bloom filter for strings, with at most 3% false positives for up to two million strings. Its size is a power of two, so it can be
+ * A Bloom filter for strings, with at most about 3% false positives for up to two million strings. Its size is a power of two, so it can be
  * folded: halved by ORing one half onto the other.
  */
 export class Bloom {

@@ -69,7 +69,7 @@ const FULL_BATCH = 32;
  * A store on one machine: an append-only journal with group commit, and snapshots that keep it short.
  *
  * One batch is written at a time. All commits that arrive meanwhile form the next batch and share its sync. There is no
- * timer to wait for, and a commit to an idle journal is written at once.
+ * timer to wait for, and a commit to an idle journal is written at the end of the current turn of the event loop.
  *
  * Linux lets a process write to a file that has been deleted or replaced, so the path is checked before each batch, and every second.
  * A journal that is no longer in its place refuses commits. The process keeps running, because it may have the only copy of the state.
@@ -83,7 +83,10 @@ export class Journal implements Store {
   #loading: LoadProgress | undefined;
   #log: JournalLog | undefined;
   #compaction: Compaction | undefined;
-  /** The end of the data that searches may read. Records after it have not been acknowledged yet. */
+  /**
+   * The end of the data that searches may read. It lags behind acknowledged commits while the backlog is pending, so searches wait for the
+   * backlog first.
+   */
   #committed: Committed | undefined;
   readonly history: History;
   readonly backlog = new Backlog();

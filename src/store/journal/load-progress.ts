@@ -13,7 +13,7 @@ export class LoadProgress implements ReadProgress {
   #loggedAt: number;
 
   /**
-   * @param log called every five seconds
+   * @param log called at most every five seconds
    * @param now milliseconds since 1970
    */
   constructor(log: (facts: Record<string, unknown>, message: string) => void, now: () => number) {

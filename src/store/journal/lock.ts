@@ -44,13 +44,13 @@ export async function lockDataFolder(
   }
 }
 
-/** Locks a data folder for reading and creates nothing in it; undefined when no server has ever used it. */
+/** Locks a data folder for reading and creates nothing in it; returns undefined if the folder has no LOCK file. */
 export async function lockForReading(dir: string): Promise<FileHandle | undefined> {
   return existsSync(join(dir, 'LOCK')) ? lockDataFolder(dir, 'r') : undefined;
 }
 
 /**
- * Whether a server has used this folder, which shows as a process ID in LOCK. The ID is written only after the first journal is durable.
+ * Whether ippool has used this folder, which shows as a process ID in LOCK. The ID is written only after the first journal is durable.
  */
 export async function isSigned(lock: FileHandle): Promise<boolean> {
   return (await lock.stat()).size > 0;

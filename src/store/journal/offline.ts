@@ -14,8 +14,9 @@ import { type Repaired, repairFolder } from './repair.ts';
 import { findLater, type Later, setFolderTime } from './set-time.ts';
 import { type VerifiedFolder, verifyFolder } from './verify.ts';
 
-// The operations that the CLI runs on a data folder while no server uses it. All except `journalFormatOf` lock the folder first.
-// The `registry` parameters only list the event families that a folder may contain; their own state is not used.
+// The operations that the CLI runs on a data folder while no server uses it. All except `journalFormatOf` lock the folder first, although
+// those that only read go on without a lock if the folder has no LOCK file. The `registry` parameters only list the event families that a
+// folder may contain; their own state is not used.
 
 /** The number of bytes to read for a header, which has about 110. */
 const HEADER_BYTES = 1000;

@@ -50,8 +50,8 @@ const STAGE = 'repair.new';
  * Repairs a damaged data folder so that a server can start on it. Replaced files are kept as `*.damaged-<time>`.
  *
  * A torn tail is truncated, as a start does. A damaged snapshot is rebuilt when the generation before it is sound. Damage that loses
- * a change requires `acceptLoss`. Every readable record is kept, also after the damage, because the address of a lost allocation
- * could be allocated twice. The readable records also become the history.
+ * a change requires `acceptLoss`. Readable records are kept where possible, even after the damage, because the address of a lost allocation
+ * could be allocated twice. The kept records also become the history.
  *
  * An interrupted repair is safe to repeat. Nothing changes until the new files and the plan are durable. From then on, a start
  * refuses the folder, and the next repair carries out the rest of the same plan.

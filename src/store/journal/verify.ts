@@ -27,7 +27,7 @@ export interface VerifiedFolder {
 }
 
 /**
- * Reads every file of a data folder, both generations and the history, and continues after damage. Changes nothing.
+ * Reads the snapshots, journals, and history segments of a data folder, and continues after damage. Changes nothing.
  *
  * Besides the rules of each file it checks that the files continue each other, that no event violates a rule of its family,
  * and that each snapshot is the state that the journal before it leads to.

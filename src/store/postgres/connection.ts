@@ -93,7 +93,7 @@ export class PostgresSession {
    * Sends statements as one message of the simple protocol. The server begins when it has the whole message, so a client that
    * is suspended halfway cannot leave a transaction open, and with it the lock that orders all changes.
    *
-   * @returns a result for each statement; rows are arrays of text, except for numbers and bytes
+   * @returns a result for each statement; each row is an array of values as the driver parses them, with a `bigint` column as text
    * @throws PoolError of {@link postgresFailureOf}
    */
   async query(text: string, timeoutMs: number): Promise<QueryResult<unknown[]>[]> {
@@ -150,7 +150,7 @@ export class SessionLane {
     this.#opened = opened;
   }
 
-  /** See {@link PostgresSession.query}. A query is never retried, because after any error but a refusal it may have taken effect. */
+  /** See {@link PostgresSession.query}. A query is never retried, because a failed query may still have taken effect. */
   query(text: string): Promise<QueryResult<unknown[]>[]> {
     const query = async () => (await (this.#session ??= this.#open())).query(text, this.#timeoutMs);
     const results = this.#last.then(query, query);

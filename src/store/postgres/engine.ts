@@ -26,7 +26,7 @@ import { NotificationSubscription } from './subscription.ts';
 
 /** The timeout for queries that a client is waiting for; it is shorter than the commit timeout in replicated/writer.ts. */
 const TIMEOUT_MS = 2000;
-/** The timeout for reading a page of documents, each of which has up to 0.5 MiB. */
+/** The timeout for reading a page of documents, each of which may have 0.5 MiB or more. */
 const PAGE_TIMEOUT_MS = 10_000;
 const PAGE = 32;
 /** How often the log is polled. Polling is needed because a notification may be lost. */
@@ -57,8 +57,8 @@ interface Watch {
 }
 
 /**
- * The newest change that this node has seen. Every call verifies that the database still has it, because a proxy may switch servers without
- * notice.
+ * The newest change that this node has seen. Reads and writes of documents verify that the database still has it, because a proxy may
+ * switch servers without notice.
  */
 interface Known {
   readonly position: number;

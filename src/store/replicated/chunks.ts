@@ -5,7 +5,10 @@ import { nextSlice } from '../../time-slicer.ts';
 const deflate = promisify(deflateRaw);
 const inflate = promisify(inflateRaw);
 
-/** A chunk ends at this many characters before compression. Whatever its content, that stays far below etcd's request limit of 1.5 MiB. */
+/**
+ * A chunk ends with the item that brings it to this many characters before compression. The number is far below etcd's request limit of
+ * 1.5 MiB.
+ */
 const CHUNK = 512 * 1024;
 /** The number of chunks to decompress in advance. */
 const AHEAD = 4;

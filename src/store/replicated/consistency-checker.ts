@@ -27,8 +27,8 @@ export class ConsistencyChecker {
   }
 
   /**
-   * Returns `by most` if a majority of the nodes disagrees with this node's digest, and `by half` for a tie, where nobody knows who is
-   * right.
+   * Returns `by most` if a majority of the nodes that can be compared disagrees with this node's digest, and `by half` for a tie, where
+   * nobody knows who is right.
    */
   get dispute(): 'by half' | 'by most' | undefined {
     const { same, different } = this.replicas;

@@ -64,11 +64,11 @@ export interface DocumentListener {
 export const WATCHED = 'log/';
 
 /**
- * Why a call failed. After `unknown`, the call may have taken effect, or may still do so. After the others, it certainly did not:
+ * Why a call failed. After `unknown`, the call may have taken effect, or may still do so. After the others, it cannot take effect later:
  *
  * - `refused`: the database rejected the request.
  * - `compacted`: the position to be read is no longer kept.
- * - `full`: the database has no space for changes; deletions still work.
+ * - `full`: the database has no space for changes; deletions still work. The failed change may have been applied anyway.
  * - `distrusted`: one side does not accept the other's certificate or login, and retrying does not help.
  */
 export type EngineFailure = 'unknown' | 'refused' | 'compacted' | 'full' | 'distrusted';
@@ -87,7 +87,8 @@ export class EngineError extends PoolError {
 
 /**
  * The database under a shared log. It orders records and keeps documents; everything else is done once for all engines, in
- * this folder. Every method rejects with an {@link EngineError}.
+ * this folder. A failed call rejects with an {@link EngineError}, or with another PoolError if the data is incompatible or has reverted to
+ * an older copy.
  */
 export interface Engine {
   /**
@@ -105,11 +106,17 @@ export interface Engine {
    * @param isLocal reads from a single server without a quorum instead, so the view may be stale
    */
   view(isLocal?: boolean): Promise<DocumentView>;
-  /** Delivers every put after a position. @returns a function that ends the watch; with `isFault`, the next watch tries another server */
+  /**
+   * Delivers every put below {@link WATCHED} after a position. Returns a function that ends the watch; with `isFault`, the next watch may
+   * use another server.
+   */
   watch(after: number, listener: DocumentListener): (isFault?: boolean) => void;
   /** Returns the store's current position, and the position of the newest put below {@link WATCHED}. The read is linearizable. */
   last(): Promise<{ readonly position: number; readonly newest: number }>;
-  /** Puts a document that expires unless the call is repeated within 15 s. An existing document is kept alive even if the store is full. */
+  /**
+   * Puts a document that expires unless the call is repeated within 15 s. In etcd, an existing document is kept alive even if the store is
+   * full.
+   */
   announce(name: string, value: string): Promise<void>;
   close(): Promise<void> | void;
 }

@@ -40,7 +40,7 @@ export class LogFollower {
   #silence = SILENCE_MS;
   #running: Promise<void> | undefined;
   #next: Promise<void> | undefined;
-  /** When the store last responded, in milliseconds on the monotonic clock. */
+  /** When the follower was opened or last finished {@link catchUp}, in milliseconds on the monotonic clock. */
   heard = 0;
 
   constructor(options: FollowerOptions) {
@@ -59,7 +59,7 @@ export class LogFollower {
     this.#watch();
   }
 
-  /** Resolves when a position, and everything before it, has been delivered. */
+  /** Resolves when a position, and everything before it, has been delivered, or when the follower is closed. */
   async reached(position: number): Promise<void> {
     if (position <= this.#position) return;
     const silence = setInterval(() => this.#moveOn(), SILENCE_MS);

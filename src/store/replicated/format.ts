@@ -4,7 +4,7 @@ import type { Document } from './engine.ts';
 
 /**
  * The newest format of the log that this version knows. A format consists of the rule, the records, and the types of events; it
- * never changes once it is released. Each segment names its own: a new one is used as soon as all nodes know it.
+ * never changes once it is released. Each segment names its own: a new one is used only after all nodes know it.
  */
 export const FORMAT: number = NEWEST.log;
 

@@ -11,7 +11,7 @@ import type { Admitted } from './tail.ts';
 
 /** Describes the state at the end of a segment. */
 export interface LogSnapshotHead {
-  /** The position of the last unit that the snapshot includes. */
+  /** The position at which the next segment began, or 0 for the initial state that a migration wrote. */
   readonly position: number;
   readonly digest: string;
   readonly chunks: number;
@@ -56,7 +56,7 @@ export interface StoredLog {
   readonly parts: readonly Part[];
 }
 
-/** Reads the newest snapshot and the log after it. @throws EngineError, PoolError `data_corrupt` */
+/** Reads the newest trusted snapshot and the log after it. @throws EngineError, PoolError `data_corrupt` */
 export async function readAll(view: DocumentView): Promise<StoredLog> {
   const snapshot = await readSnapshot(view);
   return { snapshot, parts: await readParts(view, (snapshot?.number ?? 0) + 1) };

@@ -42,7 +42,10 @@ export class Replica {
     this.#options = options;
   }
 
-  /** The position that this replica has reached in the log: that of the last unit, or of the start of the open segment if it has none. */
+  /**
+   * The position that this replica has reached in the log: that of the last unit that took effect, or of a later record or start of a
+   * segment.
+   */
   get position(): number {
     return this.#position;
   }

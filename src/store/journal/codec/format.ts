@@ -22,7 +22,7 @@ if (typeof crc32 !== 'function') {
  *   {"seq":3,"event":{…},"g":231,"crc":"…"}                                                     last of that commit
  *
  *   v     format version; a larger one than ours is refused. A smaller one is read and never appended to: the journal goes
- *         on in a new file of our version, with a snapshot. All versions have the same lines; store/formats.ts lists them
+ *         on in a new file of our version. All versions have these kinds of lines; store/formats.ts lists the versions
  *   base  number of the last record before this file; the first record here is base + 1
  *   prev  crc of that record, which chains the files together
  *   seq   number of the record, without gaps, except in a thinned segment of the history: see history/thin.ts

@@ -70,8 +70,8 @@ export class FileLine {
 }
 
 /**
- * A file in blocks of about 64 KiB, or of one line where that is longer. The next block is read while the current one is
- * processed, and the event loop turns between two blocks.
+ * Yields a file in blocks of whole lines. A block has about 64 KiB, or more once a long line has enlarged the buffers. The next block is
+ * read while the current one is processed, and the event loop turns between two blocks.
  */
 export async function* readLineBlocks(path: string): AsyncGenerator<LineBlock> {
   const handle = await open(path, 'r');

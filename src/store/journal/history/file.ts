@@ -74,7 +74,7 @@ export async function* recordsBackwards(
 
 /**
  * Finds by binary search the byte offset of the first record whose number is at least `seq`, or returns `end` if there is none. The result
- * may be up to `chunk` bytes too large.
+ * may be up to `chunk` bytes too large, or more if the search meets a very long line or damage.
  */
 export async function offsetOf(handle: FileHandle, seq: number, end: number, chunk: number): Promise<number> {
   let low = 0;

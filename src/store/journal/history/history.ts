@@ -42,8 +42,8 @@ interface Opened {
  *     history-0 … history-9000        journal-12000      journal-16000 ........|....
  *     opened when their indexes say so                   newest          committed  not yet
  *
- * A search sees what was committed when it began. The files may be renamed meanwhile, or replaced by a thinned copy, but an
- * open file never changes.
+ * A search sees what was committed when it began. The files may be renamed meanwhile, or replaced by a thinned copy, but the committed part
+ * of an open file never changes.
  */
 export class JournalHistory implements History {
   readonly #dir: string;

@@ -8,7 +8,7 @@ const TO_LOWER_CASE = 0x20;
 /** The only character outside ASCII whose lower case is ASCII. */
 const KELVIN_SIGN = '\u212a';
 
-/** Returns needles of which a line contains at least one if it has a host name in any spelling. */
+/** Returns the needles for a host name. Every line that has this name, in any spelling, contains at least one of them. */
 export function hostnameNeedles(hostname: string): Needle[] {
   const name = canonicalHost(hostname);
   if (!/^[ -~]*$/.test(name)) return ['"hostname":']; // too many spellings

@@ -21,7 +21,7 @@ import { parseJournalRecord } from './file.ts';
  *    "use":{"default":[490000,3,1,0]},"places":[["default",[["default",[0,1,7]]]]],"bytes":16777301,"bloom":"…","crc":"…"}
  *
  *   from, to  time of its oldest and its newest event, in milliseconds since 1970
- *   spans     addresses of the events with an `end_ip`, which are not in the filter
+ *   spans     address ranges of the events with an `end_ip`; the filter has only the first address of each
  *   ranges    whether there are too many to list in `spans`: any address may be in one
  *   use       what was allocated and released by hour: see pool/network/use-by-hour.ts
  *   places    by VRF and network, the blocks of the segment with its events: see byte-ranges.ts

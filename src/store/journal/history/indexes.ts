@@ -7,7 +7,7 @@ import { journalName, listFolder, type Numbered, segmentName } from '../folder.t
 import { indexOf, readIndex, readIndexHead, type SegmentIndex } from './index-file.ts';
 import { type ByteRange, byteRangesOf } from './byte-ranges.ts';
 
-/** How much of the current journal is committed: the records after it are not acknowledged yet. */
+/** The part of the current journal that searches may read: its first `bytes` bytes, which are durable and indexed. */
 export interface Committed {
   readonly base: number;
   readonly bytes: number;
@@ -47,7 +47,7 @@ export class Indexes {
     return undefined;
   }
 
-  /** Removes the index of a file that has been replaced from the cache. */
+  /** Drops a file's index from the cache. Call it when the file has been replaced. */
   forget(base: number): void {
     this.#known.remove(base);
   }

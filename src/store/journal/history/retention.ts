@@ -27,7 +27,8 @@ const CHUNK = 1 << 16;
  *     deleted        history-0120 | ----- kept: before -------- | ----- kept: newest --------
  *
  * A crash in between leaves a segment without its index, which the next start makes. Neither a start nor a commit needs the
- * history: a failed step is retried at the next compaction. Only a failed sync is fatal, as everywhere.
+ * history: a failed step, except thinning, is retried at the next compaction. Some errors, such as a failed sync, are fatal; see
+ * {@link isFatal}.
  */
 export class HistoryRetention {
   readonly #options: RetentionOptions;
@@ -112,7 +113,7 @@ export class HistoryRetention {
     if (records > 0) log('info', { file: segment.name, records }, 'dropped repeated reports of hosts from the history');
   }
 
-  /** Replaces the index of an earlier release. It stays if the segment has lost its end since, because it is the evidence of that loss. */
+  /** Replaces the index of an earlier release. The old index stays if the segment has since lost its end, as the evidence of that loss. */
   async #renew(segment: Numbered, old: SegmentIndex): Promise<void> {
     const index = await indexOf(segment, this.#abort.signal);
     if (index.last_seq !== old.last_seq)
