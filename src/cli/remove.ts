@@ -21,6 +21,9 @@ const MISSING: ReadonlySet<string> = new Set<ErrorCode>([
   'webhook_not_found',
   'provider_not_found',
   'plan_not_found',
+  'account_not_found',
+  'host_not_found',
+  'fenced_group_not_found',
 ]);
 
 interface Removal {

@@ -69,7 +69,8 @@ describe('ippool release', () => {
   it('succeeds with --ignore-not-found, but not without a service or with its wrong URL', async () => {
     assert.equal(await output('rm', '10.60.0.201', '--ignore-not-found'), '');
     assert.equal(await output('release', '--vm', 'nobody', '--ignore-not-found'), '');
-    assert.equal(await output('network', 'rm', 'nothing', '--ignore-not-found'), '');
+    for (const noun of ['network', 'account', 'host', 'fenced-group'])
+      assert.equal(await output(noun, 'delete', 'nothing', '--ignore-not-found'), '');
     assert.equal(await output('reservation', 'rm', '10.60.0.201', '--ignore-not-found'), '');
     assert.equal(await output('reservation', 'rm', '10.60.0.201', '-n', 'nothing', '--ignore-not-found'), '');
     assert.equal(await output('release', '--vm', 'vm-1', '-n', 'nothing', '--ignore-not-found'), '');
