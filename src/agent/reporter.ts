@@ -47,6 +47,11 @@ function withinLimits(problems: readonly string[]): string[] {
   return problems.slice(0, MAX_PROBLEMS).map((text) => text.slice(0, MAX_PROBLEM_LENGTH));
 }
 
+/** Returns the inventory for a service before 0.4.0, which refuses the field `skipped`. A skipped guest stays if it has static addresses. */
+function withoutSkipped(inventory: readonly ConfiguredGuest[]): ConfiguredGuest[] {
+  return inventory.flatMap(({ skipped, ...guest }) => (skipped && !guest.addresses ? [] : guest));
+}
+
 /** Returns the settings that a joining host copies from this one. A binding without a hypervisor has none of them. */
 function reportedSettings(settings: AgentSettings): NonNullable<HostReport['settings']> {
   const guests = hypervisorOf(settings) === 'proxmox' && { all_guests: settings.all_guests ?? false };
@@ -158,11 +163,16 @@ export class Reporter {
     const withInventory = {
       ...withPeers,
       problems: withinLimits(problems),
-      ...(inventory && { inventory }),
+      ...(inventory && { inventory: withoutSkipped(inventory) }),
       ...(filter && { filter: filter.map(({ past, ...finding }) => finding) }),
     };
     const versions = [
-      { ...withInventory, ...(filter && { filter }), settings: reportedSettings(this.#options.settings) },
+      {
+        ...withInventory,
+        ...(inventory && { inventory }),
+        ...(filter && { filter }),
+        settings: reportedSettings(this.#options.settings),
+      },
       withInventory,
       withPeers,
       newest,

@@ -32,7 +32,6 @@ export const ConfiguredGuest = Type.Object(
       }),
     ),
     left_out: Type.Optional(Type.Enum(['ignored', 'no_hookscript'], { description: 'ignored or no_hookscript' })),
-    // Earlier releases refuse a new value of left_out, but ignore a new field.
     skipped: Type.Optional(
       Type.Enum(['template', 'other_link', 'no_request'], { description: 'template, other_link, or no_request' }),
     ),

@@ -176,6 +176,20 @@ describe('with the hookscript alone', () => {
     assert.equal(await problems(), '');
   });
 
+  it('a service that does not know skipped guests still gets the static addresses', async (t) => {
+    const { admin, pve1 } = await start(t, { all_guests: false });
+    const { report } = HostsClient.prototype;
+    t.mock.method(HostsClient.prototype, 'report', function (host, body, options) {
+      if (body.inventory?.some((guest) => 'skipped' in guest))
+        throw new ApiError({ status: 400, details: {}, error: 'skipped is unknown', code: 'invalid_request' });
+      return report.call(this, host, body, options);
+    });
+    // The site has a template, which the agent skips.
+    pve1.root.defineContainer(200, veth(2, 'ip=10.9.0.2/29'));
+    await pve1.pass();
+    assert.equal((await admin.allocations.create({ network: 'lan', vm_id: 'other' })).ip, '10.9.0.3');
+  });
+
   it('a VM gets its static address, and a refused one allocates nothing', async (t) => {
     const { admin, pve1, ips, count } = await start(t, { all_guests: false });
     await admin.networks.update('lan', { ranges: ['10.9.0.2-10.9.0.3'], excluded: ['10.9.0.6'] });
