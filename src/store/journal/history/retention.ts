@@ -108,9 +108,15 @@ export class HistoryRetention {
   /** A segment is thinned only once, when it becomes history. If that fails, it stays whole. */
   async #thin(segment: Numbered): Promise<void> {
     const { dir, log } = this.#options;
-    const index = await readIndex(dir, segment);
-    const records = index ? await thinSegment(this.#options, segment, index, this.#abort.signal) : 0;
-    if (records > 0) log('info', { file: segment.name, records }, 'dropped repeated reports of hosts from the history');
+    const file = segment.name;
+    try {
+      const index = await readIndex(dir, segment);
+      const records = index ? await thinSegment(this.#options, segment, index, this.#abort.signal) : 0;
+      if (records > 0) log('info', { file, records }, 'dropped repeated reports of hosts from the history');
+    } catch (error) {
+      if (isFatal(error) || this.#abort.signal.aborted) throw error;
+      log('warn', { err: error, file }, 'cannot drop the repeated reports of hosts from this history file');
+    }
   }
 
   /** Replaces the index of an earlier release. The old index stays if the segment has since lost its end, as the evidence of that loss. */

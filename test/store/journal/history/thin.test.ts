@@ -7,6 +7,7 @@ import { seal, unseal } from '../../../../src/store/journal/codec/format.ts';
 import { listFolder } from '../../../../src/store/journal/folder.ts';
 import { JournalHistory } from '../../../../src/store/journal/history/history.ts';
 import { readIndex } from '../../../../src/store/journal/history/index-file.ts';
+import { HistoryRetention } from '../../../../src/store/journal/history/retention.ts';
 import { thinSegment } from '../../../../src/store/journal/history/thin.ts';
 import { verifyHistory } from '../../../../src/store/journal/history/verify.ts';
 import { formatPosition } from '../../../../src/store/position.ts';
@@ -212,6 +213,19 @@ describe('history: thinning', () => {
     assert.deepEqual(reports, [ALL.findLast(({ event }) => event.name === 'hv1')!.event, latest]);
     assert.deepEqual((await listed(third.history)).slice(0, -2), KEPT);
     assert.deepEqual(await notesOf(place.dir), []);
+  });
+
+  it('names a damaged file in the log', async (t) => {
+    const place = await written(t);
+    await place.compact(allocated(4));
+    const text = await readFile(place.path(SEGMENT), 'utf8');
+    await writeFile(place.path(SEGMENT), text.replace('"vm3"', '"vm4"'));
+    await rename(place.path(SEGMENT), place.path('journal-0.jsonl'));
+
+    const logs: unknown[] = [];
+    const log = (level: string, { file }: Record<string, unknown>) => logs.push([level, file]);
+    await new HistoryRetention({ dir: place.dir, reducers: reducersOf(), now: () => 0, log }).archive(undefined);
+    assert.deepEqual(logs, [['warn', SEGMENT]]);
   });
 
   it('reads a segment that version 0.4.0 has thinned', async () => {
