@@ -327,6 +327,21 @@ describe('bench', { concurrency: 2 }, () => {
     assert.equal(stdout.match(/^\| .* ÷ .* \| +[\d,.]+ \(.*\) \| +[\d,.]+ \(.*\) \| +[\d.]+ \|$/gm)?.length, 7, stdout);
   });
 
+  it('searches the history of a data folder, and measures its growth', async () => {
+    const size = ['--quick', '--allocations', '500', '--only', 'journal|disk'];
+    const { code, stdout, stderr } = await bench('history', ...size, '--markdown');
+    assert.equal(code, 0, stderr);
+    const rows = [
+      'journal an unknown host name ÷ ID',
+      "journal a deleted VM's host name ÷ ID",
+      'journal audit log after 3 quiet days ÷ before',
+    ];
+    assertTable(stdout, { heading: 'CPU time of reading the history', rows, columns: 5, names: 2 });
+    const sizes = rowsOf(stdout, 'Growth of a data folder');
+    for (const [what, bytes = ''] of sizes) assert.match(bytes, /^[1-9]/, what);
+    assert.equal(sizes.length, 4);
+  });
+
   it('measures the cost of sightings', async () => {
     const { code, stdout, stderr } = await bench('sightings', '--quick', '--markdown');
     assert.equal(code, 0, stderr);

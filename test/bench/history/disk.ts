@@ -72,8 +72,8 @@ export async function measureChanges(dir: string, count: number): Promise<Size[]
   }
 }
 
-/** The bytes of history that a quiet year adds, extrapolated from the files of a folder that have only quiet days. */
-export function idleYearOf(dir: string, since: number): Size {
+/** The bytes of history that a quiet year adds, extrapolated from the files that have only quiet days. Undefined if there is none. */
+export function idleYearOf(dir: string, since: number): Size | undefined {
   const indexes = readdirSync(dir)
     .filter((name) => name.endsWith('.index.json'))
     .map((name) => {
@@ -82,6 +82,7 @@ export function idleYearOf(dir: string, since: number): Size {
       return { ...head, bytes: head.bytes + text.length };
     })
     .filter(({ base, from }) => from > since && bytesIn(dir, new RegExp(`^history-${base}\\.jsonl$`)) > 0);
+  if (indexes.length === 0) return undefined;
   const days = indexes.reduce((sum, { from, to }) => sum + (to - from) / DAY_MS, 0);
   const bytes = indexes.reduce((sum, index) => sum + index.bytes, 0);
   return { what: `a year of ${HOSTS} idle hosts and the scheduled jobs`, bytes: (bytes / days) * 365 };

@@ -26,7 +26,8 @@ export const history: Suite<Result> = {
         const [dir, days] = [servers.makeFolder(), Math.round((quick ? 3 : 90) * share)];
         const measured = await measureReads(store, dir, { releases: allocations * share, days, rounds });
         reads.push(...measured.map((comparison) => ({ ...comparison, store })));
-        if (store === 'journal') sizes.push(idleYearOf(dir, Date.now() - days * DAY_MS));
+        const idleYear = store === 'journal' ? idleYearOf(dir, Date.now() - days * DAY_MS) : undefined;
+        if (idleYear) sizes.push(idleYear); // the days of a quick run do not fill a file
       }
       if (only?.test('disk') ?? true) {
         progress('disk');
