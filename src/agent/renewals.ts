@@ -6,8 +6,8 @@ export type Expiries = ReadonlyMap<string, string>;
 /** Notices that a running guest has renewed the lease of its new address, which proves that it has given up the former one. */
 export class Renewals {
   /**
-   * The first expiry that was seen for each lease. The key is a record's `retired` array, which is replaced when an address retires or a
-   * guest starts, so that the comparison then begins anew.
+   * The first expiry that was seen for each lease. The key is a record's `retired` array, which is replaced whenever its contents change, as
+   * when an address retires or the guest stops, so that the comparison then begins anew.
    */
   readonly #first = new WeakMap<readonly Remembered[], Map<string, string>>();
 

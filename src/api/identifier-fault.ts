@@ -20,8 +20,8 @@ export function isIdentifier(field: string): boolean {
 }
 
 /**
- * Describes an invalid value, as in `"qemu/100" contains "/"`. It finds the fault by trying each character between letters, so that
- * the rule is stated only in the schema.
+ * Describes an invalid value, as in `"qemu/100" contains "/"`. To find the bad character, it calls `isValid` on test strings such as
+ * `a/a`, so that the schema's rule need not be repeated here.
  */
 export function identifierFault(value: unknown, isValid: (text: string) => boolean): string {
   if (typeof value === 'number') return `${value} is a number, so write it as the string "${value}"`;

@@ -4,8 +4,8 @@ import type { Raw } from '../config/setting-values.ts';
 import { PoolError } from '../errors.ts';
 
 /**
- * Turns the flags of `serve` into settings: go-ipam's `--db` and `--address` become ours. With --cluster, --config names the
- * cluster file.
+ * Turns the flags of `serve` into settings. For compatibility with go-ipam, `--db` is an alias of `--data`, and `--address` sets the host
+ * and port. In cluster mode, `--config` names the cluster file.
  */
 export function serveFlags(flags: Raw, env: NodeJS.ProcessEnv): Raw & { readonly config: string | undefined } {
   const { config, address, db, cluster, ...settings } = flags;

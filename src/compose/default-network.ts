@@ -42,7 +42,7 @@ export class DefaultNetwork {
 
   /**
    * Checks that the settings match the stored data. Running VMs use addresses from the stored network, so a different network is
-   * refused.
+   * refused, unless it may be the stored network before a resize.
    *
    * @throws PoolError `data_mismatch`
    */

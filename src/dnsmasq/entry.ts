@@ -24,7 +24,7 @@ export interface DnsmasqEntry extends GivenNames {
   readonly subnet: DnsmasqSubnet;
   /** The MAC of the NIC. Without one, DHCP does not serve the address. */
   readonly mac?: string | undefined;
-  /** If a new MAC has several addresses, DHCP offers the one with the lowest rank. */
+  /** Breaks the tie if a MAC has several addresses, and neither the files nor the leases show which one it uses. The lowest rank wins. */
   readonly rank?: number | undefined;
   readonly defaultRoute?: DefaultRoute | undefined;
   /** The ID of the VM that has the MAC. */

@@ -29,7 +29,10 @@ export interface MountedApi {
   readonly routes: Middleware;
 }
 
-/** Waits a limited time until DHCP and DNS reflect the commits that were made with a scope. Resolves with a warning if they do not. */
+/**
+ * Waits a limited time until DHCP and DNS reflect the changes of the request that has this scope. Resolves with a warning if they do
+ * not.
+ */
 export type Published = (scope: Scope) => Promise<string | undefined>;
 
 /** The dependencies and settings of the application. */

@@ -59,8 +59,8 @@ export class RealizationTable {
   }
 
   /**
-   * These events must come after the proposals in a snapshot. Replaying the proposals adds some marks early, so the marks are sorted by key
-   * to keep their order stable.
+   * These events must come after the proposals in a snapshot. Replaying an ended proposal also inserts its subnet's mark, so the map's
+   * order can differ after a reload. Sorting the marks by key keeps the snapshot the same.
    */
   snapshot(): RealizationEvent[] {
     const marks = [...this.marks].sort(([a], [b]) => (a < b ? -1 : 1));

@@ -5,7 +5,8 @@ import type { LocatedAllocation } from './located-allocation.ts';
  * The stored epoch of an address has three states:
  *
  *     absent     no agent has started the VM with this address
- *     RETURNED   like absent, but a user gave the address back to the VM during a hold, so the former guest may still be running
+ *     RETURNED   like absent, but the VM's old guest may still be running: the VM had lost the address, ippool was holding it back
+ *                for that guest (see service/holds), and a user allocated it to the VM again
  *     positive   the VM's last start or migration; see service/hosts/epoch.ts
  */
 

@@ -10,7 +10,10 @@ import type { Searchable } from '../space/strategy.ts';
 export interface Strangers {
   /** Whether there are no sightings at all. Every allocation reads this property. */
   readonly isEmpty: boolean;
-  /** Looks for any sighting in a span, even a doubtful one. @returns the offset after which the search continues */
+  /**
+   * Checks a span for sightings, including doubtful ones. Returns undefined if there are none, or else the last offset that a search for
+   * free addresses should skip.
+   */
   findSuspected(network: Network, span: Span): bigint | undefined;
   /**
    * Like `findSuspected`, but only for credible sightings.

@@ -34,7 +34,10 @@ interface DraftOptions {
   readonly earmark: Earmark;
   readonly replace: (replacement: ReplacementAddress) => Replaced;
   readonly declaration: Declaration;
-  /** The VM before the declaration. New addresses get its spelling of the ID, and its host name unless the declaration has one. */
+  /**
+   * The VM before the declaration. New addresses get its spelling of the ID, and its host name unless the declaration has one. If the
+   * declaration has a `link`, they get the declaration's ID instead, and this VM's host name takes precedence.
+   */
   readonly before: Vm;
   readonly placement: VmPlacement;
   readonly slots: readonly Slot[];

@@ -141,7 +141,8 @@ export class Intake {
   /**
    * Whether there is room to store a new MAC for an address.
    *
-   * @param rivals the address's other unexpected MACs; undefined for an expected MAC, which displaces the oldest expected MAC
+   * @param rivals the address's other unexpected MACs; undefined for an expected MAC, which displaces the oldest expected MAC if the
+   *   address already has `MAX_MACS` of them
    */
   #admit(seen: SeenDevice, rivals: readonly AgentSighting[] | undefined): boolean {
     const key = `${seen.vrf} ${seen.ip}`;

@@ -21,14 +21,14 @@ const RETENTION_MS = 400 * DAY_MS;
 const CHUNK = 1 << 16;
 
 /**
- * Keeps old journals as history and deletes what is older than the retention:
+ * Renames the journals before the two newest snapshots to history segments, indexes them, and deletes the segments that have expired:
  *
  *     snapshot-0120  journal-0120 | snapshot-4711  journal-4711 | snapshot-9000  journal-9000
- *     deleted        history-0120 | ----- kept: before -------- | ----- kept: newest --------
+ *     deleted        history-0120 | ----- kept: previous ------ | ----- kept: newest --------
  *
- * A crash in between leaves a segment without its index, which the next start makes. Neither a start nor a commit needs the
- * history: a failed step, except thinning, is retried at the next compaction. Some errors, such as a failed sync, are fatal; see
- * {@link isFatal}.
+ * If a crash leaves a segment without an index, the next start builds it. Neither a start nor a commit needs the history, so a failed step
+ * is retried at the next compaction. Thinning, which drops repeated reports of hosts from a new segment, is tried only once. Some errors,
+ * such as a failed sync, are fatal; see {@link isFatal}.
  */
 export class HistoryRetention {
   readonly #options: RetentionOptions;

@@ -51,7 +51,7 @@ export async function requireNoServiceInUse(goal: Goal, { members }: ClusterStat
  * Returns the steps that stop this machine's earlier service, save its data and its CA in a subfolder, and remove its node settings and
  * cluster file. They delete no data.
  *
- * @param server the URL of a node, for an agent that has used the service of this machine
+ * @param server the URL of a cluster node. If this machine's agent uses only the earlier service, the first steps point it at this URL.
  */
 export async function clearingSteps(
   { settings, config }: Goal,
