@@ -36,7 +36,9 @@ async function isTraced(record: VmRecord, { isFromFile, hasKeptAllAddresses }: R
   if (record.images.some(isSaved) || record.lastRun !== undefined) return true;
   if (!record.wasForgotten) {
     if (hasUnseenRun(record)) return true;
-    if (!mayHaveMissedSave(record)) return false;
+    // A VM that was deleted and restored looks as if it had never started. Only its history tells it from an imported one.
+    const mayBeRestored = record.state === 'unknown' && record.dhcp.length > 0;
+    if (!mayHaveMissedSave(record)) return mayBeRestored && (await hasKeptAllAddresses());
   }
   // A saved state that the hypervisor lists is safe, because the agent keeps its holds. The agent may have missed a user's file, so that is
   // safe only if the VM has never lost an address.

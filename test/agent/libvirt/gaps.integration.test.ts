@@ -63,6 +63,26 @@ describe('an agent that has lost its cache', () => {
     assert.equal(await hv1.start(1), '10.9.0.3');
   });
 
+  it('resumes a managed save of a VM that was deleted and restored while it ran', async (t) => {
+    const { admin, hv1, loseCache } = await start(t);
+    await admin.vms.delete(uuidOf(1));
+    await admin.vms.restore(uuidOf(1));
+    await hv1.managedSave(1);
+    await loseCache();
+    hv1.stopLibvirtd();
+    await hv1.startAgent();
+    assert.equal(await hv1.start(1), IP);
+  });
+
+  it('refuses a saved guest of an entered VM that has never started through an agent', async (t) => {
+    const { admin, hv1, loseCache } = await start(t);
+    await admin.vms.set(uuidOf(2), { host: 'hv1', nics: [{ name: 'eth0', networks: ['lan'], mac: macOf(2) }] });
+    await loseCache();
+    hv1.stopLibvirtd();
+    await hv1.startAgent();
+    await assert.rejects(hv1.hook('restore', xmlOf(2)), /cannot tell which one that was/);
+  });
+
   it('confirms the hold of an entered VM that never had a domain', async (t) => {
     const { admin, hv1, loseCache, keptBy } = await start(t);
     await admin.vms.set('entered', { host: 'hv1', nics: [{ name: 'eth0', networks: ['lan'], mac: macOf(2) }] });
