@@ -3,6 +3,7 @@
 import { isKeptFor } from '../exposure.ts';
 import type { Image } from '../libvirt/domain.ts';
 import { enteredIdOf, type Nic } from '../profile.ts';
+import type { Grant } from '../service/ledger.ts';
 import type { Site, Spot } from '../site.ts';
 import type { Past } from './past.ts';
 
@@ -31,6 +32,7 @@ export const CAUSES: Readonly<Record<string, Cause>> = {
   'a backup and a host disagree about its address': isDisputed,
   'saved memory may have a lost address': hasOutdatedImage,
   'its MAC is entered for another VM or host': hasRivalEntry,
+  'a user has entered it without a host or any of its MACs': isUnprovable,
   'the network is full': isNetworkFull,
 };
 
@@ -89,6 +91,13 @@ function hasRivalEntry(start: Start, site: Site, past: Past): boolean {
   const { ledger } = site.service;
   const isEntered = ledger.grantsOf(enteredIdOf(vm)).some(({ mac }) => start.nics.some((nic) => nic.mac === mac));
   return isEntered && (ledger.grantsOf(vm.uuid).length > 0 || belongsElsewhere(enteredIdOf(vm), start, site, past));
+}
+
+/** A host's token may take a VM only if the host knows one of the MACs on record. Otherwise, knowing a UUID would be enough. */
+function isUnprovable({ domain: { vm }, nics }: Start, { service: { ledger }, profile }: Site): boolean {
+  const grants = ledger.grantsOf(vm.uuid);
+  const isUnrelated = ({ host, mac }: Grant) => host === undefined && !nics.some((nic) => nic.mac === mac);
+  return profile.hasTokens && grants.length > 0 && grants.every(isUnrelated);
 }
 
 function isNetworkFull({ nics }: Start, { service: { ledger }, profile }: Site): boolean {
