@@ -13,7 +13,8 @@ const TRACEPARENT = /^(?!ff)([\da-f]{2})-(?!0{32})([\da-f]{32})-(?!0{16})([\da-f
 
 /** Returns undefined if the header is absent or invalid, in which case a new trace begins. */
 export function parseTraceparent(header: string | readonly string[] | undefined): TraceContext | undefined {
-  const [, version, trace, parent, flags = '', more] = TRACEPARENT.exec(typeof header === 'string' ? header : '') ?? [];
+  if (typeof header !== 'string') return undefined;
+  const [, version, trace, parent, flags = '', more] = TRACEPARENT.exec(header) ?? [];
   if (trace === undefined || parent === undefined || (version === '00' && more !== undefined)) return undefined;
   return { trace, parent, isSampled: (Number.parseInt(flags, 16) & 1) === 1 };
 }
