@@ -10,11 +10,7 @@ const BYTE_ORDER_MARK = 0xfeff;
 export const SMALL = 4096;
 const OBJECT_OR_LIST = /^[ \t\n\r]*[[{]/;
 
-const JSON_TYPES: ReadonlySet<string | undefined> = new Set([
-  undefined,
-  'application/json',
-  'application/json; charset=utf-8',
-]);
+const JSON_TYPES: readonly (string | undefined)[] = [undefined, 'application/json', 'application/json; charset=utf-8'];
 
 /** Whether a request has plain JSON of a known and allowed length, as nearly all do. */
 export function hasPlainBody(headers: IncomingHttpHeaders, limit: number): boolean {
@@ -22,7 +18,7 @@ export function hasPlainBody(headers: IncomingHttpHeaders, limit: number): boole
     Number(headers['content-length']) <= limit &&
     headers['transfer-encoding'] === undefined &&
     headers['content-encoding'] === undefined &&
-    JSON_TYPES.has(headers['content-type'])
+    JSON_TYPES.includes(headers['content-type'])
   );
 }
 
