@@ -60,9 +60,9 @@ export class FillLevels {
     const allocated = usedIn(network);
     const before = this.#passed.get(id) ?? 0;
     if (before === 0 && allocated === 0n) return false; // reading `free` would allocate the bitset of an unused network
-    return (
-      levelAfter(before, percentOf(allocated, allocated + network.free.count + (released?.cooling ?? 0n))) !== before
-    );
+    const free = network.free.count;
+    if (before === 0 && allocated <= free) return false; // at most half full, which is below every level
+    return levelAfter(before, percentOf(allocated, allocated + free + (released?.cooling ?? 0n))) !== before;
   }
 
   #check(network: Network): void {
