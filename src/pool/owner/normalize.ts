@@ -45,5 +45,5 @@ export function isSameHost(a: string | undefined, b: string): boolean {
 
 /** Returns the spelling that all equal host names share; see {@link isSameHost}. */
 export function canonicalHost(name: string): string {
-  return name.toLowerCase().replace(/\.$/, '');
+  return (name.endsWith('.') ? name.slice(0, -1) : name).toLowerCase();
 }
