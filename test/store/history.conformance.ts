@@ -141,9 +141,12 @@ export function conformance({ name, place }: Subject): void {
         ['a"b\\c (d)[+*?|$^]{1}/'],
       ];
       const mac = '52:54:00:00:00:01';
-      await store.commit([event({ type: 'ip_updated', hostname: null }), event({ vm_id: 'web-1', mac })]);
+      await store.commit([
+        event({ type: 'ip_updated', ip: '10.0.0.1', hostname: null }),
+        event({ vm_id: 'web-1', ip: '10.0.0.2', mac }),
+      ]);
       const all = spellings.flat();
-      for (const hostname of all) await store.commit([event({ hostname })]);
+      for (const [index, hostname] of all.entries()) await store.commit([event({ hostname, ip: `10.0.1.${index}` })]);
       for (const same of spellings) {
         const ids = same.map((name) => 3 + all.indexOf(name)).reverse();
         for (const hostname of same) assert.deepEqual(await found(store.history, { hostname }), ids, hostname);
@@ -158,7 +161,7 @@ export function conformance({ name, place }: Subject): void {
       const store = await place(t);
       await store.open(() => undefined);
       const plain = (type: string) => event({ type, network: undefined, hostname: 'x'.repeat(20_000) });
-      const [often, seldom] = [plain('container_updated'), plain('container_added')];
+      const [often, seldom] = [plain('container_updated'), plain('container_removed')];
       for (const events of [
         [often],
         [seldom],
