@@ -387,6 +387,8 @@ describe('bench', { concurrency: 2 }, () => {
       'GET /api/v1/cluster/status',
       'POST /api/v1/cluster/nodes',
       'DELETE /api/v1/cluster/nodes/{node}',
+      'POST /api/v1/cluster/invitations',
+      'POST /api/v1/cluster/invitations/{name}/claim',
     ];
     assert.deepEqual(missing, inClusters);
     const sizes = rowsOf(stdout, 'Large requests');
