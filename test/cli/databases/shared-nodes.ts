@@ -222,7 +222,9 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
       const { place, servers } = await nodes(t);
       const third = await startServer({ args: args(place, 'c') });
       t.after(() => third.kill('SIGKILL'));
-      const clients = [...servers, third].map(({ url }) => new Client({ server: url }));
+      // Each request gets a new connection, because a busy node may close an idle one just when a repeated request reuses it.
+      const fetchOnce = (url, init) => fetch(url, { ...init, headers: { ...init.headers, Connection: 'close' } });
+      const clients = [...servers, third].map(({ url }) => new Client({ server: url, fetch: fetchOnce }));
       const [first] = clients;
       await first!.networks.add({ cidr: '10.64.0.0/12', kind: 'container', name: 'four' });
       await first!.networks.add({ cidr: 'fd00::/48', kind: 'container', name: 'six' });
