@@ -17,7 +17,7 @@ export function allocationOf(
 ): Allocation {
   const offset = network.offsetOf(event.ip) ?? 0n;
   const { at, allocated_at = at, id } = event;
-  return new Allocation(event, offset, lastOf(network, event, offset), allocated_at, event, id);
+  return new Allocation(event, offset, lastOffsetOf(network, event, offset), allocated_at, event, id);
 }
 
 /** The allocation that an event changes. */
@@ -29,7 +29,12 @@ export function allocationAt(
   return offset === undefined ? undefined : network.byOffset(offset);
 }
 
-function lastOf(network: Pick<Network, 'offsetOf'>, { end_ip }: { readonly end_ip?: string }, offset: bigint): bigint {
+/** Returns the offset of an event's last address. @param offset the offset of its first address */
+export function lastOffsetOf(
+  network: Pick<Network, 'offsetOf'>,
+  { end_ip }: { readonly end_ip?: string | undefined },
+  offset: bigint,
+): bigint {
   return end_ip === undefined ? offset : (network.offsetOf(end_ip) ?? offset);
 }
 
@@ -38,7 +43,7 @@ export function coolingSpanOf(network: Network, event: IpReleased | IpCooling): 
   const offset = network.offsetOf(event.ip);
   if (offset === undefined || (cooling_until === 0 && sticky_until === 0)) return undefined;
   const owner: Owner = key === undefined ? { vm_id, nic } : { vm_id, nic, key };
-  return { ...owner, offset, last: lastOf(network, event, offset), cooling_until, sticky_until };
+  return { ...owner, offset, last: lastOffsetOf(network, event, offset), cooling_until, sticky_until };
 }
 
 /** The reservation that an event adds. */

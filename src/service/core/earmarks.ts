@@ -1,5 +1,6 @@
 import type { Steps } from '../../collections/steps.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
+import { lastOffsetOf } from '../../pool/events/event-records.ts';
 import type { PoolEvent } from '../../pool/events/events.ts';
 import type { Network } from '../../pool/network/network.ts';
 
@@ -34,10 +35,7 @@ export class Earmarks {
       }
       const offset = event.type === 'ip_allocated' ? network.offsetOf(event.ip) : undefined;
       if (offset === undefined) continue;
-      network.freeSpace.earmark(
-        offset,
-        event.end_ip === undefined ? offset : (network.offsetOf(event.end_ip) ?? offset),
-      );
+      network.freeSpace.earmark(offset, lastOffsetOf(network, event, offset));
       this.#all.push([network, offset]);
     }
   }

@@ -1,5 +1,6 @@
 import type { Span } from '../../collections/span.ts';
 import { SparseOffsets } from '../../collections/sparse-offsets.ts';
+import { lastOffsetOf } from '../../pool/events/event-records.ts';
 import type { Network } from '../../pool/network/network.ts';
 
 /** The address or the range of an event. */
@@ -30,7 +31,7 @@ export class TakenAddresses {
 }
 
 /** @param place must be in the network */
-export function spanOfPlace(network: Network, { ip, end_ip }: Place): Span {
-  const first = network.offsetOf(ip) ?? 0n;
-  return { first, last: end_ip === undefined ? first : (network.offsetOf(end_ip) ?? first) };
+export function spanOfPlace(network: Network, place: Place): Span {
+  const first = network.offsetOf(place.ip) ?? 0n;
+  return { first, last: lastOffsetOf(network, place, first) };
 }
