@@ -72,9 +72,9 @@ export class BlockIndex {
   }
 
   #addType(type: string, first: number, last: number): void {
-    let blocks = this.#types?.get(type);
-    if (!blocks) this.#types?.set(type, (blocks = []));
-    if (!blocks) return;
+    if (!this.#types) return;
+    let blocks = this.#types.get(type);
+    if (!blocks) this.#types.set(type, (blocks = []));
     for (let block = Math.max(first, (blocks.at(-1) ?? -1) + 1); block <= last; block++) blocks.push(block);
   }
 
