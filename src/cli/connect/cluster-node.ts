@@ -17,9 +17,11 @@ export interface ConnectedNode {
 }
 
 /**
- * Connects to the node that a cluster.json describes, or else to the usual service. The file is that of --config or, without --server and
- * --db, the default file if it exists. Such a node is reached at the address of its last start, where another process may be listening now.
- * So its node ID and cluster ID are checked before anything else is done.
+ * Connects to the node that a cluster.json describes, or else to the usual service. --config names the file. Without --config, --server,
+ * and --db, the default file is used if it exists.
+ *
+ * The node is reached at the address of its last start, where another process may be listening now. So its node ID and cluster ID are
+ * checked before anything else is done.
  *
  * @throws ApiError, Unreachable; PoolError `usage` for a cluster.json that cannot be read
  */
