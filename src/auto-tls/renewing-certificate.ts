@@ -25,7 +25,7 @@ interface Options {
 export class RenewingCertificate implements ServedTls {
   readonly #options: Options;
   #pair: Tls = {};
-  #names = '';
+  #names: ReadonlySet<string> = new Set();
   #issuedAt = -Infinity;
   #checkedAt = -Infinity;
 
@@ -53,13 +53,15 @@ export class RenewingCertificate implements ServedTls {
     if (Math.abs(now - this.#checkedAt) < CHECK_MS) return false;
     this.#checkedAt = now;
     const names = [...new Set(this.#options.names())];
-    if (names.join() === this.#names && Math.abs(now - this.#issuedAt) < RENEWAL_MS) return false;
+    // A missing address is no reason to renew. Its link may be down for a moment, and clients need it as soon as the link is back.
+    const isCovered = names.every((name) => this.#names.has(name));
+    if (isCovered && Math.abs(now - this.#issuedAt) < RENEWAL_MS) return false;
 
     const key = newKey();
     const certificate = await serverCertificate(authority, key, names, now + LIFETIME_MS, isMember);
     // The chain includes the CA, because a new client knows only its fingerprint.
     this.#pair = { cert: Buffer.from(certificate + authority.certificate), key: Buffer.from(keyText(key)) };
-    this.#names = names.join();
+    this.#names = new Set(names);
     this.#issuedAt = now;
     return true;
   }

@@ -125,6 +125,18 @@ describe('RenewingCertificate', () => {
     assert.equal(await renewsAfter(10_000), true);
     assert.equal(new X509Certificate(certificate.current.cert!).subjectAltName, 'IP Address:192.0.2.2');
   });
+
+  it('keeps an address whose link is down until the next renewal', async (t) => {
+    let [now, addresses] = [20_000 * DAY, ['192.0.2.1', '192.0.2.2']];
+    const options = { names: () => addresses, now: () => now };
+    const certificate = await RenewingCertificate.issue({ authority: await openAuthority(folder(t)), ...options });
+    addresses = ['192.0.2.1'];
+    now += DAY;
+    assert.equal(await certificate.changed(), undefined);
+    now += 29 * DAY;
+    await certificate.changed();
+    assert.equal(new X509Certificate(certificate.current.cert!).subjectAltName, 'IP Address:192.0.2.1');
+  });
 });
 
 describe('openAuthority', () => {
