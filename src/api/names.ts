@@ -79,12 +79,30 @@ export const MAX_IGNORED_NAMES = 10;
  */
 export function memberRule(id: string, operation: Declared): (value: unknown) => readonly Ignored[] {
   const rule = stepwiseMemberRule(id, operation);
+  const plain = plainNamesOf(id, operation);
   return (value) => {
+    if (hasOnly(plain, value)) return NONE; // The usual body is spared the cost of the generators.
     for (const steps = rule(value); ;) {
       const step = steps.next();
       if (step.done) return step.value;
     }
   };
+}
+
+/** Returns the names that need no check: they are established, are known in every body, and have no members of their own. */
+function plainNamesOf(id: string, operation: Declared): ReadonlySet<string> {
+  const { body, addedMembers = [] } = operation;
+  const all = body && membersOf(body, establishedTest(id, operation));
+  const plain = new Set<string>();
+  for (const [name, { inner, problemOf }] of all?.byName ?? []) {
+    if (!inner && !problemOf && !addedMembers.some(({ names }) => names.includes(name))) plain.add(name);
+  }
+  return plain;
+}
+
+function hasOnly(names: ReadonlySet<string>, value: unknown): boolean {
+  for (const name in value as object) if (!names.has(name)) return false;
+  return true;
 }
 
 /** Like {@link memberRule}, for a body that may be large. */
