@@ -196,9 +196,12 @@ export class JournalLog {
     let end = 0;
     for (const { events } of commits) {
       const from = end;
-      for (let left = events.length; left > 0; left--) {
-        end = bytes.indexOf(NEWLINE, end) + 1;
-        if (left % SLICE === 0) yield SLICE;
+      if (commits.length === 1) end = bytes.length;
+      else {
+        for (let left = events.length; left > 0; left--) {
+          end = bytes.indexOf(NEWLINE, end) + 1;
+          if (left % SLICE === 0) yield SLICE;
+        }
       }
       for (const event of events) {
         addEvent(this.places, event, began + from, began + end);
