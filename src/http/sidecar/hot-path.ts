@@ -11,7 +11,6 @@ import type { Scope } from '../../service/core/scope.ts';
 import { anonymous } from '../access.ts';
 import { admissionTest } from '../admission.ts';
 import type { AppOptions } from '../app-options.ts';
-import { browserHeaders } from '../browser.ts';
 import { Caller } from '../caller.ts';
 import { logFailure, traced } from '../error-handler.ts';
 import { errorBody, errorHead, toPoolError } from '../errors.ts';
@@ -20,10 +19,10 @@ import { withWarnings } from './ignored-fields.ts';
 import { takeVrf } from '../requests/body-vrf.ts';
 import { type Body, checkedBody } from '../requests/json.ts';
 import { hasPlainBody, readPlainBody, takePlainBody } from '../requests/plain-body.ts';
-import { REQUEST_ID_HEADER, RequestIds } from '../request-id.ts';
+import { RequestIds } from '../request-id.ts';
 import { JSON_TYPE } from '../respond.ts';
 import { REVISION_HEADER, revisionHeaders } from '../revision.ts';
-import { sendJson } from '../send.ts';
+import { commonHeaderLister, sendJson } from '../send.ts';
 import { WAITS, waitOf } from '../wait.ts';
 import { warningOf } from '../warning.ts';
 
@@ -67,7 +66,7 @@ export function hotPath(options: AppOptions, regular: Handler): Handler {
   } = options;
   if (logRequests) return regular;
   const ids = new RequestIds();
-  const always = browserHeaders();
+  const commonHeaders = commonHeaderLister();
   const calls = new SidecarCalls(useCases);
   const checkAllocate = checker(AllocateRequest);
   const ignoredIn = memberRule('POST /api/v1/ip/allocate', IP_OPERATIONS['/api/v1/ip/allocate'].post);
@@ -144,7 +143,7 @@ export function hotPath(options: AppOptions, regular: Handler): Handler {
     const id = ids.of(request);
     const facts = traced(log, request, id);
     // The order of the headers is that of the regular path.
-    const headers: OutgoingHttpHeaders = { [REQUEST_ID_HEADER]: id, ...always };
+    const headers: OutgoingHttpHeaders = {};
     const caller = new Caller(rules, request, id, operation);
     try {
       const { status, body, usedScope = caller.scope } = await reply(request, caller, headers, response);
@@ -153,14 +152,14 @@ export function hotPath(options: AppOptions, regular: Handler): Handler {
       headers['Content-Type'] = JSON_TYPE;
       headers['Content-Length'] = 0; // reserves its position in the header order; sendJson sets the value
       if (revisions) Object.assign(headers, revisionHeaders(revisions, request.method, caller.scope));
-      sendJson(response, status, headers, body);
+      sendJson(response, status, headers, body, commonHeaders(id));
     } catch (thrown) {
       const error = toPoolError(thrown);
       const head = errorHead(error, thrown);
       if (revisions) Object.assign(headers, revisionHeaders(revisions, request.method, caller.scope));
       Object.assign(headers, head.headers);
       headers['Content-Type'] = JSON_TYPE;
-      sendJson(response, head.status, headers, errorBody(error, head.status, id));
+      sendJson(response, head.status, headers, errorBody(error, head.status, id), commonHeaders(id));
       logFailure(log, error, facts);
     }
     requests?.end(request, id, operation, response.statusCode, began);
