@@ -1,4 +1,4 @@
-import { type Command, CONNECTION_FLAGS } from '../../src/cli/command.ts';
+import { type Command, type CommandGroup, CONNECTION_FLAGS } from '../../src/cli/command.ts';
 import { COMMANDS } from '../../src/cli/commands.ts';
 import { viewFlags } from '../../src/cli/output/view.ts';
 import type { Flag } from '../../src/cli/parse/flag.ts';
@@ -7,26 +7,54 @@ import { anchor, code, codeList, page, plain, sentence, shell, table } from './m
 
 /** Flags that many commands share. Each command links to the set instead of repeating it. */
 const SHARED_FLAGS = [
-  { link: '[list flags](cli-conventions.md#output)', names: viewFlags([]).map(({ name }) => name) },
-  { link: '[settings](settings.md)', names: SERVE_SETTINGS.map(({ name }) => name) },
+  { link: '[list flags](../cli-conventions.md#output)', names: viewFlags([]).map(({ name }) => name) },
+  { link: '[settings](../settings.md)', names: SERVE_SETTINGS.map(({ name }) => name) },
 ] as const;
 
-export function cliPage(): string {
-  const commands = COMMANDS.filter(({ isHidden }) => !isHidden);
-  const groups = [...new Set(commands.map(({ group }) => group))];
-  const inGroup = (name: string) => commands.filter(({ group }) => group === name);
-  const link = ({ words }: Command) => `[${words}](#${anchor(`ippool ${words}`)})`;
+/** What each group of commands is for. */
+const PURPOSES: Readonly<Record<CommandGroup, string>> = {
+  Addresses: 'Allocate, find, and release addresses, and manage the VMs and hosts that use them.',
+  Networks: 'Add, plan, resize, and renumber networks, and check how full they are.',
+  Discovery: 'Compare ippool with clouds and hypervisors, and resolve the differences.',
+  Service: 'Set up, run, check, and back up the service and its agents, and control who may use it.',
+  Cluster: 'Run several nodes on etcd or PostgreSQL.',
+  'Data folder': 'Inspect and repair the files of a single server.',
+  Shell: 'Get help, the manual page, and completion for your shell.',
+};
+
+const VISIBLE = COMMANDS.filter(({ isHidden }) => !isHidden);
+export const COMMAND_GROUPS = [...new Set(VISIBLE.map(({ group }) => group))];
+
+const commandsIn = (group: CommandGroup) => VISIBLE.filter((command) => command.group === group);
+
+/** Returns the path of a group's page, relative to docs/reference/. */
+export function cliPath(group: CommandGroup): string {
+  return `cli/${anchor(group)}.md`;
+}
+
+export function cliIndexPage(): string {
+  const link = ({ group, words }: Command) => `[${words}](${cliPath(group)}#${anchor(`ippool ${words}`)})`;
   return page(
     'Commands',
-    '[Command-line conventions](cli-conventions.md) explains connecting, output formats, and exit codes.',
+    'Each group has a page with the flags and examples of its commands. [Command-line conventions](cli-conventions.md) explains connecting, output formats, and exit codes.',
     table(
-      ['group', 'commands'],
-      groups.map((group) => [group, inGroup(group).map(link).join(', ')]),
+      ['group', 'purpose'],
+      COMMAND_GROUPS.map((group) => [`[${group}](${cliPath(group)})`, PURPOSES[group]]),
     ),
     '## Connection flags',
     'Every command that calls the service accepts these flags.',
     flagTable(CONNECTION_FLAGS),
-    ...groups.flatMap((group) => [`## ${group}`, ...inGroup(group).flatMap(section)]),
+    '## All commands',
+    ...COMMAND_GROUPS.map((group) => `**${group}:** ${commandsIn(group).map(link).join(', ')}`),
+  );
+}
+
+export function cliPage(group: CommandGroup): string {
+  return page(
+    `Commands: ${group}`,
+    PURPOSES[group],
+    '[All commands](../cli.md) · [Connection flags](../cli.md#connection-flags) · [Conventions](../cli-conventions.md) · [Exit codes](../cli-conventions.md#exit-codes)',
+    ...commandsIn(group).flatMap(section),
   );
 }
 
@@ -40,7 +68,7 @@ function section({ words, operand, help, flags, aliases = [], examples = [] }: C
     ...shared.map(({ link }) => `Accepts the ${link}.`),
   ];
   return [
-    `### ippool ${words}`,
+    `## ippool ${words}`,
     text.filter((part) => part !== false).join(' '),
     flagTable(own),
     shell(examples.map((example) => `ippool ${example}`)),

@@ -54,7 +54,7 @@ export function settingsPage(): string {
       'IPPOOL_AUDIT_RETENTION=90 ippool serve',
       `echo '{"audit-retention": 90}' > ippool.json && ippool serve --config ippool.json`,
     ]),
-    'A flag overrides a variable, which overrides the file. The same order decides between `--memory`, `--etcd`, and `--postgres`. Settings are read only at the start. [`config/default.json`](../../config/default.json) is a complete file, and [`ippool serve`](cli.md#ippool-serve) has a few more flags.',
+    'A flag overrides a variable, which overrides the file. The same order decides between `--memory`, `--etcd`, and `--postgres`. Settings are read only at the start. [`config/default.json`](../../config/default.json) is a complete file, and [`ippool serve`](cli/service.md#ippool-serve) has a few more flags.',
     table(['flag', 'default', 'description'], SERVE_SETTINGS.map(row)),
     'Kubernetes and Docker set `IPPOOL_PORT=tcp://…` for a service named `ippool`. ippool ignores such a value.',
     '## Stored settings',

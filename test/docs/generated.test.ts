@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { EXAMPLES, requestOf } from '../../scripts/docs/api-examples.ts';
-import { API_FOLDER, generatedPages } from '../../scripts/docs/pages.ts';
+import { GENERATED_FOLDERS, generatedPages } from '../../scripts/docs/pages.ts';
 import { start } from '../../src/compose/compose.ts';
 import { loadConfig } from '../../src/config/load.ts';
 import { pageText } from '../support/page.ts';
@@ -15,9 +15,9 @@ describe('the generated reference', () => {
     const changed = [...pages.keys()].filter(
       (path) => !existsSync(new URL(path, ROOT)) || pageText(path) !== pages.get(path),
     );
-    const leftOver = readdirSync(new URL(API_FOLDER, ROOT))
-      .map((name) => API_FOLDER + name)
-      .filter((path) => !pages.has(path));
+    const leftOver = GENERATED_FOLDERS.flatMap((folder) =>
+      readdirSync(new URL(folder, ROOT)).map((name) => folder + name),
+    ).filter((path) => !pages.has(path));
     const outdated = [...changed, ...leftOver];
     assert.ok(outdated.length === 0, `Out of date: ${outdated.join(', ')}. Run \`npm run docs\`.`);
   });
