@@ -1,7 +1,7 @@
 // Runs the commands of docs/guides/dhcp-dns.md with a real guest. QEMU boots Debian's kernel and busybox instead of the disk image.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { pageText } from '../support/page.ts';
+import { unwrappedText } from '../support/page.ts';
 import { KERNEL_FLAGS } from '../support/programs/guest.ts';
 import { Host } from './host.ts';
 import { installQemu, missingQemu } from './qemu.ts';
@@ -11,7 +11,7 @@ const GUEST = `-kernel vmlinuz -initrd initrd.cpio -append '${KERNEL_FLAGS}' -se
 
 describe('the guide to DHCP and DNS', { skip }, () => {
   it('ends with a VM that answers a ping, and that boots with its address after ippool has been killed', async (t) => {
-    const blocks = pageText('docs/guides/dhcp-dns.md').matchAll(/^```shell\n([^]*?)\n```$/gm);
+    const blocks = unwrappedText('docs/guides/dhcp-dns.md').matchAll(/^```shell\n([^]*?)\n```$/gm);
     const commands = [...blocks].flatMap(([, block = '']) => block.split('\n'));
     assert.ok(commands.length <= 10);
     const [boot = '', ping = ''] = commands.slice(-2);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { pageText } from '../support/page.ts';
+import { unwrappedText } from '../support/page.ts';
 import { makeCertificates } from '../support/programs/certificates.ts';
 import { Hypervisor, missingHypervisor } from '../support/programs/hypervisor.ts';
 
@@ -10,7 +10,7 @@ const HOST_TOKEN = '-H "Authorization: Bearer $(cat hv-1.token)"';
 
 /** The code blocks from a heading to the end of the page. */
 function blocksFrom(page: string, heading: string): string[] {
-  const [, text = ''] = pageText(page).split(`\n## ${heading}\n`);
+  const [, text = ''] = unwrappedText(page).split(`\n## ${heading}\n`);
   return Array.from(text.matchAll(/^```sh(?:ell)?\n([^]*?)\n```$/gm), ([, block = '']) => block);
 }
 

@@ -3,7 +3,7 @@ import { readdirSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { Host } from '../dnsmasq/host.ts';
 import { installQemu, missingQemu } from '../dnsmasq/qemu.ts';
-import { pageText } from '../support/page.ts';
+import { unwrappedText } from '../support/page.ts';
 import { KERNEL_FLAGS } from '../support/programs/guest.ts';
 import { Machine, missingMachine, quoted } from '../support/programs/machine.ts';
 import { missingTools } from '../support/programs/tools.ts';
@@ -24,7 +24,7 @@ describe(PAGE, { skip: missingQemu() || missingTools({ jq: 'jq' }) }, () => {
     const host = await Host.make();
     t.after(() => host.machine.stop());
     await installQemu(host);
-    const [serve = ''] = /^ippool serve .*/m.exec(pageText(PAGE)) ?? [];
+    const [serve = ''] = /^ippool serve .*/m.exec(unwrappedText(PAGE)) ?? [];
     await host.serve(serve);
 
     // An emulated guest needs these flags to boot reliably on a busy machine.
@@ -76,7 +76,7 @@ describe('each bridge that the manual creates', { skip: missingMachine() }, () =
     t.after(() => machine.stop());
     const commands = readdirSync('docs', { recursive: true, encoding: 'utf8' })
       .filter((name) => name.endsWith('.md'))
-      .flatMap((name) => pageText(`docs/${name}`).match(/ip link add .*type bridge.*/g) ?? []);
+      .flatMap((name) => unwrappedText(`docs/${name}`).match(/ip link add .*type bridge.*/g) ?? []);
     const macs = new Set();
     for (const command of commands) {
       const { stdout, stderr } = await machine.run(`set -e; ${command}

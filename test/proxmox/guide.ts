@@ -1,11 +1,14 @@
 import assert from 'node:assert/strict';
-import { pageText } from '../support/page.ts';
+import { unwrappedText } from '../support/page.ts';
 import type { Hypervisor } from '../support/programs/hypervisor.ts';
 import { reconciled } from './node.ts';
 
 /** The blocks of shell in the Proxmox guide. */
 export function guideBlocks(): string[] {
-  return Array.from(pageText('docs/guides/proxmox.md').matchAll(/^```shell\n([^]*?)\n```$/gm), ([, block]) => block);
+  return Array.from(
+    unwrappedText('docs/guides/proxmox.md').matchAll(/^```shell\n([^]*?)\n```$/gm),
+    ([, block]) => block,
+  );
 }
 
 /** Runs each command of a block, and checks the `# >` lines after it. @returns the output of the last one */

@@ -5,7 +5,7 @@ import { after, before, describe, it } from 'node:test';
 import { mac } from '../libvirt/checks.ts';
 import { sharedPackage } from '../package/shared.ts';
 import { LIMIT_MS } from '../support/limit.ts';
-import { pageText } from '../support/page.ts';
+import { unwrappedText } from '../support/page.ts';
 import { cached } from '../support/programs/cache.ts';
 import { CHEAPER_STARTS } from '../support/programs/hypervisor.ts';
 import { missingRealHost, RealHost } from './host.ts';
@@ -49,7 +49,7 @@ describe('three hypervisors as a cluster', { skip: missingRealHost() }, () => {
 
   /** Runs the commands from one heading of the guide to another, each in a new shell. */
   async function followGuide(from: string, to: string): Promise<void> {
-    const page = pageText('docs/guides/cluster.md');
+    const page = unwrappedText('docs/guides/cluster.md');
     const commands = commandsIn(page.slice(page.indexOf(`## ${from}`), page.indexOf(`## ${to}`)), 'shell');
     assert.notEqual(commands.length, 0, from);
     let [names, secret] = [[] as string[], 'SECRET'];

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { sharedPackage } from '../package/shared.ts';
-import { pageText } from '../support/page.ts';
+import { unwrappedText } from '../support/page.ts';
 import { cached } from '../support/programs/cache.ts';
 import { missingRealHost, RealHost } from './host.ts';
 import { commandsIn, define, failure, lease } from './libvirt.ts';
@@ -18,7 +18,7 @@ ExecStart=sh -c 'touch /run/wants-cable; until busybox ping -c 1 -W 1 10.1.0.1; 
 
 /** The commands of the first block below a heading, as one script. */
 function scriptBelow(heading: string, page = GUIDE, kind: 'sh' | 'shell' = 'shell'): string {
-  const [, section = assert.fail(heading)] = pageText(page).split(`# ${heading}\n`);
+  const [, section = assert.fail(heading)] = unwrappedText(page).split(`# ${heading}\n`);
   return commandsIn(section.split(/^#+ /m)[0]!, kind).flat().join('\n');
 }
 

@@ -8,7 +8,7 @@ import { after, before, describe, it } from 'node:test';
 import { mac } from '../libvirt/checks.ts';
 import { sharedPackage } from '../package/shared.ts';
 import { LIMIT_MS } from '../support/limit.ts';
-import { pageText } from '../support/page.ts';
+import { unwrappedText } from '../support/page.ts';
 import { cached } from '../support/programs/cache.ts';
 import { guestScript, KERNEL_FLAGS } from '../support/programs/guest.ts';
 import { nicXml } from '../support/programs/hypervisor.ts';
@@ -49,7 +49,7 @@ describe('the package on a fresh Debian 13', { skip }, () => {
 
   it('leads to a Debian guest that answers over IPv4 and IPv6, with the commands of the guide', async () => {
     await failure(host, 'command -v node');
-    const commands = commandsIn(pageText('docs/start/first-vm.md'), 'shell');
+    const commands = commandsIn(unwrappedText('docs/start/first-vm.md'), 'shell');
     assert.deepEqual(commands[3], ['ping -c 1 10.20.0.2']);
     assert.deepEqual(commands.at(-1), ['ping -c 1 fd00:21::2']);
     for (const [command = '', ...expected] of commands) {
@@ -220,7 +220,7 @@ describe('the package over an npm installation of release 568267cc', { skip }, (
   });
 
   it('follows the production checklist, and starts a VM over TLS with a token', async () => {
-    const lines = commandsIn(pageText('docs/operate/production.md'), 'sh').flat();
+    const lines = commandsIn(unwrappedText('docs/operate/production.md'), 'sh').flat();
     assert.match(lines.pop() ?? '', /^ippool doctor/);
     await host.run(['echo 127.0.0.1 ippool.example.com >> /etc/hosts', ...lines].join('\n'));
     await define(host, 2, 'bridge', 'br0');

@@ -5,7 +5,7 @@ import { after, before, describe, it } from 'node:test';
 import { mac } from '../libvirt/checks.ts';
 import { sharedPackage } from '../package/shared.ts';
 import { LIMIT_MS } from '../support/limit.ts';
-import { pageText } from '../support/page.ts';
+import { unwrappedText } from '../support/page.ts';
 import { cached } from '../support/programs/cache.ts';
 import type { Lan } from '../support/programs/lan.ts';
 import { missingRealHost, RealHost } from './host.ts';
@@ -45,7 +45,7 @@ describe('two hypervisors with the package', { skip: missingRealHost() }, () => 
 
   it('follow the guide word for word, each command in a new shell', async () => {
     let [host, secret] = [hv1, 'SECRET'];
-    for (const [command = '', ...expected] of commandsIn(pageText('docs/start/second-hypervisor.md'), 'shell')) {
+    for (const [command = '', ...expected] of commandsIn(unwrappedText('docs/start/second-hypervisor.md'), 'shell')) {
       if (command.startsWith('#')) {
         host = { '# on hv1': hv1, '# on hv2': hv2 }[command] ?? assert.fail(command);
         continue;

@@ -1,7 +1,7 @@
 // The real program updates a real BIND.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { pageText } from '../support/page.ts';
+import { unwrappedText } from '../support/page.ts';
 import { quoted } from '../support/programs/machine.ts';
 import { eventually, marked, missingSite, OPEN, Site } from './site.ts';
 
@@ -14,7 +14,7 @@ describe('updates of BIND', { skip: missingSite() }, () => {
     const { host } = site;
     await host.run(`mkdir /run/upper /run/work
       mount -t overlay overlay -o lowerdir=/etc,upperdir=/run/upper,workdir=/run/work /etc; mkdir -p /etc/bind`);
-    const blocks = pageText('docs/guides/site-dns.md')
+    const blocks = unwrappedText('docs/guides/site-dns.md')
       .replace(/^## PowerDNS\n[^]*?^## /m, '')
       .matchAll(/^```(shell|text)\n([^]*?)\n```$/gm);
     for (const [, kind, block = ''] of blocks) {

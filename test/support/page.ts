@@ -5,6 +5,11 @@ export function pageText(page: string): string {
   return readFileSync(new URL(`../../${page}`, import.meta.url), 'utf8');
 }
 
+/** Returns the text of a page with each wrapped command on one line. */
+export function unwrappedText(page: string): string {
+  return pageText(page).replaceAll(/ \\\n */g, ' ');
+}
+
 /**
  * The body of the table in a page whose header row begins with these words, as rows of cells.
  *
@@ -28,13 +33,13 @@ function cells(row: string): string[] {
 }
 
 /**
- * The blocks of shell in a section of a page, each as its commands, unchanged.
+ * The blocks of shell in a section of a page, each as its commands, one on each line.
  *
  * @param heading with its marks, such as `## Three nodes`; the section ends at the next heading of any level
  * @throws Error when the page has no such section
  */
 export function shellBlocks(page: string, heading: string): string[][] {
-  const [, rest] = pageText(page).split(`\n${heading}\n`);
+  const [, rest] = unwrappedText(page).split(`\n${heading}\n`);
   const own = rest?.split(/\n#{1,6} (?=[A-Z])/)[0];
   if (own === undefined) throw new Error(`${page} has no section ${heading}`);
   return [...own.matchAll(/^```sh\n([^]*?)^```$/gm)].map(([, block = '']) =>

@@ -1,7 +1,7 @@
 // Replays the requests of the NetBox plugin of Proxmox SDN (pve-network, February 2026), in its order and with its reactions.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { pageText } from '../../support/page.ts';
+import { unwrappedText } from '../../support/page.ts';
 import { startNetbox } from './site.ts';
 
 type Range = readonly [start: string, end: string];
@@ -165,7 +165,7 @@ describe('the NetBox API with Proxmox SDN', () => {
     };
     const leaked = await boot(mac(1));
     const command = /^pvesh delete \/cluster\/sdn\/vnets\/\w+\/ips --zone \w+ --mac (\S+) --ip (\S+)$/m;
-    const [, text = '', ip = ''] = command.exec(pageText('docs/guides/netbox-api.md')) ?? [];
+    const [, text = '', ip = ''] = command.exec(unwrappedText('docs/guides/netbox-api.md')) ?? [];
     assert.equal(ip, leaked);
     await proxmox.deleteIp(ip);
     cache.delete(text);
