@@ -49,12 +49,13 @@ export async function run(argv: readonly string[], io: Io = processIo()): Promis
 }
 
 /**
- * The fast path: parses a line that begins with its command, or has only flags of `serve`, without loading the other commands. Returns
- * undefined for any other line.
+ * The fast path: parses a line that begins with its command, has only flags of `serve`, or asks for the version, without loading the
+ * other commands. Returns undefined for any other line.
  *
  * @throws PoolError `usage`
  */
 async function plainInvocationOf(argv: readonly string[]): Promise<Invocation | undefined> {
+  if (argv.length === 1 && argv.some(isVersionFlag)) return plainInvocationOf(['version']);
   const isDefault = argv[0]?.startsWith('-') ?? true;
   const words = isDefault ? ['serve', ...argv] : argv;
   const line = parseLine(words, await commandsFor(words[0] ?? ''));
@@ -69,18 +70,23 @@ async function plainInvocationOf(argv: readonly string[]): Promise<Invocation | 
 /** Loads all commands, and parses any line. A line without a command runs `help`, `version`, or `serve`. @throws PoolError `usage` */
 async function invocationOf(argv: readonly string[]): Promise<Invocation> {
   const commands = await allCommands();
-  const { help, version } = await import('./commands/help.ts');
+  const { help } = await import('./commands/help.ts');
+  const { version } = await import('./commands/version.ts');
   const { serve } = await import('./commands/operate/serve.ts');
   const line = parseLine(argv, commands, serve);
   const { command = serve, operands, wantsHelp } = line;
   if (!line.command) {
     if (wantsHelp) return { command: help, input: new Input({ all: argv.includes('--all') }, operands) };
     if (operands.length > 0) throw unknownCommandError(operands, commands);
-    if (argv.includes('-v') || argv.includes('--version')) return { command: version, input: new Input({}, []) };
+    if (argv.some(isVersionFlag)) return { command: version, input: new Input({}, []) };
   }
   const args = canonicalArguments(line, command);
   if (wantsHelp) return { command: help, input: new Input({}, command.words.split(' ')) };
   return { command, input: inputOf(command, args) };
+}
+
+function isVersionFlag(word: string): boolean {
+  return word === '-v' || word === '--version';
 }
 
 /** Searches the raw arguments for a JSON flag, because the error may be that they cannot be parsed. */

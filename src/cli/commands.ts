@@ -28,7 +28,7 @@ import { PROPOSAL_COMMANDS } from './commands/cloud/proposal.ts';
 import { DRIFT_COMMANDS } from './commands/cloud/drift.ts';
 import { exporting } from './commands/export.ts';
 import { networkForecast } from './commands/forecast.ts';
-import { help, version } from './commands/help.ts';
+import { help } from './commands/help.ts';
 import { history } from './commands/history.ts';
 import { importing } from './commands/import.ts';
 import { install } from './commands/operate/install.ts';
@@ -79,6 +79,7 @@ import { agent, sweep } from './commands/operate/agent.ts';
 import { VM_COMMANDS } from './commands/vm.ts';
 import { watchEvents } from './commands/watch.ts';
 import { verify } from './commands/operate/verify.ts';
+import { version } from './commands/version.ts';
 import {
   webhookAdd,
   webhookFailed,

@@ -29,6 +29,18 @@ describe('the ippool binary', () => {
     assert.deepEqual(await once(child, 'exit'), [0, null]);
   });
 
+  it('loads no other command to print its version', async () => {
+    for (const flag of ['--version', '-v']) {
+      const { sources } = await loadedBy(async (env) => {
+        assert.match((await runCli([flag], { env })).stdout, /^ippool, \d/);
+      });
+      assert.deepEqual(
+        sources.filter((path) => path.startsWith('cli/commands')),
+        ['cli/commands/version.ts'],
+      );
+    }
+  });
+
   it('loads only the command, its parser, and node:http to call a service', async () => {
     const { sources, packages, builtins } = await loadedBy(async (env) => {
       const { code, stderr } = await runCli(['allocate', '-q', '--vm', 'vm-2', '--server', server.url], {

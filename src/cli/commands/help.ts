@@ -1,20 +1,7 @@
-import { packageVersion } from '../../process/version.ts';
 import type { Command } from '../command.ts';
 import { commandNamed, unknownCommandError } from '../parse/command-names.ts';
 import { allCommandsPage, firstPage, nounSection } from '../help/overview.ts';
 import { helpPage } from '../parse/program.ts';
-
-export const version: Command = {
-  words: 'version',
-  group: 'Shell',
-  help: 'Print the version',
-  flags: [],
-  run: async ({ out }) => {
-    const version = packageVersion();
-    await (out.isJson ? out.json({ version }) : out.line(`ippool, ${version}`));
-    return 0;
-  },
-};
 
 export const help: Command = {
   words: 'help',
