@@ -75,13 +75,14 @@ async function invocationOf(argv: readonly string[]): Promise<Invocation> {
   const { serve } = await import('./commands/operate/serve.ts');
   const line = parseLine(argv, commands, serve);
   const { command = serve, operands, wantsHelp } = line;
+  const helpFlags = { all: argv.includes('--all') };
   if (!line.command) {
-    if (wantsHelp) return { command: help, input: new Input({ all: argv.includes('--all') }, operands) };
+    if (wantsHelp) return { command: help, input: new Input(helpFlags, operands) };
     if (operands.length > 0) throw unknownCommandError(operands, commands);
     if (argv.some(isVersionFlag)) return { command: version, input: new Input({}, []) };
   }
   const args = canonicalArguments(line, command);
-  if (wantsHelp) return { command: help, input: new Input({}, command.words.split(' ')) };
+  if (wantsHelp) return { command: help, input: new Input(helpFlags, command.words.split(' ')) };
   return { command, input: inputOf(command, args) };
 }
 

@@ -22,6 +22,11 @@ export interface Command {
   /** A one-line description that begins with a verb. */
   readonly help: string;
   readonly flags: readonly Flag[];
+  /**
+   * The names of the less usual flags, by the title of their group in the help text. The help begins with the flags that are in no group.
+   * help/flag-groups.ts adds the groups for the output and the connection.
+   */
+  readonly flagGroups?: Readonly<Record<string, readonly string[]>>;
   readonly examples?: readonly string[];
   /** Set if the command does not get {@link CONNECTION_FLAGS}, because it calls no service or makes its own connection. */
   readonly isLocal?: true;

@@ -3,19 +3,20 @@ import type { Config } from '../config/config.ts';
 import type { Context } from './command.ts';
 import type { Flag } from './parse/flag.ts';
 import { defined, type Input } from './parse/input.ts';
+import { settingFlags } from './setting-flags.ts';
 
 /** Settings of `serve` that say how to reach a database. */
-export const DATABASE_FLAGS: readonly Flag[] = [
-  { name: 'etcd-ca', kind: 'text', completes: 'file', help: 'See ippool help serve' },
-  { name: 'etcd-cert', kind: 'text', completes: 'file', help: 'See ippool help serve' },
-  { name: 'etcd-key', kind: 'text', completes: 'file', help: 'See ippool help serve' },
-  { name: 'etcd-prefix', kind: 'text', help: 'See ippool help serve' },
-  { name: 'postgres-schema', kind: 'text', help: 'See ippool help serve' },
-];
+export const DATABASE_FLAGS: readonly Flag[] = settingFlags(
+  'etcd-ca',
+  'etcd-cert',
+  'etcd-key',
+  'etcd-prefix',
+  'postgres-schema',
+);
 
 /** {@link DATABASE_FLAGS}, plus the flag for a node that runs its own etcd. */
 export const NODE_FLAGS: readonly Flag[] = [
-  { name: 'etcd-binary', kind: 'text', help: 'See ippool help serve' },
+  { name: 'etcd-binary', kind: 'text', fallback: 'etcd', help: 'With --node-data: the etcd program to run' },
   ...DATABASE_FLAGS,
 ];
 

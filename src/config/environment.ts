@@ -48,6 +48,6 @@ export function withoutEffect(env: NodeJS.ProcessEnv, settings: readonly { reado
     const reason = Object.hasOwn(NEEDLESS, name) ? NEEDLESS[name] : undefined;
     if (reason !== undefined) return `${name} has no effect: ${reason}`;
     const isUnknown = /^IPPOOL_(?!SERVICE_|PORT_)/.test(name) && !known.has(name.slice('IPPOOL_'.length));
-    return isUnknown ? `${name} in the environment is not an ippool setting: see ippool --help` : [];
+    return isUnknown ? `${name} in the environment is not an ippool setting: see ippool serve --help` : [];
   });
 }

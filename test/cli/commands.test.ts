@@ -188,7 +188,7 @@ describe('a host without an agent', () => {
 
 describe('ippool COMMAND --help', () => {
   it('shows the flags of the command', async () => {
-    const text = await output('allocate', '--help');
+    const text = await output('allocate', '--help', '--all');
     for (const flag of ['-n, --network', '-c, --cidr', '-k, --count', '-T, --ttl', '--server', '--db', '--json']) {
       assert.ok(text.includes(`${flag} `), flag);
     }

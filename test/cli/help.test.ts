@@ -1,7 +1,12 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { describe, it } from 'node:test';
-import { flagsOf } from '../../src/cli/command.ts';
+import { type Command, flagsOf } from '../../src/cli/command.ts';
 import { COMMANDS } from '../../src/cli/commands.ts';
+import { complete } from '../../src/cli/help/complete.ts';
+import { groupedFlags } from '../../src/cli/help/flag-groups.ts';
+import { canonicalArguments, parseLine } from '../../src/cli/parse/line.ts';
+import { SERVE_SETTINGS } from '../../src/config/settings.ts';
 import { ippool } from './in-process.ts';
 
 /** Columns of a line of help. */
@@ -15,6 +20,23 @@ async function output(...args: string[]): Promise<string> {
   return stdout;
 }
 
+function helpOf({ words }: Command, ...flags: string[]): Promise<string> {
+  return output('help', ...words.split(' '), ...flags);
+}
+
+/** Lets a shell split command lines into words, and returns the arguments of each call of ippool. Pipes and redirections are left out. */
+function argumentsOf(lines: readonly string[]): string[][] {
+  const script = [
+    `ippool() { printf '%s\\t' "$@"; echo; }`,
+    ...lines.map((line) => line.replace(/[ \\\n]+[|>] [^]*/, '')),
+  ];
+  const printed = execFileSync('sh', { input: script.join('\n'), encoding: 'utf8' });
+  return printed
+    .split('\t\n')
+    .slice(0, -1)
+    .map((line) => line.split('\t'));
+}
+
 describe('the table of commands', () => {
   it('has each name once, and no short flag twice in a command', () => {
     const names = COMMANDS.flatMap(({ words, aliases = [] }) => [words, ...aliases]);
@@ -24,10 +46,39 @@ describe('the table of commands', () => {
       assert.deepEqual(flags, [...new Set(flags)], command.words);
     }
   });
+
+  it('has at most 8 usual flags in a command, and all others in groups of at most 12', () => {
+    for (const command of VISIBLE) {
+      for (const { title, flags } of groupedFlags(command)) {
+        const advice = `${command.words} has ${flags.length} flags under "${title}": divide them with flagGroups`;
+        assert.ok(flags.length <= (title === 'Options' ? 8 : 12), advice);
+      }
+    }
+  });
+
+  it('has each flag in one group, and no unknown flag in any', () => {
+    for (const command of VISIBLE) {
+      const names = flagsOf(command).map(({ name }) => name);
+      const grouped = groupedFlags(command).flatMap(({ flags }) => flags.map(({ name }) => name));
+      assert.deepEqual(grouped.sort(), names.sort(), command.words);
+      for (const name of Object.values(command.flagGroups ?? {}).flat())
+        assert.ok(names.includes(name), `${command.words} has no flag --${name}`);
+    }
+  });
+
+  it('has an example for each command with an operand or flags of its own', () => {
+    const needsExample = (command: Command) =>
+      command.operand !== undefined || groupedFlags(command)[0]?.title === 'Options';
+    const without = VISIBLE.filter((command) => needsExample(command) && command.examples === undefined);
+    assert.deepEqual(
+      without.map(({ words }) => words),
+      [],
+    );
+  });
 });
 
 describe('ippool help', () => {
-  it('says what ippool is and lists the common commands first, in 50 lines of 80 columns', async () => {
+  it('begins with what ippool is, the three flags, and one example, in 50 lines of 80 columns', async () => {
     const text = await output('--help');
     const lines = text.trimEnd().split('\n');
     assert.ok(lines.length <= 50, `${lines.length} lines`);
@@ -35,15 +86,28 @@ describe('ippool help', () => {
       lines.filter(({ length }) => length > 80),
       [],
     );
-    assert.match(text, /^ +ippool gives every VM its own IP address[^]*?\n {4}serve .*\n {4}status .*\n {4}allocate /);
+    const [about = '', usage = '', example = '', common = ''] = text.split('\n\n');
+    assert.match(about, /^ +ippool gives every VM its own IP address/);
+    const flags = SERVE_SETTINGS.filter(({ name }) => ['network', 'gateway', 'port'].includes(name));
+    const rows = flags.map(({ short, name, fallback = '' }) => `\n {4}-${short}, --${name} .*${fallback}\\)`);
+    assert.match(usage, new RegExp(`^ +Usage.*${rows.join('')}$`));
+    assert.match(example, /^ +Example\n +\$ ippool --network \S+ --gateway \S+ --port \d+$/);
+    assert.match(common, /^ +Common commands\n {4}allocate /);
     assert.equal(await output('help'), text);
     assert.equal(await output('--json', '-h'), text);
   });
 
   it('names every noun and verb on that page, and no others', async () => {
-    const [described = '', others = ''] = (await output('--help')).split(/Other commands|More help/);
-    const named = [...(described.match(/(?<=^ {4})[a-z]+/gm) ?? []), ...others.trim().split(/,\s+/)];
+    const [described = '', others = ''] = (await output('--help')).split('Other commands');
+    const topics = others.match(/(?<=^ {4}[A-Z]\w+ +)\S.*/gm) ?? [];
+    const named = [...(described.match(/(?<=^ {4})[a-z]+/gm) ?? []), ...topics.flatMap((line) => line.split(', '))];
     assert.deepEqual(named.sort(), [...new Set(VISIBLE.map(({ words }) => words.split(' ')[0]))].sort());
+  });
+
+  it('says that reconcile finds leaks, and that setup is for more than libvirt', async () => {
+    const text = await output('--help');
+    assert.match(text, /^ {4}reconcile +Find .*leaked addresses/m);
+    assert.match(text, /^ {4}setup +.*libvirt.*Proxmox.*server/m);
   });
 
   it('lists every command with --all', async () => {
@@ -69,13 +133,9 @@ describe('ippool help', () => {
     assert.match(await output('plan', '--help'), /ippool plan <file>[^]* --save [^]*\n {4}plan apply /);
   });
 
-  it('fits the help of every command into 120 columns', async () => {
-    for (const { words } of VISIBLE) await output('help', ...words.split(' '));
-  });
-
   it('describes a command under each of its names, also after global flags', async () => {
     const text = await output('help', 'allocation', 'show');
-    assert.match(text, /^ {4}\$ ippool allocation show <ip> \[options\]$/m);
+    assert.match(text, /^ {2}Usage: ippool allocation show <ip> \[options\]\n {2}Also called: .*\bget\b/m);
     for (const line of ['get -h', 'help get', '--json --server x get --help', 'allocation --db x get -h']) {
       assert.equal(await output(...line.split(' ')), text, line);
     }
@@ -89,6 +149,85 @@ describe('ippool help', () => {
         [2, '', 'ippool: Unknown command alocate. Did you mean allocate?\n'],
         line,
       );
+    }
+  });
+});
+
+describe('the help of every command', () => {
+  it('fits into 50 lines of 80 columns', async () => {
+    for (const command of VISIBLE) {
+      const lines = (await helpOf(command)).trimEnd().split('\n');
+      assert.ok(lines.length <= 50, `${command.words}: ${lines.length} lines`);
+      assert.deepEqual(
+        lines.filter(({ length }) => length > 80),
+        [],
+      );
+    }
+  });
+
+  it('begins with the examples and the usual options', async () => {
+    for (const command of VISIBLE.filter(({ flagGroups }) => flagGroups !== undefined)) {
+      const titles = (await helpOf(command)).match(/(?<=\n\n {2})\w+/g);
+      assert.deepEqual(titles?.slice(0, 3), ['Usage', 'Examples', 'Options'], command.words);
+    }
+  });
+
+  it('has one line for the connection, and says where its options are described', async () => {
+    for (const command of VISIBLE.filter(({ isLocal }) => isLocal !== true)) {
+      const text = await helpOf(command);
+      assert.match(text, /^ {4}Connection +--server --db --cacert --cert --key --token --actor$/m);
+      assert.ok(text.includes(`see ippool ${command.words} --help --all`), command.words);
+    }
+  });
+
+  it('names every flag, which --all, the manual page, and completion describe', async () => {
+    const manual = (await ippool(['man'])).stdout.replaceAll('\\-', '-');
+    const sections = manual.split(/^\.S[SH] /m);
+    const common = sections.find((section) => section.startsWith('OPTIONS\n'));
+    for (const [index, command] of VISIBLE.entries()) {
+      const named = (await helpOf(command)).replace(/ {2}Examples\n[^]*?\n\n/, '').split(/\s+/);
+      const all = (await helpOf(command, '--all')).replaceAll(/\s+/g, ' ');
+      const section = sections.filter((text) => text.startsWith('ippool '))[index];
+      const completions = complete([...command.words.split(' '), '--'], COMMANDS);
+      for (const { name, help } of flagsOf(command)) {
+        const found = {
+          named: named.includes(`--${name}`),
+          all: all.includes(` --${name} ${help.replaceAll(/\s+/g, ' ')}`),
+          manual: `${section}${command.isLocal ? '' : common}`.includes(`\\fB--${name}\\fR`),
+          completion: [completions].flat().some((each) => each.text === `--${name}` && each.help === help),
+        };
+        assert.ok(Object.values(found).every(Boolean), `${command.words} --${name}: ${JSON.stringify(found)}`);
+      }
+    }
+  });
+
+  it('has examples that ippool accepts as they are printed, also in a narrow terminal', async () => {
+    const printed: string[] = [];
+    for (const { words } of VISIBLE) {
+      const { stdout } = await ippool(['help', ...words.split(' ')], { columns: 40 });
+      const [section = ''] = /(?<=^ {2}Examples\n)(?: {4}.*\n)+/m.exec(stdout) ?? [];
+      printed.push(
+        ...section
+          .trimEnd()
+          .split(/\n? {4}\$ /)
+          .slice(1),
+      );
+    }
+    const calls = argumentsOf(VISIBLE.flatMap(({ examples = [] }) => examples.map((example) => `ippool ${example}`)));
+    assert.ok(calls.length > VISIBLE.length);
+    assert.deepEqual(argumentsOf(printed), calls);
+    for (const call of calls) {
+      const line = parseLine(call, COMMANDS);
+      assert.doesNotThrow(() => canonicalArguments(line, line.command ?? assert.fail('no command')), call.join(' '));
+    }
+  });
+
+  it('takes --all after --help too, and still refuses other unknown flags', async () => {
+    for (const command of VISIBLE)
+      assert.equal(await output(...command.words.split(' '), '--help', '--all'), await helpOf(command, '--all'));
+    for (const line of ['allocate --help --every', 'version --all']) {
+      const { code, stderr } = await ippool(line.split(' '));
+      assert.deepEqual([code, /Unknown flag/.test(stderr)], [2, true], line);
     }
   });
 });

@@ -38,17 +38,17 @@ describe('ippool', () => {
     }
   });
 
-  it('shows every setting with its default and its meaning, within 120 columns', async () => {
+  it('shows every setting with its default and its meaning if asked for all, within 120 columns', async () => {
     for (const args of [
-      ['serve', '-h'],
-      ['help', 'server'],
+      ['serve', '-h', '--all'],
+      ['help', 'server', '--all'],
     ]) {
       const { code, stdout, stderr } = await runCli(args);
       assert.equal(code, 0);
       assert.equal(stderr, '');
-      const unwrapped = stdout.replaceAll(/\n {8,}/g, ' ').split('\n');
+      const unwrapped = stdout.replaceAll(/\n {9,}/g, ' ').split('\n');
       for (const { name, short, help, fallback } of SERVE_SETTINGS) {
-        const line = unwrapped.find((text) => new RegExp(`^ {4}(?:-\\w, )?--${name} `).test(text)) ?? '';
+        const line = unwrapped.find((text) => new RegExp(`^ {4}(?:-\\w,| {3}) --${name} `).test(text)) ?? '';
         assert.ok(line.includes(help), `--${name}: ${line}`);
         if (short !== undefined) assert.ok(line.includes(`-${short}, `), `-${short}: ${line}`);
         if (fallback !== undefined) assert.ok(line.includes(`(default ${fallback})`), `--${name}: ${line}`);

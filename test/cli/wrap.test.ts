@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { wrap } from '../../src/cli/help/wrap.ts';
+import { wrap, wrapCommand } from '../../src/cli/help/wrap.ts';
 
 describe('wrap', () => {
   it('breaks between words, and indents what follows', () => {
@@ -13,6 +13,25 @@ describe('wrap', () => {
     assert.equal(
       wrap('see http://127.0.0.1:8080/api/v1 there', 10, 12),
       'see\n          http://127.0.0.1:8080/api/v1\n          there',
+    );
+  });
+});
+
+describe('wrapCommand', () => {
+  const command = 'ippool allocate -k 5 --description "Load balancer pool" --separate';
+
+  it('leaves a line that just fits', () => {
+    assert.equal(wrapCommand(command, 2, command.length + 2), command);
+  });
+
+  it('keeps a flag with its value, or at least a quoted value whole', () => {
+    assert.equal(
+      wrapCommand(command, 0, 44),
+      'ippool allocate -k 5 \\\n    --description "Load balancer pool" \\\n    --separate',
+    );
+    assert.equal(
+      wrapCommand(command, 0, 38),
+      'ippool allocate -k 5 --description \\\n    "Load balancer pool" --separate',
     );
   });
 });

@@ -11,7 +11,7 @@ import { startServer } from '../support/server.ts';
 const FILE = fileURLToPath(new URL('../../config/default.json', import.meta.url));
 
 describe('config/default.json', () => {
-  it('names every setting and nothing else, in the order of --help', async () => {
+  it('names every setting and nothing else, in the order of the reference', async () => {
     const keys = Object.keys(await settings()).filter((key) => !key.startsWith('//'));
     assert.deepEqual(
       keys,

@@ -31,10 +31,13 @@ export const allocate: Command = {
   group: 'Addresses',
   help: 'Allocate an address, a range, or a prefix',
   flags: [
-    { ...NETWORK_FLAG, help: 'Network (default: default); with a comma-separated list, one address in each' },
+    { name: 'vm', kind: 'text', help: 'VM that owns the address; repeating the command returns the same one' },
+    {
+      ...NETWORK_FLAG,
+      help: 'Network (default: the one named default); with a comma-separated list, one address in each',
+    },
     { name: 'cidr', short: 'c', kind: 'text', help: 'Network, by its CIDR' },
     VRF_FLAG,
-    { name: 'vm', kind: 'text', help: 'VM that owns the address; repeating the command returns the same one' },
     { name: 'nic', kind: 'text', help: 'NIC of the VM' },
     { name: 'host', kind: 'text', help: 'Host that runs the VM, for list --host and reconcile --host' },
     { name: 'count', short: 'k', kind: 'text', help: 'Number of addresses, as one range (default 1)' },
@@ -77,6 +80,14 @@ export const allocate: Command = {
     { name: 'atomic', kind: 'switch', help: `With --from: all rows or none, at most ${BULK_LIMIT}` },
     { name: 'quiet', short: 'q', kind: 'switch', help: 'Print only the addresses, one per line' },
   ],
+  flagGroups: {
+    Placement: ['cidr', 'vrf', 'pool', 'wait'],
+    Owner: ['nic', 'host', 'claim', 'floating', 'idempotency-key'],
+    'Larger blocks': ['separate', 'prefix-length'],
+    DNS: ['aliases', 'ptr'],
+    Details: ['description', 'tags', 'role', 'purpose', 'environment', 'labels'],
+    'From a file': ['from', 'format', 'map', 'rename-vrf', 'date-order', 'utc-offset', 'atomic'],
+  },
   examples: [
     'allocate --vm vm-4711',
     'allocate -c 192.168.1.0/24 -k 5 -d "Load balancer pool"',

@@ -38,6 +38,10 @@ export const allocationEdit: Command = {
     ...ALLOCATION_METADATA_FLAGS,
     ...PLACE_FLAGS,
   ],
+  flagGroups: {
+    DNS: ['aliases', 'ptr'],
+    Details: ['role', 'purpose', 'environment', 'labels'],
+  },
   examples: ['allocation edit 192.168.1.7 --hostname web-1 --tags web,prod'],
   run: async (context) => {
     const { input, out, client } = context;

@@ -7,6 +7,7 @@ import { defined, missingInputError } from '../parse/input.ts';
 import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 import { METADATA_FLAGS, metadataIn } from '../metadata.ts';
+import { NETWORK_FLAG_GROUPS } from '../network-flag-groups.ts';
 import { STATUS_FLAGS, statusIn } from '../network-status.ts';
 import { NEW_NETWORK_FLAGS, newNetworkIn, SUBNET_LENGTH_FLAG, subnetLengthIn } from '../new-network.ts';
 import { confirmProposals, REALIZATION_FLAGS, realizationIn } from '../realization.ts';
@@ -55,6 +56,13 @@ export const networkCarve: Command = {
     { name: 'idempotency-key', kind: 'text', help: 'Repeating the command with this key returns the same networks' },
     { name: 'quiet', short: 'q', kind: 'switch', help: 'Print only the CIDRs, one per line' },
   ],
+  flagGroups: {
+    Placement: ['cidr', 'strategy', 'vrf', 'idempotency-key'],
+    Kind: ['container', 'template', 'subnet-length'],
+    Addresses: ['reserve-first', 'reserve-last'],
+    Status: ['status', 'until'],
+    ...NETWORK_FLAG_GROUPS,
+  },
   examples: ['network carve 10.0.0.0/8 --length 24 --name web', 'network carve site --hosts 50 -k 3'],
   run: async ({ input, out, client }) => {
     const { operand = '' } = input;

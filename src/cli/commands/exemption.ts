@@ -49,6 +49,7 @@ const remove: Command = {
   operand: '<vm>...',
   help: 'Let the port filter apply to exempt VMs again',
   flags: [IGNORE_FLAG],
+  examples: ['exemption delete router1'],
   run: async (context) => {
     const service = await context.client();
     const removals = context.input.operands.map((name) => ({

@@ -39,6 +39,7 @@ const get: Command = {
   operand: '<name>',
   help: 'Show the hosts and VMs of a fenced group',
   flags: [],
+  examples: ['fenced-group show ha'],
   run: async (context) => {
     const group = await (await context.client()).fencedGroups.get(context.input.operand ?? '');
     await show(context, group, `Fenced group ${group.name}`);
@@ -77,6 +78,7 @@ const remove: Command = {
   operand: '<name>...',
   help: 'Delete fenced groups; their VMs keep their addresses',
   flags: [IGNORE_FLAG],
+  examples: ['fenced-group delete ha'],
   run: async (context) => {
     const { fencedGroups } = await context.client();
     return removeEach(context, ['Fenced group', 'deleted'], () =>

@@ -79,6 +79,7 @@ const get: Command = {
   operand: '<name>',
   help: 'Show a host with its problems, held addresses, and missing VMs',
   flags: [],
+  examples: ['host show hv1'],
   run: async (context) => {
     const host = await (await context.client()).hosts.get(context.input.operand ?? '');
     await show(context, host, `Host ${host.name}`);
@@ -132,6 +133,7 @@ const remove: Command = {
   operand: '<name>...',
   help: 'Remove dead hosts from the list; their VMs keep their addresses',
   flags: [IGNORE_FLAG],
+  examples: ['host delete hv7'],
   run: async (context) => {
     const { hosts } = await context.client();
     return removeEach(context, ['Host', 'deleted'], () =>

@@ -33,6 +33,7 @@ export const importing: Command = {
     { name: 'strict', kind: 'switch', help: "Refuse another program's file if any row is invalid" },
     { name: 'dry-run', kind: 'switch', help: 'Only show what would happen and which rows are refused' },
   ],
+  flagGroups: { 'Reading the file': ['format', 'date-order', 'utc-offset', 'rename-vrf'] },
   examples: [
     'import addresses.xlsx --dry-run',
     "import addresses.csv --map 'Server=vm_id'",

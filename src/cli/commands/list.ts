@@ -28,6 +28,7 @@ export const list: Command = {
     { name: 'seen', kind: 'switch', help: 'Also show when and with which MAC agents last saw each address' },
     ...viewFlags(SEEN_ALLOCATIONS.columns),
   ],
+  flagGroups: { 'More filters': ['vrf', 'vm-prefix', 'cidr', 'hostname', 'mac', 'label', 'status'] },
   examples: ['list -n default', 'list --tag web --sort expires_at --limit 10', 'list --host hv7 -o name'],
   missingFolder: 'empty',
   run: async (context) => {

@@ -6,6 +6,7 @@ import type { Flag } from '../parse/flag.ts';
 import { IF_MATCH_FLAG, ifMatchHeader, shownEtag } from '../etag.ts';
 import { defined, flagError, type Input, missingInputError } from '../parse/input.ts';
 import { METADATA_FLAGS, metadataFacts, metadataIn } from '../metadata.ts';
+import { NETWORK_FLAG_GROUPS } from '../network-flag-groups.ts';
 import { NETWORK_STATUS_CHOICES, STATUS_FLAGS, statusIn } from '../network-status.ts';
 import { NEW_NETWORK_FLAGS, newNetworkIn, SUBNET_LENGTH_FLAG, subnetLengthIn } from '../new-network.ts';
 import { QUOTA_FLAGS, quotaText, readQuotaFlags } from '../quota.ts';
@@ -80,6 +81,13 @@ export const networkAdd: Command = {
     ...NEW_NETWORK_FLAGS,
     ...SETTINGS_FLAGS,
   ],
+  flagGroups: {
+    Kind: ['cidr', 'container', 'template', 'special', 'subnet-length'],
+    Addresses: ['reserve-first', 'reserve-last', 'strategy', 'unique-mac', 'quota', 'prefixes'],
+    Reuse: ['cooldown', 'cooldown-policy', 'sticky'],
+    Status: ['status', 'until', 'drain'],
+    ...NETWORK_FLAG_GROUPS,
+  },
   examples: ['network add 192.168.1.0/24 -d "Office network"', 'network add fd00:1::/64 --name v6 --gateway fd00:1::1'],
   missingFolder: 'create',
   run: async ({ input, out, client }) => {
@@ -122,6 +130,7 @@ export const networkList: Command = {
     { name: 'deleted', kind: 'switch', help: 'List deleted networks, which network restore can bring back' },
     ...viewFlags(NETWORKS.columns),
   ],
+  examples: ['network list', 'network list --vrf blue'],
   missingFolder: 'empty',
   run: async ({ input, out, client }) => {
     const where = { vrf: input.text('vrf'), status: input.oneOf('status', NETWORK_STATUS_CHOICES) };
@@ -167,6 +176,13 @@ export const networkUpdate: Command = {
     { name: 'keep-allocations', kind: 'switch', help: 'With --range: let allocations stay outside the new ranges' },
     IF_MATCH_FLAG,
   ],
+  flagGroups: {
+    Addresses: ['subnet-length', 'special', 'keep-allocations', 'strategy', 'unique-mac', 'quota', 'prefixes'],
+    Reuse: ['cooldown', 'cooldown-policy', 'sticky'],
+    Status: ['status', 'until'],
+    ...NETWORK_FLAG_GROUPS,
+    Safety: ['vrf', 'if-match'],
+  },
   examples: ['network update vms --drain', 'network update 10.1.0.0/16 --exclude 10.1.0.10-10.1.0.20'],
   run: async ({ input, out, client }: Context) => {
     const { operand: name = '' } = input;

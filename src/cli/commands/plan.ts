@@ -118,6 +118,7 @@ export const planShow: Command = {
   operand: '<id>',
   help: 'Show a plan',
   flags: [FORMAT_FLAG],
+  examples: ['plan show PLAN_ID'],
   run: async (context) => print(context, await (await context.client()).plans.get(context.input.operand ?? '')),
 };
 
@@ -132,6 +133,8 @@ export const planApply: Command = {
     { name: 'account', kind: 'text', help: 'Default account of the networks' },
     { name: 'region', kind: 'text', help: 'Default region of the networks' },
   ],
+  flagGroups: { 'Cloud subnets': ['realize', 'provider', 'provider-network', 'zone', 'apply', 'reason'] },
+  examples: ['plan apply PLAN_ID'],
   run: async (context) => {
     const { input, client } = context;
     const place = defined({ account: input.text('account'), region: input.text('region') });
@@ -151,6 +154,7 @@ export const planRebase: Command = {
   operand: '<id>',
   help: 'Recompute a plan for the space that is free now',
   flags: [FORMAT_FLAG],
+  examples: ['plan rebase PLAN_ID'],
   run: async (context) => print(context, await (await context.client()).plans.rebase(context.input.operand ?? '')),
 };
 
@@ -161,6 +165,7 @@ export const planDiscard: Command = {
   operand: '<id>...',
   help: 'Discard plans; the networks that they added are kept',
   flags: [IGNORE_FLAG],
+  examples: ['plan discard PLAN_ID'],
   run: async (context) => {
     const { plans } = await context.client();
     return removeEach(context, ['Plan', 'deleted'], () =>

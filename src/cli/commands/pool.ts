@@ -63,6 +63,7 @@ export const poolAdd: Command = {
   operand: '<name>',
   help: 'Add a pool, which is a named range within a network',
   flags: FLAGS,
+  flagGroups: { Leases: ['ttl', 'min-ttl', 'max-ttl', 'cooldown'] },
   examples: ['pool add dhcp -n vms --share 50 --max-ttl 1d', 'pool add vip -n vms --range 10.1.0.240-10.1.0.249'],
   run: async (context) => {
     const { operand: name = '' } = context.input;
@@ -82,6 +83,7 @@ export const poolUpdate: Command = {
   operand: '<name>',
   help: 'Change a pool; allocations keep their addresses',
   flags: FLAGS,
+  flagGroups: { Leases: ['ttl', 'min-ttl', 'max-ttl', 'cooldown'] },
   examples: ['pool update vip -n vms --range 10.1.0.230-10.1.0.249'],
   run: async (context) => {
     const { operand: name = '' } = context.input;
@@ -124,6 +126,7 @@ export const poolList: Command = {
   group: 'Networks',
   help: 'List the pools of networks, and how full they are',
   flags: [{ ...NETWORK_FLAG, help: 'Only in this network' }, VRF_FLAG, ...viewFlags(POOLS.columns)],
+  examples: ['pool list -n vms'],
   missingFolder: 'empty',
   run: async ({ input, out, client }) => {
     const { networks } = await client();

@@ -52,7 +52,12 @@ export const reconcile: Command = {
     { name: 'force', kind: 'switch', help: 'Accept an empty list, or one that releases more than half' },
     ...viewFlags(MISSING.columns).filter(({ name }) => name !== 'watch'),
   ],
-  examples: ['reconcile --live vms.txt --host hv7', 'reconcile --live - --host hv7 --empty --apply'],
+  flagGroups: { Filters: ['network', 'vrf', 'vm-prefix', 'tag'] },
+  examples: [
+    'reconcile --live vms.txt',
+    'reconcile --live vms.txt --host hv7 --apply',
+    'reconcile --live - --host hv7 --empty --apply',
+  ],
   run: async (context) => {
     const { input, out, client } = context;
     const file = input.text('live');

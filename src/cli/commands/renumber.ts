@@ -105,14 +105,16 @@ export const RENUMBER_COMMANDS: readonly Command[] = [
       return 0;
     },
   },
-  command({ words: 'renumber show', help: 'Show the progress of a renumbering' }, (api, network, vrf) =>
-    api.get(network, vrf),
+  command(
+    { words: 'renumber show', help: 'Show the progress of a renumbering', examples: ['renumber show web'] },
+    (api, network, vrf) => api.get(network, vrf),
   ),
   {
     ...OF_NETWORK,
     words: 'renumber addresses',
     help: 'List the old addresses and their replacements',
     flags: [VRF_FLAG, ...viewFlags(ADDRESSES.columns)],
+    examples: ['renumber addresses web'],
     run: async ({ input, out, client }) => {
       await out.list(await (await client()).renumberings.addresses(input.operand ?? '', input.text('vrf')), ADDRESSES);
       return 0;
@@ -131,15 +133,25 @@ export const RENUMBER_COMMANDS: readonly Command[] = [
       return api.confirm(network, vms, vrf);
     },
   ),
-  command({ words: 'renumber pause', help: 'Pause a renumbering' }, (api, network, vrf) =>
-    api.update(network, { status: 'paused' }, vrf),
+  command(
+    { words: 'renumber pause', help: 'Pause a renumbering', examples: ['renumber pause web'] },
+    (api, network, vrf) => api.update(network, { status: 'paused' }, vrf),
   ),
   command(
-    { words: 'renumber resume', help: 'Resume a renumbering, or change its release date', flags: [DATE_FLAG] },
+    {
+      words: 'renumber resume',
+      help: 'Resume a renumbering, or change its release date',
+      flags: [DATE_FLAG],
+      examples: ['renumber resume web'],
+    },
     (api, network, vrf, input) => api.update(network, { status: 'running', ...dateOf(input) }, vrf),
   ),
   command(
-    { words: 'renumber abort', help: 'Abort, and release the new addresses of unconfirmed VMs' },
+    {
+      words: 'renumber abort',
+      help: 'Abort, and release the new addresses of unconfirmed VMs',
+      examples: ['renumber abort web'],
+    },
     (api, network, vrf) => api.abort(network, vrf),
   ),
   {
@@ -147,6 +159,7 @@ export const RENUMBER_COMMANDS: readonly Command[] = [
     words: 'renumber delete',
     help: 'Delete a renumbering that has ended',
     flags: [VRF_FLAG],
+    examples: ['renumber delete web'],
     run: async ({ input, out, client }) => {
       const { operand: network = '' } = input;
       await (await client()).renumberings.remove(network, input.text('vrf'));

@@ -79,6 +79,7 @@ export const reservationList: Command = {
   group: 'Networks',
   help: 'List reservations',
   flags: [{ ...NETWORK_FLAG, help: 'Only in this network' }, ...viewFlags(RESERVATIONS.columns)],
+  examples: ['reservation list -n vms'],
   missingFolder: 'empty',
   run: async (context) => {
     await context.out.list(await reservationsOf(context), RESERVATIONS);

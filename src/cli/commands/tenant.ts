@@ -73,6 +73,7 @@ export const tenantDelete: Command = {
   operand: '<name>...',
   help: 'Delete tenants that have no tokens; their networks are kept',
   flags: [IGNORE_FLAG],
+  examples: ['tenant delete acme'],
   run: async (context) => {
     const { tokens } = await context.client();
     return removeEach(context, ['Tenant', 'deleted'], () =>

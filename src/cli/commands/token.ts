@@ -55,6 +55,10 @@ export const tokenCreate: Command = {
     { name: 'from-file', kind: 'text', completes: 'file', help: 'Use the secret in this file' },
     QUIET,
   ],
+  flagGroups: {
+    Quotas: ['quota', 'prefixes', 'requests'],
+    'Your own secret': ['from-env', 'from-file'],
+  },
   examples: ['token create anna --role admin', 'token create hv-7 --role allocator --own --network vms'],
   missingFolder: 'create',
   run: async ({ input, out, env, client }) => {
@@ -112,6 +116,7 @@ export const tokenRevoke: Command = {
   operand: '<name>...',
   help: 'Revoke tokens immediately',
   flags: [IGNORE_FLAG],
+  examples: ['token revoke hv-7'],
   run: async (context) => {
     const { tokens } = await context.client();
     return removeEach(context, ['Token', 'revoked'], () =>

@@ -53,7 +53,7 @@ const vmSet: Command = {
     {
       name: 'nic',
       kind: 'list',
-      help: 'A NIC as NAME,network=NET[,mac=MAC,ip=IP,pool=POOL,vrf=VRF,primary=yes|no|NET]; repeat for each NIC',
+      help: 'A NIC as NAME,network=NET, optionally with mac=, ip=, pool=, vrf=, primary=yes|no|NET; repeat for each NIC',
     },
     { name: 'hostname', kind: 'text', allowsEmpty: true, help: 'Host name of the guest; an empty value removes it' },
     ...NAME_FLAGS,
@@ -64,6 +64,11 @@ const vmSet: Command = {
     VRF_FLAG,
     DRY_RUN_FLAG,
   ],
+  flagGroups: {
+    Addresses: ['pool', 'ttl', 'vrf'],
+    DNS: ['aliases', 'ptr'],
+    Hypervisor: ['host', 'migrating', 'force'],
+  },
   examples: [
     'vm set web1 --network lan,lan6 --mac auto --hostname web1',
     'vm set db1 --nic eth0,network=lan,mac=auto --nic eth1,network=storage,ip=10.2.0.7',

@@ -84,6 +84,7 @@ export const webhookRemove: Command = {
   operand: '<webhook>...',
   help: 'Delete webhooks by ID or URL',
   flags: [IGNORE_FLAG],
+  examples: ['webhook delete https://example.com/hook'],
   run: async (context) => {
     const { webhooks } = await context.client();
     return removeEach(context, ['Webhook', 'deleted'], () =>
@@ -98,6 +99,7 @@ export const webhookTest: Command = {
   operand: '<webhook>',
   help: 'Send a ping to a webhook; exit code 1 if it fails',
   flags: [],
+  examples: ['webhook test https://example.com/hook'],
   run: async ({ input, out, client }) => {
     const name = input.operand ?? '';
     const result = await (await client()).webhooks.test(name);
@@ -116,6 +118,7 @@ export const webhookFailed: Command = {
   operand: '<webhook>',
   help: 'List the events that could not be delivered within a day',
   flags: viewFlags(FAILED.columns),
+  examples: ['webhook failed https://example.com/hook'],
   run: async ({ input, out, client }) => {
     await out.list(await (await client()).webhooks.failed(input.operand ?? ''), FAILED);
     return 0;
@@ -128,6 +131,7 @@ export const webhookResend: Command = {
   operand: '<webhook>',
   help: 'Resend the failed events; exit code 1 if any remain',
   flags: [],
+  examples: ['webhook resend https://example.com/hook'],
   run: async ({ input, out, client }) => {
     const result = await (await client()).webhooks.resend(input.operand ?? '');
     const { sent, left, problem } = result;

@@ -18,7 +18,12 @@ export const RENAME_VRF_FLAG: Flag = {
 };
 
 export const DATE_FLAGS: readonly Flag[] = [
-  { name: 'date-order', kind: 'text', choices: DATE_ORDERS, help: 'How to read a date such as 03/04/2027' },
+  {
+    name: 'date-order',
+    kind: 'text',
+    choices: DATE_ORDERS,
+    help: `How to read a date such as 03/04/2027: ${DATE_ORDERS.join(', ')}`,
+  },
   { name: 'utc-offset', kind: 'text', help: 'Offset of times that have none, such as Z or +01:00' },
 ];
 

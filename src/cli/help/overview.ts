@@ -1,110 +1,96 @@
+// This file lays out the pages that list commands.
+
 import { type Command, CONNECTION_FLAGS } from '../command.ts';
-import { nounOf } from '../parse/command-names.ts';
+import { exampleSection, HELP_WIDTH, type HelpRow, helpSection, nameWidth } from './section.ts';
 import { wrap } from './wrap.ts';
 
-// The pages that list commands, in the layout of sade's help.
+const ABOUT = 'ippool gives every VM its own IP address. By default, it runs the service.';
 
-type Row = readonly [name: string, help: string];
+/** These three flags of `serve` are enough to start. */
+const FIRST_FLAGS: readonly HelpRow[] = [
+  ['-n, --network', 'Network to allocate from (default 172.16.0.0/24)'],
+  ['-g, --gateway', 'Gateway for the VMs (default: the first host address)'],
+  ['-p, --port', 'TCP port to listen on (default 8080)'],
+];
 
-/** The maximum width of the first help page, even in a wider terminal. */
-const WIDTH = 80;
-const INDENT = 4;
-
-const ABOUT =
-  'ippool gives every VM its own IP address. This program runs the service, and manages its networks and addresses.';
-
-/** The commands that the first help page describes. For all other commands, it lists only the first word. */
-const FEATURED: Readonly<Record<string, readonly Row[]>> = {
+/** The first page describes these commands. */
+const FEATURED: Readonly<Record<string, readonly HelpRow[]>> = {
   'Common commands': [
-    ['serve', 'Run the service; this is the default command'],
-    ['status', 'Show whether the service is ready and what needs attention'],
-    ['allocate', 'Allocate an address, a range, or a prefix'],
+    ['allocate', 'Allocate an address'],
     ['release', 'Release addresses'],
     ['list', 'List allocations'],
-    ['search', 'Find networks and allocations by address, MAC, or text'],
-    ['stats', 'Show how full networks are'],
     ['vm', 'Declare, show, move, and restore VMs'],
-    ['why', 'Explain why a VM has no working address'],
     ['network', 'Add, list, change, and delete networks'],
-    ['demo', 'Serve an invented site from memory, to try ippool'],
   ],
-  'Addresses and planning': [
-    ['reservation', 'Hold addresses back for a purpose or a VM'],
-    ['history', 'Show who had an address and when'],
-    ['check', 'Check networks and allocations for problems'],
-    ['plan', 'Plan a layout of networks from a file'],
+  'Getting started': [
+    ['serve', 'Run the service; ippool serve --help has all its options'],
+    ['demo', 'Serve an invented site from memory, to try ippool'],
+    ['setup', 'Set up a libvirt or Proxmox host, a server, or a cluster'],
     ['import', 'Import a spreadsheet, a DHCP configuration, or an export'],
   ],
-  'Hypervisors and clouds': [
-    ['setup', 'Make the VMs of a libvirt host boot with their addresses'],
-    ['host', 'Add and list hypervisors, or declare one dead'],
-    ['provider', 'Discover the networks of clouds and hypervisors'],
-    ['drift', 'Find and fix differences between providers and ippool'],
-  ],
-  Operations: [
-    ['token', 'Manage API tokens'],
-    ['audit', 'Show who changed what and when'],
-    ['backup', 'Back up everything while the service runs'],
-    ['restore', 'Restore a backup'],
+  'Finding problems': [
+    ['status', 'Show whether the service is ready and what needs attention'],
+    ['why', 'Explain why a VM has no working address'],
+    ['reconcile', 'Find and release leaked addresses, whose VMs no longer exist'],
     ['doctor', 'Diagnose this host and its service'],
-    ['cluster', 'Set up and inspect a cluster'],
   ],
 };
 
-const MORE: readonly Row[] = [
-  ['ippool help allocate', 'Describe a command and its options'],
-  ['ippool help network', 'List the commands of a group'],
-  ['ippool help --all', 'List every command, and the common options'],
-];
+/** The first page names all other commands by their first word. */
+const OTHERS: Readonly<Record<string, readonly string[]>> = {
+  Addresses: ['search', 'address', 'allocation', 'reservation', 'pool', 'history'],
+  Planning: ['stats', 'report', 'check', 'recommendation', 'plan', 'renumber'],
+  Hypervisors: ['host', 'agent', 'force', 'sweep', 'exemption', 'fenced-group'],
+  Discovery: ['provider', 'account', 'resource', 'observe', 'link', 'mapping'],
+  Changes: ['drift', 'rule', 'proposal', 'policy', 'audit', 'watch', 'webhook'],
+  Access: ['login', 'logout', 'token', 'tenant'],
+  Data: ['backup', 'restore', 'export', 'migrate', 'verify', 'journal', 'db'],
+  Service: ['cluster', 'install', 'job', 'reinstate', 'server'],
+  Shell: ['help', 'man', 'completion', 'version'],
+};
 
-/** What `ippool --help` prints. @param available columns of the terminal */
-export function firstPage(commands: readonly Command[], available: number): string {
-  const columns = Math.min(WIDTH, available);
-  const featured = Object.values(FEATURED).flat();
-  const nouns = new Set(commands.map(({ words }) => nounOf(words)));
-  const others = [...nouns].filter((noun) => !featured.some(([name]) => name === noun)).sort();
+const MORE = 'ippool help COMMAND describes a command, and ippool help --all lists them all.';
+
+/** Returns the text of `ippool --help`. @param available columns of the terminal */
+export function firstPage(available: number): string {
+  const columns = Math.min(HELP_WIDTH, available);
+  const others = Object.entries(OTHERS).map(([topic, nouns]): HelpRow => [topic, nouns.join(', ')]);
+  const width = nameWidth([...Object.values(FEATURED).flat(), ...others]);
   return [
     `  ${wrap(ABOUT, 2, columns)}\n`,
-    '\n  Usage: ippool <command> [options]\n',
-    ...Object.entries(FEATURED).map(([title, rows]) => section(title, rows, widthOf(featured), columns)),
-    `\n  Other commands\n    ${wrap(others.join(', '), INDENT, columns)}\n`,
-    section('More help', MORE, widthOf(MORE), columns),
+    helpSection('Usage: ippool [command] [options]', FIRST_FLAGS, columns),
+    exampleSection('Example', ['--network 10.1.0.0/24 --gateway 10.1.0.1 --port 8080'], columns),
+    ...Object.entries(FEATURED).map(([title, rows]) => helpSection(title, rows, columns, width)),
+    helpSection('Other commands', others, columns, width),
+    `\n  ${wrap(MORE, 2, columns)}\n`,
   ].join('');
 }
 
-/** What `ippool help --all` prints. */
+/** Returns the text of `ippool help --all`. */
 export function allCommandsPage(commands: readonly Command[], columns: number): string {
-  const flags = CONNECTION_FLAGS.map(({ name, help }): Row => [`--${name}`, help]);
-  const width = widthOf([...commands.map(rowOf), ...flags]);
+  const flags = CONNECTION_FLAGS.map(({ name, help }): HelpRow => [`--${name}`, help]);
+  const width = nameWidth([...commands.map(rowOf), ...flags]);
   const groups = [...new Set(commands.map(({ group }) => group))];
   const rowsOf = (group: string) => commands.filter((command) => command.group === group).map(rowOf);
   return [
-    '\n  Usage\n    $ ippool <command> [options]\n',
-    ...groups.map((group) => section(group, rowsOf(group), width, columns)),
-    section('Options of most commands', flags, width, columns),
-    '\n  More help\n    $ ippool help allocate\n\n',
+    '  Usage: ippool <command> [options]\n',
+    ...groups.map((group) => helpSection(group, rowsOf(group), columns, width)),
+    helpSection('Options of most commands', flags, columns, width),
+    exampleSection('More help', ['help allocate'], columns),
   ].join('');
 }
 
 /** Returns the help section for the commands whose name or alias begins with `noun`, or undefined if there are none. */
-export function nounSection(noun: string, commands: readonly Command[], columns: number): string | undefined {
-  const rows = commands.flatMap(({ words, aliases = [], help }): Row[] => {
+export function nounSection(noun: string, commands: readonly Command[], available: number): string | undefined {
+  const rows = commands.flatMap(({ words, aliases = [], help }): HelpRow[] => {
     const name = [words, ...aliases].find((each) => each.startsWith(`${noun} `));
     return name === undefined ? [] : [[name, help]];
   });
   if (rows[0] === undefined) return undefined;
-  return `${section('Commands', rows, widthOf(rows), columns)}\n  More help\n    $ ippool help ${rows[0][0]}\n\n`;
+  const columns = Math.min(HELP_WIDTH, available);
+  return helpSection('Commands', rows, columns) + exampleSection('More help', [`help ${rows[0][0]}`], columns);
 }
 
-function section(title: string, rows: readonly Row[], width: number, columns: number): string {
-  const lines = rows.map(([name, help]) => `    ${name.padEnd(width)}  ${wrap(help, INDENT + width + 2, columns)}\n`);
-  return `\n  ${title}\n${lines.join('')}`;
-}
-
-function rowOf({ words, help }: Command): Row {
+function rowOf({ words, help }: Command): HelpRow {
   return [words, help];
-}
-
-function widthOf(rows: readonly Row[]): number {
-  return Math.max(...rows.map(([name]) => name.length));
 }

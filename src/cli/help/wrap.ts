@@ -17,3 +17,32 @@ export function wrap(text: string, indent: number, columns: number): string {
   }
   return lines.join(`\n${' '.repeat(indent)}`);
 }
+
+/** Matches a word of a command line, which may have quoted parts. */
+const WORD = String.raw`(?:"[^"]*"|'[^']*'|\S)+`;
+/** Matches a word, or a flag together with its value. */
+const ARGUMENT = new RegExp(String.raw`-\S+ (?![-|>])${WORD}|${WORD}`, 'g');
+
+/**
+ * Breaks a command line with backslashes, so that it still works when it is copied. A flag stays with its value if both fit on a line.
+ *
+ * @param indent columns before the command; its further lines are indented by four more
+ */
+export function wrapCommand(command: string, indent: number, columns: number): string {
+  if (indent + command.length <= columns) return command;
+  const margin = ' '.repeat(indent + 4);
+  const fits = (line: string) => `${line} \\`.length <= columns;
+  const [first = '', ...parts] = (command.match(ARGUMENT) ?? []).flatMap((part) =>
+    fits(margin + part) ? part : (part.match(new RegExp(WORD, 'g')) ?? []),
+  );
+  const lines: string[] = [];
+  let line = ' '.repeat(indent) + first;
+  for (const part of parts) {
+    if (fits(`${line} ${part}`)) line += ` ${part}`;
+    else {
+      lines.push(line);
+      line = margin + part;
+    }
+  }
+  return [...lines, line].join(' \\\n').trimStart();
+}

@@ -120,12 +120,13 @@ function mayTakeValue(name: string, commands: readonly Command[]): boolean {
 
 /**
  * Checks a line, and returns its flags and operands in the one form that sade cannot misread: `-k 3 x` becomes `--count=3 -- x`.
- * The operands are not checked if the line asks for help.
+ * A line that asks for help may have any operands, and `--all`.
  *
  * @throws PoolError `usage` for an unknown flag, a missing or empty value, or the wrong number of operands
  */
 export function canonicalArguments({ tokens, operands, wantsHelp }: ParsedLine, command: Command): string[] {
   const flags = tokens.flatMap((token) => {
+    if (token.kind === 'unknown' && wantsHelp && token.name === '--all') return [];
     if (token.kind === 'unknown') throw unknownFlagError(token.name, command);
     return token.kind === 'flag' ? [canonicalFlag(token.flag, token.value)] : [];
   });

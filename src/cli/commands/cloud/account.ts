@@ -43,6 +43,7 @@ export const accountSet: Command = {
     { name: 'regions', kind: 'list', help: 'Regions, separated by commas' },
     ...METADATA_FLAGS.filter(({ name }) => name === 'labels'),
   ],
+  flagGroups: { Details: ['platform', 'tier', 'environment', 'labels'] },
   examples: ['account set aws:123456789012 --name shop --regions eu-west-1,us-east-1'],
   run: async ({ input, out, client }) => {
     const texts = TEXTS.map((name) => [name, input.text(name.replace('_', '-'))] as const);
@@ -112,6 +113,7 @@ export const accountDelete: Command = {
   operand: '<key>...',
   help: 'Delete accounts; networks keep their account keys',
   flags: [IGNORE_FLAG],
+  examples: ['account delete aws:123456789012'],
   run: async (context) => {
     const { accounts } = await context.client();
     return removeEach(context, ['Account', 'deleted'], () =>

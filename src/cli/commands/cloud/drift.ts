@@ -89,6 +89,7 @@ const driftSummary: Command = {
   group: 'Discovery',
   help: 'Count drift by severity and by kind',
   flags: DRIFT_FILTER_FLAGS,
+  examples: ['drift summary --provider aws'],
   missingFolder: 'empty',
   run: async ({ input, out, client }) => {
     const filter = driftFilterOf(input);
@@ -114,6 +115,7 @@ const driftShow: Command = {
   operand: '<id>',
   help: 'Show a drift, with the observed and the planned state side by side',
   flags: [],
+  examples: ['drift show drift-73ac7edc056a69d7'],
   run: async ({ input, out, client }) => {
     const drift = await (await client()).drift.get(input.operand ?? '');
     const { id, kind, severity, vrf, problem, overlaps, remedies, action, proposal, ignored } = drift;
@@ -180,6 +182,7 @@ const driftUnignore: Command = {
   operand: '<id>',
   help: 'Stop ignoring a drift',
   flags: [],
+  examples: ['drift unignore drift-73ac7edc056a69d7'],
   run: async ({ input, out, client }) => {
     const { operand: id = '' } = input;
     await (await client()).drift.unignore(id);

@@ -98,6 +98,7 @@ const linkDelete: Command = {
   operandCompletes: 'network',
   help: 'Remove the links of a network or container',
   flags: [VRF_FLAG],
+  examples: ['link delete web'],
   run: async ({ input, out, client }) => {
     const { operand: network = '' } = input;
     await (await client()).drift.unlink(network, input.text('vrf'));
@@ -141,6 +142,7 @@ const mappingDelete: Command = {
   operand: '<key>',
   help: 'Remove a manual mapping, so that the rules choose the VRF',
   flags: [],
+  examples: ['mapping delete res-5f0c2a9e1b7d3c48'],
   run: async ({ input, out, client }) => {
     const mapping = await (await client()).drift.map({ observation: input.operand ?? '', vrf: null });
     await out.value(mapping, mappedText(mapping));
@@ -205,6 +207,7 @@ const ruleDelete: Command = {
   operand: '<name>',
   help: 'Delete a drift rule',
   flags: [],
+  examples: ['rule delete labs'],
   run: async ({ input, out, client }) => {
     const { operand: name = '' } = input;
     await (await client()).drift.removeRule(name);

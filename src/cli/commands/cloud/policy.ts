@@ -71,6 +71,7 @@ const policySet: Command = {
       help: 'IDs of subnets that may be deleted even if in use or not created by ippool',
     },
   ],
+  flagGroups: { Conditions: ['provider', 'account', 'severity', 'kind', 'min-size', 'max-size'] },
   examples: [
     'policy set deletions --kind delete_subnet --approvals two',
     'policy set lab --provider lab --max-size /24 --approvals none',
@@ -109,6 +110,7 @@ const policyRemove: Command = {
   operand: '<name>',
   help: 'Remove a policy',
   flags: [],
+  examples: ['policy remove lab'],
   run: async ({ input, out, client }) => {
     const { operand: name = '' } = input;
     await (await client()).proposals.removePolicy(name);

@@ -96,6 +96,7 @@ const proposalShow: Command = {
   operand: '<id>',
   help: 'Show a proposal with its API calls and history',
   flags: [],
+  examples: ['proposal show prop-4f0k2m9z'],
   run: async ({ input, out, client }) => {
     await print(out, await (await client()).proposals.get(input.operand ?? ''));
     return 0;
@@ -132,6 +133,7 @@ const proposalRetry: Command = {
   operand: '<id>',
   help: 'Retry a failed or half-done proposal; a dry run without --apply',
   flags: [PROPOSE],
+  examples: ['proposal retry prop-4f0k2m9z --apply'],
   run: async ({ input, out, client }) => {
     const request = { dry_run: !input.on('apply') };
     await printProposed(out, await (await client()).proposals.retry(input.operand ?? '', request));
@@ -181,6 +183,7 @@ function dropping(verb: 'reject' | 'withdraw', help: string): Command {
     operand: '<id>',
     help,
     flags: [REASON],
+    examples: [`proposal ${verb} prop-4f0k2m9z --reason "no longer needed"`],
     run: async ({ input, out, client }) => {
       const reason = input.text('reason');
       const proposal = await (await client()).proposals[verb](input.operand ?? '', reason);

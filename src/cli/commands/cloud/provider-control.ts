@@ -37,6 +37,7 @@ export const providerUnfreeze: Command = {
   operand: '[name]',
   help: 'Allow changes to one provider, or to all, again',
   flags: [],
+  examples: ['provider unfreeze', 'provider unfreeze aws'],
   run: async ({ input, out, client }) => {
     await out.list(await (await client()).providers.unfreeze(input.operand), FREEZES);
     return 0;

@@ -118,6 +118,7 @@ export const providerTest: Command = {
   operand: '<name>',
   help: "Test a provider's settings and credentials; exit code 1 if they fail",
   flags: [],
+  examples: ['provider test lab'],
   run: async ({ input, out, client }) => {
     const name = input.operand ?? '';
     const result = await (await client()).providers.test(name);
@@ -137,6 +138,7 @@ export const providerRemove: Command = {
   operand: '<name>...',
   help: 'Remove providers and everything that they have reported',
   flags: [IGNORE_FLAG],
+  examples: ['provider remove lab'],
   run: async (context) => {
     const { providers } = await context.client();
     return removeEach(context, ['Provider', 'deleted'], () =>

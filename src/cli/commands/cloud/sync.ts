@@ -43,6 +43,7 @@ export const providerSync: Command = {
   operand: '<name>',
   help: 'Sync a provider now; exit code 1 if the sync is incomplete',
   flags: [{ name: 'detach', kind: 'switch', help: 'Do not wait for the sync to finish' }],
+  examples: ['provider sync lab'],
   run: async ({ input, out, client }) => {
     const { providers } = await client();
     const begun = await providers.sync(input.operand ?? '');
@@ -95,6 +96,7 @@ export const providerSyncs: Command = {
   operand: '<name>',
   help: 'List the recent syncs of a provider',
   flags: viewFlags(SYNCS.columns),
+  examples: ['provider syncs lab'],
   run: async ({ input, out, client }) => {
     await out.list(await (await client()).providers.syncs(input.operand ?? ''), SYNCS);
     return 0;
@@ -107,6 +109,7 @@ export const providerCancel: Command = {
   operand: '<name>',
   help: 'Cancel the running sync, keeping its results so far',
   flags: [],
+  examples: ['provider cancel lab'],
   run: async ({ input, out, client }) => {
     const provider = await (await client()).providers.cancel(input.operand ?? '');
     await out.value(provider, `No sync of ${provider.name} is running any more`);

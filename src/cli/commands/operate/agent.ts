@@ -45,6 +45,7 @@ export const agent: Command = {
       help: 'Folder for the cache (default: /var/lib/ippool-agent, or state in the --dnsmasq folder)',
     },
   ],
+  flagGroups: { 'Without a settings file': ['dnsmasq', 'network', 'vrf'] },
   examples: [
     'agent',
     'agent --server http://10.0.0.5:8080 --dnsmasq /var/lib/ippool-dnsmasq',

@@ -27,6 +27,19 @@ export const backup: Command = {
     },
     ...NODE_FLAGS,
   ],
+  flagGroups: {
+    'From a database': [
+      'etcd',
+      'postgres',
+      'node-data',
+      'etcd-binary',
+      'etcd-ca',
+      'etcd-cert',
+      'etcd-key',
+      'etcd-prefix',
+      'postgres-schema',
+    ],
+  },
   examples: [
     'backup ippool.backup.gz',
     'backup /var/backups/ippool --every 1d --keep 7',

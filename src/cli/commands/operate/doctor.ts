@@ -19,7 +19,12 @@ export const doctor: Command = {
     { name: 'json', kind: 'switch', help: 'Print results and errors as JSON' },
     ...serve.flags,
   ],
-  examples: ['doctor --data /var/lib/ippool --backups /var/backups/ippool', 'doctor --json'],
+  flagGroups: {
+    Service: ['network', 'gateway', 'port', 'host', 'memory'],
+    ...serve.flagGroups,
+    Connection: ['server', 'cacert', 'token'],
+  },
+  examples: ['doctor', 'doctor --data /var/lib/ippool --backups /var/backups/ippool', 'doctor --json'],
   isLocal: true,
   run: async ({ input, out, env }) => {
     const [{ examine }, { printDiagnoses }] = await Promise.all([

@@ -23,6 +23,7 @@ export const migrate: Command = {
     ...DATABASE_FLAGS,
     { name: 'json', kind: 'switch', help: 'Print results and errors as JSON' },
   ],
+  flagGroups: { Databases: ['etcd-ca', 'etcd-cert', 'etcd-key', 'etcd-prefix', 'postgres-schema'] },
   examples: [
     'migrate --from ippool-data --to-etcd http://127.0.0.1:2379',
     'migrate --from-postgres postgresql://ippool@db.example.com/ippool --to ippool-data',

@@ -33,6 +33,19 @@ export const restore: Command = {
     ...NODE_FLAGS,
     { name: 'json', kind: 'switch', help: 'Print results and errors as JSON' },
   ],
+  flagGroups: {
+    'To a database': [
+      'etcd',
+      'postgres',
+      'node-data',
+      'etcd-binary',
+      'etcd-ca',
+      'etcd-cert',
+      'etcd-key',
+      'etcd-prefix',
+      'postgres-schema',
+    ],
+  },
   examples: ['restore ippool.backup.gz --db ippool-data', 'restore ippool.backup.gz --dry-run'],
   isLocal: true,
   run: async (context) => {

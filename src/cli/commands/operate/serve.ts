@@ -1,7 +1,7 @@
-import { SERVE_SETTINGS } from '../../../config/settings.ts';
 import type { Cidr } from '../../../net/cidr.ts';
 import type { Command, Context } from '../../command.ts';
-import type { Completed, Flag } from '../../parse/flag.ts';
+import type { Flag } from '../../parse/flag.ts';
+import { SETTING_FLAGS } from '../../setting-flags.ts';
 
 /** The flags of `serve` that do not correspond to a setting of the same name. */
 const OTHER_FLAGS: readonly Flag[] = [
@@ -15,30 +15,52 @@ const OTHER_FLAGS: readonly Flag[] = [
   },
 ];
 
-const COMPLETED: Readonly<Record<string, Completed>> = {
-  data: 'folder',
-  socket: 'file',
-  'tls-dir': 'folder',
-  'tls-cert': 'file',
-  'tls-key': 'file',
-  'tls-client-ca': 'file',
-  'etcd-ca': 'file',
-  'etcd-cert': 'file',
-  'etcd-key': 'file',
-};
-
 export const serve: Command = {
   words: 'serve',
   group: 'Service',
   help: 'Run the service; this is the default command',
-  flags: [
-    ...OTHER_FLAGS,
-    ...SERVE_SETTINGS.map((setting): Flag => {
-      const completes = COMPLETED[setting.name];
-      return completes === undefined ? setting : { ...setting, completes };
-    }),
+  flags: [...SETTING_FLAGS, ...OTHER_FLAGS],
+  flagGroups: {
+    Addresses: ['exclude', 'strategy', 'sticky', 'cooldown', 'subnet-length', 'default-gateway', 'templates'],
+    Listening: ['address', 'socket', 'allow-host', 'allow-origin', 'trusted-proxy', 'limits', 'redis'],
+    TLS: ['tls-auto', 'tls-name', 'tls-dir', 'tls-cert', 'tls-key', 'tls-client-ca'],
+    Tokens: ['admin-token-file', 'require-token', 'insecure-no-auth'],
+    'Single sign-on': [
+      'oidc-issuer',
+      'oidc-audience',
+      'oidc-role-claim',
+      'oidc-roles',
+      'oidc-tenant-claim',
+      'oidc-identity-claim',
+      'oidc-client-id',
+      'oidc-client-secret',
+      'public-url',
+    ],
+    'DHCP and DNS': ['dnsmasq', 'dnsmasq-vrf', 'dns-server', 'dns-key-file', 'dns-zones', 'dns-owner', 'dns-vrf'],
+    Storage: ['db', 'require-existing', 'compact-bytes', 'audit-retention', 'deleted-retention'],
+    Cluster: [
+      'cluster',
+      'node-id',
+      'advertise-url',
+      'etcd',
+      'etcd-binary',
+      'etcd-ca',
+      'etcd-cert',
+      'etcd-key',
+      'etcd-prefix',
+      'postgres',
+      'postgres-read',
+      'postgres-schema',
+    ],
+    Integrations: ['console', 'netbox', 'ovn', 'webhook-allow', 'secrets'],
+    'Checks and jobs': ['checks', 'network-names', 'jobs'],
+    Monitoring: ['metrics-port', 'otlp', 'log-level', 'log-format', 'debug'],
+  },
+  examples: [
+    'serve --network 10.1.0.0/16 --gateway 10.1.0.1 --port 8080',
+    'serve --network 10.1.0.0/16 --data /var/lib/ippool',
+    'serve --memory',
   ],
-  examples: ['serve --network 10.1.0.0/16 --data /var/lib/ippool', 'serve --memory'],
   isLocal: true,
   run: async (context) => {
     const { DEFAULT_NETWORK } = await import('../../../config/config.ts');

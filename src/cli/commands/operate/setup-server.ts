@@ -32,6 +32,7 @@ export const setupServer: Command = {
     },
     { name: 'json', kind: 'switch', help: 'Print results and errors as JSON' },
   ],
+  flagGroups: { Cluster: ['cluster', 'join', 'join-file', 'peer-address'] },
   examples: [
     'setup server',
     'setup server --name ippool.example.com --dry-run',

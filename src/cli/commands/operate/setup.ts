@@ -70,6 +70,15 @@ const SERVICE_FLAGS = [
   ...CONNECTION_FLAGS.filter(({ name }) => name !== 'db' && name !== 'server'),
 ] as const;
 
+const SETUP_FLAG_GROUPS = {
+  Network: ['gateway', 'domain', 'dns-servers', 'vrf'],
+  'Existing VMs': ['leases', 'sweep', 'match-names', 'skip'],
+  Protection: ['observe', 'filter', 'force'],
+  'This host': ['host', 'port'],
+  Joining: ['join', 'join-file', 'token-file'],
+  Connection: ['server', 'cacert', 'cert', 'key', 'token', 'actor'],
+};
+
 export const setupLibvirt: Command = {
   words: 'setup libvirt',
   group: 'Service',
@@ -91,6 +100,7 @@ export const setupLibvirt: Command = {
     FORCE_FLAG,
     ...SERVICE_FLAGS,
   ],
+  flagGroups: SETUP_FLAG_GROUPS,
   examples: [
     'setup libvirt',
     'setup libvirt --bridge br0 --range 10.1.0.100-10.1.0.199 --keep-dhcp',
@@ -130,6 +140,7 @@ export const setupProxmox: Command = {
     FORCE_FLAG,
     ...SERVICE_FLAGS,
   ],
+  flagGroups: SETUP_FLAG_GROUPS,
   examples: [
     'setup proxmox --all-guests --bridge vmbr0 --range 10.1.0.100-10.1.0.199 --keep-dhcp',
     'setup proxmox --bridge vmbr0.20 --range 10.20.0.100-10.20.0.199 --gateway 10.20.0.1 --dry-run',
