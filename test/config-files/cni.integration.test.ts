@@ -1,17 +1,19 @@
 import assert from 'node:assert/strict';
 import { execFile, spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import fc from 'fast-check';
 import { Client } from '../../src/client/client.ts';
 import { scriptOf } from '../docs/guide-script.ts';
 import { LIMIT_MS } from '../support/limit.ts';
 import { cached } from '../support/programs/cache.ts';
 import { cnitool, condaPlugins, debianPlugins } from '../support/programs/cni.ts';
-import { missingProgram, missingTools } from '../support/programs/tools.ts';
+import { quoted } from '../support/programs/machine.ts';
+import { missingProgram, missingTools, pathOf } from '../support/programs/tools.ts';
 import { type Server, startServer } from '../support/server.ts';
 
 const PLUGINS = fileURLToPath(new URL('../../config/cni', import.meta.url));
@@ -34,7 +36,7 @@ function callPlugin(plugin: string, command: string, config: object | string, va
   return result;
 }
 
-describe('config/cni/ippool', { skip: missingTools({ curl: 'curl', awk: 'mawk' }) }, () => {
+describe('config/cni/ippool', { skip: missingTools({ curl: 'curl', busybox: 'busybox-static' }) }, () => {
   let folder: string;
   let server: Server;
   let client: Client;
@@ -101,12 +103,39 @@ describe('config/cni/ippool', { skip: missingTools({ curl: 'curl', awk: 'mawk' }
     assert.equal(call('STATUS', text), undefined);
   });
 
+  for (const shell of ['sh', 'bash --posix', 'busybox sh']) {
+    it(`finds its settings among any JSON, in ${shell}`, () => {
+      const plugin = join(mkdtempSync(join(folder, 'shell-')), 'ippool');
+      writeFileSync(plugin, `#!/bin/sh\nexec ${shell} ${quoted(join(PLUGINS, 'ippool'))}\n`, { mode: 0o755 });
+      const words = ['ipam', 'socket', 'cniVersion', ...'"\\/{}[]:,* \n\u0101'];
+      const text = fc.string({ unit: fc.constantFrom(...words), maxLength: 4 });
+      const { json } = fc.letrec((tie) => ({
+        json: fc.oneof({ maxDepth: 3 }, text, fc.integer(), fc.array(tie('json')), fc.dictionary(text, tie('json'))),
+      }));
+      fc.assert(
+        fc.property(json, json, fc.constantFrom(0, 2), (first, last, indent) => {
+          const config = { first, ...configWith(), last };
+          assert.equal(callPlugin(plugin, 'STATUS', JSON.stringify(config, undefined, indent)), undefined);
+        }),
+        { numRuns: 10 },
+      );
+    });
+  }
+
+  it('starts only curl for the one line that a runtime sends', () => {
+    const PATH = mkdtempSync(join(folder, 'bin-'));
+    symlinkSync(pathOf('curl')!, join(PATH, 'curl'));
+    assert.ok(call('ADD', JSON.stringify(configWith()), { PATH }).ips);
+    assert.equal(call('DEL', JSON.stringify(configWith()), { PATH }), undefined);
+  });
+
   it('reports each failure as JSON, and allocates nothing', async () => {
     const away = configWith({ socket: join(folder, 'no "socket"') });
     const failures = [
       [call('LIST'), 4],
       [call('ADD', 'nonsense'), 6],
       [call('ADD', JSON.stringify(configWith()).slice(0, -1)), 6],
+      [call('ADD', '{"cniVersion":"1.0.0","ipam":{"socket":"cut'), 7],
       [call('ADD', configWith({ socket: undefined })), 7],
       [call('ADD', configWith({ token_file: folder })), 7],
       [call('ADD', configWith({ token_file: undefined })), 7],
@@ -116,6 +145,7 @@ describe('config/cni/ippool', { skip: missingTools({ curl: 'curl', awk: 'mawk' }
       [call('ADD', configWith({ server: 'http://localhost/elsewhere' })), 11],
       [call('ADD', away), 11],
       [call('DEL', away), 11],
+      [call('DEL', { cniVersion: '1.0.0', ipam: { socket: join(folder, '"last"') } }), 11],
       [call('STATUS', away), 50],
     ];
     for (const [{ cniVersion, code, msg }, expected] of failures) {
