@@ -42,7 +42,11 @@ const SETTINGS_FLAGS: readonly Flag[] = [
   { name: 'unique-mac', kind: 'switch', help: 'Refuse a MAC that another VM in the network already uses' },
   ...QUOTA_FLAGS,
   ...STATUS_FLAGS,
-  { name: 'drain', kind: 'switch', help: 'Same as --status deprecated; --no-drain is the same as --status active' },
+  {
+    name: 'drain',
+    kind: 'switch',
+    help: 'Stop allocating, like --status deprecated; --no-drain is like --status active',
+  },
   ...METADATA_FLAGS,
   ...REALIZATION_FLAGS,
 ];
