@@ -30,6 +30,10 @@ describe('bench options', () => {
 
   it('leaves the connections to the suites', () => assert.equal(parsed('').connections, undefined));
 
+  it('measures the start of a cluster at two sizes, unless one is given', () => {
+    assert.deepEqual([parsed('').held, parsed('--allocations 500').held], [[200_000, 1_000_000], [500]]);
+  });
+
   it('is quick', () => {
     const { rounds, seconds, kills } = parsed('--quick');
     assert.deepEqual({ rounds, seconds, kills }, { rounds: 1, seconds: 0.1, kills: 1 });
@@ -42,6 +46,7 @@ describe('bench options', () => {
     ['--rounds 0', /--rounds 0/],
     ['--connections 1,', /--connections/],
     ['--allocations 17000000', /--allocations 17000000/],
+    ['--guests 2000', /--guests 2000/],
     ['--only (', /--only \(/],
     ['--fast', /--fast/],
     ['compare', /compare needs --against/],

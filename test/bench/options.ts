@@ -37,6 +37,7 @@ export interface Options {
   readonly only: RegExp | undefined;
   /** Allocations that a server, or a node of a cluster, loads at its start. */
   readonly allocations: number;
+  /** The sizes at which `cluster` and `postgres` measure a start. */
   readonly held: readonly number[];
   /** In which `churn` replaces a tenth of the VMs. */
   readonly minutes: number;
@@ -44,6 +45,8 @@ export interface Options {
   readonly against: string | undefined;
   /** The hypervisors of `fleet`. */
   readonly hosts: number;
+  /** The VMs on the host of `boot`, `proxmox`, and `filter`. Undefined: the default of each suite. */
+  readonly guests: number | undefined;
   /** How often the leader of etcd is killed. */
   readonly kills: number;
   /** Parent of the temporary data folder; its disk is measured. */
@@ -99,8 +102,10 @@ Without a name: ${USUAL.join(', ')}.
   --metrics               http also measures a server that counts nothing
   --events                http also measures a server with ten event streams and a webhook
   --callers 1,8,64,256    of cluster and postgres, at each node
-  --allocations 100000    that restart and churn find, and that memory and fleet add
+  --allocations 100000    that restart and churn find, and that memory and fleet add. If given, it also replaces the
+                          200,000 and 1,000,000 with which cluster and postgres measure a start
   --hosts 1000            of fleet
+  --guests 1000           of proxmox and filter, and in the storm of boot (500), whose network has 40 times as many
   --networks 100000       of tree and isolation, whose requests shrink in proportion
   --only 'GET|split'      a regular expression: the rows that isolation measures; its other tables are 'empty' and 'sizes'.
                           The tables of fleet are 'connect' and 'steady'. The parts of footprint are 'idle', 'list',
@@ -121,6 +126,8 @@ const MOST = 1000;
 /** Nearly the size of a /8. */
 const MAX_ALLOCATIONS = 16_000_000;
 const MAX_HOSTS = 4000;
+/** The network of `boot` is a /16. */
+const MAX_GUESTS = 1500;
 const MAX_NETWORKS = 500_000;
 
 /** Reads the command line. Returns undefined if help was requested. @throws Error that names the argument */
@@ -140,6 +147,7 @@ export function parseOptions(argv: readonly string[]): Options | undefined {
       networks: { type: 'string' },
       only: { type: 'string' },
       hosts: { type: 'string' },
+      guests: { type: 'string' },
       kills: { type: 'string' },
       minutes: { type: 'string' },
       against: { type: 'string' },
@@ -155,6 +163,7 @@ export function parseOptions(argv: readonly string[]): Options | undefined {
   const { quick, connections } = values;
   const suites = positionals.length === 0 ? USUAL : [...new Set(positionals.map(suiteName))];
   if (suites.includes('compare') && values.against === undefined) throw new Error('compare needs --against DIR');
+  const allocations = whole('allocations', values.allocations ?? (quick ? '2000' : '100000'), MAX_ALLOCATIONS);
   return {
     suites,
     rounds: whole('rounds', values.rounds ?? (quick ? '1' : '5')),
@@ -172,11 +181,12 @@ export function parseOptions(argv: readonly string[]): Options | undefined {
     random: quick ? 100 : 100_000,
     children: whole('networks', values.networks ?? (quick ? '200' : '100000'), MAX_NETWORKS),
     only: values.only === undefined ? undefined : pattern('only', values.only),
-    allocations: whole('allocations', values.allocations ?? (quick ? '2000' : '100000'), MAX_ALLOCATIONS),
-    held: quick ? [2_000] : [200_000, 1_000_000],
+    allocations,
+    held: quick || values.allocations !== undefined ? [allocations] : [200_000, 1_000_000],
     minutes: positive('minutes', values.minutes ?? (quick ? '0.01' : '60'), MOST),
     against: values.against === undefined ? undefined : builtCheckout(values.against),
     hosts: whole('hosts', values.hosts ?? (quick ? '4' : '1000'), MAX_HOSTS),
+    guests: values.guests === undefined ? undefined : whole('guests', values.guests, MAX_GUESTS),
     kills: whole('kills', values.kills ?? (quick ? '1' : '5')),
     folder: values.folder ?? tmpdir(),
     out: values.out,

@@ -49,10 +49,10 @@ const CASES: readonly Case[] = [
 
 /** The libvirt hook, with a real service, agent, and dnsmasq in a network namespace. Needs root and `npm run test:setup`. */
 export const boot: Suite<Boot> = {
-  async measure({ quick, rounds }, progress) {
+  async measure({ quick, rounds, guests: starts = quick ? 20 : 500 }, progress) {
     const missing = missingHost();
     if (missing) throw new Error(missing);
-    const [pool, starts, pairs] = quick ? [500, 20, 3] : [20_000, 500, 20];
+    const [pool, pairs] = [(quick ? 25 : 40) * starts, quick ? 3 : 20];
     const host = await Host.make();
     try {
       await setUp(host, pool, progress);
@@ -132,7 +132,7 @@ async function setUp(host: Host, pool: number, progress: Progress): Promise<void
   await send('PATCH', 'networks/default', { unique_mac: true, domain: 'vm.test' });
   for (let first = 0; first < pool; first += 500) {
     progress(`filling the pool: ${first} of ${pool}`);
-    const requests = Array.from({ length: 500 }, (_, index) => {
+    const requests = Array.from({ length: Math.min(500, pool - first) }, (_, index) => {
       const name = `other${first + index}`;
       return { network: 'default', vm_id: name, hostname: name, mac: 'auto', host: `other${index % 40}` };
     });

@@ -15,8 +15,7 @@ export interface Result {
 
 /** What the port filter costs a packet and a start. It needs root, for a network namespace. */
 export const filter: Suite<Result> = {
-  async measure({ quick }, progress) {
-    const ports = quick ? 10 : 1000;
+  async measure({ quick, guests: ports = quick ? 10 : 1000 }, progress) {
     progress(`starting ${ports} VMs`);
     const args = ['--net', '--mount', process.execPath, ...(await compiled(HOST)), String(ports), quick ? '1' : '21'];
     return JSON.parse((await promisify(execFile)('unshare', args)).stdout) as Result;

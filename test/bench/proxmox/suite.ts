@@ -19,10 +19,10 @@ interface Result {
 
 /** The real agent and dnsmasq on a replayed Proxmox node, with `--all-guests`. */
 export const proxmox: Suite<Result> = {
-  async measure({ quick }, progress) {
+  async measure({ quick, guests = quick ? 10 : 1000 }, progress) {
     const missing = missingHypervisor();
     if (missing) throw new Error(missing);
-    const [guests, seconds] = quick ? [10, 2] : [1000, 120];
+    const seconds = quick ? 2 : 120;
     const node = await makeNode('pve1');
     try {
       progress(`creating ${guests} guests`);
