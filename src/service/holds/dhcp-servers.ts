@@ -39,8 +39,8 @@ export interface DhcpServer {
  * dead hosts are not.
  */
 export function dhcpServersOf({ hosts, localDhcp }: DhcpServersOptions, network: Network): DhcpServer[] {
-  const agents = [...hosts.namesServing(network.id)]
-    .sort()
+  const agents = hosts
+    .sortedNamesServing(network.id)
     .map((name) => serverOf(name, network, reportedNeeds(hosts.all.get(name)?.report, network)));
   return localDhcp?.serves(network.id) ? [...agents, serverOf(SERVER, network, localDhcp.needsOf(network))] : agents;
 }

@@ -5,13 +5,15 @@
  */
 import type { Span } from '../../collections/span.ts';
 import { PoolError } from '../../errors.ts';
+import { parseAddress } from '../../net/address.ts';
 import { allocationAt, allocationOf } from '../../pool/events/event-records.ts';
 import type { IpAdopted, IpAllocated } from '../../pool/events/events.ts';
 import { isOfGuest } from '../../pool/owner/link.ts';
 import type { Network } from '../../pool/network/network.ts';
-import { isSameVm } from '../../pool/owner/normalize.ts';
+import { isSameVm, spellingsOf } from '../../pool/owner/normalize.ts';
 import type { Strangers } from '../../pool/network/strangers.ts';
 import { shellWord } from '../../shell-quote.ts';
+import type { DisputeSubjects } from '../../system/hosts/disputes.ts';
 import type { StoredDisputedAddress } from '../../system/hosts/events.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import type { HostAddresses } from './host-addresses.ts';
@@ -23,8 +25,9 @@ export interface Dispute extends StoredDisputedAddress {
   readonly offset: bigint;
 }
 
-export function hostDisputesIn(hosts: HostTable, network: Network): Dispute[] {
-  return hosts.namesDisputing(network.id).flatMap((host) =>
+/** @param subjects if given, disputes that are about none of them may be left out */
+export function hostDisputesIn(hosts: HostTable, network: Network, subjects?: DisputeSubjects): Dispute[] {
+  return hosts.namesDisputing(network.id, subjects).flatMap((host) =>
     (hosts.all.get(host)?.report.disputed ?? []).flatMap((address) => {
       const offset = address.vrf === network.vrf ? network.offsetOf(address.ip) : undefined;
       return offset === undefined ? [] : [{ ...address, host, network, offset }];
@@ -53,7 +56,27 @@ export function findDisputeOf(
       (allocation) => allocation && (isOfGuest(allocation, vmId) || macs.includes(allocation.attributes.mac ?? '')),
     );
   const isOwn = ({ host, vm_id }: Dispute) => host === claimant && isSameVm(vm_id, vmId);
-  return networks.flatMap((network) => hostDisputesIn(hosts, network)).find((each) => takesPart(each) && !isOwn(each));
+  return networks
+    .flatMap((network) => hostDisputesIn(hosts, network, subjectsOf(network, vmId, macs)))
+    .find((each) => takesPart(each) && !isOwn(each));
+}
+
+/**
+ * Returns everything through which a dispute can involve a VM. That cannot be listed if the VM has a range of addresses, or if the network
+ * may store its UUID in mixed case.
+ */
+function subjectsOf(network: Network, vmId: string, macs: readonly string[]): DisputeSubjects | undefined {
+  const allocations = [
+    ...spellingsOf(vmId).flatMap((spelling) => network.ofVm(spelling)),
+    ...network.linkedTo(vmId),
+    ...macs.flatMap((mac) => network.byMac(mac)),
+  ];
+  if (network.hasOddSpelling || allocations.some(({ size }) => size > 1n)) return undefined;
+  return {
+    vmId,
+    macs: allocations.flatMap(({ attributes }) => attributes.mac ?? []),
+    addresses: allocations.map(({ offset }) => network.origin + offset),
+  };
 }
 
 /**
@@ -68,7 +91,9 @@ export function disputedStartError(dispute: Dispute): PoolError {
 export function refuseDisputed(hosts: HostTable, network: Network, event: IpAllocated | IpAdopted): void {
   if (!hosts.hasDisputes) return;
   const place = event.type === 'ip_allocated' ? allocationOf(network, event) : allocationAt(network, event);
-  const disputes = place ? within(hostDisputesIn(hosts, network), { first: place.offset, last: place.last }) : [];
+  if (!place) return;
+  const subjects = place.size === 1n ? { addresses: [network.origin + place.offset] } : undefined;
+  const disputes = within(hostDisputesIn(hosts, network, subjects), { first: place.offset, last: place.last });
   const dispute = disputes.find(({ vm_id }) => !isSameVm(vm_id, event.linked_uuid ?? event.vm_id));
   if (dispute)
     throw new PoolError('address_reserved', describeDispute(dispute), { ip: dispute.ip, network: network.id });
@@ -93,7 +118,8 @@ export function avoidingDisputes(strangers: Strangers, hosts: HostTable): Strang
 
 /** Removes the disputed addresses from a host's own addresses, because reserving them would keep a VM from registering them. */
 export function withoutDisputed(hosts: HostTable, network: Network, host: HostAddresses): HostAddresses {
-  const disputed = hostDisputesIn(hosts, network).map(({ ip }) => ip);
+  const addresses = (host.addresses ?? []).flatMap((ip) => parseAddress(ip)?.value ?? []);
+  const disputed = hostDisputesIn(hosts, network, { addresses }).map(({ ip }) => ip);
   return { name: host.name, addresses: host.addresses?.filter((ip) => !disputed.includes(ip)) };
 }
 

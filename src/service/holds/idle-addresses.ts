@@ -13,12 +13,9 @@ export function keepsDhcp(hosts: HostTable, name: string, { id }: Pick<Network, 
  * router may lease it to another device.
  */
 export function isIdle(hosts: HostTable, network: Network, { offset, attributes }: Allocation): boolean {
-  const place = { vrf: network.vrf, ip: network.ipAt(offset) };
-  const names = attributes.host === undefined ? hosts.namesServing(network.id) : placedOn(attributes);
-  return !names.some((name) => {
-    const guest = hosts.isDead(name) ? undefined : hosts.guests.get(name)?.at(place)?.guest;
-    return guest === 'booting' || guest === 'running';
-  });
+  const mayRunIt = (name: string) =>
+    attributes.host === undefined ? hosts.serves(name, network.id) : placedOn(attributes).includes(name);
+  return !hosts.namesRunning({ vrf: network.vrf, ip: network.ipAt(offset) }).some(mayRunIt);
 }
 
 /**
@@ -27,6 +24,5 @@ export function isIdle(hosts: HostTable, network: Network, { offset, attributes 
  */
 export function isLeftToRouter(hosts: HostTable, network: Network, allocation: Allocation): boolean {
   if (network.assignable.isInRanges({ first: allocation.offset, last: allocation.last })) return false;
-  const names = hosts.namesServing(network.id);
-  return names.some((name) => keepsDhcp(hosts, name, network)) && isIdle(hosts, network, allocation);
+  return hosts.isDhcpKept(network.id) && isIdle(hosts, network, allocation);
 }

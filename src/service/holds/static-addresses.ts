@@ -16,16 +16,17 @@ import type { HostTable } from '../../system/hosts/table.ts';
 
 type Holder = Pick<Allocation, 'vm_id'> & Pick<Attributes, 'linked_uuid' | 'mac' | 'hostname'>;
 
-/** @param reporters the hosts whose reports count */
+/** @param reporters the hosts whose reports count; by default, all that serve the network */
 export function staticUsesIn(
   hosts: HostTable,
   { id, vrf, origin, cidr }: Network,
   { first, last }: Span,
-  reporters = hosts.namesServing(id),
+  reporters?: readonly string[],
 ): StaticUse[] {
   if (hosts.inventories.size === 0) return [];
   const values = { first: origin + first, last: origin + last };
-  return reporters
+  const names = reporters ?? (first === last ? hosts.namesConfiguring(id, values.first) : hosts.namesServing(id));
+  return names
     .flatMap((name) => hosts.inventories.get(name)?.within(values) ?? [])
     .filter((use) => use.vrf === vrf && use.family === cidr.family);
 }
@@ -99,7 +100,7 @@ export function describeGuest({ kind, vmid, name, host }: InventoryGuest): strin
   return `${kind} ${vmid} (${name}) on ${host}`;
 }
 
-export function isSameCluster(hosts: HostTable, a: string, b: string): boolean {
+function isSameCluster(hosts: HostTable, a: string, b: string): boolean {
   const lists = (host: string, peer: string) => hosts.all.get(host)?.report.peers?.includes(peer) === true;
   return a === b || lists(a, b) || lists(b, a);
 }

@@ -4,7 +4,7 @@ import { isOfGuest } from '../../pool/owner/link.ts';
 import type { Network } from '../../pool/network/network.ts';
 import type { InventoryGuest, StaticUse } from '../../system/hosts/inventory.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
-import { describeGuest, isSameCluster, standsFor, staticUsesIn } from '../holds/static-addresses.ts';
+import { describeGuest, standsFor, staticUsesIn } from '../holds/static-addresses.ts';
 
 /** The maximum number of guest problems in a host's status. */
 const MAX_PROBLEMS = 20;
@@ -40,27 +40,22 @@ export function guestProblemOf(
   return guest.problem === undefined ? undefined : `Cannot serve ${describeGuest(guest)}. ${guest.problem}`;
 }
 
-/** As {@link guestConflictAt}, for many guests: it examines each address, and the hosts of each network, only once. */
+/** As {@link guestConflictAt}, for many guests: it examines each address only once. */
 function conflictFinder(hosts: HostTable): FindConflict {
-  const reporters = new Map<Network, string[]>();
   const conflicts = new Map<string, string | undefined>();
   return (network, offset) => {
-    if (!reporters.has(network)) reporters.set(network, latestReporters(hosts, network));
     const key = `${network.id} ${offset}`;
-    if (!conflicts.has(key)) conflicts.set(key, guestConflictAt(hosts, network, offset, reporters.get(network)));
+    if (!conflicts.has(key)) conflicts.set(key, guestConflictAt(hosts, network, offset));
     return conflicts.get(key);
   };
 }
 
 /** Names the guests that claim one address, if there are several. */
-export function guestConflictAt(
-  hosts: HostTable,
-  network: Network,
-  offset: bigint,
-  reporters = latestReporters(hosts, network),
-): string | undefined {
+export function guestConflictAt(hosts: HostTable, network: Network, offset: bigint): string | undefined {
   const span = { first: offset, last: offset };
-  const uses = staticUsesIn(hosts, network, span, reporters).filter(({ dormant }) => !dormant);
+  const uses = staticUsesIn(hosts, network, span, reportersOf(hosts, network, offset)).filter(
+    ({ dormant }) => !dormant,
+  );
   if (uses.length === 0) return undefined;
   const claimants = [...new Set(uses.map(({ guest }) => describeGuest(guest)))];
   const allocation = network.within(span);
@@ -75,11 +70,10 @@ export function guestConflictAt(
 }
 
 /** All nodes of a Proxmox cluster report the same static addresses, so only the node with the newest report counts. */
-function latestReporters(hosts: HostTable, { id }: Network): string[] {
-  const timeOf = (name: string) => hosts.all.get(name)?.report.at ?? 0;
-  const all = hosts.namesServing(id).filter((name) => hosts.all.get(name)?.report.inventory);
-  all.sort((a, b) => timeOf(b) - timeOf(a));
-  return all.filter((name) => all.find((other) => isSameCluster(hosts, name, other)) === name);
+function reportersOf(hosts: HostTable, { id, origin }: Network, offset: bigint): string[] {
+  const ranks = hosts.latestReporters(id);
+  const names = hosts.namesConfiguring(id, origin + offset).filter((name) => ranks.has(name));
+  return names.sort((a, b) => (ranks.get(a) ?? 0) - (ranks.get(b) ?? 0));
 }
 
 function describeHolder(hosts: HostTable, allocation: Allocation): string {

@@ -13,17 +13,28 @@ const MAX_OTHERS = 2;
  */
 export function otherResolversOf(hosts: HostTable, name: string, network: Network): string[] {
   const addressesOf = (host: string) => hosts.all.get(host)?.report.addresses ?? [];
-  const names = [...hosts.namesServing(network.id)].sort();
+  const names = hosts.sortedNamesServing(network.id);
   const resolvers: string[] = [];
   // Hosts may share an address, such as that of an anycast gateway.
   const isUsable = (ip: string) =>
     network.offsetOf(ip) !== undefined && !addressesOf(name).includes(ip) && !resolvers.includes(ip);
-  for (const other of [...names.filter((each) => each > name), ...names.filter((each) => each < name)]) {
-    const ip = addressesOf(other).find(isUsable);
+  const start = countUpTo(names, name);
+  for (let step = 0; step < names.length && resolvers.length < MAX_OTHERS; step++) {
+    const ip = addressesOf(names[(start + step) % names.length] ?? name).find(isUsable);
     if (ip !== undefined) resolvers.push(ip);
-    if (resolvers.length === MAX_OTHERS) break;
   }
   return resolvers;
+}
+
+/** Counts the names that do not sort after `name`, by binary search. */
+function countUpTo(sorted: readonly string[], name: string): number {
+  let [low, high] = [0, sorted.length];
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if ((sorted[middle] ?? '') <= name) low = middle + 1;
+    else high = middle;
+  }
+  return low;
 }
 
 /**

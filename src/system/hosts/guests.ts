@@ -5,7 +5,7 @@ const MAX_REFUSALS = 100;
 /** The maximum number of addresses in one snapshot event. */
 const BATCH = 200;
 
-interface Place {
+export interface GuestPlace {
   readonly vrf: string;
   readonly ip: string;
 }
@@ -17,7 +17,7 @@ export interface OtherLease {
 }
 
 /** The state of an address that an agent serves. It has no times, so the renewal of a lease does not change it. */
-export interface GuestAddressState extends Place {
+export interface GuestAddressState extends GuestPlace {
   readonly mac: string;
   /** `booting` means that the guest may not have asked for a lease yet, and `unknown` that no hypervisor has reported the VM. */
   readonly guest: 'booting' | 'running' | 'stopped' | 'unknown';
@@ -62,7 +62,7 @@ export interface GuestsReported extends SystemOrigin {
   /** The name of the host. */
   readonly name: string;
   readonly addresses?: readonly GuestAddressState[];
-  readonly gone?: readonly Place[];
+  readonly gone?: readonly GuestPlace[];
   /** The complete list of faults. If absent, they are unchanged. */
   readonly faults?: readonly ReportedDhcpFault[];
   readonly refusals?: readonly ReportedRefusal[];
@@ -87,13 +87,13 @@ export class HostGuests {
     return this.#refusals;
   }
 
-  at(place: Place): GuestAddressState | undefined {
-    return this.#addresses.get(keyOf(place));
+  at(place: GuestPlace): GuestAddressState | undefined {
+    return this.#addresses.get(guestPlaceKeyOf(place));
   }
 
   apply({ addresses = [], gone = [], faults = this.#faults, refusals = [] }: GuestsReported): void {
-    for (const place of gone) this.#addresses.delete(keyOf(place));
-    for (const address of addresses) this.#addresses.set(keyOf(address), address);
+    for (const place of gone) this.#addresses.delete(guestPlaceKeyOf(place));
+    for (const address of addresses) this.#addresses.set(guestPlaceKeyOf(address), address);
     this.#faults = faults;
     for (const refusal of refusals) {
       this.#refusals.delete(refusal.vm_id); // so that the oldest comes first
@@ -114,6 +114,6 @@ export class HostGuests {
   }
 }
 
-function keyOf({ vrf, ip }: Place): string {
+export function guestPlaceKeyOf({ vrf, ip }: GuestPlace): string {
   return `${vrf} ${ip}`;
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { machineOf, nicOf, startSite } from './site.ts';
+import { machineOf, macOf, nicOf, startSite } from './site.ts';
 
 const RECOVERY = { reason: 'recover' as const, nics: [{ ...nicOf(1), ips: ['10.9.0.2'] }] };
 
@@ -114,6 +114,28 @@ describe('a report with a disputed address', () => {
     assert.equal((await hv1.declare(1, { force: true })).awaited, 'other_hosts');
     assert.equal((await hv2.declare(3, { force: true })).awaited, 'this_host');
   });
+
+  const UUID = 'abcdef00-0000-4000-8000-000000000001';
+  const OTHER_IP = '10.9.0.6';
+  for (const [how, entered, dispute] of [
+    ['its MAC', { mac: macOf(5) }, { ip: OTHER_IP, mac: macOf(5) }],
+    ['its address under a UUID in upper case', { vm_id: UUID.toUpperCase() }, { ip: '10.9.0.5' }],
+    ['its address under a UUID in mixed case', { vm_id: UUID.replace('a', 'A') }, { ip: '10.9.0.5' }],
+    ['its address under a link', { vm_id: 'entered', linked_uuid: UUID }, { ip: '10.9.0.5' }],
+    ['an address inside its range', { end_ip: OTHER_IP }, { ip: OTHER_IP }],
+    ['its UUID in upper case', {}, { ip: OTHER_IP, vm_id: UUID.toUpperCase() }],
+  ] as const)
+    it(`involves a VM through ${how}`, async (t) => {
+      const { app, admin, hv1, hv2, done } = await start(t);
+      const { id: network } = await admin.networks.get('lan');
+      const origin = { at: app.clock.now, actor: '', request_id: '' };
+      app.pool.apply({ type: 'ip_allocated', network, ip: '10.9.0.5', vm_id: UUID, nic: '', ...entered, ...origin });
+      const addresses = [{ vm_id: 'vm3', vrf: 'default', ...dispute }];
+      await hv1.report(done);
+      await hv2.report({ disputed: { restored_at: done.recovered_from, addresses } });
+      assert.equal((await hv1.client.hosts.getVm('hv1', UUID)).awaited, 'other_hosts');
+      assert.equal((await hv1.get(1)).awaited, undefined);
+    });
 
   it('keeps the address from other VMs after its release, until the host is declared dead', async (t) => {
     const { admin, hv1 } = await disputing(t);

@@ -1,12 +1,14 @@
 import { SetMap } from '../../../collections/set-map.ts';
 import type { Steps } from '../../../collections/steps.ts';
 import { PoolError } from '../../../errors.ts';
+import type { Network } from '../../../pool/network/network.ts';
 import type { PoolEvent } from '../../../pool/events/events.ts';
 import { heldForOf } from '../../../pool/reservation/hold.ts';
 import { guestIdOf } from '../../../pool/owner/link.ts';
 import { isPoolEvent } from '../../../pool/reducer.ts';
 import type { DomainEvent } from '../../../store/reducers.ts';
 import { isExemptionEvent } from '../../../system/hosts/filter.ts';
+import type { HostEvent } from '../../../system/hosts/events.ts';
 import { isHostEvent } from '../../../system/hosts/reducer.ts';
 import { Lane, TimeSlicer } from '../../../time-slicer.ts';
 import type { FeedSubscription } from '../../core/feed.ts';
@@ -70,6 +72,8 @@ export class HostFeeds {
    * another DHCP server are included.
    */
   readonly #knownIdle = new Map<string, string>();
+  /** Identifies the state of the premises that all hosts share, as of the last time that every feed was checked. */
+  #checkedState: string | undefined;
   /** The subscription and the heartbeat timer are active only while there are feeds. */
   #subscription: FeedSubscription | undefined;
   #heartbeat: NodeJS.Timeout | undefined;
@@ -147,7 +151,7 @@ export class HostFeeds {
     for (const event of events) {
       const networks = this.#edits.affectedBy(event);
       if (networks.length > 0) yield* this.#endOutdated((premises) => premises.areInvalidatedByNetworks(networks));
-      else if (isHostEvent(event)) yield* this.#endOutdated((premises) => premises.areInvalidatedByHost(event));
+      else if (isHostEvent(event)) yield* this.#noteHost(event);
       else if (isPoolEvent(event)) this.#note(event);
       else if (isExemptionEvent(event)) this.#noteExemption(event.name);
       const { network = '' }: DomainEvent = event;
@@ -160,10 +164,24 @@ export class HostFeeds {
       for (const [reader, id] of this.#shared.watches.contested()) reader.noteVm(id);
   }
 
-  *#endOutdated(isOutdated: (premises: Premises) => boolean): Steps {
+  /** An event of a host can outdate the feeds of other hosts only after a restore, or when the cluster has been upgraded. */
+  *#noteHost(event: HostEvent): Steps {
+    const { hosts, agents } = this.#options;
+    const state = `${hosts.recoveryRevision} ${agents.hasEpochs}`;
+    const readers = state === this.#checkedState ? this.#byHost.get(event.name) : undefined;
+    const described = new Map<Network, string>();
+    this.#checkedState = state;
+    yield* this.#endOutdated((premises) => premises.areInvalidatedByHost(event, described), readers);
+  }
+
+  *#endOutdated(
+    isOutdated: (premises: Premises) => boolean,
+    readers: readonly Reader[] = [...this.#readers.keys()],
+  ): Steps {
     let count = 0;
-    for (const [reader, premises] of this.#readers) {
-      if (!isOutdated(premises)) continue;
+    for (const reader of readers) {
+      const premises = this.#readers.get(reader);
+      if (!premises || !isOutdated(premises)) continue;
       // An outdated feed normally keeps sending until it is ended below. But if one of its networks was deleted or replaced, stop it at
       // once, because it would report all names in that network as removed.
       if (premises.hasLostNetwork) reader.stop();
@@ -171,7 +189,7 @@ export class HostFeeds {
       this.#ending.add(reader);
       setTimeout(() => this.#end(reader), count++ * END_APART_MS).unref();
     }
-    yield this.#readers.size;
+    yield readers.length;
   }
 
   #hasNewRanges(id: string): boolean {

@@ -1,4 +1,5 @@
 import { isForDhcp } from '../../../pool/network/network-settings.ts';
+import type { Network } from '../../../pool/network/network.ts';
 import type { HostEvent } from '../../../system/hosts/events.ts';
 import type { Host } from '../../../system/hosts/table.ts';
 import type { Scope } from '../../core/scope.ts';
@@ -26,7 +27,7 @@ export class Premises {
     this.#local = local;
     this.#networks = host.report.networks;
     this.#awaited = local.awaited;
-    this.#disputes = this.#currentDisputes();
+    this.#disputes = this.#currentDisputes(new Map());
     this.#hasEpochs = options.agents.hasEpochs;
   }
 
@@ -45,9 +46,10 @@ export class Premises {
     return this.filters(id) && keepsDhcp(this.#options.hosts, this.#local.name, { id });
   }
 
-  areInvalidatedByHost(event: HostEvent): boolean {
+  /** @param described the disputes of each network as text, which all feeds share for one event */
+  areInvalidatedByHost(event: HostEvent, described: Map<Network, string>): boolean {
     if (this.#local.awaited !== this.#awaited || this.#options.agents.hasEpochs !== this.#hasEpochs) return true;
-    if (this.#currentDisputes() !== this.#disputes) return true;
+    if (this.#currentDisputes(described) !== this.#disputes) return true;
     if (event.name !== this.#local.name) return false;
     return event.type !== 'host_reported' || String(event.networks) !== String(this.#networks);
   }
@@ -60,10 +62,18 @@ export class Premises {
     });
   }
 
-  #currentDisputes(): string {
+  #currentDisputes(described: Map<Network, string>): string {
     const { hosts } = this.#options;
     if (!hosts.hasDisputes) return '';
-    const disputes = this.#local.served.all.flatMap((network) => hostDisputesIn(hosts, network));
-    return disputes.map(({ host, vm_id, ip }) => `${host} ${vm_id} ${ip}`).join();
+    const describe = (network: Network) => {
+      const text =
+        described.get(network) ??
+        hostDisputesIn(hosts, network)
+          .map(({ host, vm_id, ip }) => `${host} ${vm_id} ${ip},`)
+          .join('');
+      described.set(network, text);
+      return text;
+    };
+    return this.#local.served.all.map(describe).join('');
   }
 }
