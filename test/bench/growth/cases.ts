@@ -22,7 +22,7 @@ export interface CaseOptions {
 type Round = () => Promise<Figure[]>;
 export type Case = (options: CaseOptions, startSite: (vms: number) => Promise<Site>) => Promise<Round>;
 
-interface Site {
+export interface Site {
   readonly app: TestApp;
   readonly client: Client;
 }
@@ -50,16 +50,16 @@ export async function runCase(prepare: Case, options: CaseOptions, rounds: numbe
   }
 }
 
-const ipOf = (vm: number): string => `10.${1 + (vm >> 16)}.${(vm >> 8) & 255}.${vm & 255}`;
-const count = (size: number): string => formatNumber(size, 0);
+export const ipOf = (vm: number): string => `10.${1 + (vm >> 16)}.${(vm >> 8) & 255}.${vm & 255}`;
+export const count = (size: number): string => formatNumber(size, 0);
 
 /** The order of the names differs from the order of the addresses. */
-function addVm({ pool }: TestApp, vm: number): void {
+export function addVm({ pool }: TestApp, vm: number): void {
   const names = { vm_id: `vm-${vm}`, nic: '', hostname: `web-${(vm * 7919) % 100_003}` };
   pool.apply({ type: 'ip_allocated', network: 'default', ip: ipOf(vm), ...names, at: NOW, actor: '', request_id: '' });
 }
 
-async function costOf(meter: CaseOptions['meter'], work: () => unknown, repeats = 1): Promise<number> {
+export async function costOf(meter: CaseOptions['meter'], work: () => unknown, repeats = 1): Promise<number> {
   const before = meter();
   for (let done = 0; done < repeats; done++) await work();
   return (meter() - before) / repeats;
