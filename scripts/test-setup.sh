@@ -77,6 +77,7 @@ install_all() {
   # Routes with a scope need version 1.6 of the plugins.
   cached cni-current unpack_from_release forky containernetworking-plugins
   # For `npm run bench -- peers`.
+  has etcdctl || cached etcdctl unpack etcd-client
   has kea-dhcp4 perfdhcp ||
     cached kea unpack kea-dhcp4-server kea-admin kea-common liblog4cplus-2.0.5 libmariadb3 mariadb-common "${libpq[@]}"
   if [ "$(id -u)" -eq 0 ]; then

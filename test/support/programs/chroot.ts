@@ -36,6 +36,8 @@ interface ChrootOptions {
 export class Chroot {
   /** What is /tmp and the working directory inside. */
   readonly folder: string;
+  /** The ID of its first process, as seen from outside. The programs that it has spawned are children of that process. */
+  readonly pid: number;
   readonly #init: ChildProcess;
   readonly #enter: readonly string[];
 
@@ -43,6 +45,7 @@ export class Chroot {
     this.folder = folder;
     this.#init = init;
     const pid = readFileSync(`/proc/${init.pid}/task/${init.pid}/children`, 'utf8').trim();
+    this.pid = Number(pid);
     this.#enter = ['--target', pid, '--net', '--pid', '--mount', '--uts', '--', 'chroot', root, 'env', '--chdir=/tmp'];
   }
 

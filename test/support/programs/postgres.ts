@@ -98,6 +98,11 @@ export class Postgres {
     return this.#place.port;
   }
 
+  /** The folder of its programs, and the path of their libraries if they are not installed. */
+  get programs(): { readonly bin: string; readonly libraries: string | undefined } {
+    return { bin: this.#bin, libraries: this.#env.LD_LIBRARY_PATH };
+  }
+
   /** 0 while the server does not run. */
   get pid(): number {
     return this.#child?.pid ?? 0;
