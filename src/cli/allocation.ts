@@ -3,6 +3,7 @@ import type { NetworkAllocation } from '../client/client.ts';
 import { formatAddress, parseAddress } from '../net/address.ts';
 import { metadataFacts, nameFacts } from './metadata.ts';
 import type { ListLayout } from './output/table.ts';
+import { shortColumnsOf } from './short-list.ts';
 
 // How the command line shows an allocation.
 
@@ -125,11 +126,23 @@ export const SEEN_ALLOCATIONS: ListLayout<NetworkAllocation> = {
   ],
 };
 
-/** Adds a column for the hypervisor. Use it only for a terminal, because scripts rely on the column positions. */
-export function withHosts(listed: ListLayout<NetworkAllocation>): ListLayout<NetworkAllocation> {
-  const after = listed.columns.findIndex(({ name }) => name === 'hostname') + 1;
-  const column = { name: 'host', head: 'Host', rank: 8, cell: ({ host }: NetworkAllocation) => host ?? '' };
-  return { ...listed, columns: listed.columns.toSpliced(after, 0, column) };
+/** Adds the short table that `list` shows in a terminal. The columns of `--seen` stay in it, because the user has asked for them. */
+export function withShortTable(listed: ListLayout<NetworkAllocation>): ListLayout<NetworkAllocation> {
+  const short = shortColumnsOf<NetworkAllocation>({
+    name: ({ hostname, vm_id }) => hostname || (vm_id ?? ''),
+    addresses: (allocation) => [formatSpan(allocation)],
+    vrfs: ({ vrf }) => [vrf],
+    host: ({ host }) => host,
+    state: ({ status, last_seen, migrating_to }) => {
+      if (status !== 'allocated') return status;
+      if (last_seen?.conflict_with !== undefined) return 'conflict';
+      return migrating_to === undefined ? status : 'migrating';
+    },
+    since: ({ allocated_at }) => allocated_at,
+  });
+  const seen = listed.columns.filter((column) => !ALLOCATIONS.columns.includes(column));
+  const others = ALLOCATIONS.columns.filter(({ name }) => !['ip', 'hostname', 'vrf', 'status'].includes(name));
+  return { ...listed, terminal: { usual: [...short, ...seen], others } };
 }
 
 /** Shortens a time to the form `2026-01-31T12:00Z`. The result has no space, so awk sees one field. */

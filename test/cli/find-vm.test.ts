@@ -110,7 +110,7 @@ describe('ippool list -o wide', () => {
   it('shows the hypervisor on a terminal, and keeps the columns of a pipe', async () => {
     await declare('id-5', 'git');
     const { stdout } = await ippool(['list', '-o', 'wide', '--server', server.url], { columns: 80 });
-    assert.match(stdout, /git +hv1 /);
+    assert.match(stdout, /git +\S+ +hv1 /);
     assert.doesNotMatch(await output('list', '-o', 'wide'), /hv1/);
   });
 });

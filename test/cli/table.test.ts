@@ -45,6 +45,16 @@ describe('fit', () => {
     assert.deepEqual(found, [7, 6, 1]);
   });
 
+  it('shares the room among the columns that stay shortened', () => {
+    const shrinking = [{ rank: 1, shrinksTo: 3 }, { rank: 2, shrinksTo: 3 }]; // prettier-ignore
+    const cells = [['', ''], ['x'.repeat(40), 'y'.repeat(30)]]; // prettier-ignore
+    assert.deepEqual(fit(shrinking, cells, 22).map(({ width }) => width), [10, 10]); // prettier-ignore
+  });
+
+  it('gives each column its own width if the line has no limit', () => {
+    assert.deepEqual(widths(Infinity).at(-1), [2, 18]);
+  });
+
   it('drops the last of several columns with one rank, and never all of them', () => {
     const equal = [{ rank: 1 }, { rank: 1 }, { rank: 1 }];
     const found = fit(equal, [['', '', ''], ['123456', '123456', '123456']], 14); // prettier-ignore

@@ -162,6 +162,9 @@ export type Vm = Static<typeof Vm>;
 
 export const ListedVm = Type.Object({
   ...Vm.properties,
+  allocated_at: Type.Optional(
+    Type.String({ format: 'date-time', description: 'when the VM got the oldest of its addresses' }),
+  ),
   seen_at: Type.Optional(
     Type.String({ format: 'date-time', description: 'when an agent last saw the guest; updated about once an hour' }),
   ),

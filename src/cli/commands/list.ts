@@ -1,8 +1,8 @@
-import { ALLOCATIONS, SEEN_ALLOCATIONS, withHosts } from '../allocation.ts';
+import { ALLOCATIONS, SEEN_ALLOCATIONS, withShortTable } from '../allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { vmFilterOf } from '../find-vm.ts';
 import { selectedHostOf } from '../host-flag.ts';
-import { viewFlags } from '../output/view.ts';
+import { sortColumnsOf, viewFlags } from '../output/view.ts';
 
 const STATUSES = ['allocated', 'released', 'expired', 'all'] as const;
 
@@ -26,7 +26,7 @@ export const list: Command = {
     { name: 'label', kind: 'text', help: 'Only with this label: its key, or its key and value, such as team=web' },
     { name: 'status', kind: 'text', choices: STATUSES, help: `Only with this status: ${STATUSES.join(', ')}` },
     { name: 'seen', kind: 'switch', help: 'Also show when and with which MAC agents last saw each address' },
-    ...viewFlags(SEEN_ALLOCATIONS.columns),
+    ...viewFlags(sortColumnsOf(withShortTable(SEEN_ALLOCATIONS))),
   ],
   flagGroups: { 'More filters': ['vrf', 'vm-prefix', 'cidr', 'hostname', 'mac', 'label', 'status'] },
   examples: ['list -n default', 'list --tag web --sort expires_at --limit 10', 'list --host hv7 -o name'],
@@ -49,11 +49,8 @@ export const list: Command = {
       vm_id: await vmFilterOf(context),
     };
     const showsSeen = input.on('seen') || ['last_seen', 'seen_mac'].includes(input.text('sort') ?? '');
-    const listed = showsSeen ? SEEN_ALLOCATIONS : ALLOCATIONS;
-    await out.list(
-      (await client()).allocations.list(filter),
-      out.isTable && out.stdout.isTTY === true ? withHosts(listed) : listed,
-    );
+    const listed = withShortTable(showsSeen ? SEEN_ALLOCATIONS : ALLOCATIONS);
+    await out.list((await client()).allocations.list(filter), listed);
     return 0;
   },
 };

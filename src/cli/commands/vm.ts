@@ -1,39 +1,21 @@
 import { CONFIG_FORMATS } from '../../api/config-formats.ts';
-import type { DeclaredVm, Vm } from '../../client/client.ts';
-import { VM_WIDTH } from '../allocation.ts';
+import type { DeclaredVm } from '../../client/client.ts';
 import { type Command, type Context, NETWORK_FLAG } from '../command.ts';
 import { exitCodeOf } from '../exit.ts';
 import { formerVmIdOf, shownVmIdOf, vmIdOf } from '../find-vm.ts';
 import { NAME_FLAGS, readNameFlags } from '../metadata.ts';
 import { nicsOf } from '../nic-flags.ts';
-import type { ListLayout } from '../output/table.ts';
-import { viewFlags } from '../output/view.ts';
+import { sortColumnsOf, viewFlags } from '../output/view.ts';
 import type { Flag } from '../parse/flag.ts';
 import { defined, flagError, type Input, missingInputError } from '../parse/input.ts';
 import { IGNORE_FLAG, removeEach } from '../remove.ts';
 import { writeSeed } from '../seed.ts';
 import { describeMove, releasesOf, vmFactsOf, vmTitleOf } from '../vm-facts.ts';
+import { printVms, vmLayoutOf } from '../vm-list.ts';
 
 const VRF_FLAG: Flag = { name: 'vrf', kind: 'text', help: 'Only the addresses in this VRF' };
 const DRY_RUN_FLAG: Flag = { name: 'dry-run', kind: 'switch', help: 'Show the result without changing anything' };
 const FAMILIES = { '4': 4, '6': 6 } as const;
-
-const VMS: ListLayout<Vm> = {
-  none: 'No VMs found.',
-  nameOf: ({ vm_id }) => vm_id,
-  columns: [
-    { name: 'vm_id', head: 'VM', rank: 1, shrinksTo: VM_WIDTH, cell: ({ vm_id }) => vm_id },
-    { name: 'hostname', head: 'Hostname', rank: 3, shrinksTo: 16, cell: ({ hostname }) => hostname ?? '' },
-    { name: 'host', head: 'Host', rank: 4, cell: ({ host }) => host ?? '' },
-    {
-      name: 'addresses',
-      head: 'Addresses',
-      rank: 2,
-      shrinksTo: 15,
-      cell: ({ nics }) => nics.flatMap(({ addresses }) => addresses.map(({ ip }) => ip)).join(','),
-    },
-  ],
-};
 
 const vmSet: Command = {
   words: 'vm set',
@@ -213,13 +195,15 @@ const vmList: Command = {
     { name: 'host', kind: 'text', help: 'Only VMs on this hypervisor' },
     { name: 'hostname', kind: 'text', help: 'Only VMs with this host name' },
     VRF_FLAG,
-    ...viewFlags(VMS.columns),
+    ...viewFlags(sortColumnsOf(vmLayoutOf([]))),
   ],
   examples: ['vm list --host hv1'],
   missingFolder: 'empty',
-  run: async ({ input, out, client }) => {
-    const [network, host, hostname, vrf] = ['network', 'host', 'hostname', 'vrf'].map((name) => input.text(name));
-    await out.list((await client()).vms.list({ network, host, hostname, vrf }), VMS);
+  run: async (context) => {
+    const [network, host, hostname, vrf] = ['network', 'host', 'hostname', 'vrf'].map((name) =>
+      context.input.text(name),
+    );
+    await printVms(context, { network, host, hostname, vrf });
     return 0;
   },
 };

@@ -8,7 +8,7 @@ import { once } from 'node:events';
 import type { Writable } from 'node:stream';
 import { oneLine, printable } from './printable.ts';
 import type { ListLayout } from './table.ts';
-import type { ListView } from './view.ts';
+import { type ListView, sortColumnsOf } from './view.ts';
 
 /** A stream to print to. A terminal also has a size. */
 export interface OutputStream extends Writable {
@@ -100,7 +100,7 @@ export class Output {
     const items = await this.#select(all, listed);
     switch (this.#view.format) {
       case 'json':
-        return this.#jsonLines(items);
+        return this.#jsonLines(items, listed);
       case 'name':
         for await (const item of items) await this.line(listed.nameOf(item));
         return;
@@ -120,23 +120,24 @@ export class Output {
     const { printTable } = await import('./print-table.ts');
     return printTable(this.stdout, (text) => this.line(text), items, listed, {
       isWide: this.#view.format === 'wide',
+      sort: this.#view.sort,
       measured,
     });
   }
 
-  async #select<T>(items: Items<T>, { columns }: ListLayout<T>): Promise<Items<T>> {
+  async #select<T>(items: Items<T>, listed: ListLayout<T>): Promise<Items<T>> {
     const { sort, isReverse = false, limit = Infinity } = this.#view;
     if (sort === undefined && !isReverse) return limit === Infinity ? items : firstOf(items, limit);
-    const column = columns.find(({ name }) => name === sort);
+    const column = sortColumnsOf(listed).find(({ name }) => name === sort);
     const { sorted } = await import('./sort.ts');
     return sorted(items, column ? (column.exact ?? column.cell) : undefined, { isReverse, limit });
   }
 
   /** Prints a JSON array with one item per line. */
-  async #jsonLines(items: Items<unknown>): Promise<void> {
+  async #jsonLines<T>(items: Items<T>, { jsonOf }: ListLayout<T>): Promise<void> {
     let separator = '[\n';
     for await (const item of items) {
-      await this.write(`${separator}${JSON.stringify(item)}`);
+      await this.write(`${separator}${JSON.stringify(jsonOf ? jsonOf(item) : item)}`);
       separator = ',\n';
     }
     await this.write(separator === ',\n' ? '\n]\n' : '[]\n');

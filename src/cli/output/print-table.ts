@@ -1,8 +1,8 @@
 import colors from 'picocolors';
 import { printable } from './printable.ts';
-import { cellOf, type Color, fit, layOutColumns, type ListLayout, type OutputColumn } from './table.ts';
+import { blankColumnsIn, cellOf, fit, layOutColumns, type ListLayout, type OutputColumn, widthOf } from './table.ts';
 
-/** The number of rows that determine the column widths. A wider cell in a later row is shortened in a terminal, and overflows in a pipe. */
+/** The number of rows that determine the column widths. A wider cell in a later row overflows in a pipe. */
 const MEASURED = 1000;
 /** The width to assume if a terminal does not report its own. */
 const DEFAULT_WIDTH = 80;
@@ -13,6 +13,19 @@ interface Terminal {
   readonly columns?: number | undefined;
 }
 
+interface TableOptions {
+  readonly isWide: boolean;
+  /** The name of the column that the items are sorted by. */
+  readonly sort?: string | undefined;
+  readonly measured?: number | undefined;
+}
+
+/** Formats the lines of a table, once its first items have been measured. */
+interface Formatter<T> {
+  readonly head: () => string;
+  readonly linesOf: (item: T) => string[];
+}
+
 /**
  * Prints a table. A terminal gets the columns that fit, with a bold header and colors. A pipe gets all columns at their full width, with
  * `-` for an empty cell. With `isWide`, a terminal also gets the full widths.
@@ -21,42 +34,90 @@ export async function printTable<T>(
   { isTTY = false, columns: available = DEFAULT_WIDTH }: Terminal,
   print: (line: string) => Promise<void>,
   items: AsyncIterable<T> | Iterable<T>,
-  { columns, none }: ListLayout<T>,
-  { isWide, measured: count = MEASURED }: { readonly isWide: boolean; readonly measured?: number | undefined },
+  listed: ListLayout<T>,
+  options: TableOptions,
 ): Promise<void> {
-  const cellsOf = (item: T) =>
-    columns.map(({ cell, readable = cell }) => printable(isTTY ? readable(item) : cell(item) || '-'));
+  const { isWide, measured = MEASURED } = options;
   const iterator = toAsync(items);
   const first: T[] = [];
   for (let next = await iterator.next(); next.done !== true; next = await iterator.next()) {
     first.push(next.value);
-    if (first.length >= count) break;
+    if (first.length >= measured) break;
   }
-  if (first.length === 0) return print(none);
+  if (first.length === 0) return print(listed.none);
+  const { head, linesOf } = isTTY
+    ? forTerminal(terminalColumnsOf(listed, options), first, isWide ? Infinity : available || DEFAULT_WIDTH)
+    : forPipe(listed.columns, first);
+  await print(head());
+  for (const item of first) for (const line of linesOf(item)) await print(line);
+  for await (const item of iterator) for (const line of linesOf(item)) await print(line);
+}
+
+function terminalColumnsOf<T>(
+  { columns, terminal }: ListLayout<T>,
+  { isWide, sort }: TableOptions,
+): readonly OutputColumn<T>[] {
+  if (!terminal) return columns;
+  const { usual, others } = terminal;
+  if (isWide) return [...usual, ...others];
+  // The column that the user sorts by gets a low rank, so that a narrow terminal drops other columns first.
+  return [...usual, ...others.filter(({ name }) => name === sort).map((column) => ({ ...column, rank: 2 }))];
+}
+
+function forPipe<T>(columns: readonly OutputColumn<T>[], first: readonly T[]): Formatter<T> {
+  const cellsOf = (item: T) => columns.map(({ cell }) => printable(cell(item) || '-'));
   const heads = columns.map(({ head }) => head);
-  const measured = [heads, ...first.map(cellsOf)];
-  const fitted = isTTY
-    ? fit(columns, measured, isWide ? Infinity : available || DEFAULT_WIDTH)
-    : layOutColumns(measured);
-  const color = colors.createColors(isTTY && colors.isColorSupported);
-  const line = (cells: readonly string[], paint: (text: string, column: OutputColumn<T> | undefined) => string) =>
+  const fitted = layOutColumns([heads, ...first.map(cellsOf)]);
+  const line = (cells: readonly string[]) =>
     fitted
-      .map(({ at, width }, place) => {
-        const isRight = columns[at]?.right === true;
+      .map(({ at, width }) => (columns[at]?.right ? cells[at]?.padStart(width) : cells[at]?.padEnd(width)) ?? '')
+      .map((text, at) => (at === fitted.length - 1 ? text.trimEnd() : text))
+      .join('  ');
+  return { head: () => line(heads), linesOf: (item) => [line(cellsOf(item))] };
+}
+
+function forTerminal<T>(columns: readonly OutputColumn<T>[], first: readonly T[], available: number): Formatter<T> {
+  const color = colors.createColors(colors.isColorSupported);
+  const rowsOf = (item: T) => {
+    const cells = columns.map(({ cell, readable = cell, lines }) => lines?.(item) ?? [readable(item)]);
+    const length = Math.max(...cells.map((each) => each.length));
+    return Array.from({ length }, (_, row) => cells.map((each) => printable(each[row] ?? '')));
+  };
+  const heads = columns.map(({ head }) => head);
+  const measured = [heads, ...first.flatMap(rowsOf)];
+  let fitted = fit(columns, measured, available);
+  let blank = blankColumnsIn(measured);
+  const mayCut = (at: number) => available < Infinity && columns[at]?.shrinksTo !== undefined;
+  const line = (cells: readonly string[], paint: (text: string, at: number) => string) =>
+    fitted
+      .slice(0, fitted.findLastIndex(({ at }) => cells[at] !== '') + 1)
+      .map(({ at, width }, place, shown) => {
         const text = cells[at] ?? '';
-        // The padding of the last column is trimmed below, to avoid trailing spaces.
-        const padded = isTTY ? cellOf(text, width, isRight) : isRight ? text.padStart(width) : text.padEnd(width);
-        return paint(place === fitted.length - 1 ? padded.trimEnd() : padded, columns[at]);
+        // A value that must stay whole wraps if it is wider than the terminal.
+        const padded = cellOf(text, mayCut(at) ? width : Math.max(width, widthOf(text)), columns[at]?.right === true);
+        return paint(place === shown.length - 1 ? padded.trimEnd() : padded, at);
       })
       .join('  ');
-  const row = (item: T) =>
-    line(cellsOf(item), (text, column) => {
-      const painted: Color | undefined = column?.color?.(item);
-      return painted === undefined ? text : color[painted](text);
-    });
-  await print(line(heads, (text) => color.bold(text)));
-  for (const item of first) await print(row(item));
-  for (let next = await iterator.next(); next.done !== true; next = await iterator.next()) await print(row(next.value));
+  const head = () => line(heads, (text) => color.bold(text));
+  // A later row may need another column, or a wider one, as an IPv6 address does after a thousand IPv4 addresses.
+  const needsRoom = (cells: readonly string[]) =>
+    blank.some((at) => cells[at] !== '') ||
+    fitted.some(({ at, width }) => !mayCut(at) && width < Math.min(widthOf(cells[at] ?? ''), available));
+  const linesOf = (item: T) => {
+    const rows = rowsOf(item);
+    const before = fitted;
+    if (rows.some(needsRoom)) {
+      measured.push(...rows);
+      [fitted, blank] = [fit(columns, measured, available), blankColumnsIn(measured)];
+    }
+    const hasSameColumns = fitted.length === before.length && fitted.every(({ at }, place) => at === before[place]?.at);
+    const paint = (text: string, at: number) => {
+      const name = columns[at]?.color?.(item);
+      return name === undefined ? text : color[name](text);
+    };
+    return [...(hasSameColumns ? [] : [head()]), ...rows.map((cells) => line(cells, paint))];
+  };
+  return { head, linesOf };
 }
 
 async function* toAsync<T>(items: AsyncIterable<T> | Iterable<T>): AsyncGenerator<T, void> {

@@ -7,12 +7,14 @@ export interface OutputColumn<T> {
   readonly cell: (item: T) => string;
   /** Replaces `cell` in a terminal, if people need other words than scripts. */
   readonly readable?: (item: T) => string;
+  /** Replaces `cell` in a terminal, if a cell may take several lines. */
+  readonly lines?: (item: T) => readonly string[];
   /** Returns the full value for CSV and --sort, if `cell` shortens it. */
   readonly exact?: (item: T) => string;
   readonly right?: true;
   /**
    * The width to which a narrow terminal may shorten the cells; see also {@link BESIDE_ONE}. Omit it for values that people copy: the
-   * column is then not narrowed to make room for others.
+   * column is then not narrowed to make room for others, and its cells are never cut.
    */
   readonly shrinksTo?: number;
   /** A narrow terminal drops the column with the highest number first. */
@@ -23,8 +25,15 @@ export interface OutputColumn<T> {
 /** How a list of items is printed. */
 export interface ListLayout<T> {
   readonly columns: readonly OutputColumn<T>[];
+  /**
+   * Replaces `columns` in a terminal's table, because scripts rely on those. The table has the `usual` columns and the one that it is sorted
+   * by, and `-o wide` adds all the `others`.
+   */
+  readonly terminal?: { readonly usual: readonly OutputColumn<T>[]; readonly others: readonly OutputColumn<T>[] };
   /** Returns the name that `-o name` prints, such as an ID to pass to another command. */
   readonly nameOf: (item: T) => string;
+  /** Returns the value that JSON shows, if it is not the item itself. */
+  readonly jsonOf?: (item: T) => unknown;
   /** Printed instead of a table without rows. */
   readonly none: string;
 }
@@ -55,8 +64,8 @@ export function fit(
   available: number,
 ): readonly Fitted[] {
   const natural = columns.map((_, at) => Math.max(...rows.map((row) => widthOf(row[at] ?? ''))));
-  // Drop the columns that are empty in every row.
-  let kept = columns.flatMap((column, at) => (rows.slice(1).some((row) => row[at] !== '') ? [{ ...column, at }] : []));
+  const blank = blankColumnsIn(rows);
+  let kept = columns.flatMap((column, at) => (blank.includes(at) ? [] : [{ ...column, at }]));
   const least = ({ at, shrinksTo = Infinity }: (typeof kept)[number]) =>
     Math.min(natural[at] ?? 0, shrinksTo, kept.length === 2 && shrinksTo < Infinity ? BESIDE_ONE : Infinity);
   const sum = (widths: readonly number[]) => widths.reduce((total, width) => total + width + GAP, -GAP);
@@ -65,20 +74,25 @@ export function fit(
     const dropped = kept.findLast(({ rank }) => rank === highest); // drop only one, even if several have this rank
     kept = kept.filter((column) => column !== dropped);
   }
-  // Give the spare width to the shortened columns, beginning with those that need the least, so that many are shown in full. Free text in
-  // the last column gets all that remains, because later rows may have longer text.
+  // Give the spare width to the shortened columns, beginning with those that need the least, so that many are shown in full. Those that
+  // stay shortened share the rest. Free text in the last column gets all that remains, because later rows may have longer text.
   let spare = Math.max(0, available - sum(kept.map(least)));
   const widths = new Map<number, number>();
   const needOf = (column: (typeof kept)[number]) => (natural[column.at] ?? 0) - least(column);
   for (const column of [...kept].sort((a, b) => needOf(a) - needOf(b))) {
-    const extra = Math.min(spare, needOf(column));
+    const extra = needOf(column) <= spare ? needOf(column) : Math.floor(spare / (kept.length - widths.size));
     spare -= extra;
     widths.set(column.at, least(column) + extra);
   }
   return kept.map(({ at, shrinksTo }, place) => {
-    const rest = place === kept.length - 1 && shrinksTo !== undefined ? spare : 0;
+    const rest = place === kept.length - 1 && shrinksTo !== undefined && spare < Infinity ? spare : 0;
     return { at, width: Math.min((widths.get(at) ?? 0) + rest, available) };
   });
+}
+
+/** Returns the indexes of the columns that are empty in every row below the header. A terminal does not show them. */
+export function blankColumnsIn([heads = [], ...rows]: readonly (readonly string[])[]): number[] {
+  return heads.flatMap((_, at) => (rows.every((row) => row[at] === '') ? [at] : []));
 }
 
 /** Columns as wide as their cells, for a pipe. */
@@ -97,7 +111,7 @@ export function cellOf(text: string, width: number, isRight: boolean): string {
 
 const WHOLE = { index: 0, truncated: false } as const;
 
-function widthOf(text: string): number {
+export function widthOf(text: string): number {
   return isAscii(text) ? text.length : measure(text).width;
 }
 

@@ -1,6 +1,6 @@
 import type { Flag } from '../parse/flag.ts';
 import { type Input } from '../parse/input.ts';
-import type { OutputColumn } from './table.ts';
+import type { ListLayout, OutputColumn } from './table.ts';
 
 const FORMATS = ['table', 'wide', 'json', 'csv', 'name'] as const;
 export type OutputFormat = (typeof FORMATS)[number];
@@ -13,6 +13,12 @@ export interface ListView {
   readonly isReverse?: boolean;
   /** The maximum number of rows, or `Infinity` for all. */
   readonly limit?: number;
+}
+
+/** Returns the columns that a list can be sorted by, in any format. */
+export function sortColumnsOf<T>({ columns, terminal }: ListLayout<T>): OutputColumn<T>[] {
+  const added = terminal?.usual.filter(({ name }) => !columns.some((column) => column.name === name)) ?? [];
+  return [...columns, ...added];
 }
 
 /** The flags of a command that prints a list with these columns. */

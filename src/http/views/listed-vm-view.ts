@@ -2,11 +2,13 @@ import type { ListedVm, Vm as VmResponse } from '../../api/schemas/vms.ts';
 import type { Sightings } from '../../service/cloud/sightings/sightings.ts';
 import type { Vm } from '../../service/vms/vm.ts';
 
-/** What agents and lists of live VMs have reported about a VM. */
+/** Returns the fields that only the list has: a VM's age, and what agents and lists of live VMs have reported about it. */
 export function viewObserved(sightings: Sightings, { nics }: Vm): Omit<ListedVm, keyof VmResponse> {
   const observed: Omit<ListedVm, keyof VmResponse> = {};
   let seenAt = 0;
+  let allocatedAt = Infinity;
   for (const { network, allocation } of nics.flatMap(({ addresses }) => addresses)) {
+    allocatedAt = Math.min(allocatedAt, allocation.allocated_at);
     if (allocation.attributes.missing_since !== undefined) observed.missing = true;
     const last = sightings.last(network, allocation.offset);
     if (!last) continue;
@@ -14,6 +16,7 @@ export function viewObserved(sightings: Sightings, { nics }: Vm): Omit<ListedVm,
     const rival = sightings.conflictAt(network, allocation.offset);
     if (rival !== undefined) observed.conflict_with = rival;
   }
+  if (allocatedAt < Infinity) observed.allocated_at = new Date(allocatedAt).toISOString();
   if (seenAt > 0) observed.seen_at = new Date(seenAt).toISOString();
   return observed;
 }
