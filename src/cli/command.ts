@@ -67,6 +67,7 @@ export const CONNECTION_FLAGS: readonly Flag[] = [
   },
   {
     name: 'db',
+    alias: 'data',
     kind: 'text',
     completes: 'folder',
     help: 'Work directly on this data folder, while no server uses it (IPAM_DB_PATH)',

@@ -46,7 +46,10 @@ export const address: Command = {
     const vrf = input.text('vrf');
     const network = input.text('network') ?? (await networkOf(service, ip, vrf));
     const report = await service.networks.address(network, ip, { vrf });
-    await out.value(report, `${report.ip} is ${report.state}`, factsAbout(report));
+    // The API calls a retired address excluded, and scripts rely on that word.
+    const state =
+      out.stdout.isTTY === true && !out.isJson && (await isRetired(service, report)) ? 'retired' : report.state;
+    await out.value(report, `${report.ip} is ${state}`, factsAbout(report));
     return 0;
   },
 };
@@ -60,6 +63,13 @@ async function networkOf(service: Service, ip: string, vrf: string | undefined):
   if (another) throw missingInputError('the VRF', `address ${ip} --vrf ${another.vrf}`);
   if (network) return network.id;
   throw new PoolError('usage', `${ip} is not in any network: see ippool network list`, { field: 'ip' });
+}
+
+async function isRetired(service: Service, { network_id, vrf, ip, state }: AddressReport): Promise<boolean> {
+  if (state !== 'excluded') return false;
+  // An older service lacks this route, and has no retired addresses either.
+  const found = await service.networks.addresses(network_id, { vrf, q: ip, limit: 1 }).catch(() => undefined);
+  return found?.rows[0]?.exclusion === 'retired';
 }
 
 function factsAbout({

@@ -1,17 +1,26 @@
 import type { StateSummary } from '../../migration/checksum.ts';
 import { plural } from '../../plural.ts';
+import type { Output } from './output.ts';
+
+/** The number of hexadecimal digits of a checksum that a terminal shows. */
+const DIGITS = 12;
 
 /** Formats the counts and checksums of a store. Two stores that print the same lines have the same content. */
-export function summaryFactsOf(summary: StateSummary): (readonly [string, string])[] {
-  const { networks, reservations, allocations, remembered: cooling, allocationsSum, othersSum, ...others } = summary;
-  const addresses = plural(cooling, 'cooling address', 'cooling addresses');
-  return [
-    ['Networks', `${networks}, with ${plural(reservations, 'reservation')} and ${addresses}`],
+export function summaryFactsOf(summary: StateSummary, { stdout }: Output): (readonly [string, string])[] {
+  const { networks, reservations, allocations, remembered, allocationsSum, othersSum, ...others } = summary;
+  const countsOf = (released: string) => [
+    [
+      'Networks',
+      `${networks}, with ${plural(reservations, 'reservation')} and ${plural(remembered, `${released} address`, `${released} addresses`)}`,
+    ] as const,
     ...Object.entries(others).map(([kind, count]) => [titleOf(kind), String(count)] as const),
-    ['Checksum', othersSum],
-    ['Allocations', String(allocations)],
-    ['Checksum', allocationsSum],
   ];
+  const allocated = ['Allocations', String(allocations)] as const;
+  // Scripts rely on the words and the order of these lines.
+  if (stdout.isTTY !== true)
+    return [...countsOf('cooling'), ['Checksum', othersSum], allocated, ['Checksum', allocationsSum]];
+  const sums = `${allocationsSum.slice(0, DIGITS)} (allocations), ${othersSum.slice(0, DIGITS)} (everything else)`;
+  return [...countsOf('cooling or sticky'), allocated, ['Checksums', sums]];
 }
 
 const titleOf = (kind: string) => `${kind.slice(0, 1).toUpperCase()}${kind.slice(1)}`;

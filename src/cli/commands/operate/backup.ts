@@ -102,7 +102,7 @@ async function writeSeries(context: Context, folder: string, every?: number, kee
 async function print({ out }: Context, file: string, { head, counts, size, summary }: WrittenBackup): Promise<void> {
   const { position, created } = head;
   await out.value({ file, size, created, position, history: counts.history, ...summary }, `Backed up to ${file}`, [
-    ...summaryFactsOf(summary),
+    ...summaryFactsOf(summary, out),
     ['History', `${counts.history} changes, up to position ${Number(position)}`],
     ['Size', sizeText(size)],
   ]);

@@ -48,7 +48,7 @@ export const migrate: Command = {
     await out.value(
       summary,
       `Moved from ${databaseNameOf(from)} to ${databaseNameOf(to)}. Both have the same content`,
-      summaryFactsOf(summary),
+      summaryFactsOf(summary, out),
     );
     return 0;
   },

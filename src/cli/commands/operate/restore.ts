@@ -11,7 +11,13 @@ export const restore: Command = {
   operandCompletes: 'file',
   help: 'Restore a backup, or the newest one in a folder, to a data folder, etcd, or PostgreSQL',
   flags: [
-    { name: 'db', kind: 'text', completes: 'folder', help: 'New data folder to restore to' },
+    {
+      name: 'db',
+      alias: 'data',
+      kind: 'text',
+      completes: 'folder',
+      help: 'New data folder to restore to; also --data',
+    },
     { name: 'etcd', kind: 'list', help: 'Endpoints of the etcd to restore to; it must hold no ippool data' },
     {
       name: 'postgres',
@@ -46,7 +52,7 @@ export const restore: Command = {
       'postgres-schema',
     ],
   },
-  examples: ['restore ippool.backup.gz --db ippool-data', 'restore ippool.backup.gz --dry-run'],
+  examples: ['restore ippool.backup.gz --db restored-data', 'restore ippool.backup.gz --dry-run'],
   isLocal: true,
   run: async (context) => {
     const { input, out } = context;
@@ -91,7 +97,7 @@ export const restore: Command = {
       const title = place && !isDry ? `Restored ${file} to ${databaseNameOf(place)}` : `${file} is sound`;
       await out.value({ file, created, position, application, history: counts.history, ...summary }, title, [
         ['Created', `${created} by ippool ${application}`],
-        ...summaryFactsOf(summary),
+        ...summaryFactsOf(summary, out),
         ['History', `${counts.history} changes`],
       ]);
       if (place && !isDry && !out.isJson) {
