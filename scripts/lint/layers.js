@@ -182,7 +182,10 @@ export const LAYERS = {
     node: true,
   },
   // Only nodes-file.ts, which browsers never load, writes a file.
-  'client/': { imports: ['api/', 'retry.ts', 'process/replace-file.ts'], node: true },
+  'client/': {
+    imports: ['api/', 'net/host-name.ts', 'retry.ts', 'shell-quote.ts', 'process/replace-file.ts'],
+    node: true,
+  },
   'agent/': {
     imports: [
       ...['net/', 'errors.ts', 'retry.ts', 'api/', 'client/', 'dnsmasq/', 'guest/', 'process/', 'pool/owner/uuid.ts'],

@@ -1,5 +1,7 @@
 import { describeDifference, hostDifferencesOf } from '../api/host-settings.ts';
-import { NEARLY_FULL, roundPercent } from '../api/percent.ts';
+import { roundPercent } from '../api/percent.ts';
+import { describeSurvival, SINGLE_SERVER, survivalOf } from '../api/survival.ts';
+import { attentionOf, findStrandedVms, withoutConflicts } from '../client/attention.ts';
 import {
   ApiError,
   type Client,
@@ -8,9 +10,7 @@ import {
   type Host,
   type Summary,
 } from '../client/client.ts';
-import { hostMeantBy } from '../net/host-name.ts';
 import { plural } from '../plural.ts';
-import { shellWord } from '../shell-quote.ts';
 import { DAY_SECONDS, HOUR_SECONDS } from '../time-units.ts';
 import { AdvisedNames } from './advised-names.ts';
 import type { Context } from './command.ts';
@@ -19,21 +19,9 @@ import { EXIT_TRY_AGAIN } from './exit.ts';
 import { wrap } from './help/wrap.ts';
 import { readableCount, shortCount } from './output/count.ts';
 import { printable } from './output/printable.ts';
-import { describeSurvival, SINGLE_SERVER, survivalOf } from './survival.ts';
-
-/** Something that an operator should look at. */
-interface Attention {
-  /** A stable identifier of the problem, for scripts. */
-  readonly kind: string;
-  readonly problem: string;
-  /** The command that shows more. */
-  readonly command: string;
-}
 
 type Health = Pick<HealthReport, 'status' | 'reason'> & Partial<HealthReport>;
 type Fact = readonly [name: string, text: string | undefined];
-
-const FULLEST = 'ippool stats --sort utilization_percent --reverse';
 
 /**
  * Prints the state of the service. Items that need attention do not change the exit code: a service with a full network is ready.
@@ -53,20 +41,9 @@ export async function showStatus({ input, out, env, client }: Context): Promise<
   const ready = health.status === 'healthy';
   const hosts = summary && db === undefined ? await hostsOf(service) : [];
   const isForPeople = out.stdout.isTTY === true && !out.isJson;
+  const stranded = await findStrandedVms(service, hosts, () => hostsWithoutAgent(service));
   const attention = summary
-    ? [
-        ...replacedAttention(health),
-        ...conflictAttention(summary),
-        ...clusterAttention(summary),
-        ...refusedHostAttention(summary, hosts),
-        ...hostAttention(hosts),
-        ...hosts.flatMap(leaseAttention),
-        ...hosts.flatMap(filterAttention),
-        ...guestAttention(hosts),
-        ...(await deadHostAttention(service, hosts)),
-        ...(await unknownHostAttention(service, hosts)),
-        ...networkAttention(isForPeople ? withoutConflicts(summary) : summary),
-      ]
+    ? attentionOf({ health, summary: isForPeople ? withoutConflicts(summary) : summary, hosts, stranded })
     : [];
   const place = db === undefined ? { server: service.server } : { folder: db };
   // The settings of hosts may differ on purpose, so differences are shown but not listed under "Needs attention".
@@ -81,7 +58,7 @@ export async function showStatus({ input, out, env, client }: Context): Promise<
     ...health,
     ...(survival && { survives_node_loss: survival.survives }),
     summary: summary ?? null,
-    attention,
+    attention: attention.map(({ kind, problem, command }) => ({ kind, problem, command })),
     host_differences,
   };
   const state = ready ? 'ready' : `not ready (${health.reason ?? health.status})`;
@@ -130,40 +107,6 @@ async function hostsOf(client: Client): Promise<Host[]> {
     if (error instanceof ApiError && (error.code === 'forbidden' || error.code === 'route_not_found')) return [];
     throw error;
   }
-}
-
-async function deadHostAttention({ vms }: Client, hosts: readonly Host[]): Promise<Attention[]> {
-  const found: Attention[] = [];
-  for (const { name, status } of hosts) {
-    if (status !== 'dead' || (await vms.page({ host: name }, { limit: 1 })).rows.length === 0) continue;
-    const command = `ippool vm move --from ${shellWord(name)} --to HOST`;
-    found.push({ kind: 'vms_on_dead_host', problem: `VMs are left on the dead host ${name}`, command });
-  }
-  return found;
-}
-
-/**
- * Finds VMs that are assigned to a host without an agent, such as a misspelled host, because they can start nowhere. Networks that no agent
- * serves are skipped, because such hosts are normal there.
- */
-async function unknownHostAttention(client: Client, hosts: readonly Host[]): Promise<Attention[]> {
-  const living = hosts.filter(({ status }) => status !== 'dead');
-  const served = new Set(living.flatMap(({ networks }) => networks.map(({ id }) => id)));
-  const names = living.map(({ name }) => name);
-  const found: Attention[] = [];
-  for (const name of served.size > 0 ? await hostsWithoutAgent(client) : []) {
-    const { rows } = await client.vms.page({ host: name }, { limit: 100 });
-    const addresses = rows.flatMap(({ nics }) => nics.flatMap((nic) => nic.addresses));
-    if (!addresses.some(({ network_id }) => served.has(network_id))) continue;
-    const meant = hostMeantBy(name, names);
-    const command =
-      meant !== undefined
-        ? `ippool vm move --from ${shellWord(name)} --to ${shellWord(meant)} --force`
-        : `ippool vm list --host ${shellWord(name)}`;
-    const problem = `VMs are assigned to the host ${name}, but no agent has registered under that name`;
-    found.push({ kind: 'vms_on_unknown_host', problem, command });
-  }
-  return found;
 }
 
 /** Returns the hosts that VMs are assigned to, but that have no agent. An older service refuses the query, which gives an empty list. */
@@ -228,118 +171,4 @@ function networkFacts(
       expiring === 0 ? undefined : `${expiring >= 1000 ? 'at least ' : ''}${plural(expiring, 'lease')} within 24 hours`,
     ],
   ];
-}
-
-function replacedAttention({ replaced_services = [] }: Health): Attention[] {
-  return replaced_services.map(({ url, has_stepped_down }) => ({
-    kind: 'replaced_service',
-    problem: `The replaced service at ${url} still answers, and ${has_stepped_down ? 'has stepped down' : 'may give out the same addresses'}. Turn it off`,
-    command: 'ippool doctor',
-  }));
-}
-
-function conflictAttention({ address_conflicts = [] }: Summary): Attention[] {
-  return address_conflicts.map(({ drift, problem }) => ({
-    kind: 'address_conflict',
-    problem: `Address conflict: ${problem}`,
-    command: `ippool drift show ${drift}`,
-  }));
-}
-
-/** Subtracts the address conflicts from the count of critical drift. They are listed separately, and would look like two problems. */
-function withoutConflicts(summary: Summary): Summary {
-  return { ...summary, critical_drift: summary.critical_drift - (summary.address_conflicts?.length ?? 0) };
-}
-
-function networkAttention({ levels, missing, critical_drift, pending_proposals }: Summary): Attention[] {
-  const atLeast = (level: number) => levels.find(({ percent }) => percent === level)?.networks ?? 0;
-  const counts = [
-    ['networks_full', 'Full networks', atLeast(100), FULLEST],
-    ['networks_nearly_full', `Networks at least ${NEARLY_FULL}% full`, atLeast(NEARLY_FULL) - atLeast(100), FULLEST],
-    ['vms_missing', 'Addresses of VMs that no longer seem to exist', missing, 'ippool reconcile --live FILE'],
-    ['critical_drift', 'Critical drift', critical_drift, 'ippool drift list --severity critical'],
-    ['proposals_pending', 'Proposals awaiting approval', pending_proposals, 'ippool proposal list --status pending'],
-  ] as const;
-  return counts.flatMap(([kind, what, count, command]) =>
-    count > 0 ? [{ kind, problem: `${what}: ${count}`, command }] : [],
-  );
-}
-
-function refusedHostAttention({ refused_hosts = [] }: Summary, hosts: readonly Host[]): Attention[] {
-  return refused_hosts.map((name) => {
-    const isKnown = hosts.some((host) => host.name === name);
-    const risk = isKnown ? 'It cannot start new VMs' : 'Other VMs may get the addresses of its guests';
-    return {
-      kind: 'host_token_refused',
-      problem: `An agent reports as the host ${name}, but its token is unknown, expired, or revoked. ${risk}. If the host is yours, let it join again`,
-      command: `ippool host add ${shellWord(name)}${isKnown ? '' : ' --network NETWORK'}`,
-    };
-  });
-}
-
-/** Counts the hosts that are awaited after a restore, offline, or not in step. Hosts that an operator has declared dead are skipped. */
-function hostAttention(hosts: readonly Host[]): Attention[] {
-  const living = hosts.filter(({ status }) => status !== 'dead');
-  const groups = [
-    [
-      'hosts_awaited',
-      'Hosts that block allocations until they register after the restore',
-      living.filter((host) => host.restored_at !== null),
-    ],
-    ['hosts_offline', 'Hosts whose agent is offline', living.filter((host) => host.status === 'offline')],
-    [
-      'hosts_not_in_step',
-      'Hosts whose DHCP and DNS are not in step',
-      living.filter((host) => host.status === 'online' && !host.in_step),
-    ],
-  ] as const;
-  return groups.flatMap(([kind, what, { length }]) =>
-    length > 0 ? [{ kind, problem: `${what}: ${length}`, command: 'ippool host list' }] : [],
-  );
-}
-
-/** Lists each problem once: if two guests have the same address, both of their nodes report it. */
-function guestAttention(hosts: readonly Host[]): Attention[] {
-  const all = hosts.flatMap(({ name, guest_problems = [] }) => guest_problems.map((text) => [text, name] as const));
-  return [...new Map(all)].map(([problem, name]) => ({
-    kind: 'guest_problem',
-    problem,
-    command: `ippool host show ${shellWord(name)}`,
-  }));
-}
-
-function leaseAttention({ wrong_leases = [] }: Host): Attention[] {
-  return wrong_leases.map(({ vm_id, text }) => ({
-    kind: 'wrong_lease',
-    problem: text,
-    command: `ippool why ${shellWord(vm_id)}`,
-  }));
-}
-
-/**
- * Returns one item for each guest that the port filter has reported. A finding is skipped if a DHCP server gave the guest that address,
- * because the guest is then not at fault.
- */
-function filterAttention({ filter_findings: all = [], wrong_leases = [] }: Host): Attention[] {
-  const filter_findings = all.filter(
-    (finding) => !wrong_leases.some(({ ip, mac }) => ip === finding.ip && mac === finding.mac),
-  );
-  const byVm = new Map(filter_findings.map(({ vm_id, text }) => [vm_id, text]));
-  return Array.from(byVm, ([id, problem]) => ({
-    kind: 'port_filter',
-    problem,
-    command: `ippool why ${shellWord(id)}`,
-  }));
-}
-
-function clusterAttention({ cluster_mode, cluster }: Summary): Attention[] {
-  const attention = (kind: string, problem: string) => [{ kind, problem, command: 'ippool cluster status' }];
-  if (!cluster) return cluster_mode ? attention('cluster_unknown', 'The state of the cluster could not be read') : [];
-  const problems = cluster.members.flatMap(({ node_id, healthy, db_nearly_full }) => [
-    ...(healthy ? [] : attention('member_unhealthy', `Database member ${node_id} is unhealthy`)),
-    ...(db_nearly_full ? attention('database_nearly_full', `The database of member ${node_id} is nearly full`) : []),
-  ]);
-  if (!survivalOf(cluster).isPair) return problems;
-  const problem = 'A cluster of two nodes fails if either does. Add a third node, which can be any small machine';
-  return [...problems, { kind: 'two_nodes', problem, command: 'ippool cluster invite NAME' }];
 }

@@ -1,5 +1,5 @@
 // Whether a cluster would keep working if one of its nodes failed now.
-import type { ClusterStatus } from '../client/client.ts';
+import type { ClusterStatus } from './schemas/cluster.ts';
 import { inflect } from '../plural.ts';
 
 interface Survival {
