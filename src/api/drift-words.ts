@@ -28,6 +28,9 @@ export const DRIFT_STATUSES = ['open', 'ignored', 'all'] as const;
 /** Maximum number of drifts that one request remedies, and of those that its response lists for each outcome. */
 export const REMEDY_LIMIT = 1000;
 
+/** The provider that ippool creates by itself to store the sightings of agents. */
+export const AGENTS_PROVIDER = 'ippool-agents';
+
 /** Returns the tags of an observed resource, without the internal tags that ippool stores with an agent's sighting. */
 export function shownTagsOf({
   provider,
@@ -36,6 +39,6 @@ export function shownTagsOf({
   readonly provider: string;
   readonly tags: Readonly<Record<string, string>>;
 }): Record<string, string> {
-  const isShown = (key: string) => provider !== 'ippool-agents' || key === 'host';
+  const isShown = (key: string) => provider !== AGENTS_PROVIDER || key === 'host';
   return Object.fromEntries(Object.entries(tags).filter(([key]) => isShown(key)));
 }

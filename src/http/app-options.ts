@@ -48,8 +48,9 @@ export interface AppOptions {
   readonly invitations?: Invitations | undefined;
   /** The URL at which other machines reach this node, if the operator has set one. */
   readonly advertiseUrl?: string | undefined;
-  /** The certificate chain that this node presents. Absent without TLS. */
-  readonly tls?: { readonly current: { readonly cert?: Buffer | undefined } } | undefined;
+  /** The certificate chain that this node presents, and the CAs of client certificates if it requires one. Absent without TLS. */
+  readonly tls?:
+    { readonly current: { readonly cert?: Buffer | undefined; readonly ca?: Buffer | undefined } } | undefined;
   readonly version: string;
   readonly isDemo?: true | undefined;
   /** Host names that clients may use, besides IP addresses and local names (see origin.ts). Undefined allows any, for a Unix socket. */

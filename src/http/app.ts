@@ -122,7 +122,7 @@ export function createApp(options: AppOptions): Koa {
   app.use(rootLinks);
   if (options.login || options.consoleFiles) {
     if (limits) app.use(limitLogin(limits));
-    app.use(outsideApi(sessionRouter(identify, options.useCases, options.login, options.isDemo)));
+    app.use(outsideApi(sessionRouter(identify, options)));
   }
   if (options.consoleFiles) app.use(consolePages(options.consoleFiles));
   if (options.login) app.use(outsideApi(loginRouter(options.login)));

@@ -22,7 +22,7 @@ const ANY_ADDRESS = /\/\/(?:0\.0\.0\.0|\[::\])/;
 /** Returns the URLs and the CA fingerprint that a node publishes, so that any other node can direct a joining host to it. */
 export function joinFacts({ tls }: Pick<Directions, 'tls'>, url: string): Pick<LiveNode, 'urls' | 'authority'> {
   if (!tls) return {};
-  const key = rootOf(tls)?.publicKey.export({ type: 'spki', format: 'der' });
+  const key = presentedRootOf(tls)?.publicKey.export({ type: 'spki', format: 'der' });
   const urls = ANY_ADDRESS.test(url) && coveredUrls(tls, new URL(url).port).filter((each) => !isLoopbackUrl(each));
   return { ...(urls && { urls: urls.slice(0, MAX_PUBLISHED_URLS) }), ...(key && { authority: hash('sha256', key) }) };
 }
@@ -127,7 +127,7 @@ export function distinct(urls: readonly string[]): string[] {
  * @throws PoolError `invalid_request`
  */
 export function trustFor({ tls }: Directions, ca: string | undefined): Pick<JoinSecret, 'fingerprint' | 'ca'> {
-  const root = rootOf(tls);
+  const root = presentedRootOf(tls);
   if (ca === undefined) return root ? { fingerprint: hash('sha256', root.raw) } : {};
   const given = certificatesIn(ca);
   if (!given[0]) throw invalid('ca', 'it must contain a certificate in PEM format');
@@ -135,6 +135,7 @@ export function trustFor({ tls }: Directions, ca: string | undefined): Pick<Join
   return { fingerprint: hash('sha256', given[0].raw), ...(!isPresented && { ca: given.join('') }) };
 }
 
-function rootOf(tls: Directions['tls']): X509Certificate | undefined {
+/** Returns the self-signed certificate that the service presents. Chains from public CAs do not include one. */
+export function presentedRootOf(tls: Directions['tls']): X509Certificate | undefined {
   return certificatesIn(tls?.current.cert?.toString()).find((each) => each.verify(each.publicKey));
 }

@@ -3,11 +3,10 @@ import { useEffect, useId, useRef, useState } from 'preact/hooks';
 import { roundPercent } from '../api/percent.ts';
 import { ApiError, type NetworkStats } from '../client/client.ts';
 import { inflect } from '../plural.ts';
-import { shellQuoted } from '../shell-quote.ts';
 import { amount, freeAmount, isPlenty } from './amount.ts';
 import { copyText } from './clipboard.ts';
+import { type CurlCall, useCurl } from './curl.ts';
 import { timeFormat } from './dates.ts';
-import { consoleUrlOf } from './root.ts';
 
 export { amount, freeAmount, isPlenty };
 
@@ -27,20 +26,9 @@ export function ErrorMessage({ error }: { readonly error: unknown }) {
   );
 }
 
-interface Call {
-  readonly method?: string;
-  readonly path: string;
-  readonly body?: object | undefined;
-}
-
-/** A call of the API as a curl command. */
-export function curlOf({ method = 'GET', path, body }: Call): string {
-  const data = body ? ` -H 'Content-Type: application/json' -d ${shellQuoted(JSON.stringify(body))}` : '';
-  return `curl${method === 'GET' || (method === 'POST' && body) ? '' : ` -X ${method}`}${data} ${shellQuoted(consoleUrlOf(path))}`;
-}
-
 /** Shows an API call as a curl command that the user can copy. A page or a dialog has at most one. */
-export function CurlCommand(call: Call) {
+export function CurlCommand(call: CurlCall) {
+  const curlOf = useCurl();
   return <CommandLine text={curlOf(call)} />;
 }
 

@@ -12,10 +12,14 @@ export interface ConsoleSession {
   /** Whether users can sign in through an OpenID Connect provider. */
   readonly has_provider: boolean;
   readonly is_demo?: true;
-  /** Set if the site has a provider, that is, a cloud or a hypervisor that ippool reads. */
+  /** Set if the site has a provider, that is, a cloud or a hypervisor that ippool reads. The sightings of agents do not count. */
   readonly has_clouds?: true;
   /** Set if a proposal is waiting for approval. */
   readonly has_proposals?: true;
+  /** Set if the service's certificate is from a private CA, such as that of `--tls-auto`. */
+  readonly has_private_ca?: true;
+  /** Set if the service requires a client certificate. */
+  readonly needs_client_certificate?: true;
 }
 
 /** Whether two responses are about the same session, whatever has changed in the site between them. */

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { take } from '../../src/web/lists.ts';
 import { summarizeChanges } from '../../src/web/overview/changes.ts';
+import { seen, startObservedSite } from '../service/cloud/sightings/site.ts';
 import { macOf, startSite } from '../service/hosts/site.ts';
 
 describe('the latest changes', () => {
@@ -27,6 +29,18 @@ describe('the latest changes', () => {
         'Released 2 addresses of vm1',
         'Allocated 2 addresses to vm1',
       ],
+    );
+  });
+
+  it('leave out the provider that stores the sightings of agents, but not that of a user', async (t) => {
+    const { admin, hv1 } = await startObservedSite(t);
+    await hv1.see(seen(2, 9));
+    await admin.providers.set({ name: 'mine', type: 'push' });
+    const entries = (await take(admin.audit({}))).filter(({ action }) => action === 'provider_set');
+    assert.equal(entries.length, 2);
+    assert.deepEqual(
+      summarizeChanges(entries).map(({ text }) => text),
+      ['Set up provider mine of the type push'],
     );
   });
 });

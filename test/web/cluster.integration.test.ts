@@ -5,6 +5,7 @@ import { openPage } from '../support/programs/chromium.ts';
 import { OwnMembers, until } from '../support/programs/own-members.ts';
 import { callsOf } from './calls.ts';
 import { overviewPage } from './pages/overview.ts';
+import { reportsPage } from './pages/reports.ts';
 import { consoleSite } from './site.ts';
 
 describe('the overview of a cluster', () => {
@@ -24,13 +25,17 @@ describe('the overview of a cluster', () => {
     const { page } = await openPage(browser, 'about:blank');
     const calls = callsOf(page);
     await page.goto(cluster.node(1).url);
-    const { members, shows } = overviewPage(page);
+    const { link, problem, shows } = overviewPage(page);
+    const { members } = reportsPage(page);
+    await shows('All is well');
+    await link('More in Reports').click();
     await shows('Cluster, store');
     await members.filter({ hasText: 'leader' }).waitFor();
     assert.equal(await members.count(), 3);
     await cluster.node(3).stop();
-    await shows('Member 3 is not healthy');
     await members.filter({ hasText: '3 does not respond' }).waitFor();
+    await link('Overview').click();
+    await problem('Database member 3 is unhealthy').getByText('ippool cluster status').waitFor();
     // It repeats some of them as the cluster changes.
     const paths = new Set(calls.map((call) => call.replace(/\?.*/, '')));
     assert.deepEqual([...paths].sort(), ['/audit', '/summary', '/summary/forecast']);

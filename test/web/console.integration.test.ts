@@ -49,7 +49,7 @@ describe('the console', () => {
     const countLoads = () => urls.filter((url) => url.includes('/console.other-pages.')).length;
     const { shows, visit } = networksPage(page);
     await page.goto(server.url);
-    await page.getByRole('heading', { level: 1 }).waitFor({ state: 'attached' });
+    await page.getByRole('heading', { level: 1 }).first().waitFor({ state: 'attached' });
     assert.equal(countLoads(), 0);
     await visit('#/networks');
     await shows('Add a network');

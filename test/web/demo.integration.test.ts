@@ -3,11 +3,13 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import type { Attention } from '../../src/client/attention.ts';
 import { Client } from '../../src/client/client.ts';
 import { ippool } from '../cli/in-process.ts';
 import { startDemo } from '../support/demo.ts';
 import { openPage, startChromium } from '../support/programs/chromium.ts';
 import type { Server } from '../support/server.ts';
+import { overviewPage } from './pages/overview.ts';
 
 describe('ippool demo', () => {
   const cwd = mkdtempSync(join(tmpdir(), 'ippool-demo-'));
@@ -56,8 +58,18 @@ describe('ippool demo', () => {
     const browser = await startChromium();
     t.after(() => browser.close());
     const { page } = await openPage(browser, demo.url);
-    for (const name of [conflict, '1 network is nearly full']) await page.getByRole('link', { name }).waitFor();
+    const { problem, latest, link } = overviewPage(page);
+    const expected = [conflict, '1 hypervisor is offline: hv4', 'VMs are assigned to hv-2', '1 network is nearly full'];
+    for (const text of expected) await problem(text).getByRole('link').waitFor();
     await page.getByText('Released 2 addresses of wiki').waitFor();
+    // The provider that stores the sightings of agents is neither a change nor a cloud.
+    assert.doesNotMatch((await latest.allInnerTexts()).join(), /ippool-agents/);
+    assert.deepEqual([await link('Add a provider').count(), await link('Discovery').count()], [1, 0]);
+    const { attention } = JSON.parse((await ippool(['status', '--json', '--server', demo.url])).stdout);
+    assert.equal(
+      await problem('').count(),
+      attention.filter(({ kind }: Attention) => kind !== 'critical_drift').length,
+    );
     const { stdout } = await ippool(['status', '--server', demo.url]);
     assert.match(stdout, conflict);
     assert.match(stdout, /at least 80% full: 1/);

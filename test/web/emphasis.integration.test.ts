@@ -51,14 +51,14 @@ describe('what the console shows first', () => {
     const client = new Client({ server: server.url });
     await client.allocations.create({ network: 'default', vm_id: 'only', count: 17 });
     const { page } = await openPage((await consoleSite()).browser, server.url);
-    const { heading, shows } = tablePage(page);
+    const { heading, link, shows } = tablePage(page);
     await shows('No network is expected to fill up');
     await heading('Latest changes').waitFor();
-    const titles = await page.locator('.panel h2').allTextContents();
-    assert.deepEqual(
-      titles.map((title) => title.split(' ')[0]),
-      ['Fullest', 'Allocations', 'Latest'],
-    );
+    const titles = async () => (await page.locator('.panel h2').allTextContents()).map((title) => title.split(' ')[0]);
+    assert.deepEqual(await titles(), ['All', 'Fullest', 'Latest']);
+    await link('More in Reports').click();
+    await heading('Allocations per day').waitFor();
+    assert.deepEqual(await titles(), ['Fullest', 'Allocations']);
     assert.match((await page.locator('.created .axis span').allTextContents()).join(), /^20,0(,\w{3} \d+){3}$/);
     await client.networks.add({ cidr: '10.182.3.0/24', name: 'second' });
     await client.allocations.create({ network: 'second', vm_id: 'other' });
@@ -87,6 +87,7 @@ describe('what the console shows first', () => {
     const { page } = await (await sampleSite()).open('#/');
     for (const [hash, loaded] of [
       ['#/', '.latest li'],
+      ['#/reports/summary', '.filling li'],
       ['#/audit', 'tbody'],
     ] as const) {
       await tablePage(page).visit(hash);

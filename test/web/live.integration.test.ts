@@ -51,10 +51,15 @@ describe('an open page', () => {
     const { id: network } = await client.networks.add({ cidr: '10.74.4.0/22' });
     const { page } = await openPage((await consoleSite()).browser, server.url);
     await page.locator('.latest li').first().waitFor();
+    const { page: report } = await openPage((await consoleSite()).browser, `${server.url}/#/reports/summary`);
+    await report
+      .getByTitle(/minutes ago: [1-9]$/)
+      .first()
+      .waitFor({ state: 'attached' });
     const requests = Array.from({ length: 700 }, (_, index) => ({ network, vm_id: `counted-${index}` }));
     await client.allocations.bulk({ requests, atomic: true });
     await page.locator('.latest li:first-child', { hasText: 'counted-699, among other changes' }).waitFor();
-    await page.getByTitle(/minutes ago: 70\d$/).waitFor({ state: 'attached' });
+    await report.getByTitle(/minutes ago: 70\d$/).waitFor({ state: 'attached' });
   });
 
   it('loads again after a request that got no response', async () => {

@@ -7,7 +7,8 @@ import { consolePage } from './pages/console.ts';
 import { driftPage } from './pages/drift.ts';
 import { overviewPage } from './pages/overview.ts';
 import { palette } from './pages/palette.ts';
-import { consoleSite, sampleSite } from './site.ts';
+import { reportsPage } from './pages/reports.ts';
+import { consoleSite, MARKUP, sampleSite } from './site.ts';
 
 describe('the overview', () => {
   it('says what needs attention, and is about what one click selects', async () => {
@@ -18,13 +19,13 @@ describe('the overview', () => {
     const requests = Array.from({ length: 6 }, (_, index) => ({ network: 'tiny', vm_id: `tiny-${index}` }));
     await client.allocations.bulk({ requests });
     const { page, problems } = await open('');
-    const { link, shows, fullest, choose } = overviewPage(page);
+    const { problem, shows, fullest, choose } = overviewPage(page);
     await shows('Needs attention');
-    await link('1 network is full').waitFor();
+    await problem('1 network is full').getByText('grow the network').waitFor();
     await assertAccessible(page);
     await choose('Account', 'onprem:second');
     await shows('All is well');
-    await shows('of 1 network');
+    await shows('0 VMs · 1 network');
     assert.match(page.url(), /#\/\?account=onprem%3Asecond$/);
     await client.allocations.create({ network: 'roomy', vm_id: 'watched' });
     await fullest.filter({ hasText: 'roomy' }).getByText('0.4 %').waitFor();
@@ -35,16 +36,42 @@ describe('the overview', () => {
     const { client, page } = await openNewSite(t, '');
     await client.hosts.report('hv-ill', { bindings: [], problems: ['dnsmasq is not running'] });
     await page.reload();
-    await overviewPage(page).link('1 hypervisor is offline or out of step').click();
+    await overviewPage(page).problem('1 hypervisor is out of step: hv-ill').getByRole('link').click();
     await page.getByText('dnsmasq is not running').waitFor();
     assert.match(page.url(), /#\/hypervisors$/);
+  });
+
+  it('counts an out-of-step hypervisor in red, and not all hypervisors', async (t) => {
+    const { client, page } = await openNewSite(t, '#/api');
+    await client.hosts.report('hv-well', { bindings: [] });
+    await client.hosts.report('hv-ill', { bindings: [], problems: ['dnsmasq is not running'] });
+    await overviewPage(page).visit('#/reports/summary');
+    const tile = page.locator('.tiles > div', { hasText: 'Hypervisors' }).locator('dd');
+    const colorOf = (element: Element) => element.ownerDocument.defaultView!.getComputedStyle(element).color;
+    assert.equal(await tile.evaluate(colorOf), await page.locator('body').evaluate(colorOf));
+    assert.notEqual(await tile.getByText('1 not in step').evaluate(colorOf), await tile.evaluate(colorOf));
+  });
+
+  it('folds all but five problems, and shows the command where no page can help', async (t) => {
+    const { client, page, problems } = await openNewSite(t, '#/api');
+    const guest_problems = Array.from({ length: 7 }, (_, index) => `Guest ${index} has ${MARKUP}`);
+    await client.hosts.report('hv-1', { bindings: [] });
+    const json = (await client.hosts.list()).map((host) => ({ ...host, guest_problems }));
+    await page.route(/\/api\/v1\/hosts(?:\?|$)/, (route) => route.fulfill({ json }));
+    const { problem, visit, countImages } = overviewPage(page);
+    await visit('#/');
+    await problem(`Guest 4 has ${MARKUP}`).getByText('ippool host show hv-1').waitFor();
+    assert.equal(await problem('Guest 5').isVisible(), false);
+    await page.getByText('2 more problems').click();
+    await problem('Guest 6').waitFor();
+    assert.deepEqual([await countImages(), problems], [0, []]);
   });
 
   it('leads to critical drift', async () => {
     const { client, open } = await sampleSite();
     await client.drift.summary({}); // the service compares only some seconds after a sync
     const { page } = await open('#/?account=aws:123456789012');
-    await overviewPage(page).link('2 critical drifts').click();
+    await overviewPage(page).problem('2 critical drifts').getByRole('link').click();
     await driftPage(page).card('10.20.0.244').waitFor();
   });
 
@@ -59,13 +86,13 @@ describe('the overview', () => {
     ] as const)
       await client.allocations.create({ network, vm_id, ttl });
     await client.reconcile({ network, live: ['soon', 'later', 'stays'], force: true });
-    for (const [count, vm] of [
-      ['Expire today', 'soon'],
-      ['Leak suspects', 'gone'],
+    for (const [links, vm] of [
+      [['More in Reports', 'Expire today'], 'soon'],
+      [['More in Reports', /^Leak suspects/], 'gone'],
+      [['View leak suspects'], 'gone'],
     ] as const) {
       const { page } = await open('#/?account=onprem:leaky');
-      const { link } = overviewPage(page);
-      await link(count).click();
+      for (const name of links) await page.getByRole('link', { name }).click();
       const list = allocationsPage(page);
       await page.getByRole('cell', { name: vm, exact: true }).waitFor();
       await list.activeFilter('Account: onprem:leaky').waitFor();
@@ -77,7 +104,7 @@ describe('the overview', () => {
     const { client, open } = await sampleSite();
     const summary = { ...(await client.summary({ vms: true })), cluster_mode: true };
     const { page, problems } = await open('#/access/roles');
-    const { link, shows, members } = overviewPage(page);
+    const { link, shows, problem } = overviewPage(page);
     const fake = [
       { node_id: 1, role: 'leader', responds: true, healthy: true, lag: 0 },
       { node_id: 2, role: 'follower', responds: true, healthy: true, lag: 1200 },
@@ -88,13 +115,13 @@ describe('the overview', () => {
       route.fulfill({ json: { ...summary, cluster } }),
     );
     await link('Overview').click();
+    await problem('Database member 3 is unhealthy').getByRole('link').click();
     await shows('2 serve the API');
-    assert.deepEqual(await members.allTextContents(), [
+    assert.deepEqual(await reportsPage(page).members.allTextContents(), [
       '1 leaderup to date',
       '2 follower1,200 behind',
       '3 does not respond',
     ]);
-    await shows('Member 3 is not healthy');
     assert.deepEqual(problems, []);
   });
 });

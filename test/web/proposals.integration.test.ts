@@ -56,7 +56,7 @@ describe('a proposal', () => {
     assert.equal(await own.sent.count(), 0);
 
     const carol = await signIn('carol');
-    await overviewPage(carol).link('1 proposal waits for approval').click();
+    await overviewPage(carol).problem('1 proposal waits for approval').getByRole('link').click();
     const last = proposalsPage(carol);
     await last.row('1 of 2').getByRole('link').click();
     await last.press('Approve');

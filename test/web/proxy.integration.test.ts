@@ -67,7 +67,10 @@ describe('below a path of nginx', { skip: missingNginx() }, () => {
     await shows('Would import 0 networks and 1 allocation');
     await visit('#/api');
     assert.equal(await link('OpenAPI document').getAttribute('href'), `${url}/api/v1/openapi.json`);
-    assert.equal(await page.locator('main > .command code').textContent(), `curl '${url}/api/v1/openapi.json'`);
+    assert.equal(
+      await page.locator('main > .command code').textContent(),
+      `curl -H "Authorization: Bearer $IPPOOL_TOKEN" '${url}/api/v1/openapi.json'`,
+    );
     assert.deepEqual(problems, []);
     await press('Sign out');
     await token.waitFor();

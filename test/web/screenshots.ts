@@ -1,4 +1,4 @@
-// `npm run screenshots` updates the screenshots that the manual shows, in docs/images. They show `ippool demo`.
+// `npm run screenshots` updates the screenshots that the manual shows, in docs/images. They show `ippool demo` and a new site.
 // `npm run screenshots -- FOLDER` captures every page of the console for review: light, dark, and narrow.
 import { join } from 'node:path';
 import { Client } from '../../src/client/client.ts';
@@ -15,7 +15,7 @@ const LOOKS = {
 } as const;
 /** The pictures of the manual: the URL of each, and the elements that show that it has loaded. */
 const IN_MANUAL = {
-  console: ['#/', '.filling li', '.latest li', 'text=Address conflict'],
+  console: ['#/', '.first-to-fill', '.latest li', 'text=Address conflict', 'text=VMs are assigned'],
   networks: ['#/networks', '.tree'],
 } as const;
 
@@ -44,12 +44,13 @@ async function take(name: string, url: string, selectors: readonly string[]): Pr
 }
 
 async function takeForManual(): Promise<void> {
-  const demo = await startDemo();
+  const [demo, empty] = await Promise.all([startDemo(), startServer({ args: ['--memory'] })]);
   try {
+    await take('welcome', empty.url, ['.first-address']);
     for (const [name, [hash, ...selectors]] of Object.entries(IN_MANUAL))
       await take(name, `${demo.url}/${hash}`, selectors);
   } finally {
-    await demo.stop();
+    await Promise.all([demo.stop(), empty.stop()]);
   }
 }
 
@@ -60,7 +61,7 @@ async function takeForReview(): Promise<void> {
   try {
     for (const [name, [hash, ...selectors]] of Object.entries(await tourOf(client)))
       await take(name, `${server.url}/${hash}`, selectors);
-    await take('one-network', empty.url, ['.fullest .calm']);
+    await take('welcome', empty.url, ['.first-address']);
     await new Client({ server: empty.url }).networks.remove('default');
     await take('empty', empty.url, ['.first-steps']);
   } finally {

@@ -35,7 +35,7 @@ describe('a session with a token', () => {
     await page.getByRole('alert').waitFor();
     await assertAccessible(page);
     await signIn(SECRET);
-    await shows('Fullest networks');
+    await shows('Welcome to ippool');
     const readable = 'document.cookie + JSON.stringify([localStorage, sessionStorage]) + document.body.innerHTML';
     assert.ok(!String(await page.evaluate(readable)).includes(SECRET));
     const change = `fetch('/api/v1/networks', { method: 'POST', body: '{"cidr":"10.8.0.0/24"}', headers: { 'Content-Type': 'application/json' } }).then(({ status }) => status)`;

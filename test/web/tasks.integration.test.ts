@@ -6,19 +6,24 @@ import { networkPage } from './pages/network.ts';
 import { networksPage } from './pages/networks.ts';
 import { overviewPage } from './pages/overview.ts';
 import { palette } from './pages/palette.ts';
+import { reportsPage } from './pages/reports.ts';
 import { lastTuesday, REUSED } from './sample.ts';
 import { SAMPLE_TIME, sampleSite } from './site.ts';
 
 describe('a newcomer on the overview', () => {
   it('sees which network fills up first without a click or scrolling, and its forecast with one click', async () => {
     const { page, problems } = await (await sampleSite()).open('');
-    const { shows, panels, filling, fullest } = overviewPage(page);
+    const { link, shows, filling, fullest } = overviewPage(page);
     const first = filling.first();
     assert.match(await first.innerText(), /build.*full in \d\d days/s);
     assert.match(await fullest.first().innerText(), /office-berlin/);
+    await shows('1 hypervisor is out of step');
+    const { y, height } = (await first.boundingBox()) ?? assert.fail();
+    assert.ok(y + height <= 768, `the forecast ends at ${y + height}`);
+    await link('More in Reports').click();
     await shows('office-berlin is fuller, but grows too slowly');
-    const { y, height } = (await panels.boundingBox()) ?? assert.fail();
-    assert.ok(y + height <= 768, `the panels end at ${y + height}`);
+    assert.match(await reportsPage(page).filling.first().innerText(), /build.*full in \d\d days/s);
+    await page.goBack();
     await first.getByRole('link').click();
     await shows('is expected to be full on');
     await shows('likely range');

@@ -6,7 +6,7 @@ import { sampleSite } from './site.ts';
 import { tourOf } from './tour.ts';
 
 describe('every page of the console', () => {
-  it('is accessible, fits in 360 pixels, makes three calls at most (four for a VM), and loads less than 150 KB together with all others', async () => {
+  it('is accessible, fits in 360 pixels, makes three calls at most (four for a VM and the overview), and loads less than 150 KB together with all others', async () => {
     const { client, server, open } = await sampleSite();
     const { page, problems } = await open('#/access/roles'); // it makes no call
     const [tooWide, tooMany] = [[], []] as [string[], string[]];
@@ -20,7 +20,8 @@ describe('every page of the console', () => {
       const commands = await page.locator('summary:not(dialog *)', { hasText: 'As a command' }).count();
       assert.ok(commands <= 1, `${name} has ${commands} commands`);
       // Some pages poll.
-      if (new Set(calls).size > (name === 'vm' ? 4 : 3)) tooMany.push(`${name}: ${calls.join(' ')}`);
+      if (new Set(calls).size > (name === 'vm' || name === 'overview' ? 4 : 3))
+        tooMany.push(`${name}: ${calls.join(' ')}`);
       await page.setViewportSize({ width: 360, height: 740 });
       if ((await page.evaluate<number>('document.documentElement.scrollWidth')) > 360) tooWide.push(name);
     }

@@ -11,7 +11,7 @@ export async function tourOf(client: Client): Promise<Readonly<Record<string, re
   const [pending, sent] = [2, 0].map((needed) => rows.find(({ required }) => required === needed));
   assert.ok(plan && allocation && pending && sent);
   return {
-    overview: ['#/', '.filling li', '.latest li', '.created i:not(.none)'],
+    overview: ['#/', '.first-to-fill', '.latest li', 'text=out of step'],
     networks: ['#/networks', '.tree'],
     'networks-table': ['#/networks?view=table', '.list tbody'],
     network: ['#/networks/servers', '.addresses tbody'],
@@ -47,6 +47,7 @@ export async function tourOf(client: Client): Promise<Readonly<Record<string, re
     recommendations: ['#/health/recommendations', '.remedy'],
     integrity: ['#/health/integrity', '.list .empty'],
     reports: ['#/reports', '.panel + .panel canvas', '.donut'],
+    summary: ['#/reports/summary', '.filling li', '.created i:not(.none)'],
     utilization: ['#/reports/utilization', 'tbody'],
     jobs: ['#/reports/jobs', 'tbody'],
     audit: ['#/audit?resource=net_loadbalancers', 'tbody'],

@@ -1,15 +1,17 @@
 import Router from '@koa/router';
 import type { Context } from 'koa';
 import { isPermitted } from '../../access/permissions.ts';
+import { AGENTS_PROVIDER } from '../../api/drift-words.ts';
 import { PoolError } from '../../errors.ts';
 import { isLimited, type Scope } from '../../service/core/scope.ts';
 import type { UseCases } from '../../service/use-cases.ts';
 import { HOUR_SECONDS } from '../../time-units.ts';
 import type { Identify } from '../access.ts';
+import type { AppOptions } from '../app-options.ts';
+import { presentedRootOf } from '../join-directions.ts';
 import { pathPrefixOf } from '../prefix.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
 import { csrfTokenOf, sessionCookie, sessionOf } from '../session.ts';
-import type { BrowserLogin } from './login.ts';
 
 /** The operation used to identify a session, because every role may call it. */
 const ANY = 'GET /api/v1/health';
@@ -20,13 +22,16 @@ const TOKEN_SESSION_S = 12 * HOUR_SECONDS;
 
 type Site = Pick<UseCases, 'providers' | 'reviews'>;
 
+/** A proxy sets at least one of these headers. */
+const PROXY_HEADERS = ['Forwarded', 'X-Forwarded-For', 'X-Forwarded-Proto', 'X-Forwarded-Host', 'X-Forwarded-Prefix'];
+
 /**
  * Creates the routes for browser sessions: reading the current session, signing in with a token, and signing out. They are for the console,
  * and are not part of the API.
- *
- * @param provider absent without OIDC, in which case users sign in only with tokens
+ * Without OIDC, `options.login` is absent, and users sign in only with tokens.
  */
-export function sessionRouter(identify: Identify, site: Site, provider?: BrowserLogin, isDemo?: true): Router {
+export function sessionRouter(identify: Identify, options: AppOptions): Router {
+  const { useCases: site, login: provider, isDemo, tls } = options;
   const router = new Router({ sensitive: true });
   const callerOf = async (ctx: Context): Promise<Scope> => identify(ctx.req, ctx.state.requestId as string, ANY);
 
@@ -46,6 +51,7 @@ export function sessionRouter(identify: Identify, site: Site, provider?: Browser
       has_provider: provider !== undefined,
       ...(isDemo && { is_demo: true }),
       ...(caller && featuresInUse(site, caller)),
+      ...(caller && tlsNeedsOf(ctx, tls)),
     });
   });
 
@@ -80,7 +86,16 @@ function featuresInUse({ providers, reviews }: Site, caller: Scope) {
   const mayRead = isPermitted({ ...caller, role: caller.role ?? 'admin' }, { permission: 'read' });
   if (!mayRead || isLimited(caller)) return {};
   return {
-    ...(providers.list(caller).length > 0 && { has_clouds: true }),
+    ...(providers.list(caller).some(({ spec }) => spec.provider !== AGENTS_PROVIDER) && { has_clouds: true }),
     ...(reviews.countPending(caller) > 0 && { has_proposals: true }),
+  };
+}
+
+/** Returns the flags that tell the console which TLS options its curl commands need. Behind a proxy, only the proxy's TLS matters. */
+function tlsNeedsOf(ctx: Context, tls: AppOptions['tls']) {
+  if (!tls || PROXY_HEADERS.some((name) => ctx.get(name) !== '')) return {};
+  return {
+    ...(presentedRootOf(tls) && { has_private_ca: true }),
+    ...(tls.current.ca && { needs_client_certificate: true }),
   };
 }

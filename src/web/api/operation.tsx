@@ -1,10 +1,12 @@
 import type { ComponentChildren } from 'preact';
-import { CommandText, CopyButton, curlOf } from '../parts.tsx';
+import { useCurl } from '../curl.ts';
+import { CommandText, CopyButton } from '../parts.tsx';
 import { type ApiCall, exampleOf, objectIn, type Schema, typeOf } from './document.ts';
 
 /** Shows an operation as one line that expands to its parameters, body, and responses. */
 export function OperationView({ call: { method, path, operation } }: { readonly call: ApiCall }) {
   const body = operation.requestBody?.content['application/json']?.schema;
+  const curlOf = useCurl();
   const example = curlOf({ method, path, body: body && exampleOf(body) });
   const [good, bad] = [
     Object.entries(operation.responses).filter(isSuccess),

@@ -1,102 +1,123 @@
-import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { Client, Host, Summary } from '../../client/client.ts';
+import { shellWord } from '../../shell-quote.ts';
 import { useLoaded } from '../live.ts';
 import { AddNetwork } from '../networks/forms.tsx';
+import { Panel } from '../overview/panels.tsx';
 import type { PageProps } from '../page.ts';
-import { CommandText, CopyButton } from '../parts.tsx';
 import { consoleUrlOf } from '../root.ts';
 import { linkTo } from '../route.ts';
+import { CopyableCommand, FirstCall } from './first-call.tsx';
 
 /** The polling interval for the list of hosts, in milliseconds. */
 const POLL_MS = 3000;
+/** The ID of the network that a new installation has. */
+const BUILT_IN = 'default';
 
 type StepsProps = PageProps & { readonly summary: Summary };
 
-/**
- * Guides the user through adding a network, a hypervisor, and a VM. The guide appears if the site has no allocations, and then stays until
- * the user leaves the page.
- */
-export function FirstSteps(props: StepsProps) {
-  const hasAllocations = props.summary.addresses.some(({ allocated }) => allocated > 0);
-  const [wasEmpty] = useState(!hasAllocations);
-  return wasEmpty || props.summary.networks === 0 ? <Steps {...props} hasAllocations={hasAllocations} /> : null;
+const hasAllocations = ({ addresses }: Summary) => addresses.some(({ allocated }) => allocated > 0);
+
+/** Whether a site has neither an allocation nor a network of its own, so that the overview would have nothing to show. */
+export function isNewSite(summary: Summary): boolean {
+  return !hasAllocations(summary) && summary.fullest.every(({ id }) => id === BUILT_IN);
 }
 
-function Steps({ client, can, summary, hasAllocations }: StepsProps & { readonly hasAllocations: boolean }) {
+/**
+ * Welcomes the user with the call that allocates an address, followed by the setup of libvirt and Proxmox VE. The welcome appears if the
+ * site has no allocations, and then stays until the user leaves the page.
+ */
+export function FirstSteps(props: StepsProps) {
+  const [wasEmpty] = useState(!hasAllocations(props.summary));
+  return wasEmpty || isNewSite(props.summary) ? <Welcome {...props} /> : null;
+}
+
+function Welcome(props: StepsProps) {
+  const { client, can, summary } = props;
   const [isAdding, setAdding] = useState(false);
-  const host = useFirstHost(client);
-  const networks = summary.fullest.map(({ id, name, stats }) => ({ id, name, cidr: stats.cidr }));
-  // A new installation has a built-in network, which does not count as completing the first step.
-  const builtIn = networks.find(({ id }) => id === 'default');
-  const network = networks.find((each) => each !== builtIn);
-  const setup = `ippool setup libvirt ${network ? '--bridge br0 ' : ''}--server ${consoleUrlOf('')}`;
-  const current = [network !== undefined, host !== undefined, hasAllocations].indexOf(false);
+  const own = summary.fullest.find(({ id, stats }) => id !== BUILT_IN && Number(stats.available_ips) > 0);
+  const network = own ?? summary.fullest.at(-1);
+  const choices = can('operate') && (
+    <span class="choices">
+      <button type="button" class={network ? '' : 'primary'} onClick={() => setAdding(true)}>
+        Add a network
+      </button>
+      <a class="button" href={linkTo('import')}>
+        Import a file
+      </a>
+    </span>
+  );
   return (
     <section class="first-steps" aria-labelledby="first-steps">
-      <h2 id="first-steps">Welcome to ippool</h2>
-      <p class="hint">Three steps give your first VM its address.</p>
-      <ol>
-        <Step title="Add a network" isDone={network !== undefined} isCurrent={current === 0}>
-          {network ? (
-            <p>
-              <a class="address" href={linkTo('networks', network.id)}>
-                {network.cidr}
-              </a>{' '}
-              is ready for VMs.
-            </p>
-          ) : (
-            <p>
-              Enter the subnet that your VMs are on, or import the list that you keep today.
-              {builtIn && ` To try ippool out, use the built-in network ${builtIn.cidr}.`}
-            </p>
-          )}
-          {can('operate') && (
-            <p class="choices">
-              <button type="button" class={network ? '' : 'primary'} onClick={() => setAdding(true)}>
-                {network ? 'Add another' : 'Add the first network'}
-              </button>
-              <a class="button" href={linkTo('import')}>
-                Import a file
-              </a>
-            </p>
-          )}
-        </Step>
-        <Step title="Connect a hypervisor" isDone={host !== undefined} isCurrent={current === 1}>
-          {host ? (
-            <p class="text">The agent on {host.name} has registered. Its VMs get their addresses when they start.</p>
-          ) : (
-            <>
-              <p>
-                Run this as root on a libvirt host
-                {network
-                  ? `, with its bridge in ${network.cidr} in place of br0.`
-                  : '. It creates a NAT network whose VMs boot with their addresses.'}
-              </p>
-              <CommandText look="block" text={setup} />
-              <p class="choices">
-                <CopyButton text={setup} />
-                {can('admin') && <a href={linkTo('discovery', undefined, { add: '1' })}>Proxmox or a cloud instead</a>}
-              </p>
-              <p class="hint">
-                <code>--dry-run</code> only prints what it would do. Skip this step if your scripts call the API.
-              </p>
-            </>
-          )}
-        </Step>
-        <Step title="Give a VM its address" isDone={hasAllocations} isCurrent={current === 2}>
-          <p>Start a VM on that hypervisor, or add it here first.</p>
-          {can('allocate') && (
-            <p class="choices">
-              <a class={`button ${current === 2 ? 'primary' : ''}`} href={linkTo('vms', undefined, { add: '1' })}>
-                Add a VM
-              </a>
-            </p>
-          )}
-        </Step>
-      </ol>
+      <header>
+        <div>
+          <h1 id="first-steps">Welcome to ippool</h1>
+          <p class="hint">One call gives a VM an address that no other VM has.</p>
+        </div>
+        {network && choices}
+      </header>
+      {network ? (
+        <Panel title="Get your first address">
+          <FirstCall
+            {...props}
+            network={network}
+            hasVrfs={summary.groups.vrf.length > 1}
+            hasAllocations={hasAllocations(summary)}
+          />
+        </Panel>
+      ) : (
+        <Panel title="Start with a network">
+          <p>There is no network yet. Enter the subnet that your VMs are on, or import the list that you keep today.</p>
+          {choices}
+        </Panel>
+      )}
+      <HypervisorSetup client={client} cidr={own?.stats.cidr} />
       {isAdding && <AddNetwork client={client} onClose={() => setAdding(false)} />}
     </section>
+  );
+}
+
+/** @param props.cidr a network that the user has added, if there is one */
+function HypervisorSetup({ client, cidr }: { readonly client: Client; readonly cidr: string | undefined }) {
+  const host = useFirstHost(client);
+  const setup = (words: string) => `ippool setup ${words} --server ${shellWord(consoleUrlOf(''))} --dry-run`;
+  return (
+    <Panel title="Next, let your hypervisor make the call">
+      {host ? (
+        <p class="text">The agent on {host.name} has registered. Its VMs get their addresses when they start.</p>
+      ) : (
+        <>
+          <p>
+            Run one of these as root. It prints what it would do; remove <code>--dry-run</code> to do it. For another
+            machine, use "Add hypervisor" under <a href={linkTo('hypervisors')}>Hypervisors</a>.
+          </p>
+          <div class="setups">
+            <div>
+              <h3>libvirt</h3>
+              <p class="hint">
+                {cidr === undefined
+                  ? 'Creates a NAT network whose VMs boot with their addresses.'
+                  : `Serves the VMs on a bridge. Replace br0 with your bridge in ${cidr}.`}
+              </p>
+              <CopyableCommand text={setup(cidr === undefined ? 'libvirt' : 'libvirt --bridge br0')} />
+            </div>
+            <div>
+              <h3>Proxmox VE</h3>
+              <p class="hint">
+                {cidr === undefined ? (
+                  <>
+                    Serves every guest on a bridge. Add <code>--range FIRST-LAST</code> for them.
+                  </>
+                ) : (
+                  `Serves every guest on a bridge. Replace vmbr0 with your bridge in ${cidr}.`
+                )}
+              </p>
+              <CopyableCommand text={setup('proxmox --all-guests --bridge vmbr0')} />
+            </div>
+          </div>
+        </>
+      )}
+    </Panel>
   );
 }
 
@@ -111,22 +132,4 @@ function useFirstHost(client: Client): Host | undefined {
     return () => clearTimeout(timer);
   }, [loaded]);
   return host;
-}
-
-interface StepProps {
-  readonly title: string;
-  readonly isDone: boolean;
-  readonly isCurrent: boolean;
-  readonly children: ComponentChildren;
-}
-
-function Step({ title, isDone, isCurrent, children }: StepProps) {
-  return (
-    <li class={isDone ? 'done' : ''} aria-current={isCurrent ? 'step' : undefined}>
-      <h3>
-        {title} {isDone && <small>done</small>}
-      </h3>
-      {children}
-    </li>
-  );
 }

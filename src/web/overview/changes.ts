@@ -1,3 +1,4 @@
+import { AGENTS_PROVIDER } from '../../api/drift-words.ts';
 import type { AuditEntry } from '../../client/client.ts';
 import { auditSentenceOf } from '../audit/sentence.ts';
 
@@ -13,14 +14,14 @@ export interface ChangeSummary {
 const SAME_REQUEST_MS = 5000;
 
 /**
- * Groups audit entries by request, and returns one summary for each request. It skips holds, the reservations that ippool adds and
- * removes by itself. Both `entries` and the result have the newest first.
+ * Groups audit entries by request, and returns one summary for each request. It skips ippool's own bookkeeping, including holds, the
+ * reservations that it adds and removes by itself. Both `entries` and the result have the newest first.
  *
  * @param isCut whether older entries are missing, so that the oldest request may be incomplete
  */
 export function summarizeChanges(entries: readonly AuditEntry[], isCut = false): ChangeSummary[] {
   const requests: [AuditEntry, ...AuditEntry[]][] = [];
-  for (const entry of withoutHolds([...entries].reverse())) {
+  for (const entry of withoutHolds(entries.filter((each) => !isBookkeeping(each)).reverse())) {
     const request = requests.findLast(([first]) => isSameRequest(first, entry));
     if (request) request.push(entry);
     else requests.push([entry]);
@@ -32,6 +33,13 @@ export function summarizeChanges(entries: readonly AuditEntry[], isCut = false):
     const text = isIncomplete ? `${auditSentenceOf(last)}, among other changes` : describeEntries(first, rest);
     return { id: first.id, at: first.timestamp, user: first.user, text };
   });
+}
+
+/** Whether an entry records only ippool's own work. The audit log still shows it. */
+function isBookkeeping({ action, resource, details }: AuditEntry): boolean {
+  if (action === 'provider_set') return resource === AGENTS_PROVIDER;
+  if (action === 'provider_synced') return details.status === 'succeeded';
+  return ['call_begun', 'call_ended', 'mark_forgotten'].includes(action);
 }
 
 /**

@@ -20,7 +20,7 @@ export function selectionIn(query: URLSearchParams): FacetSelection {
   return Object.fromEntries(FACETS.flatMap(([facet]) => (query.has(facet) ? [[facet, query.get(facet) ?? '']] : [])));
 }
 
-/** The buttons that filter the overview's networks by VRF, tenant, account, or label. */
+/** The buttons that filter the summary's networks by VRF, tenant, account, or label. */
 export function Facets({
   groups,
   selection,

@@ -13,7 +13,7 @@ export interface Recent {
   readonly perMinute: readonly number[];
 }
 
-const SHOWN = 15;
+const SHOWN = 6;
 const MINUTES = 15;
 /** How many audit entries are loaded at first and after a reconnection, and the most that are kept. */
 const PAST = 100;

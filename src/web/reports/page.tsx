@@ -1,11 +1,13 @@
 import type { PageProps } from '../page.ts';
 import { type Tab, Tabs } from '../tabs.tsx';
 import { JobsTab } from './jobs.tsx';
+import { SummaryTab } from './summary.tsx';
 import { UsageTab } from './usage.tsx';
 import { Utilization } from './utilization.tsx';
 
 const TABS: readonly Tab[] = [
   [undefined, 'Usage', UsageTab, 'read'],
+  ['summary', 'Summary', SummaryTab, 'read'],
   ['utilization', 'Utilization', Utilization, 'read'],
   ['jobs', 'Jobs', JobsTab, 'admin'],
 ];

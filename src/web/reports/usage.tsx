@@ -1,13 +1,13 @@
 import type { UseOfGroup } from '../../client/client.ts';
 import { DAY_MS } from '../../time-units.ts';
 import { useLoaded } from '../live.ts';
-import { ContainersPanel } from '../overview/panels.tsx';
-import { Shares } from '../overview/shares.tsx';
 import type { PageProps } from '../page.ts';
 import { counted, CurlCommand, Dropdown, Pending } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { changeQuery } from '../table/filter-bar.tsx';
 import { LineChart, type LineGroup } from './lines.tsx';
+import { ContainersPanel } from './panels.tsx';
+import { Shares } from './shares.tsx';
 
 const GROUPINGS = {
   account: 'Account',

@@ -19,7 +19,7 @@ const PAGE = '#/networks/default?tab=map';
 const PAUSE_MS = 100;
 const LARGEST_RANGE = 65_536;
 const PAGES: readonly MeasuredPage[] = [
-  ['overview', '#/', '.calm, .filling li'],
+  ['overview', '#/', '.calm, .first-to-fill'],
   ['networks', '#/networks', '.tree'],
   ['a network', '#/networks/default', '.addresses tbody'],
   ['its map', PAGE, '.legend'],
@@ -67,7 +67,7 @@ async function measure(options: Options, progress: Progress): Promise<Result> {
     progress('time until a page can be used');
     const [overview, map]: [number[], number[]] = [[], []];
     for (let round = 0; round < rounds; round++) {
-      overview.push(await readyAfter(browser, large.url, '.tiles'));
+      overview.push(await readyAfter(browser, large.url, '.fullest'));
       map.push(await readyAfter(browser, `${large.url}/${PAGE}`, '.map'));
     }
     progress('the map of a full /8, while it changes');

@@ -5,14 +5,12 @@ import { consolePage } from './console.ts';
 export function overviewPage(page: Page) {
   return {
     ...consolePage(page),
-    panels: page.locator('.panels'),
-    /** The networks in the order in which they fill up. */
-    filling: page.locator('.filling li'),
+    /** The row of a problem. */
+    problem: (text: string | RegExp) => page.locator('.attention li', { hasText: text }),
+    /** The network that fills up first. */
+    filling: page.locator('.first-to-fill'),
     fullest: page.locator('.fullest tbody tr'),
     latest: page.locator('.latest li'),
-    /** The days on which networks were created. */
-    created: page.locator('.created i:not(.none)'),
-    members: page.locator('.nodes li'),
     /** Selects a facet, such as an account. */
     choose: (group: string, name: string) =>
       page.getByRole('group', { name: group }).getByRole('button', { name }).click(),

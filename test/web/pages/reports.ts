@@ -6,6 +6,9 @@ export function reportsPage(page: Page) {
   return {
     ...tablePage(page),
     groupBy: (option: string) => page.getByLabel('Group by').selectOption(option),
+    /** The networks in the order in which they fill up. */
+    filling: page.locator('.filling li'),
+    members: page.locator('.nodes li'),
     /** A part of the donut. */
     slice: (name: string) => page.locator('.donut').getByRole('button', { name }),
     /** An entry in the legend of a chart. */

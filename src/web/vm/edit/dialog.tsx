@@ -1,9 +1,10 @@
 import { useState } from 'preact/hooks';
 import type { Client, Vm } from '../../../client/client.ts';
 import { dnsName } from '../../../net/host-name.ts';
+import { useCurl } from '../../curl.ts';
 import { useHosts } from '../../hypervisors/use-hosts.ts';
 import { useLoaded } from '../../live.ts';
-import { CommandLine, curlOf, Dialog, ErrorMessage, Field, STAY_OPEN } from '../../parts.tsx';
+import { CommandLine, Dialog, ErrorMessage, Field, STAY_OPEN } from '../../parts.tsx';
 import { linkTo } from '../../route.ts';
 import { ConfirmRisks, HostField } from '../host-fields.tsx';
 import { loadVm } from '../load.ts';
@@ -42,6 +43,7 @@ export function VmDialog({ client, vm: latest, vrf, canUpdate = false, onClose }
   const [vm] = useState(latest); // keeps the VM as it was when the dialog opened, while the page reloads it
   const [draft, setDraft] = useState(() => draftOf(vm));
   const change = (part: Partial<VmDraft>) => setDraft({ ...draft, ...part });
+  const curlOf = useCurl();
   const place = { hosts: useHosts(client), from: vm?.host ?? null };
   const { value: page, error } = useLoaded(undefined, () => client.networks.page({ vrf, limit: MAX_CHOICES }), [
     client,

@@ -2,7 +2,7 @@ import type { Summary } from '../../client/client.ts';
 import { AgentStatusBadge } from '../hypervisors/status.tsx';
 import { amount } from '../parts.tsx';
 import { HostLink } from '../vms/vm-link.tsx';
-import { Panel } from './panels.tsx';
+import { Panel } from '../overview/panels.tsx';
 
 const SHOWN = 5;
 

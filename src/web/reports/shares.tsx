@@ -2,7 +2,7 @@ import type { Summary } from '../../client/client.ts';
 import { counted } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { Donut, type Slice } from './charts.tsx';
-import { Panel } from './panels.tsx';
+import { Panel } from '../overview/panels.tsx';
 
 const SLICES = 5;
 /** The groupings of the chart, in order of preference. */

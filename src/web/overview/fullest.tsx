@@ -1,0 +1,89 @@
+import type { Summary, SummaryForecast } from '../../client/client.ts';
+import { DAY_MS } from '../../time-units.ts';
+import { formatDay } from '../dates.ts';
+import { fillLook } from '../fill.tsx';
+import type { Loaded } from '../live.ts';
+import { amount, counted, ErrorMessage, freeAmount, fullness, isPlenty, UseBar } from '../parts.tsx';
+import { linkTo } from '../route.ts';
+import type { FacetSelection } from './facets.tsx';
+import { Panel } from './panels.tsx';
+
+const SHOWN = 5;
+
+/** Returns the link to all networks of the selected VRF and account, the fullest first. */
+export function fullestLinkOf({ vrf = '', account = '' }: FacetSelection): string {
+  return linkTo('networks', undefined, { view: 'table', sort: '-utilization_percent', vrf, account });
+}
+
+/** Formats the day on which a network is expected to be full, such as `full in 8 days`. */
+export function whenFull(day: string): string {
+  const days = Math.ceil((Date.parse(day) - new Date().getTime()) / DAY_MS);
+  return days > 0 ? `full in ${counted(days, 'day')}` : 'full now';
+}
+
+interface CapacityProps {
+  readonly summary: Summary;
+  readonly selection: FacetSelection;
+  readonly forecast: Loaded<SummaryForecast>;
+}
+
+/** Shows how full the site is: the addresses in use, the fullest networks, and the network that fills up first. */
+export function Capacity({ summary: { addresses, fullest }, selection, forecast }: CapacityProps) {
+  const uses = addresses.map(({ family, allocated, cooling, available }) =>
+    isPlenty(available)
+      ? counted(allocated, `IPv${family} address`, `IPv${family} addresses`)
+      : `${amount(allocated)} of ${amount(allocated + cooling + available)} IPv${family} addresses`,
+  );
+  return (
+    <Panel title="Fullest networks" note={<a href={fullestLinkOf(selection)}>All networks</a>} look="fullest">
+      <p class="hint">{uses.length === 0 ? 'No network matches.' : `In use: ${uses.join(' and ')}`}</p>
+      <FullestTable fullest={fullest.slice(0, SHOWN)} />
+      <ErrorMessage error={forecast.error} />
+      {forecast.value && <FirstToFill {...forecast.value} />}
+    </Panel>
+  );
+}
+
+/** Names the network that runs out of addresses first, which need not be the fullest. */
+function FirstToFill({ networks: [first] }: SummaryForecast) {
+  if (!first) return <p class="hint calm">No network is expected to fill up. A forecast needs two weeks of history.</p>;
+  return (
+    <p class="first-to-fill text" title={formatDay(first.full_on)}>
+      Fills up first: <a href={linkTo('networks', first.id, { tab: 'usage' })}>{first.name || first.cidr}</a>,{' '}
+      <b>{whenFull(first.full_on)}</b>
+    </p>
+  );
+}
+
+/** Lists networks with a bar that shows how each is used. */
+export function FullestTable({ fullest }: Pick<Summary, 'fullest'>) {
+  return (
+    <table>
+      <thead>
+        <tr>
+          <th class="named">Network</th>
+          <th>Use</th>
+          <th class="number free">Free</th>
+          <th class="number full">Full</th>
+        </tr>
+      </thead>
+      <tbody>
+        {fullest.map(({ id, name, stats }) => (
+          <tr key={id} class={fillLook(stats.utilization_percent)}>
+            <td class="named">
+              <a class="address" href={linkTo('networks', id)}>
+                {stats.cidr}
+              </a>{' '}
+              <small>{name}</small>
+            </td>
+            <td class="use">
+              <UseBar stats={stats} />
+            </td>
+            <td class="number free">{freeAmount(stats.available_ips)}</td>
+            <td class="number share">{fullness(stats)}</td>
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  );
+}

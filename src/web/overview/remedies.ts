@@ -1,0 +1,123 @@
+import type { Attention, AttentionKind } from '../../client/attention.ts';
+import type { Summary } from '../../client/client.ts';
+import { counted } from '../parts.tsx';
+import { linkTo } from '../route.ts';
+import type { FacetSelection } from './facets.tsx';
+import { fullestLinkOf } from './fullest.tsx';
+
+/** A problem and its remedy, as the overview shows them. */
+export interface ProblemRow {
+  readonly problem: string;
+  /** What to do, in words. */
+  readonly advice?: string;
+  /** The command to run, for a problem that the console cannot solve. */
+  readonly command?: string;
+  /** The page on which the user can act. */
+  readonly link?: readonly [title: string, href: string];
+  /** Set if no VM is at risk yet. */
+  readonly canWait?: true;
+}
+
+/** A row names at most this many hypervisors. */
+const NAMED = 3;
+
+/** Returns the rows for the problems of a site, the urgent ones first. */
+export function problemRowsOf(items: readonly Attention[], summary: Summary, selection: FacetSelection): ProblemRow[] {
+  const rows = [...serviceRowsOf(summary), ...items.flatMap((item) => rowOf(item, selection) ?? [])];
+  return [...rows.filter(({ canWait }) => !canWait), ...rows.filter(({ canWait }) => canWait)];
+}
+
+/** Returns the rows for a service that is not ready, which `ippool status` reports in its heading instead. */
+function serviceRowsOf({ status, reason, cluster }: Summary): ProblemRow[] {
+  const rows: ProblemRow[] = [];
+  if (status !== 'healthy')
+    rows.push({ problem: `The service is ${status}: ${reason ?? 'see its log'}`, command: 'ippool doctor' });
+  if (cluster?.has_leader === false)
+    rows.push({ problem: 'The cluster has no leader', command: 'ippool cluster status' });
+  return rows;
+}
+
+function rowOf(item: Attention, selection: FacetSelection): ProblemRow | undefined {
+  const { kind, problem, command, count = 0, subjects = [] } = item;
+  const { vrf = '', account = '' } = selection;
+  const [subject = ''] = subjects;
+  const hostsThat = (state: string) =>
+    `${counted(count, 'hypervisor is', 'hypervisors are')} ${state}${count > NAMED ? '' : `: ${subjects.join(', ')}`}`;
+  const networksThat = (state: string) => `${counted(count, 'network is', 'networks are')} ${state}`;
+  const hypervisors = ['View hypervisors', linkTo('hypervisors')] as const;
+  const networks = ['View networks', fullestLinkOf(selection)] as const;
+  const drift = ['View drift', linkTo('drift', undefined, { severity: 'critical', vrf, account })] as const;
+  const ofCluster: ProblemRow = { problem, command, link: ['View nodes', linkTo('reports', 'summary')] };
+  const ofVm: ProblemRow = {
+    problem,
+    advice: "The VM's diagnosis has the cause and the remedy.",
+    link: ['View VM', linkTo('vms', subject)],
+  };
+  const rows: Record<AttentionKind, ProblemRow | undefined> = {
+    replaced_service: { problem, command },
+    address_conflict: { problem, advice: 'Stop the other device, or give it a different address.', link: drift },
+    // A limited token may never read the cluster's state, so this would be a permanent false alarm.
+    cluster_unknown: undefined,
+    member_unhealthy: ofCluster,
+    database_nearly_full: ofCluster,
+    two_nodes: { problem, command, canWait: true },
+    host_token_refused: { problem, command },
+    hosts_awaited: {
+      problem: hostsThat('blocking allocations after the restore'),
+      advice: 'Start the agent, so that it registers its VMs. If the machine is gone for good, declare it dead.',
+      link: hypervisors,
+    },
+    hosts_offline: {
+      problem: hostsThat('offline'),
+      advice: 'Start the agent. If the machine is gone for good, declare it dead and move its VMs.',
+      link: hypervisors,
+    },
+    hosts_not_in_step: {
+      problem: hostsThat('out of step'),
+      advice: 'DHCP and DNS do not match the allocations there. Fix the problem that the agent reports.',
+      link: hypervisors,
+    },
+    wrong_lease: ofVm,
+    port_filter: ofVm,
+    guest_problem: { problem, command },
+    vms_on_dead_host: {
+      problem: `VMs are left on the dead hypervisor ${subject}`,
+      advice: 'Move them to another hypervisor.',
+      link: hypervisors,
+    },
+    vms_on_unknown_host: {
+      problem: `VMs are assigned to ${subject}, but no agent has registered under that name`,
+      advice: 'Move them to the right hypervisor, or set up the agent there.',
+      link: ['View VMs', linkTo('vms', undefined, { host: subject })],
+    },
+    networks_full: {
+      problem: networksThat('full'),
+      advice: 'New VMs get no address there. Release unused addresses, grow the network, or add another.',
+      link: networks,
+    },
+    networks_nearly_full: {
+      problem: networksThat('nearly full'),
+      advice: 'Release unused addresses, grow the network, or add another.',
+      link: networks,
+      canWait: true,
+    },
+    vms_missing: {
+      problem: `${counted(count, 'address', 'addresses')} may have leaked`,
+      advice: 'Their VMs no longer seem to exist. Release the addresses of those that are really gone.',
+      link: ['View leak suspects', linkTo('allocations', undefined, { missing: 'true', vrf, account })],
+      canWait: true,
+    },
+    critical_drift: {
+      problem: counted(count, 'critical drift'),
+      advice: 'The real network differs from ippool. Remedy each difference, or ignore it.',
+      link: drift,
+    },
+    proposals_pending: {
+      problem: `${counted(count, 'proposal waits', 'proposals wait')} for approval`,
+      advice: 'Nothing changes until an approver has decided.',
+      link: ['View proposals', linkTo('proposals', undefined, { status: 'pending' })],
+      canWait: true,
+    },
+  };
+  return rows[kind];
+}

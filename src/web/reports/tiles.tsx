@@ -1,0 +1,142 @@
+import type { ComponentChildren } from 'preact';
+import { NEARLY_FULL } from '../../api/percent.ts';
+import type { Summary } from '../../client/client.ts';
+import type { FacetSelection } from '../overview/facets.tsx';
+import { fullestLinkOf } from '../overview/fullest.tsx';
+import { amount, counted, isPlenty, percent } from '../parts.tsx';
+import { linkTo } from '../route.ts';
+import { ColumnChart } from './charts.tsx';
+
+interface TilesProps {
+  readonly summary: Summary;
+  readonly selection: FacetSelection;
+  /** The number of changes in each recent minute. It is undefined if the user may not read the audit log. */
+  readonly perMinute: readonly number[] | undefined;
+}
+
+/** The counts of the site. Most tiles lead to the list of what they count. */
+export function SummaryTiles({ summary, selection, perMinute }: TilesProps) {
+  const { addresses, networks, levels, expiring, missing, vms, hosts, critical_drift } = summary;
+  const nearly = levels.find((level) => level.percent === NEARLY_FULL)?.networks ?? 0;
+  const { vrf = '', account = '' } = selection;
+  const listOf = (filter: FacetSelection) => linkTo('allocations', undefined, { ...filter, vrf, account });
+  return (
+    <dl class="tiles">
+      <Tile
+        name="VMs"
+        value={vms ? amount(vms.total) : '…'}
+        note={vms ? 'with an address' : 'being counted'}
+        href={linkTo('vms', undefined, { vrf })}
+      />
+      {hosts.total > 0 && (
+        <Tile
+          name="Hypervisors"
+          value={amount(hosts.total)}
+          note={hosts.out_of_step === 0 ? 'all in step' : <em>{amount(hosts.out_of_step)} not in step</em>}
+          href={linkTo('hypervisors')}
+        />
+      )}
+      {addresses.map((family) => (
+        <Space key={family.family} {...family} />
+      ))}
+      <Tile
+        name="Nearly full"
+        value={amount(nearly)}
+        note={`of ${counted(networks, 'network')}`}
+        isBad={nearly > 0}
+        href={fullestLinkOf(selection)}
+      />
+      <Tile
+        name="Expire today"
+        value={`${amount(expiring)}${expiring === 1000 ? '+' : ''}`}
+        note="leases"
+        href={listOf({ expires_within: '86400' })}
+      />
+      <Tile
+        name="Leak suspects"
+        value={amount(missing)}
+        note="of missing VMs"
+        isBad={missing > 0}
+        href={listOf({ missing: 'true' })}
+      />
+      {(hosts.total > 0 || critical_drift > 0) && (
+        <Tile
+          name="Drift"
+          value={amount(critical_drift)}
+          note="critical"
+          isBad={critical_drift > 0}
+          href={linkTo('drift', undefined, { vrf, account })}
+        />
+      )}
+      {perMinute && (
+        <Tile name="Changes" look="rate" value={amount(perMinute.at(-1) ?? 0)} note="this minute">
+          <ColumnChart
+            points={perMinute.map((value, index) => ({ title: `${perMinute.length - 1 - index} minutes ago`, value }))}
+            ticks={['15 min ago', 'now']}
+            label="Changes in each of the last 15 minutes"
+          />
+        </Tile>
+      )}
+    </dl>
+  );
+}
+
+function Space({ family, networks, total, allocated, cooling, reserved, available }: Summary['addresses'][number]) {
+  if (isPlenty(available))
+    return (
+      <Tile name={`IPv${family} addresses`} value={amount(allocated)} note={`in ${counted(networks, 'network')}`} />
+    );
+  const capacity = allocated + cooling + available;
+  const parts = [
+    ['used', allocated],
+    ['cooling', cooling],
+    ['reserved', reserved],
+    ['free', available],
+  ] as const;
+  return (
+    <div class="space">
+      <dt>IPv{family} addresses</dt>
+      <dd>
+        {amount(allocated)}{' '}
+        <small>
+          of {amount(capacity)} used, {percent(capacity === 0 ? 0 : (allocated / capacity) * 100)}
+        </small>
+        <span class="bar" aria-hidden="true">
+          {parts.slice(0, 3).map(([name, value]) => (
+            <span key={name} class={name} style={{ width: `${(value / total) * 100}%` }} />
+          ))}
+        </span>
+        <small class="states">
+          {parts.slice(1).map(([name, value]) => (
+            <span key={name}>
+              <i class={name} /> {amount(value)} {name}
+            </span>
+          ))}
+        </small>
+      </dd>
+    </div>
+  );
+}
+
+interface TileProps {
+  readonly name: string;
+  readonly value: string;
+  readonly note: ComponentChildren;
+  /** The link to the list of the items that the tile counts. */
+  readonly href?: string;
+  readonly look?: string;
+  readonly isBad?: boolean;
+  readonly children?: ComponentChildren;
+}
+
+function Tile({ name, value, note, href, look = '', isBad = false, children }: TileProps) {
+  return (
+    <div class={isBad ? 'bad' : look}>
+      <dt>{href === undefined ? name : <a href={href}>{name}</a>}</dt>
+      <dd>
+        {value} <small>{note}</small>
+        {children}
+      </dd>
+    </div>
+  );
+}
