@@ -38,3 +38,6 @@ export const BLOCK_LIST_LIMIT = 2n ** 24n;
  * many /64s.
  */
 export const FIRST_BLOCKS = 65_536;
+
+/** How many hosts without an agent a summary lists. A caller that allocates can make up any number of such names. */
+export const MAX_HOSTS_WITHOUT_AGENT = 20;

@@ -45,6 +45,16 @@ describe("the list of a network's addresses", () => {
     assert.deepEqual(problems, []);
   });
 
+  it('calls a former gateway retired, and the current one excluded', async () => {
+    const { client, open } = await consoleSite();
+    const { id: network } = await client.networks.add({ cidr: '10.180.77.0/28', gateway: 'first' });
+    await client.allocations.create({ network, vm_id: 'older' });
+    await client.networks.update(network, { gateway: '10.180.77.9' });
+    const { row } = networkPage((await open(`#/networks/${network}`)).page);
+    assert.match(await row('Former gateway').innerText(), /^\s*10\.180\.77\.1\s.*\sRetired\s*$/s);
+    assert.match(await row('10.180.77.9').innerText(), /Gateway\s+Excluded/);
+  });
+
   it('is edited in place by keyboard, and keeps a refused value in its field', async () => {
     const { client, open } = await consoleSite();
     const { id: network } = await client.networks.add({ cidr: '10.180.1.0/28' });

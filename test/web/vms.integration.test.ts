@@ -21,6 +21,25 @@ describe('the pages of VMs', () => {
     assert.deepEqual(problems, []);
   });
 
+  it('list their age, as the allocations do, and keep their state on a narrow screen', async () => {
+    const { client, open } = await consoleSite();
+    const { id: network } = await client.networks.add({ cidr: 'fd12:3456:789a:bcde:1234:5678:9abc:0/112' });
+    const { allocated_at } = await client.allocations.create({ network, vm_id: 'aged-vm' });
+    const age = `time[datetime="${allocated_at}"]`;
+    await tablePage((await open('#/allocations?text=aged-vm')).page)
+      .row('aged-vm')
+      .locator(age)
+      .waitFor();
+    const { page } = await open('#/vms?text=aged-vm');
+    const row = tablePage(page).row('aged-vm');
+    await row.locator(age).waitFor();
+    await page.setViewportSize({ width: 360, height: 740 });
+    await row.locator(age).waitFor({ state: 'hidden' });
+    assert.match(await row.innerText(), /^aged-vm\s+Allocated\s+fd12:3456:/);
+    assert.equal(await page.evaluate('document.documentElement.scrollWidth'), 360);
+    await assertAccessible(page);
+  });
+
   it('show what a VM has, which the palette finds by its name', async () => {
     const { client, open } = await sampleSite();
     const { page, problems } = await open('#/vms?network=servers');
@@ -115,6 +134,20 @@ describe('the page of hypervisors', () => {
     await row('hv-ill').waitFor({ state: 'detached' });
     await link('hv-well').click();
     await row('hosted').waitFor();
+  });
+
+  it('lists a host without an agent, which the API leaves out', async () => {
+    const { client, open } = await consoleSite();
+    const { id: network } = await client.networks.add({ cidr: '10.181.3.0/28' });
+    for (const vm_id of ['hooked-1', 'hooked-2']) await client.allocations.create({ network, vm_id, host: 'hv-hook' });
+    const { page, problems } = await open('#/hypervisors?sort=last_seen');
+    const { row, link } = tablePage(page);
+    assert.match(await row('hv-hook').innerText(), /^hv-hook\s+2\s+No agent\s*$/);
+    assert.ok((await client.hosts.list()).every(({ name }) => name !== 'hv-hook'));
+    await assertAccessible(page);
+    await link('hv-hook').click();
+    await row('hooked-2').waitFor();
+    assert.deepEqual(problems, []);
   });
 
   it('shows the version of an agent, what keeps its holds, and its missing VMs', async () => {

@@ -1,3 +1,4 @@
+import { MAX_HOSTS_WITHOUT_AGENT } from '../../api/limits.ts';
 import { MAX_CELLS } from '../../api/schemas/map.ts';
 import { MAX_RESERVATIONS, type NetworkSummary } from '../../api/schemas/network-summary.ts';
 import type { SUMMARY_OPERATIONS } from '../../api/operations/summary.ts';
@@ -32,8 +33,6 @@ import { Views } from '../views/view.ts';
 import { viewCluster } from './cluster.ts';
 import { creatorFor } from './networks.ts';
 
-/** How many hosts without an agent a summary lists. A caller that allocates can make up any number of such names. */
-const MAX_OTHER_HOSTS = 20;
 const MAX_CONFLICTS = 3;
 
 interface Services {
@@ -165,7 +164,7 @@ function viewVms(
   const known = new Map(agents?.map(({ name, status }) => [name, status]));
   const byCount = (a: string, b: string) => (byHost.get(b) ?? 0) - (byHost.get(a) ?? 0) || (a < b ? -1 : 1);
   const others = [...byHost.keys()].filter((name) => !known.has(name)).sort(byCount);
-  const hosts = [...known.keys(), ...others.slice(0, MAX_OTHER_HOSTS)]
+  const hosts = [...known.keys(), ...others.slice(0, MAX_HOSTS_WITHOUT_AGENT)]
     .sort(byCount)
     .map((name) => ({ name, vms: byHost.get(name) ?? 0, ...(agents && { status: known.get(name) ?? null }) }));
   return { total, hosts, counted_at: new Date(at).toISOString() };

@@ -7,6 +7,7 @@
 import { useState } from 'preact/hooks';
 import type { NetworkAllocation } from '../../client/client.ts';
 import { parseAddress } from '../../net/address.ts';
+import { Age } from '../age.tsx';
 import type { PageProps } from '../page.ts';
 import { LocalTime } from '../parts.tsx';
 import { linkTo } from '../route.ts';
@@ -56,11 +57,11 @@ const COLUMNS: readonly TableColumn<NetworkAllocation>[] = [
     title: 'VM',
     value: ({ vm_id }) => vm_id,
     cell: ({ vm_id, hostname }) => vm_id !== null && <VmLink id={vm_id} hostname={hostname} />,
-    look: 'text',
+    look: 'text vm-name',
   },
   { name: 'nic', value: ({ nic }) => nic },
   { name: 'hostname', title: 'Host name', value: ({ hostname }) => hostname, look: 'medium text' },
-  { name: 'mac', title: 'MAC', value: ({ mac }) => mac, look: 'wide address' },
+  { name: 'mac', title: 'MAC', value: ({ mac }) => mac, look: 'wide address whole' },
   {
     name: 'network',
     title: 'Network',
@@ -75,7 +76,13 @@ const COLUMNS: readonly TableColumn<NetworkAllocation>[] = [
   { name: 'vrf', value: ({ vrf }) => vrf },
   { name: 'tags', title: 'Tags', value: ({ tags }) => tags.join(' '), look: 'wide text' },
   { name: 'description', value: ({ description }) => description },
-  { name: 'allocated_at', value: ({ allocated_at }) => allocated_at },
+  {
+    name: 'allocated_at',
+    title: 'Age',
+    value: ({ allocated_at }) => allocated_at,
+    cell: ({ allocated_at }) => <Age since={allocated_at} />,
+    look: 'medium whole',
+  },
   {
     name: 'expires_at',
     title: 'Lease ends',

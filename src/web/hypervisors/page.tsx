@@ -1,6 +1,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { sortedNetworksOf } from '../../api/host-networks.ts';
 import { describeSettings } from '../../api/host-settings.ts';
+import { MAX_HOSTS_WITHOUT_AGENT } from '../../api/limits.ts';
 import type { Client, Host } from '../../client/client.ts';
 import { Age } from '../age.tsx';
 import { useLoaded } from '../live.ts';
@@ -23,7 +24,10 @@ const POLL_MS = 10_000;
 const FORMS = { 'Declare dead': DeclareDead, 'Move VMs': MoveAllVms, Remove: RemoveHost } as const;
 type Action = keyof typeof FORMS;
 
-interface Row extends Host {
+interface Row {
+  readonly name: string;
+  /** What the hypervisor's agent has reported. A hypervisor without an agent is known only because VMs name it as their host. */
+  readonly host?: Host;
   /** The number of VMs. It is undefined while the service is still counting those of a large site. */
   readonly vms: number | undefined;
 }
@@ -53,52 +57,53 @@ const COLUMNS: readonly TableColumn<Row>[] = [
     name: 'status',
     title: 'Agent',
     canSort: true,
-    value: ({ status }) => status,
-    cell: ({ status }) => <AgentStatusBadge status={status} />,
+    value: ({ host }) => host?.status ?? 'none',
+    cell: ({ host }) => <AgentStatusBadge status={host?.status ?? null} />,
   },
   {
     name: 'agent_version',
     title: 'Version',
     look: 'wide',
     canSort: true,
-    value: ({ agent_version }) => agent_version ?? '',
-    cell: ({ agent_version }) => agent_version ?? 'Unknown',
+    value: ({ host }) => host?.agent_version ?? '',
+    cell: ({ host }) => host && (host.agent_version ?? 'Unknown'),
   },
   {
     name: 'last_seen',
     title: 'Last seen',
     look: 'medium',
     canSort: true,
-    value: ({ last_seen }) => last_seen,
-    cell: ({ last_seen }) => <Age since={last_seen} suffix=" ago" />,
+    value: ({ host }) => host?.last_seen,
+    cell: ({ host }) => host && <Age since={host.last_seen} suffix=" ago" />,
   },
   {
     name: 'in_step',
     title: 'DHCP and DNS',
     look: 'text step',
     canSort: true,
-    value: ({ in_step }) => String(in_step),
-    cell: (host) => <Step host={host} />,
+    value: ({ host }) => host && String(host.in_step),
+    cell: ({ host }) => host && <Step host={host} />,
   },
-  { name: 'problems', value: ({ problems }) => problems.join('; ') },
+  { name: 'problems', value: ({ host }) => host?.problems.join('; ') },
   {
     name: 'networks',
     title: 'Networks',
     look: 'wide',
-    value: ({ networks }) => networks.map(({ cidr }) => cidr).join(' '),
-    cell: (host) => (
-      <>
-        {sortedNetworksOf(host).map(({ id, cidr, vrf, name }) => (
-          <span key={id} class="served">
-            <a class="address" href={linkTo('networks', id)}>
-              {cidr}
-            </a>{' '}
-            <small>{name}</small> {vrf !== 'default' && <small class="tag">VRF {vrf}</small>}
-          </span>
-        ))}
-        {describeSettings(host) && <small class="below">{describeSettings(host)}</small>}
-      </>
-    ),
+    value: ({ host }) => host?.networks.map(({ cidr }) => cidr).join(' '),
+    cell: ({ host }) =>
+      host && (
+        <>
+          {sortedNetworksOf(host).map(({ id, cidr, vrf, name }) => (
+            <span key={id} class="served">
+              <a class="address" href={linkTo('networks', id)}>
+                {cidr}
+              </a>{' '}
+              <small>{name}</small> {vrf !== 'default' && <small class="tag">VRF {vrf}</small>}
+            </span>
+          ))}
+          {describeSettings(host) && <small class="below">{describeSettings(host)}</small>}
+        </>
+      ),
   },
 ];
 
@@ -134,14 +139,16 @@ function HowToConnect() {
       <CommandText look="block" text={setup} />
       <CopyButton text={setup} />
       <p>
-        It creates a NAT network; add <code>--bridge br0</code> to use a bridge that you have. Hypervisors that use only
-        a hook are not listed here.
+        It creates a NAT network; add <code>--bridge br0</code> to use a bridge that you have. A hypervisor that uses
+        only a hook appears here once a VM names it as its host.
       </p>
     </>
   );
 }
 
-function actionsFor({ status, vms }: Row, can: PageProps['can']): Action[] {
+function actionsFor({ host, vms }: Row, can: PageProps['can']): Action[] {
+  if (!host) return [];
+  const { status } = host;
   // Offer to move a dead hypervisor's VMs before it can be removed. Removing it would end the warning about its VMs, and each of them could
   // then be moved only with `force`.
   if (status === 'dead' && vms !== 0) return ['Move VMs'];
@@ -152,10 +159,12 @@ function actionsFor({ status, vms }: Row, can: PageProps['can']): Action[] {
 async function loadRows(client: Client): Promise<Row[]> {
   const [hosts, { vms }] = await Promise.all([client.hosts.list(), client.summary({ vms: true })]);
   const counts = new Map(vms?.hosts.map((host) => [host.name, host.vms]));
-  return hosts.map((host) => ({ ...host, vms: counts.get(host.name) }));
+  const withAgent = hosts.map((host) => ({ name: host.name, host, vms: counts.get(host.name) }));
+  for (const { name } of hosts) counts.delete(name);
+  return [...withAgent, ...Array.from(counts, ([name, count]) => ({ name, vms: count }))];
 }
 
-/** The hypervisors that run an agent. */
+/** The hypervisors that run an agent, followed by the other hosts of VMs. */
 export function HypervisorsPage({ client, live, route, can }: PageProps) {
   const [round, setRound] = useState(0);
   const { value, error } = useLoaded(
@@ -176,9 +185,9 @@ export function HypervisorsPage({ client, live, route, can }: PageProps) {
     title: '',
     look: 'actions',
     value: () => '',
-    cell: (host) =>
-      actionsFor(host, can).map((action) => (
-        <button type="button" key={action} onClick={() => choose({ action, name: host.name })}>
+    cell: (row) =>
+      actionsFor(row, can).map((action) => (
+        <button type="button" key={action} onClick={() => choose({ action, name: row.name })}>
           {action}
         </button>
       )),
@@ -193,7 +202,16 @@ export function HypervisorsPage({ client, live, route, can }: PageProps) {
         columns={can('allocate') ? [...COLUMNS, actions] : COLUMNS}
         filters={[TEXT_FILTER]}
         keyOf={({ name }) => name}
-        note={<ErrorMessage error={error} />}
+        note={
+          <>
+            <ErrorMessage error={error} />
+            {value.filter(({ host }) => !host).length >= MAX_HOSTS_WITHOUT_AGENT && (
+              <p class="hint">
+                Of the hypervisors without an agent, only the {MAX_HOSTS_WITHOUT_AGENT} with the most VMs are listed.
+              </p>
+            )}
+          </>
+        }
         path="/api/v1/hosts"
         empty={<HowToConnect />}
       >

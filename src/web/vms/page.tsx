@@ -39,7 +39,7 @@ const columnsOf = (hosts: readonly Host[]): readonly TableColumn<ListedVm>[] => 
   {
     name: 'state',
     title: 'State',
-    look: 'medium',
+    look: 'vm-state',
     value: (vm) => vmStateOf(vm, hosts)[0],
     cell: (vm) => {
       const [title, look] = vmStateOf(vm, hosts);
@@ -61,6 +61,7 @@ const columnsOf = (hosts: readonly Host[]): readonly TableColumn<ListedVm>[] => 
   {
     name: 'addresses',
     title: 'Addresses',
+    look: 'vm-addresses',
     value: (vm) =>
       vmAddressesOf(vm)
         .map(({ ip }) => ip)
@@ -84,6 +85,13 @@ const columnsOf = (hosts: readonly Host[]): readonly TableColumn<ListedVm>[] => 
   },
   { name: 'description', title: 'Description', look: 'wide text', value: ({ description }) => description },
   { name: 'vm_id', value: ({ vm_id }) => vm_id },
+  {
+    name: 'allocated_at',
+    title: 'Age',
+    look: 'medium whole',
+    value: ({ allocated_at }) => allocated_at,
+    cell: ({ allocated_at }) => allocated_at !== undefined && <Age since={allocated_at} />,
+  },
 ];
 
 /** The page that lists the VMs that have an address, sorted by name by default. */

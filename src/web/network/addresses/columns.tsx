@@ -93,10 +93,10 @@ export function columnsOf(editor: Client | undefined): TableColumn<ListedAddress
       look: 'medium',
       canSort: true,
       value: ({ state }) => state,
-      cell: ({ state, last_seen }) => (
+      cell: ({ state, exclusion, last_seen }) => (
         <>
           {last_seen?.conflict_with === undefined ? (
-            <small class={`pill ${state}`}>{STATE_TITLES[state]}</small>
+            <small class={`pill ${state}`}>{exclusion === 'retired' ? 'Retired' : STATE_TITLES[state]}</small>
           ) : (
             <small class="pill alarm">Conflict</small>
           )}
