@@ -85,6 +85,10 @@ describe('ippool setup server --restore', { skip: missingHypervisor() }, () => {
       const { steps, awaited_hosts } = JSON.parse(await server.run(`${RESTORE} ${folder} --json`));
       assert.deepEqual([steps, awaited_hosts], [[], []], folder);
     }
+    await server.run('systemctl start ippool-backup');
+    const newer = await server.run(`${RESTORE} /var/lib/ippool-backups 2>&1`);
+    assert.match(newer, /^Warning: ippool-\S+ was not restored.*Restore under systemd/);
+    assert.match(await server.run(`${RESTORE} copies 2>&1`), /^Nothing to do/);
     assert.doesNotMatch(await server.run(`systemctl stop ippool; ${RESTORE} copies`), /Restore ippool-/);
     assert.match(await server.run('ippool list --network lan'), /10\.1\.0\.102/);
   });

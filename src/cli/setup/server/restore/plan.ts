@@ -66,6 +66,10 @@ export async function planRecovery(named: string, context: Context, programs: Pr
   if (await isRestored(situation)) {
     // An earlier run has restored the backup. If the restored service is stopped, check again that the old service has not come back.
     if (!(await goal.settings.unit.isActive())) await requireOldServiceGone(situation, undefined, formerUrls);
+    if (backup.head.created !== restoredTimeOf(goal.config.data))
+      context.out.warn(
+        `${basename(backup.file)} was not restored, because it was made after this service was recovered. To replace the service's data with the backup, see "Restore under systemd" in docs/operate/backup.md`,
+      );
     return { ...recovery, steps: await handoverSteps(situation, 'resumed'), notes: [] };
   }
   const secrets = await secretsOf(situation);
@@ -91,9 +95,14 @@ function withFormerPort(input: Input, [url]: readonly string[], programs: Progra
   return new Input({ ...input.flags, port: String(port) }, input.operands);
 }
 
+/** Returns the creation time of the backup that an earlier run has restored to a data folder. */
+function restoredTimeOf(data: string): string | undefined {
+  return readTextIfExists(join(data, MARK))?.trim();
+}
+
 /** Whether an earlier run has restored this backup, and its data is still in use. */
 async function isRestored({ backup, goal: { config, settings } }: RecoverySituation): Promise<boolean> {
-  const restored = readTextIfExists(join(config.data, MARK))?.trim();
+  const restored = restoredTimeOf(config.data);
   const { own, successor } = readSuccession(config.data);
   if (restored === undefined || !own || successor || readNode()) return false;
   const { created } = backup.head;
