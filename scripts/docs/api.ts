@@ -7,6 +7,8 @@ import { rateClassOf, rolesOf } from './permissions.ts';
 import { descriptionOf, fieldsOf, responseText, type Schema, typeOf } from './schema.ts';
 
 const MIB = 1024 * 1024;
+/** The length of the longest body that fits on one line of a wrapped command, with its flag and quotes. */
+const MAX_BODY_LINE = 69;
 
 export function apiIndexPage(): string {
   return page(
@@ -94,13 +96,19 @@ function responses({ responses: schemas, contentType, texts = [], lines, isStrea
   ];
 }
 
+/** Returns a body as JSON. A body that is too long for one line is indented over several. */
+function bodyText(body: object): string {
+  const text = JSON.stringify(body);
+  return text.length <= MAX_BODY_LINE ? text : JSON.stringify(body, null, 2).replaceAll('\n', '\n    ');
+}
+
 function curl(example: Example): string {
   const { method, path } = requestOf(example);
   const url = `http://127.0.0.1:8080${path}`;
   return [
     'curl',
     ...(method === 'GET' || (method === 'POST' && example.body) ? [] : ['-X', method]),
-    ...(example.body ? ["-H 'Content-Type: application/json' -d", `'${JSON.stringify(example.body)}'`] : []),
+    ...(example.body ? ["-H 'Content-Type: application/json' -d", `'${bodyText(example.body)}'`] : []),
     path.includes('?') ? `'${url}'` : url,
   ].join(' ');
 }

@@ -1,3 +1,6 @@
+import { wrapCommand } from '../../src/cli/help/wrap.ts';
+
+const COLUMNS = 80;
 const NOTICE = '<!-- Generated from the code by `npm run docs` (scripts/docs/). Do not edit. -->';
 
 /** A generated page. Empty blocks are left out. */
@@ -20,9 +23,11 @@ export function codeList(texts: readonly string[]): string {
   return texts.map(code).join(', ');
 }
 
-/** A block of shell commands, or nothing if there are none. */
+/** A block of wrapped shell commands, or nothing if there are none. */
 export function shell(commands: readonly string[]): string {
-  return commands.length === 0 ? '' : ['```sh', ...commands, '```'].join('\n');
+  return commands.length === 0
+    ? ''
+    : ['```sh', ...commands.map((command) => wrapCommand(command, 0, COLUMNS)), '```'].join('\n');
 }
 
 /** Escapes help text from the code, in which only backticks are meant as Markdown. */

@@ -52,7 +52,7 @@ export function settingsPage(): string {
     shell([
       'ippool serve --audit-retention 90',
       'IPPOOL_AUDIT_RETENTION=90 ippool serve',
-      `echo '{"audit-retention": 90}' > ippool.json && ippool serve --config ippool.json`,
+      `echo '{"audit-retention": 90}' > config.json; ippool serve --config config.json`,
     ]),
     'A flag overrides a variable, which overrides the file. The same order decides between `--memory`, `--etcd`, and `--postgres`. Settings are read only at the start. [`config/default.json`](../../config/default.json) is a complete file, and [`ippool serve`](cli/service.md#ippool-serve) has a few more flags.',
     table(['flag', 'default', 'description'], SERVE_SETTINGS.map(row)),
