@@ -27,7 +27,8 @@ export function resolveLinks(md: MarkdownRenderer, sourceUrl: string | undefined
 
 function checkedTarget(page: string, href: string): string {
   const [path, fragment] = decodeURI(href).split('#');
-  const target = path ? join(dirname(page), path) : page;
+  // The home page is published outside its own folder, so its links begin at the root.
+  const target = path ? join(path.startsWith('/') ? '.' : dirname(page), path) : page;
   if (!existsSync(join(ROOT, target))) throw new Error(`${page} links to ${href}, which does not exist`);
   if (fragment && !anchorsIn(textOf(target)).includes(fragment))
     throw new Error(`${page} links to ${href}, but ${target} has no such heading`);

@@ -10,6 +10,7 @@ import { openTerminal } from './terminal.ts';
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 const PAGES = [
   'README.md',
+  'site/index.md',
   ...['docs/start', 'docs/guides', 'docs/concepts', 'docs/migrate'].flatMap((folder) =>
     readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' })
       .filter((name) => name.endsWith('.md'))

@@ -12,6 +12,7 @@ const ALSO_TESTED_IN: Readonly<Record<string, readonly string[]>> = {
   'config/': ['config-files', ...HYPERVISORS],
   'docs/': ['docs', ...HYPERVISORS],
   'scripts/': ['setup', 'package', 'container'],
+  'site/': ['docs'],
   'src/agent/': ['dnsmasq', ...HYPERVISORS],
   'src/cli/setup/': HYPERVISORS,
   'src/pool/': ['faults'],
