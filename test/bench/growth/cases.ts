@@ -51,7 +51,7 @@ export async function runCase(prepare: Case, options: CaseOptions, rounds: numbe
 }
 
 export const ipOf = (vm: number): string => `10.${1 + (vm >> 16)}.${(vm >> 8) & 255}.${vm & 255}`;
-export const count = (size: number): string => formatNumber(size, 0);
+const count = (size: number): string => formatNumber(size, 0);
 
 /** The order of the names differs from the order of the addresses. */
 export function addVm({ pool }: TestApp, vm: number): void {
@@ -63,6 +63,27 @@ export async function costOf(meter: CaseOptions['meter'], work: () => unknown, r
   const before = meter();
   for (let done = 0; done < repeats; done++) await work();
   return (meter() - before) / repeats;
+}
+
+/** The costs at one size, by what they measure. */
+type Costs = Record<string, number>;
+
+/** Makes a case that compares the same work on two sites, of which one has ten times as many of something. */
+export function tenfold(
+  size: number,
+  unit: string,
+  prepare: (size: number, ...site: Parameters<Case>) => Promise<() => Promise<Costs>>,
+): Case {
+  return async (options, startSite) => {
+    const [many, few] = [size / options.divisor, size / options.divisor / 10];
+    const [large, small] = [await prepare(many, options, startSite), await prepare(few, options, startSite)];
+    return async () => {
+      const [costs, beside] = [await large(), await small()];
+      return Object.entries(costs).map(([name, cost]): Figure => {
+        return { what: `${name}: ${count(many)} ${unit} ÷ ${count(few)}`, cost, beside: beside[name]!, limit: 1.5 };
+      });
+    };
+  };
 }
 
 export const exportDuringChanges: Case = async ({ divisor, meter }, startSite) => {

@@ -3,16 +3,12 @@ import assert from 'node:assert/strict';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { HostReported } from '../../../src/system/hosts/events.ts';
 import { requestOf, SCOPE } from '../../support/service.ts';
-import type { Figure } from '../guard/figure.ts';
-import { addVm, type Case, costOf, count, ipOf, type Site } from './cases.ts';
+import { addVm, costOf, ipOf, type Site, tenfold } from './cases.ts';
 
 /** Allocations without a host that lie outside the network's range, such as those of printers. */
 const DEVICES = 50;
 const NODES_PER_CLUSTER = 5;
 const REPEATS = 10;
-
-/** The costs at one size, by what they measure. */
-type Costs = Record<string, number>;
 
 const nameOf = (host: number): string => `hv${(host * 7919) % 10_007}`;
 const addressOf = (block: number, host: number): string => `10.${block}.${host >> 8}.${host & 255}`;
@@ -34,24 +30,6 @@ function openFeed({ app }: Site, host: number, signal: AbortSignal): Promise<num
     };
     app.hostFeeds.open(SCOPE, { host: nameOf(host), signal }, { send, fail, end: () => undefined }).catch(fail);
   });
-}
-
-/** Makes a case that compares the same work on two sites, of which one has ten times as many of something. */
-function tenfold(
-  size: number,
-  unit: string,
-  prepare: (size: number, ...site: Parameters<Case>) => Promise<() => Promise<Costs>>,
-): Case {
-  return async (options, startSite) => {
-    const [many, few] = [size / options.divisor, size / options.divisor / 10];
-    const [large, small] = [await prepare(many, options, startSite), await prepare(few, options, startSite)];
-    return async () => {
-      const [costs, beside] = [await large(), await small()];
-      return Object.entries(costs).map(([name, cost]): Figure => {
-        return { what: `${name}: ${count(many)} ${unit} ÷ ${count(few)}`, cost, beside: beside[name]!, limit: 1.5 };
-      });
-    };
-  };
 }
 
 /** Every agent has a port filter and an open feed, and one host has disputes. */
