@@ -114,9 +114,9 @@ export class AddressSpace {
     return network;
   }
 
-  /** Returns the networks whose name or CIDR is `label`; there is at most one in each VRF. */
-  labelled(label: string): readonly Network[] {
-    return this.#networks.labelled(label);
+  /** Returns the networks whose name or CIDR is `label`; there is at most one in each VRF. @param vrf undefined searches all VRFs */
+  labelled(label: string, vrf?: string): readonly Network[] {
+    return this.#networks.labelled(label, vrf);
   }
 
   /** Returns the networks whose metadata matches the filter, in no particular order. An empty filter matches all networks. */
@@ -226,6 +226,13 @@ export class AddressSpace {
   /** Whether `label` is the first label of any network's DNS domain, as `lab` is in `lab.example.com`. */
   beginsDomain(label: string): boolean {
     return this.#networks.beginsDomain(label);
+  }
+
+  /** Returns, in no particular order, the networks that may have an allocation with this MAC, or of this VM in any spelling. */
+  candidatesFor(key: { readonly mac: string } | { readonly vmId: string }): Iterable<Network> {
+    const { vms } = this.#records;
+    const ids = 'mac' in key ? vms?.networksWithMac(key.mac) : vms?.networksOf(key.vmId);
+    return ids?.flatMap((id) => this.#networks.get(id) ?? []) ?? this.networks;
   }
 
   /** Whether any allocation in the VRF has this MAC. */

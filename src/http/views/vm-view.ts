@@ -20,13 +20,7 @@ export class VmViews {
     host: host ?? null,
     migrating_to: migratingTo ?? null,
     ...descriptionOf(nics),
-    nics: nics.map(({ name, mac, position, addresses }, index) => ({
-      name,
-      mac: mac ?? null,
-      ...(position !== undefined && position !== index && { position }),
-      ...(index === primaryIndexOf(nics) && { primary: true }),
-      addresses: addresses.map((address) => this.#address(address, hostname, aliases)),
-    })),
+    nics: this.#nics({ hostname, aliases, nics }),
   });
 
   readonly released = ({
@@ -41,6 +35,17 @@ export class VmViews {
     ...(replacedBy !== undefined && { replaced_by: replacedBy }),
     ...(reservation !== undefined && { reservation }),
   });
+
+  #nics({ hostname, aliases, nics }: Pick<Vm, 'hostname' | 'aliases' | 'nics'>): VmResponse['nics'] {
+    const primary = primaryIndexOf(nics);
+    return nics.map(({ name, mac, position, addresses }, index) => ({
+      name,
+      mac: mac ?? null,
+      ...(position !== undefined && position !== index && { position }),
+      ...(index === primary && { primary: true }),
+      addresses: addresses.map((address) => this.#address(address, hostname, aliases)),
+    }));
+  }
 
   #address(address: VmAddress, vmName: string | undefined, vmAliases: Vm['aliases']): AddressResponse {
     const { network, allocation, isDeclared, replacedBy } = address;

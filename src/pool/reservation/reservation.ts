@@ -1,4 +1,5 @@
 import type { Owner } from '../events/events.ts';
+import { bisect } from '../../collections/bisect.ts';
 import { clipSpans, type Span, subtractSpans } from '../../collections/span.ts';
 import { hostsNamedIn, type ReservationKind } from './reservation-kind.ts';
 
@@ -65,9 +66,14 @@ export function withoutCoveredHosts(all: readonly Reservation[]): Reservation[] 
   const endOf = ({ expires_at = Number.MAX_SAFE_INTEGER }: Reservation) => expires_at;
   const outranks = (a: Reservation, b: Reservation) =>
     a.kind !== 'host' || endOf(a) > endOf(b) || (endOf(a) === endOf(b) && a.id < b.id);
-  const isCovered = (one: Reservation) =>
-    all.some((other) => other.first <= one.first && one.first <= other.last && outranks(other, one));
-  return all.filter((each) => each.kind !== 'host' || !isCovered(each));
+  const hosts = all.filter(({ kind }) => kind === 'host').sort(byFirst);
+  const covered = new Set<Reservation>();
+  for (const other of all) {
+    const from = bisect(hosts, ({ first }) => first >= other.first);
+    const until = bisect(hosts, ({ first }) => first > other.last);
+    for (const host of hosts.slice(from, until)) if (outranks(other, host)) covered.add(host);
+  }
+  return all.filter((each) => !covered.has(each));
 }
 
 function byAddressAndAge(a: Reservation, b: Reservation): number {

@@ -35,11 +35,12 @@ export class ContainerIndex {
     return this.#byId.get(id);
   }
 
-  /** Returns the containers whose name or CIDR is `label`; there is at most one in each VRF. */
-  labelled(label: string): readonly Container[] {
+  /** Returns the containers whose name or CIDR is `label`; there is at most one in each VRF. @param vrf undefined searches all VRFs */
+  labelled(label: string, vrf?: string): readonly Container[] {
     const cidr = parseCidr(label);
-    if (!cidr) return this.#names.get(label);
-    return [...this.#rows.values()].flatMap((rows) => rows[cidr.family].order.get(placeOf(cidr)) ?? []);
+    if (!cidr) return this.#names.get(label, vrf);
+    const found = vrf === undefined ? [...this.#rows.values()] : [this.#rows.get(vrf)];
+    return found.flatMap((rows) => rows?.[cidr.family].order.get(placeOf(cidr)) ?? []);
   }
 
   add(container: Container): void {

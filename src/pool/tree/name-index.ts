@@ -1,5 +1,6 @@
 /** A network or container, whose name is unique within its VRF. */
 interface Named {
+  readonly vrf: string;
   readonly settings: { readonly name?: string };
 }
 
@@ -7,8 +8,10 @@ interface Named {
 export class NameIndex<T extends Named> {
   readonly #found = new Map<string, readonly T[]>();
 
-  get(name: string): readonly T[] {
-    return this.#found.get(name) ?? [];
+  /** @param vrf undefined searches all VRFs */
+  get(name: string, vrf?: string): readonly T[] {
+    const found = this.#found.get(name) ?? [];
+    return vrf === undefined ? found : found.filter((each) => each.vrf === vrf);
   }
 
   add(value: T): void {

@@ -88,14 +88,14 @@ export class NetworkIndex {
   /**
    * Returns the networks whose name or CIDR is `label`; there is at most one in each VRF. A name cannot contain `/`, so it is never a
    * CIDR.
+   *
+   * @param vrf undefined searches all VRFs
    */
-  labelled(label: string): readonly Network[] {
+  labelled(label: string, vrf?: string): readonly Network[] {
     const cidr = parseCidr(label);
-    if (!cidr) return this.#names.get(label);
+    if (!cidr) return this.#names.get(label, vrf);
     const { family, base: value, prefixLength } = cidr;
-    return this.containing({ family, value }, undefined).filter(
-      (network) => network.cidr.prefixLength === prefixLength,
-    );
+    return this.containing({ family, value }, vrf).filter((network) => network.cidr.prefixLength === prefixLength);
   }
 
   /** See {@link MetadataIndex.matching}. */

@@ -68,9 +68,9 @@ export class Tree {
     return container;
   }
 
-  /** Returns the containers whose name or CIDR is `label`; there is at most one in each VRF. */
-  labelled(label: string): readonly Container[] {
-    return this.#containers.labelled(label);
+  /** Returns the containers whose name or CIDR is `label`; there is at most one in each VRF. @param vrf undefined searches all VRFs */
+  labelled(label: string, vrf?: string): readonly Container[] {
+    return this.#containers.labelled(label, vrf);
   }
 
   /** Applies a container event. It cannot fail, because {@link ../rules/container-invariants.ts} has already rejected invalid events. */

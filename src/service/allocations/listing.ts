@@ -1,3 +1,4 @@
+import { bisect } from '../../collections/bisect.ts';
 import type { Span } from '../../collections/span.ts';
 import { type Address, formatAddress, parseAddress } from '../../net/address.ts';
 import type { Cidr } from '../../net/cidr.ts';
@@ -105,16 +106,19 @@ export class AllocationListing {
         : await this.#transactions.resolveNetwork(scope, filter.network, filter.vrf);
     const after = filter.after === undefined ? undefined : positionIn(named, filter.after);
     const only = filter.ip === undefined ? undefined : addressIn(named, filter.ip);
-    const networks = named ? [named] : this.#networksOf(scope, filter);
+    const networks = named ? [named] : this.#networksOf(scope, filter, after);
     yield* this.#slices(scope, networks, { after, only }, filter);
   }
 
-  #networksOf(scope: Scope, { ip, vrf }: ListFilter): Network[] {
+  #networksOf(scope: Scope, { ip, vrf, mac, vmId = '' }: ListFilter, after: ListPosition | undefined): Network[] {
     if (ip !== undefined) {
       const network = this.#visibility.networkAt(scope, ip, vrf);
       return network ? [network] : [];
     }
-    return this.#visibility.ordered(scope, vrf);
+    if (mac !== undefined) return this.#visibility.candidatesFor(scope, { mac }, vrf);
+    if (vmId !== '') return this.#visibility.candidatesFor(scope, { vmId }, vrf);
+    const all = this.#visibility.ordered(scope, vrf);
+    return all.slice(bisect(all, (network) => listSpanOf(network, after, undefined, {}) !== undefined));
   }
 
   async *#slices(

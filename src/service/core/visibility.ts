@@ -10,6 +10,7 @@ import type { Attributes, Owner, PoolEvent } from '../../pool/events/events.ts';
 import { storedOwner } from '../../pool/owner/normalize.ts';
 import { hasMetadata } from '../../pool/network/metadata.ts';
 import type { MetadataMatch } from '../../pool/tree/metadata-index.ts';
+import { byPosition } from '../../pool/tree/network-order.ts';
 import type { Network } from '../../pool/network/network.ts';
 import type { Container } from '../../pool/tree/container.ts';
 import type { Deletion } from '../../pool/network/deleted.ts';
@@ -52,7 +53,7 @@ const ABOUT_OWNERS: ReadonlySet<ErrorCode> = new Set([
 /** Finds networks or containers; see {@link ../../pool/address-space.ts}. */
 interface BlockIndex<T> {
   find(id: string): T | undefined;
-  labelled(label: string): readonly T[];
+  labelled(label: string, vrf?: string): readonly T[];
 }
 
 /**
@@ -154,6 +155,11 @@ export class Visibility {
    */
   ordered(scope: Scope, vrf?: string): Network[] {
     return joined(this.vrfs(scope, vrf).map((each) => networksIn(this.#pool, each)));
+  }
+
+  /** Like {@link ordered}, but leaves out networks that are known to have no allocation with this MAC or of this VM. */
+  candidatesFor(scope: Scope, key: Parameters<AddressSpace['candidatesFor']>[0], vrf?: string): Network[] {
+    return this.#visible(scope, this.#pool.candidatesFor(key), vrf).sort(byPosition);
   }
 
   /** Returns the visible networks in the order in which they were added. For a list that may be long, see {@link listNetworks}. */
@@ -270,7 +276,7 @@ export class Visibility {
   #named<T extends Block>(scope: Scope, index: BlockIndex<T>, text: string, vrf: string | undefined): T[] {
     const byId = index.find(text);
     if (byId && this.canSee(scope, byId)) return vrf === undefined || byId.vrf === vrf ? [byId] : [];
-    return this.#visible(scope, index.labelled(text), vrf);
+    return this.#visible(scope, index.labelled(text, vrf), vrf);
   }
 
   /** The networks that contain an address, at most one in each VRF; none when the text is not an address. */
