@@ -166,6 +166,7 @@ export class Observed implements ObservedState {
   #put(listing: KnownListing, sighting: Sighting): void {
     const known = listing.sightings.get(sighting.resource.id);
     if (known) this.#index('delete', known);
+    else listing.additions++;
     listing.sightings.set(sighting.resource.id, sighting);
     this.#keysOf(sighting).set(sighting.key, sighting);
     this.#index('add', sighting);
@@ -193,7 +194,8 @@ export class Observed implements ObservedState {
 function listingOf({ listings }: ProviderSource, { account, region, kind }: ListingId): KnownListing {
   const key = listingKey({ account, region, kind });
   let listing = listings.get(key);
-  if (!listing) listings.set(key, (listing = { account, region, kind, sightings: new Map(), completed: undefined }));
+  if (!listing)
+    listings.set(key, (listing = { account, region, kind, sightings: new Map(), additions: 0, completed: undefined }));
   return listing;
 }
 

@@ -1,4 +1,5 @@
 import { Mutex } from 'async-mutex';
+import { bisect } from '../../../collections/bisect.ts';
 import {
   decideBeginSync,
   decideSetProvider,
@@ -10,6 +11,7 @@ import { type ListingId, PUSH, type SyncEvent } from '../../../drift/observed/ev
 import { groupsOf, inOrder } from '../../../drift/observed/parts.ts';
 import { listingKey } from '../../../drift/observed/key.ts';
 import { ListingComparison } from '../../../drift/observed/reading.ts';
+import type { KnownListing } from '../../../drift/observed/source.ts';
 import type { Observation, Resource, ResourceKind } from '../../../drift/resource.ts';
 import { PoolError } from '../../../errors.ts';
 import { type AddressFilter, isAnyPlaced } from '../../../net/placement.ts';
@@ -72,6 +74,7 @@ const MAX_LISTINGS = 5000;
 export class Discovery {
   readonly #options: RecorderOptions;
   readonly #pushes = new Mutex();
+  readonly #sortedIds = new WeakMap<KnownListing, { readonly additions: number; readonly ids: readonly string[] }>();
 
   constructor(options: RecorderOptions) {
     this.#options = options;
@@ -159,17 +162,26 @@ export class Discovery {
         if (!isInRegion(listing.region)) continue;
         const prefix = `${spec.provider}\0${listingKey(listing)}\0`;
         if (prefix < after && !after.startsWith(prefix)) continue;
-        const all = await slicer.sort([...listing.sightings.values()], (a, b) =>
-          a.resource.id < b.resource.id ? -1 : 1,
-        );
-        for (let at = 0; at < all.length; at += SLICE) {
-          const slice = all.slice(at, at + SLICE);
-          const found = slice.filter((each) => prefix + each.resource.id > after && matches(each));
+        const ids = await this.#idsOf(listing, slicer);
+        for (let at = bisect(ids, (id) => prefix + id > after); at < ids.length; at += SLICE) {
+          const slice = ids.slice(at, at + SLICE);
+          const found = slice.flatMap((id) => listing.sightings.get(id) ?? []).filter(matches);
           if (found.length > 0) yield found.map((each) => this.#discovered(each));
           if (slicer.isDue(slice.length * READ)) await slicer.pause();
         }
       }
     }
+  }
+
+  /** Returns a listing's IDs in order, possibly with some of forgotten resources. They are kept, so that the next page need not sort. */
+  async #idsOf(listing: KnownListing, slicer: TimeSlicer): Promise<readonly string[]> {
+    const { additions, sightings } = listing;
+    const kept = this.#sortedIds.get(listing);
+    if (kept?.additions === additions) return kept.ids;
+    const sorted = await slicer.sort([...sightings.values()], (a, b) => (a.resource.id < b.resource.id ? -1 : 1));
+    const ids = sorted.map(({ resource }) => resource.id);
+    this.#sortedIds.set(listing, { additions, ids });
+    return ids;
   }
 
   #discovered(observation: Observation): Discovered {

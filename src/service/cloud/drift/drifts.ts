@@ -1,3 +1,4 @@
+import { bisect } from '../../../collections/bisect.ts';
 import type { Drift } from '../../../drift/diff/drift.ts';
 import { DRIFT_KINDS, DRIFT_SEVERITY_ORDER, type DriftKind, type DriftSeverity } from '../../../drift/kind.ts';
 import type { DriftIgnored } from '../../../drift/records/events.ts';
@@ -66,8 +67,8 @@ export class Drifts {
     const { reports } = this.#options;
     const all = await (after === undefined ? reports.list() : reports.listAgain());
     const isSelected = this.#selector(scope, filter);
-    for await (const slice of pausedSlicesOf(all))
-      yield slice.filter(({ drift, position }) => position > (after ?? '') && isSelected(drift));
+    const start = bisect(all, ({ position }) => position > (after ?? ''));
+    for await (const slice of pausedSlicesOf(all.slice(start))) yield slice.filter(({ drift }) => isSelected(drift));
   }
 
   /** @throws PoolError as {@link list} */

@@ -43,6 +43,27 @@ it('serves others while it sorts a long listing for a page', async () => {
   assert.ok(turns >= 5, `${turns} turns`);
 });
 
+it('lists the resources that were added, changed, or forgotten since an earlier page', async () => {
+  const { push, pass, discovery } = await start();
+  const sample = (name: string, ...ids: string[]) => {
+    const resources = ids.map((id) => ({ kind: 'address', id, name, ip: '10.0.0.1', source: 'neighbor' }));
+    return push([{ kind: 'address', complete: false, resources }]);
+  };
+  const listed = async () => {
+    const names: string[] = [];
+    for await (const slice of discovery.list(SCOPE, {}))
+      names.push(...slice.map(({ resource }) => `${resource.id}:${resource.name}`));
+    return names.join(' ');
+  };
+  await sample('old', 'c', 'a');
+  assert.equal(await listed(), 'a:old c:old');
+  pass(FORGET_MS);
+  await sample('new', 'c');
+  assert.equal(await listed(), 'c:new');
+  await sample('new', 'b');
+  assert.equal(await listed(), 'b:new c:new');
+});
+
 describe('a hostile push', () => {
   it('hides nothing from validation behind the name of a tag', async () => {
     const { pushTags, ids } = await start();
