@@ -81,11 +81,18 @@ export class ExistingBlocks {
       const label = name ?? (cidr && formatCidr(cidr));
       if (label === undefined) anonymous.push(part);
       // eslint-disable-next-line ippool/no-unfiltered-lookup -- `take` skips the blocks that the caller may not see
-      else take(part, [...this.#pool.labelled(label), ...this.#pool.tree.labelled(label)]);
+      else take(part, [...this.#pool.labelled(label, this.#vrf), ...this.#pool.tree.labelled(label, this.#vrf)]);
     }
     for (const part of anonymous) take(part, this.#byRef.get(part.requirement.ref));
     // Inserting a line into the plan's file renumbers the refs after it, so also try a match without the numbers.
-    for (const part of anonymous) if (!found.has(part)) take(part, this.#byStem.get(stemOf(part.requirement.ref)));
+    const searches = new Map<string, Iterable<Block> | undefined>();
+    for (const part of anonymous.filter((each) => !found.has(each))) {
+      const { ref, kind, prefixLength, settings } = part.requirement;
+      // Equal requirements share an iterator, because a block that one of them has skipped does not suit the others either.
+      const key = JSON.stringify([stemOf(ref), kind, prefixLength, part.prefixLength, settings.meta, settings.tags]);
+      if (!searches.has(key)) searches.set(key, this.#byStem.get(stemOf(ref))?.values());
+      take(part, searches.get(key));
+    }
     return found;
   }
 }

@@ -10,14 +10,23 @@ export interface PlanSurroundings {
   readonly findOccupied: (vrf: string, cidr: Cidr) => readonly Cidr[];
 }
 
-/** Returns the CIDR that a new network would get in a container, or undefined if there is no room. */
-export function findRoom(
-  { pool, findOccupied }: PlanSurroundings,
-  container: Container,
-  prefixLength: number,
-): Cidr | undefined {
-  const free = pool.tree.free(container);
-  return free.without(findOccupied(container.vrf, container.cidr), () => free.choose(prefixLength, 'best', () => 0));
+/**
+ * Finds room for new networks during one report. It remembers its answers, because a search visits every occupied block of a container,
+ * and a report asks for each network that is nearly full.
+ */
+export class RoomFinder {
+  readonly #found = new Map<string, Cidr | undefined>();
+
+  /** Returns the CIDR that a new network would get in a container, or undefined if there is no room. */
+  find({ pool, findOccupied }: PlanSurroundings, container: Container, prefixLength: number): Cidr | undefined {
+    const key = `${container.id} ${prefixLength}`;
+    if (this.#found.has(key)) return this.#found.get(key);
+    const free = pool.tree.free(container);
+    const occupied = findOccupied(container.vrf, container.cidr);
+    const room = free.without(occupied, () => free.choose(prefixLength, 'best', () => 0));
+    this.#found.set(key, room);
+    return room;
+  }
 }
 
 /**

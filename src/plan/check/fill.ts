@@ -8,7 +8,7 @@ import { countsOf } from '../../pool/space/counts.ts';
 import { statsOutsidePools } from '../../pool/space/pool-stats.ts';
 import { isScattered } from '../../pool/network/scattered.ts';
 import { blockAt } from '../../pool/tree/blocks.ts';
-import { findRoom, growsIntoOccupied, type PlanSurroundings } from '../surroundings.ts';
+import { growsIntoOccupied, type PlanSurroundings, type RoomFinder } from '../surroundings.ts';
 import { type CheckFinding, type CheckRemedy, findingOf, subjectOf, subnetFlagOf } from './finding.ts';
 
 /** A network counts as nearly full from this percentage of its capacity. */
@@ -58,6 +58,7 @@ export function undersized(
   { allocated, capacity, isOutsidePools }: AddressShortage,
   around: PlanSurroundings | undefined,
   isRealized: boolean,
+  rooms: RoomFinder,
 ): CheckFinding {
   const { cidr, cidrText } = network;
   const larger = isScattered(cidr, network.settings) ? undefined : blockAt(cidr, cidr.base, cidr.prefixLength - 1);
@@ -67,13 +68,18 @@ export function undersized(
     'undersized',
     [subjectOf(network)],
     `${cidrText} has ${allocated} of ${capacity} addresses allocated${where}`,
-    remedyFor(network, block, around),
+    remedyFor(network, block, around, rooms),
     { facts: `${cidrText} ${allocated === capacity ? 'full' : 'nearly full'}`, block },
   );
 }
 
 /** @param larger the CIDR that the network can grow to, or undefined if it cannot grow */
-function remedyFor(network: Network, larger: string | undefined, around: PlanSurroundings | undefined): CheckRemedy {
+function remedyFor(
+  network: Network,
+  larger: string | undefined,
+  around: PlanSurroundings | undefined,
+  rooms: RoomFinder,
+): CheckRemedy {
   const { id, vrf, cidr } = network;
   if (!around) return ['Release unused addresses, or ask for a larger network', `ippool list -n ${id}`];
   if (isScattered(cidr, network.settings))
@@ -83,7 +89,7 @@ function remedyFor(network: Network, larger: string | undefined, around: PlanSur
   const remedy = 'It cannot grow: add another network';
   const container = around.pool.tree.parent(network);
   const isOpen = container !== undefined && networkStatusOf(container.settings) === 'active';
-  return isOpen && findRoom(around, container, cidr.prefixLength)
+  return isOpen && rooms.find(around, container, cidr.prefixLength)
     ? [remedy, `ippool network carve ${container.id} --length ${cidr.prefixLength}${subnetFlagOf(network)}`]
     : [remedy, `ippool network add CIDR --vrf ${vrf}${subnetFlagOf(network)}`];
 }

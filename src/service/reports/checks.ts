@@ -11,7 +11,7 @@ import { byAddress, checkOverlaps } from '../../plan/check/overlaps.ts';
 import { type SurveyPart, Surveys } from '../../plan/check/survey.ts';
 import { RuleSwitches } from '../../plan/check/switches.ts';
 import { type Agents, checkHosts } from '../../plan/check/unknown-hosts.ts';
-import type { PlanSurroundings } from '../../plan/surroundings.ts';
+import { type PlanSurroundings, RoomFinder } from '../../plan/surroundings.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { occupiedIn } from '../../pool/network/strangers.ts';
 import { byPosition } from '../../pool/tree/network-order.ts';
@@ -90,6 +90,7 @@ export class Checks {
     const found = new Findings(this.#settings.switches, severity);
     const byId = new Map<string, string | undefined>();
     const groups = new Map<string | undefined, Network[]>();
+    const rooms = new RoomFinder();
     for (const block of blocks) {
       if (slicer.isDue(BLOCK)) await slicer.pause();
       const tenant = tenants.nameOf(block);
@@ -109,7 +110,7 @@ export class Checks {
       const shortage = shortageOf(block, occupiedIn(block, strangers));
       if (!shortage) continue;
       const around = await this.#surroundingsOf(scope, block);
-      found.add([undersized(block, shortage, around, realized.has(block.id))], tenant);
+      found.add([undersized(block, shortage, around, realized.has(block.id), rooms)], tenant);
     }
     const steps = [checkContainers(await slicer.sort(blocks, byPosition))];
     for (const group of groups.values()) {

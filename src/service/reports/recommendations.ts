@@ -9,7 +9,7 @@ import {
 } from '../../plan/recommend.ts';
 import type { RenumberingTable } from '../../plan/renumbering/table.ts';
 import { type PlanStep, stepsOf } from '../../plan/steps.ts';
-import { findRoom } from '../../plan/surroundings.ts';
+import { RoomFinder } from '../../plan/surroundings.ts';
 import { formatCidr } from '../../net/cidr.ts';
 import type { Network } from '../../pool/network/network.ts';
 import type { DismissedRecommendation } from '../../system/events.ts';
@@ -136,21 +136,22 @@ export class Recommendations {
     const slicer = new TimeSlicer(scope.isAbandoned);
     // The free space in a container depends on networks that a limited scope cannot see.
     if (isLimited(scope)) return found;
+    const rooms = new RoomFinder();
     for (const network of await slicer.filter(visibility.ordered(scope), ({ id }) => nearlyFull.has(id))) {
-      found.push(...(await this.#further(network)));
+      found.push(...(await this.#further(network, rooms)));
       if (slicer.isDue(PLAN)) await slicer.pause();
     }
     return found;
   }
 
-  async #further(network: Network): Promise<ScoredRecommendation[]> {
+  async #further(network: Network, rooms: RoomFinder): Promise<ScoredRecommendation[]> {
     const { pool } = this.#core;
     const { occupancy } = this.#options;
     const findOccupied = await occupancy.load();
     const container = pool.tree.parent(network);
     if (!container) return [];
     await findFree(pool.tree, container);
-    const block = findRoom({ pool, findOccupied }, container, network.cidr.prefixLength);
+    const block = rooms.find({ pool, findOccupied }, container, network.cidr.prefixLength);
     return block ? [furtherNetwork(network, subjectOf(container), formatCidr(block))] : [];
   }
 }

@@ -3,8 +3,10 @@ import { findDomains, mapDomain, type RoutingDomain } from '../../../drift/diff/
 import type { DiffInput } from '../../../drift/diff/drift.ts';
 import { resolveLinks } from '../../../drift/diff/linked.ts';
 import { cidrsOf } from '../../../drift/diff/overlaps.ts';
-import { BITS, parseAddress } from '../../../net/address.ts';
+import { BITS, type Family, parseAddress } from '../../../net/address.ts';
 import { type Cidr, contains, overlaps, parseCidr } from '../../../net/cidr.ts';
+import { cidrRangeOf } from '../../../net/placement.ts';
+import type { Range } from '../../../net/range.ts';
 import type { FindOccupied, Occupancy } from '../../core/occupied.ts';
 import { nextSlice } from '../../../time-slicer.ts';
 
@@ -18,6 +20,8 @@ interface Occupant {
   readonly outer: readonly Cidr[];
   /** The network's subnets or, if no subnets are known, its addresses. */
   readonly inner: readonly Cidr[];
+  /** For each address family, the smallest range around all these blocks. A search outside of it can skip the network. */
+  readonly bounds: readonly Range[];
 }
 
 /** The number of entries processed in one turn of the event loop, which is about a millisecond of work. */
@@ -39,14 +43,19 @@ export class OccupiedBlocks implements Occupancy {
 
   async load(): Promise<FindOccupied> {
     await this.#mutex.runExclusive(() => this.#refresh());
-    return (vrf, container) =>
-      this.#occupants.flatMap(({ domain, outer, inner }) => {
-        const blocks = [
-          ...outer.filter((cidr) => cidr.prefixLength > container.prefixLength && contains(container, cidr)),
-          ...inner.filter((cidr) => overlaps(container, cidr)),
-        ];
-        return blocks.length > 0 && this.#vrfOf(domain) === vrf ? blocks : [];
-      });
+    return (vrf, container) => {
+      const { family, first, last } = cidrRangeOf(container);
+      const isNear = (range: Range) => range.family === family && range.first <= last && range.last >= first;
+      return this.#occupants
+        .filter(({ bounds }) => bounds.some(isNear))
+        .flatMap(({ domain, outer, inner }) => {
+          const blocks = [
+            ...outer.filter((cidr) => cidr.prefixLength > container.prefixLength && contains(container, cidr)),
+            ...inner.filter((cidr) => overlaps(container, cidr)),
+          ];
+          return blocks.length > 0 && this.#vrfOf(domain) === vrf ? blocks : [];
+        });
+    };
   }
 
   async #refresh(): Promise<void> {
@@ -84,7 +93,23 @@ function* findOccupants(input: DiffInput): Generator<unknown, Occupant[], void> 
       if (ip) inner.push({ family: ip.family, base: ip.value, prefixLength: BITS[ip.family] });
       yield;
     }
-    occupants.push({ domain, outer: parse(cidrsOf(network)), inner });
+    const outer = parse(cidrsOf(network));
+    occupants.push({ domain, outer, inner, bounds: yield* boundsOf(outer.concat(inner)) });
   }
   return occupants;
+}
+
+function* boundsOf(blocks: readonly Cidr[]): Generator<unknown, Range[], void> {
+  const bounds = new Map<Family, Range>();
+  for (const block of blocks) {
+    const { family, first, last } = cidrRangeOf(block);
+    const known = bounds.get(family) ?? { first, last };
+    bounds.set(family, {
+      family,
+      first: first < known.first ? first : known.first,
+      last: last > known.last ? last : known.last,
+    });
+    yield;
+  }
+  return [...bounds.values()];
 }
