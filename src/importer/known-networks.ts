@@ -1,7 +1,9 @@
 import type { Network } from '../client/client.ts';
+import { joinSpans, spanAt } from '../collections/span.ts';
 import { isObject } from '../input/json.ts';
-import { BITS, formatAddress, parseAddress } from '../net/address.ts';
+import { BITS, type Family, formatAddress, parseAddress } from '../net/address.ts';
 import { type Cidr, contains, formatCidr, lastAddress, overlaps, parseCidr } from '../net/cidr.ts';
+import { cidrRangeOf } from '../net/placement.ts';
 import { parseRange, type Range } from '../net/range.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
 import type { Warn } from '../input/decode.ts';
@@ -67,7 +69,9 @@ export class KnownNetworks {
   async preferKnown(): Promise<void> {
     const { allocations, withAddressList, seconds } = this.#rows;
     if (withAddressList.size === 0) return;
-    const known = await this.#all();
+    const known = (await this.#all()).map(({ cidr }) => cidrRangeOf(cidr));
+    const spansOf = (wanted: Family) => joinSpans(known.filter(({ family }) => family === wanted));
+    const spans = { 4: spansOf(4), 6: spansOf(6) };
     /** The rows whose main address is in no known network, keyed by line and address family. */
     const outside = new Map<string, { index: number; row: Readonly<Record<string, unknown>> }>();
     for (const index of allocations.indexes()) {
@@ -77,7 +81,7 @@ export class KnownNetworks {
       const address = parseAddress(String(row.ip));
       if (!address) continue;
       const key = `${line} ${address.family}`;
-      const isKnown = known.some(({ cidr }) => contains(cidr, address));
+      const isKnown = spanAt(spans[address.family], address.value) !== undefined;
       if (!isKnown && !seconds.has(index)) outside.set(key, { index, row });
       const main = isKnown ? outside.get(key) : undefined;
       if (!main) continue;
