@@ -5,6 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Client } from '../../../src/client/client.ts';
 import { nodeFetch } from '../../../src/client/node-fetch.ts';
+import { numbersFrom } from '../../../src/service/core/id.ts';
 import type { ImportRow } from '../../../src/service/transfer/imports.ts';
 import { createTestApp, NOW, type TestApp } from '../../support/app.ts';
 import { requestOf, SCOPE } from '../../support/service.ts';
@@ -32,7 +33,8 @@ export async function runCase(prepare: Case, options: CaseOptions, rounds: numbe
   const servers: Server[] = [];
   try {
     const round = await prepare(options, async (vms) => {
-      const app = await createTestApp({ cidr: '10.0.0.0/12', sticky_seconds: 0, unique_mac: true });
+      const random = numbersFrom('growth'); // The default source repeats, which would give two networks the same ID.
+      const app = await createTestApp({ cidr: '10.0.0.0/12', sticky_seconds: 0, unique_mac: true, random });
       for (let vm = 0; vm < vms; vm++) addVm(app, vm);
       app.pass(86_400_000); // A reconciliation ignores new VMs.
       const server = createServer(app.handler).listen(0, '127.0.0.1');

@@ -8,6 +8,7 @@ session.post('Profiler.enable');
 session.post('Profiler.startPreciseCoverage', { callCount: true, detailed: true });
 const { exportDuringChanges, firstPageOfVms, runCase, sharedStaticAddress } = await import('./cases.ts');
 const { FLEET_CASES } = await import('./fleet-cases.ts');
+const { IPAM_CASES } = await import('./ipam-cases.ts');
 
 const SOURCE = new URL('../../../src/', import.meta.url).href;
 /** Only a large body is parsed by our own code. Counting that would make the step from a small body to a large one look like growth. */
@@ -25,6 +26,12 @@ function meter(): number {
 }
 
 const figures = [];
-for (const each of [exportDuringChanges, sharedStaticAddress, firstPageOfVms, ...Object.values(FLEET_CASES)])
+for (const each of [
+  exportDuringChanges,
+  sharedStaticAddress,
+  firstPageOfVms,
+  ...Object.values(FLEET_CASES),
+  ...Object.values(IPAM_CASES),
+])
   figures.push(...(await runCase(each, { divisor: 10, meter }, 1)).flat());
 process.stdout.write(JSON.stringify(figures));
