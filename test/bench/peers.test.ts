@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { parseTimes } from './peers/calls/loop.ts';
 import { reapedTicks } from './peers/family.ts';
-import { parseLoop } from './peers/host-local.ts';
 import { parsePerfdhcp } from './peers/perfdhcp.ts';
 import { parsePgbench } from './peers/postgres.ts';
 import { figuresOf, type Measured, peersTable } from './peers/report.ts';
@@ -54,10 +54,10 @@ describe('bench peers: the output of the programs', () => {
     assert.throws(() => parsePerfdhcp('Running: perfdhcp'));
   });
 
-  it('reads the count and the CPU time of the loop around host-local, without the shell', () => {
-    const output = '122\n0m9.000000s 0m9.000000s\n1m0.250000s 0m0.500000s\n';
-    assert.deepEqual(parseLoop(output), { count: 122, cpuSeconds: 60.75 });
-    assert.throws(() => parseLoop('122\n'));
+  it('reads the elapsed time and the CPU time of some calls, without the shell', () => {
+    const output = '10.1.0.2\n\n1000.250000 1002.500000\n0m9.000s 0m9.000s\n1m0.250s 0m0.500s\n';
+    assert.deepEqual(parseTimes(output), { elapsed: 2250, cpu: 60_750 });
+    assert.throws(() => parseTimes('10.1.0.2\n'));
   });
 
   it('counts writes and syncs in the output of strace', () => {

@@ -1,12 +1,11 @@
-import { execFile } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
-import { Client } from '../../../src/client/client.ts';
-import { cpuMicroseconds } from '../machine.ts';
-import { fill, hostLocalProgram, parseLoop } from '../peers/host-local.ts';
-import { Servers } from '../servers.ts';
+import { quoted } from '../../support/programs/machine.ts';
+import { CURL, startCurl } from '../peers/calls/curl.ts';
+import { cniAdd, startHostLocal, writeConfig } from '../peers/calls/host-local.ts';
+import { Meter } from '../peers/calls/meter.ts';
+import { Place } from '../peers/place.ts';
 import { formatNumber, formatSpread, type Spread, spreadOf } from '../spread.ts';
 import type { Suite } from '../suite.ts';
 
@@ -14,110 +13,91 @@ import type { Suite } from '../suite.ts';
 interface Row {
   readonly held: number;
   readonly hostLocal: Spread;
+  readonly curl: Spread;
   readonly plugin: Spread;
-  readonly difference: Spread;
+  /** The plugin ÷ curl, in the same round. */
+  readonly ratio: Spread;
   readonly server: Spread;
 }
 
 const PLUGIN = fileURLToPath(new URL('../../../config/cni/ippool', import.meta.url));
-const SUBNET = '10.1.0.0/16';
-const BULK = 500;
+const MAX_CALLS = 20;
 
-/** In bash, because its `times` has a resolution of one millisecond. */
-const LOOP = `
-for ((i = 0; i < $3; i++)); do CNI_CONTAINERID=$2-$i "$0" <"$1/config" >"$1/answer" || { cat "$1/answer" >&2; exit 1; }; done
-echo $3
-times`;
-
-/** The CNI plugin beside host-local. Needs Linux and `npm run test:setup`. */
+/** The CNI plugin beside a bare curl and host-local. Needs Linux and `npm run test:setup`. */
 export const cni: Suite<readonly Row[]> = {
-  async measure({ quick, rounds, folder }, progress) {
-    const [sizes, calls] = quick ? [[0, BULK], 2] : [[0, 20_000], 10];
-    const servers = new Servers(folder);
+  async measure({ quick, rounds, seconds, folder }, progress) {
+    const place = new Place(folder);
+    const rows: Row[] = [];
     try {
-      const pools = [];
-      for (const held of sizes) {
+      for (const held of quick ? [0, 500] : [0, 20_000]) {
         progress(`filling a pool with ${held} addresses`);
-        pools.push({
-          held,
-          ...(await makePool(servers, held)),
-          samples: [] as Record<keyof Omit<Row, 'held'>, number>[],
-        });
-      }
-      // Round 0 warms up the servers.
-      for (let round = 0; round <= rounds; round++) {
-        progress(`round ${round}`);
-        for (const { held, pid, own, theirs, samples } of pools) {
-          const before = cpuMicroseconds(pid);
-          const plugin = await cpuOfAdd(PLUGIN, own, round, calls);
-          const server = (cpuMicroseconds(pid) - before) / 1000 / calls;
-          // host-local reads all its files at each call: an empty pool must stay nearly empty, and in a full one a call takes long.
-          if (held === 0) fill(theirs, SUBNET, 0);
-          const hostLocal = await cpuOfAdd(hostLocalProgram(), theirs, round, held === 0 ? calls : 1);
-          if (round > 0) samples.push({ hostLocal, plugin, difference: plugin - hostLocal, server });
+        const meters = await startMeters(place, held);
+        try {
+          for (const meter of Object.values(meters)) await meter.warmUp(quick ? 2 : MAX_CALLS, seconds);
+          for (let round = 1; round <= rounds; round++) {
+            progress(`round ${round}`);
+            for (const meter of Object.values(meters)) await meter.measure();
+          }
+          rows.push(rowOf(meters));
+        } finally {
+          await meters.plugin.product.stop();
         }
       }
-      return pools.map(({ held, samples }) => {
-        const of = (key: keyof Omit<Row, 'held'>) => spreadOf(samples.map((sample) => sample[key]));
-        return {
-          held,
-          hostLocal: of('hostLocal'),
-          plugin: of('plugin'),
-          difference: of('difference'),
-          server: of('server'),
-        };
-      });
+      return rows;
     } finally {
-      servers.close();
+      place.close();
     }
   },
 
   tables: (rows) => [
     {
       title: 'CPU time of one CNI ADD, ms',
-      head: ['allocated before', 'host-local', 'ippool plugin', 'plugin − host-local', 'ippool server'],
-      rows: rows.map(({ held, hostLocal, plugin, difference, server }) => [
+      head: ['allocated before', 'host-local', 'bare curl', 'ippool plugin', 'plugin ÷ curl', 'ippool server'],
+      rows: rows.map(({ held, hostLocal, curl, plugin, ratio, server }) => [
         formatNumber(held, 0),
-        ...[hostLocal, plugin, difference, server].map((spread) => formatSpread(spread, 1)),
+        ...[hostLocal, curl, plugin].map((spread) => formatSpread(spread, 1)),
+        formatSpread(ratio, 2),
+        formatSpread(server, 1),
       ]),
       notes: [
-        'The goal is at most 10 ms more than host-local with an empty pool, and the same cost with 20,000 allocated.',
-        'Plugins and pools alternate. The time of a plugin includes its child processes.',
+        'The bare curl sends the same request as the plugin. The goal is a ratio near 1, and the same cost with 20,000 allocated.',
+        'The programs alternate. The time of a plugin includes its child processes.',
       ],
     },
   ],
   plots: () => [],
 };
 
-/** A server and a folder of host-local with the same number of addresses. `own` and `theirs` are the folders of their configurations. */
-async function makePool(servers: Servers, held: number): Promise<{ pid: number; own: string; theirs: string }> {
-  const { pid, url } = await servers.start('ippool', { args: ['--network', SUBNET], pin: false });
-  const client = new Client({ server: url });
-  for (let first = 0; first < held; first += BULK) {
-    const requests = Array.from({ length: BULK }, (_, index) => ({
-      network: 'default',
-      vm_id: `held-${first + index}`,
-    }));
-    await client.allocations.bulk({ atomic: true, requests });
-  }
-  const [own, theirs] = [servers.makeFolder(), servers.makeFolder()];
-  const config = { cniVersion: '0.4.0', name: 'bench', ipam: { type: 'ippool', server: url } };
-  writeFileSync(join(own, 'config'), JSON.stringify(config));
-  fill(theirs, SUBNET, held);
-  return { pid, own, theirs };
+type Meters = Readonly<Record<'hostLocal' | 'curl' | 'plugin', Meter>>;
+
+/** The plugin and the bare curl share one server. */
+async function startMeters(place: Place, held: number): Promise<Meters> {
+  const hostLocal = await startHostLocal(place, held);
+  const ippool = await startCurl(place, held);
+  const config = writeConfig(mkdtempSync(join(place.folder, 'cni-')), {
+    type: 'ippool',
+    server: ippool.url,
+    host: 'hv1',
+  });
+  const plugin = { ...ippool, ...cniAdd(PLUGIN, config) };
+  const line = (n: number) =>
+    `${CURL} -H 'CNI-ContainerID: curl-${n}' -H 'CNI-Ifname: eth0' --data-binary @- ` +
+    `${ippool.url}/cni/v1/ADD <${quoted(config)}`;
+  return {
+    hostLocal: new Meter(hostLocal, held),
+    curl: new Meter({ ...plugin, line }, held),
+    plugin: new Meter(plugin, held),
+  };
 }
 
-/** @returns the mean of some calls, in milliseconds */
-async function cpuOfAdd(program: string, folder: string, round: number, calls: number): Promise<number> {
-  const env = {
-    PATH: process.env.PATH,
-    CNI_COMMAND: 'ADD',
-    CNI_NETNS: '/unused',
-    CNI_IFNAME: 'eth0',
-    CNI_PATH: folder,
+function rowOf({ hostLocal, curl, plugin }: Meters): Row {
+  const cpuOf = ({ samples }: Meter) => spreadOf(samples.map(({ cpu }) => cpu));
+  return {
+    held: plugin.held,
+    hostLocal: cpuOf(hostLocal),
+    curl: cpuOf(curl),
+    plugin: cpuOf(plugin),
+    ratio: spreadOf(plugin.samples.map(({ cpu }, round) => cpu / (curl.samples[round]?.cpu ?? Number.NaN))),
+    server: spreadOf(plugin.samples.map(({ server }) => server)),
   };
-  // Node's pipes are sockets, so bash would run .bashrc as for a remote login, and `times` would count that.
-  const args = ['--norc', '-c', LOOP, program, folder, `round${round}`, String(calls)];
-  const { count, cpuSeconds } = parseLoop((await promisify(execFile)('bash', args, { env })).stdout);
-  return (cpuSeconds * 1000) / count;
 }

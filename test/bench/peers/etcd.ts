@@ -39,7 +39,7 @@ export async function startPlainEtcd(_place: Place, { seconds, quick }: PeerOpti
   };
 }
 
-async function versionOf(url: string): Promise<string> {
+export async function versionOf(url: string): Promise<string> {
   const { etcdserver } = (await (await fetch(`${url}/version`)).json()) as { etcdserver: string };
   return etcdserver;
 }

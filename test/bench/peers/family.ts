@@ -7,14 +7,17 @@ const TICK_MICROSECONDS = 10_000;
 /** Microseconds of CPU of a process, its children, and those of its children that have ended; NaN on other systems than Linux. */
 export function cpuOfFamily(pid: number): number {
   try {
-    const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'latin1').trim();
-    const living = [pid, ...(children === '' ? [] : children.split(' ').map(Number))];
+    const living = [pid, ...childrenOf(pid)];
     // One that ends meanwhile has none, and is among those that have ended soon.
     const used = living.reduce((sum, each) => sum + (cpuMicroseconds(each) || 0), 0);
     return used + reapedTicks(readFileSync(`/proc/${pid}/stat`, 'latin1')) * TICK_MICROSECONDS;
   } catch {
     return Number.NaN;
   }
+}
+
+export function childrenOf(pid: number): number[] {
+  return readFileSync(`/proc/${pid}/task/${pid}/children`, 'latin1').split(' ').filter(Boolean).map(Number);
 }
 
 /** @param stat of a process, whose second field, the name in parentheses, may contain anything */

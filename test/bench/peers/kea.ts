@@ -122,7 +122,7 @@ async function ready(server: ChildProcess, leases: string, log: { stderr: string
 }
 
 /** A locally administered hardware address. */
-function macOf(number: number): string {
+export function macOf(number: number): string {
   const digits = (0x0200_0000_0000 + number).toString(16).padStart(12, '0');
   return (digits.match(/../g) ?? []).join(':');
 }

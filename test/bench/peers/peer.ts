@@ -60,3 +60,9 @@ export async function letGo(child: ChildProcess): Promise<void> {
 }
 
 export const DURABLE = 'on disk';
+
+/** The first line of an error. */
+export function messageOf(error: unknown): string {
+  const text = error instanceof Error ? error.message : String(error);
+  return text.split('\n')[0] ?? '';
+}

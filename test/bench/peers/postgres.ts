@@ -4,61 +4,82 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Postgres } from '../../support/programs/postgres.ts';
 import { cpuOfFamily } from './family.ts';
 import { casesOf, DURABLE, type Peer, type PeerOptions, type Sample } from './peer.ts';
-import type { Place } from './place.ts';
 
 const FREE = 65_534;
 
-/** A table with the free addresses of a /16. */
-const TABLE = [
-  'DROP TABLE IF EXISTS address',
-  'CREATE TABLE address (ip inet PRIMARY KEY, vm text UNIQUE)',
-  `INSERT INTO address SELECT '10.1.0.0'::inet + n FROM generate_series(1, ${FREE}) AS n`,
-  'CREATE INDEX free ON address (ip) WHERE vm IS NULL',
-  'VACUUM ANALYZE address',
-  'CHECKPOINT',
-];
-/** One statement, and therefore one transaction and one round trip: the minimum. */
-const ALLOCATE = `
-\\set n :n + 1
-UPDATE address SET vm = 'vm-' || :client_id || '-' || :n
-  WHERE ip = (SELECT ip FROM address WHERE vm IS NULL LIMIT 1 FOR UPDATE SKIP LOCKED) RETURNING ip;
-`;
+export type Order = 'with ORDER BY' | 'without ORDER BY';
+
+/** Without ORDER BY, the planner would scan the table from its start, past all allocated rows, instead of using the index. */
+export const SETTINGS = ['fsync=on', 'enable_seqscan=off'];
+
+/** Creates a table with the addresses of a /16, of which the first `held` are allocated. */
+export async function createTable(postgres: Postgres, held = 0): Promise<void> {
+  const statements = [
+    'DROP TABLE IF EXISTS address',
+    // With a primary key, ORDER BY would scan that index, past all allocated rows, instead of the index of the free ones.
+    'CREATE TABLE address (ip inet NOT NULL, vm text)',
+    `INSERT INTO address SELECT '10.1.0.1'::inet + n, CASE WHEN n < ${held} THEN 'vm-' || n END
+      FROM generate_series(0, ${FREE - 1}) AS n`,
+    'CREATE UNIQUE INDEX free ON address (ip) WHERE vm IS NULL',
+    'CREATE UNIQUE INDEX owner ON address (vm) WHERE vm IS NOT NULL',
+    'VACUUM ANALYZE address',
+    'CHECKPOINT',
+  ];
+  for (const statement of statements) await postgres.sql(statement);
+}
+
+/** Returns one statement, which needs one transaction and one round trip: the minimum. @param vm an expression of SQL */
+export function allocation(vm: string, order: Order): string {
+  const free = `SELECT ctid FROM address WHERE vm IS NULL ${order === 'with ORDER BY' ? 'ORDER BY ip' : ''}`;
+  return `UPDATE address SET vm = ${vm} WHERE ctid = (${free} LIMIT 1 FOR UPDATE SKIP LOCKED) RETURNING ip`;
+}
+
+export async function nameOf(postgres: Postgres, order: Order): Promise<string> {
+  const [row] = await postgres.sql('SHOW server_version');
+  return `PostgreSQL ${String(row?.server_version).split(' ')[0] ?? ''} ${order}`;
+}
 
 /** Allocates addresses of a new table with pgbench. @param load flags that say how many clients, and for how long */
 export async function runPgbench(
   postgres: Postgres,
   load: readonly string[],
+  order: Order = 'with ORDER BY',
 ): Promise<{ transactions: number; rate: number; cpu: number }> {
   const file = join(postgres.folder, 'allocate.sql');
-  writeFileSync(file, ALLOCATE);
+  writeFileSync(file, `\\set n :n + 1\n${allocation("'vm-' || :client_id || '-' || :n", order)};\n`);
   chmodSync(file, 0o644); // pgbench runs as the user of the server
-  for (const statement of TABLE) await postgres.sql(statement);
+  await createTable(postgres);
   const before = cpuOfFamily(postgres.pid);
-  const output = await postgres.run('pgbench', [...load, '--no-vacuum', '--define=n=0', '--file', file]);
+  const output = await postgres.run('pgbench', [
+    ...load,
+    '--protocol=prepared',
+    '--no-vacuum',
+    '--define=n=0',
+    '--file',
+    file,
+  ]);
   const { transactions, rate } = parsePgbench(output);
   await sleep(100); // until the sessions have exited and been reaped
   return { transactions, rate, cpu: (cpuOfFamily(postgres.pid) - before) / transactions };
 }
 
-/** A server with its default settings (fsync, synchronous_commit). Its folder is in that of the place, which is TMPDIR. */
-export async function startPostgres(_: Place, { seconds }: PeerOptions): Promise<Peer> {
-  const server = await Postgres.start({ settings: ['fsync=on'] });
+/** The server syncs each commit, as it does by default. Its folder is in that of the place, which is TMPDIR. */
+export async function startPostgres(order: Order, { seconds }: PeerOptions): Promise<Peer> {
+  const server = await Postgres.start({ settings: SETTINGS });
   const ask = async (sql: string) => String(Object.values((await server.sql(sql))[0] ?? {})[0]);
   const run = async (clients: number): Promise<Sample> => {
     const load = ['--client', String(clients), '--jobs', String(Math.min(clients, 2)), '--time', String(seconds)];
-    const ways = ['--host', server.folder, '--protocol=prepared'];
-    const { transactions, rate, cpu } = await runPgbench(server, [...load, ...ways]);
-    const allocation = Number(await ask('SELECT count(vm) FROM address'));
-    if (allocation !== transactions)
-      throw new Error(`${transactions} transactions took ${allocation} addresses of ${FREE}`);
+    const { transactions, rate, cpu } = await runPgbench(server, [...load, '--host', server.folder], order);
+    const taken = Number(await ask('SELECT count(vm) FROM address'));
+    if (taken !== transactions) throw new Error(`${transactions} transactions took ${taken} addresses of ${FREE}`);
     return { rate, cpu };
   };
   return {
-    name: `PostgreSQL ${await ask('SHOW server_version').then((version) => version.split(' ')[0] ?? '')}`,
+    name: await nameOf(server, order),
     unit: 'transaction',
     note:
-      'PostgreSQL: a table of the addresses of a /16; one statement sets the VM of the address that ' +
-      'SELECT … FOR UPDATE SKIP LOCKED LIMIT 1 found; pgbench, prepared, over a Unix socket; settings as they come.',
+      `PostgreSQL ${order}: pgbench, over a Unix socket, runs one prepared UPDATE of the row that ` +
+      'SELECT … LIMIT 1 FOR UPDATE SKIP LOCKED finds in an index of the free addresses of a /16.',
     cases: casesOf(run, seconds),
     keeps: async () => {
       const settings = [await ask('SHOW fsync'), await ask('SHOW synchronous_commit')];

@@ -53,7 +53,7 @@ export function peersTable(
   { rounds, seconds }: { readonly rounds: number; readonly seconds: number },
 ): Table {
   return {
-    title: 'ippool and what others take for it, side by side on this machine and disk',
+    title: 'Clients that keep their connections open',
     head: ['', 'load', 'unit', 'kept', 'units/s', 'CPU µs/unit', 'ippool ÷ it'],
     rows: figures.flatMap(({ name, unit, keeps, cases }) =>
       cases.map(({ load, rate, cpu, ratio }) => [

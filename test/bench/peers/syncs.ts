@@ -41,9 +41,9 @@ function syncedFiles(pid: number): number {
 }
 
 /** Counts writes and syncs of a program from its start to its exit. */
-export async function callsDuring(place: Place, command: readonly string[], env: NodeJS.ProcessEnv): Promise<Calls> {
+export async function callsDuring(place: Place, command: readonly string[]): Promise<Calls> {
   const file = join(place.folder, 'strace');
-  await place.run([...strace(), '-f', '-e', CALLS, '-o', file, ...command], { env });
+  await place.run([...strace(), '-f', '-e', CALLS, '-o', file, ...command]);
   return countCalls(readFileSync(file, 'latin1'));
 }
 

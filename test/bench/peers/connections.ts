@@ -1,0 +1,112 @@
+import type { Options } from '../options.ts';
+import type { Plot } from '../plot/plot.ts';
+import type { Progress } from '../suite.ts';
+import { startPlainEtcd } from './etcd.ts';
+import { startIppool } from './ippool.ts';
+import { startKea } from './kea.ts';
+import { messageOf, type Peer, type StartPeer } from './peer.ts';
+import type { Place } from './place.ts';
+import { startPostgres } from './postgres.ts';
+import { type Figures, figuresOf, type Measured, type Samples } from './report.ts';
+
+// Compares the throughput of clients that keep their connections open.
+
+const PEERS: Readonly<Record<string, StartPeer>> = {
+  'PostgreSQL with ORDER BY': (_, options) => startPostgres('with ORDER BY', options),
+  'PostgreSQL without ORDER BY': (_, options) => startPostgres('without ORDER BY', options),
+  kea: startKea,
+  etcd: startPlainEtcd,
+};
+
+interface Running {
+  readonly peer: Peer;
+  readonly cases: (Samples & { readonly samples: Samples['samples'][number][] })[];
+}
+
+export interface ConnectionFigures {
+  readonly figures: readonly Figures[];
+  /** A sentence for each unavailable peer. */
+  readonly missing: readonly string[];
+  readonly rounds: number;
+  readonly seconds: number;
+}
+
+export async function compareConnections(
+  place: Place,
+  { rounds, quick, seconds: requested }: Options,
+  progress: Progress,
+): Promise<ConnectionFigures> {
+  const seconds = Math.ceil(requested); // pgbench and perfdhcp count whole ones
+  const missing: string[] = [];
+  const ippool = running(await startIppool(place, { seconds, quick }));
+  const peers: Running[] = [];
+  for (const [name, start] of Object.entries(PEERS)) {
+    progress(`starting ${name}`);
+    try {
+      peers.push(running(await start(place, { seconds, quick })));
+    } catch (error) {
+      missing.push(`Left out: ${name}: ${messageOf(error)}`);
+    }
+  }
+  const most = Math.max(...[ippool, ...peers].map(({ cases }) => cases.length));
+  for (let round = 1; round <= rounds; round++) {
+    const tell = (load: string) => progress(`round ${round}: ${load}`);
+    // Measurements with the same number of callers are adjacent, so that noise affects all of them.
+    for (let index = 0; index < most; index++) {
+      await sample(ippool, index, tell);
+      for (const each of [...peers]) {
+        try {
+          await sample(each, index, tell);
+        } catch (error) {
+          missing.push(`Left out: ${each.peer.name}, in round ${round}: ${messageOf(error)}`);
+          peers.splice(peers.indexOf(each), 1);
+          await each.peer.stop();
+        }
+      }
+    }
+  }
+  progress('ending');
+  return { figures: figuresOf(await finished(ippool), await inTurn(peers)), missing, rounds, seconds };
+}
+
+/** Only peers with the same kind of callers; the table has the others. */
+export function ratesPlot({ figures }: ConnectionFigures): Plot {
+  const loads = new Set(figures[0]?.cases.map(({ load }) => load));
+  const series = figures.map(({ name, cases }) => ({
+    name,
+    points: cases.flatMap(({ load, rate }) => (loads.has(load) ? [{ x: load, y: rate }] : [])),
+  }));
+  return {
+    kind: 'bars',
+    name: 'rates',
+    title: 'Durable, side by side on one machine and disk',
+    note: 'Bars: median, whiskers: lowest and highest of the rounds',
+    x: { label: '' },
+    y: { label: 'operations a second', scale: 'linear' },
+    series: series.filter(({ points }) => points.length > 0),
+  };
+}
+
+function running(peer: Peer): Running {
+  return { peer, cases: peer.cases.map(({ load, callers }) => ({ load, callers, samples: [] })) };
+}
+
+async function sample({ peer, cases }: Running, index: number, tell: (load: string) => void): Promise<void> {
+  const one = peer.cases[index];
+  if (!one) return;
+  tell(`${peer.name}, ${one.load}`);
+  cases[index]?.samples.push(await one.measure());
+}
+
+async function inTurn(peers: readonly Running[]): Promise<Measured[]> {
+  const all: Measured[] = [];
+  for (const each of peers) all.push(await finished(each));
+  return all;
+}
+
+/** Tracing comes last, because it is slow. */
+async function finished({ peer, cases }: Running): Promise<Measured> {
+  const keeps = await peer.keeps().catch(() => 'not determined');
+  await peer.stop();
+  return { name: peer.name, unit: peer.unit, note: peer.note, keeps, cases };
+}
