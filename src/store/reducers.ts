@@ -150,6 +150,8 @@ export interface ExportFilter {
   readonly now: number;
   /** Whether to include a network; `vrf` is missing for a deleted one. Data outside any network is included unless `isPartial` is set. */
   readonly includes: (network: string, vrf?: string) => boolean;
+  /** If `includes` accepts only one network, this is its ID. The export then does not have to visit the other networks. */
+  readonly only?: string | undefined;
   readonly isPartial?: boolean;
 }
 

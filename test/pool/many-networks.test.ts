@@ -76,6 +76,28 @@ describe('a pool with many networks', () => {
     assert.equal(JSON.parse(pieces.join('')).networks.length, 1);
   });
 
+  it('exports one network or container without visiting the others', () => {
+    const pool = poolOf(20);
+    pool.apply({ type: 'container_added', network: 'all', cidr: '10.0.0.0/8', ...ORIGIN });
+    for (const n of [6, 7]) allocate(pool, n, `vm-${n}`);
+    const kept = {
+      until: ORIGIN.at + 1000,
+      events: [...snapshotOf(poolOf(1))].filter(({ type }) => type === 'network_added'),
+    };
+    pool.apply({ type: 'network_removed', network: 'n0', kept, ...ORIGIN });
+    for (const [only, records] of Object.entries({ n7: 2, all: 1, n0: 1, unknown: 0 })) {
+      const expected = read(exportOf(pool, { now: ORIGIN.at, includes: (id) => id === only }));
+      const visited = new Set<string>();
+      const includes = (id: string) => visited.add(id) && id === only;
+      assert.deepEqual(read(exportOf(pool, { now: ORIGIN.at, only, includes })), expected);
+      assert.equal(expected.flat().length, records);
+      assert.deepEqual(
+        [...visited].filter((id) => id !== only),
+        [],
+      );
+    }
+  });
+
   it('advances only the networks in which a cool-down ends', (t) => {
     const pool = poolOf(20);
     for (let n = 0; n < 20; n++) {

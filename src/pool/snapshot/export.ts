@@ -15,6 +15,7 @@ export interface PoolExportFilter {
   /** Milliseconds since 1970. */
   readonly now: number;
   readonly includes: (network: string, vrf?: string) => boolean;
+  readonly only?: string | undefined;
 }
 
 /**
@@ -22,10 +23,11 @@ export interface PoolExportFilter {
  * API's names, have a fixed order, and are omitted when not set. Search cursors are not exported, because each node of a cluster has its
  * own.
  */
-export function exportOf(pool: AddressSpace, { now, includes }: PoolExportFilter) {
-  const networks = pool.ordered();
-  const containers = captureContainers(joined(pool.tree.vrfs.map((vrf) => pool.tree.inVrf(vrf))));
-  const deleted = pool.deleted.at(now).filter(({ network }) => includes(network));
+export function exportOf(pool: AddressSpace, { now, includes, only }: PoolExportFilter) {
+  const candidates = only === undefined ? allBlocksOf(pool, now) : blocksWithId(pool, now, only);
+  const { networks } = candidates;
+  const containers = captureContainers(candidates.containers);
+  const deleted = candidates.deleted.filter(({ network }) => includes(network));
   const ids = new AllocationIds();
   /** Opens a separate view for each section, so that a network's captured data can be freed once that section has passed it. */
   const view = <T>(read: (network: Network) => T) =>
@@ -52,6 +54,21 @@ export function exportOf(pool: AddressSpace, { now, includes }: PoolExportFilter
       view((network) => (network.released?.isEmpty === false ? coolingEventsOf(capture(network)) : undefined)),
       (event: IpCooling) => releasedRecord(event, now),
     ),
+  };
+}
+
+function allBlocksOf(pool: AddressSpace, now: number) {
+  const containers = joined(pool.tree.vrfs.map((vrf) => pool.tree.inVrf(vrf)));
+  return { networks: pool.ordered(), containers, deleted: pool.deleted.at(now) };
+}
+
+/** Looks among the containers and deletions too, because the network may have changed since the caller found its ID. */
+function blocksWithId(pool: AddressSpace, now: number, id: string) {
+  const listOf = <T>(found: T | undefined) => (found ? [found] : []);
+  return {
+    networks: listOf(pool.find(id)),
+    containers: listOf(pool.tree.find(id)),
+    deleted: listOf(pool.deleted.find(id, now)),
   };
 }
 

@@ -32,7 +32,7 @@ export class Exports {
     await this.#transactions.applied();
     const now = this.#transactions.now();
     const includes = only === undefined ? this.#visibleNow(scope, now, vrf) : (id: string) => id === only;
-    return exportText(this.#reducers.export({ now, includes, isPartial }));
+    return exportText(this.#reducers.export({ now, includes, only, isPartial }));
   }
 
   /**

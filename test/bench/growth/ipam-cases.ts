@@ -45,10 +45,13 @@ const listAmongNetworks = tenfold(10_000, 'networks', async (networks, { meter }
       async () => assert.equal((await site.client.allocations.page(...request)).rows.length, length),
       REPEATS,
     );
+  const exportOne = async () =>
+    assert.ok([...(await site.app.exports.export(SCOPE, 'net-1'))].join('').includes('"vm-1-1"'));
   return async () => ({
     "a VM's allocations": await costOfList(1, { vm_id: 'vm-1-1' }, { limit: PAGE }),
     "a MAC's allocations": await costOfList(1, { mac: '02:00:00:00:00:11' }, { limit: PAGE }),
     'the last page of allocations': await costOfList(PAGE, {}, { limit: PAGE, cursor }),
+    'an export of one network': await costOf(meter, exportOne),
   });
 });
 
