@@ -19,6 +19,8 @@ import { type Server, startServer } from '../support/server.ts';
 const PLUGINS = fileURLToPath(new URL('../../config/cni', import.meta.url));
 const GUIDE = JSON.parse(scriptOf('docs/guides/cni.md').find(({ name }) => name === 'vms.conf').content);
 
+const TOOLS = { curl: 'curl', awk: 'mawk', busybox: 'busybox-static' };
+
 const POD = 'IgnoreUnknown=1;K8S_POD_NAMESPACE=shop;K8S_POD_NAME=virt-launcher-web-abcde';
 /** Multus adds the MAC only for ADD. */
 const POD_WITH_MAC = `${POD};MAC=52:54:00:00:00:01`;
@@ -36,7 +38,7 @@ function callPlugin(plugin: string, command: string, config: object | string, va
   return result;
 }
 
-describe('config/cni/ippool', { skip: missingTools({ curl: 'curl', busybox: 'busybox-static' }) }, () => {
+describe('config/cni/ippool', { skip: missingTools(TOOLS) }, () => {
   let folder: string;
   let server: Server;
   let client: Client;
@@ -104,9 +106,23 @@ describe('config/cni/ippool', { skip: missingTools({ curl: 'curl', busybox: 'bus
   });
 
   for (const shell of ['sh', 'bash --posix', 'busybox sh']) {
-    it(`finds its settings among any JSON, in ${shell}`, () => {
+    /** Debian's BusyBox also runs its own awk. */
+    const pluginInShell = () => {
       const plugin = join(mkdtempSync(join(folder, 'shell-')), 'ippool');
       writeFileSync(plugin, `#!/bin/sh\nexec ${shell} ${quoted(join(PLUGINS, 'ippool'))}\n`, { mode: 0o755 });
+      return plugin;
+    };
+
+    it(`decodes a path as Go encodes it, in ${shell}`, () => {
+      const socket = join(mkdtempSync(join(folder, 'link-')), 'R&D <"ä"> \\u0026\\');
+      symlinkSync(join(folder, 'socket'), socket);
+      const escape = (sign: string) => `\\u00${sign.charCodeAt(0).toString(16)}`;
+      const text = JSON.stringify(configWith({ socket })).replace(/[&<>]/g, escape);
+      assert.equal(callPlugin(pluginInShell(), 'STATUS', text), undefined);
+    });
+
+    it(`finds its settings among any JSON, in ${shell}`, () => {
+      const plugin = pluginInShell();
       const words = ['ipam', 'socket', 'cniVersion', ...'"\\/{}[]:,* \n\u0101'];
       const text = fc.string({ unit: fc.constantFrom(...words), maxLength: 4 });
       const { json } = fc.letrec((tie) => ({
@@ -122,9 +138,9 @@ describe('config/cni/ippool', { skip: missingTools({ curl: 'curl', busybox: 'bus
     });
   }
 
-  it('starts only curl for the one line that a runtime sends', () => {
+  it('starts only awk and curl', () => {
     const PATH = mkdtempSync(join(folder, 'bin-'));
-    symlinkSync(pathOf('curl')!, join(PATH, 'curl'));
+    for (const program of ['awk', 'curl']) symlinkSync(pathOf(program)!, join(PATH, program));
     assert.ok(call('ADD', JSON.stringify(configWith()), { PATH }).ips);
     assert.equal(call('DEL', JSON.stringify(configWith()), { PATH }), undefined);
   });
