@@ -123,7 +123,7 @@ export function incompleteListMessage({ missing, checked, isEmptyHost, hasOtherH
   const remedy = hasOtherHosts
     ? 'if it lists the VMs of one host, repeat with --host NAME. Use --force only if it is complete for all hosts'
     : 'check that it is complete, then repeat with --force';
-  return `The --live list is empty or lacks most VMs (${missing} of ${plural(checked, 'allocation')}): ${remedy}`;
+  return `The --live list is empty or lacks most VMs (${missing} of ${plural(checked, 'allocation')}): ${remedy}. It must have the IDs of the VMs, not their names`;
 }
 
 /** Maps a request field to its flag, for flags that are not named after their field. */

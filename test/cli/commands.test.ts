@@ -111,6 +111,7 @@ describe('ippool reconcile', () => {
     writeFileSync(join(dir, 'live.txt'), '# of host h\nh-1\n\nh-2\n');
     const line = ['reconcile', '--live', 'live.txt', '--vm-prefix', 'h-', '--grace', '0'];
     assert.match(await output(...line), /h-3 [^]*3 checked, 1 missing, 0 released\n$/);
+    assert.match(await output('list', '--missing'), /^IP .*\n.* h-3 .*\n$/);
     assert.match(await output(...line, '--apply'), /h-3 [^\n]*released[^\n]*\n3 checked, 1 missing, 1 released\n$/);
     assert.match(await output('list', '-n', 'hosts'), /h-1 [^]*h-2 /);
     writeFileSync(join(dir, 'empty.txt'), '# no VM\n');

@@ -32,6 +32,7 @@ describe('ippool demo', () => {
     const expected = {
       'why reports': /First broken link: Host/,
       'why db2': /broken .*VM db6 on hv3/,
+      'list --missing': /^.*\n.*load-test-7.*\n$/,
       'vm restore wiki': /restored/,
       'host list': /hv3 +online +in step.*\nhv4 +offline/,
       'network forecast build': /100 % full: +\d{4}-/,

@@ -25,6 +25,7 @@ export const list: Command = {
     { name: 'tag', short: 't', kind: 'text', help: 'Only with this tag' },
     { name: 'label', kind: 'text', help: 'Only with this label: its key, or its key and value, such as team=web' },
     { name: 'status', kind: 'text', choices: STATUSES, help: `Only with this status: ${STATUSES.join(', ')}` },
+    { name: 'missing', kind: 'switch', help: 'Only suspected leaks: VMs that reconcile has found missing' },
     { name: 'seen', kind: 'switch', help: 'Also show when and with which MAC agents last saw each address' },
     ...viewFlags(sortColumnsOf(withShortTable(SEEN_ALLOCATIONS))),
   ],
@@ -46,6 +47,7 @@ export const list: Command = {
       tag: input.text('tag'),
       label: input.text('label'),
       status: input.oneOf('status', STATUSES),
+      missing: input.on('missing') ? true : undefined,
       vm_id: await vmFilterOf(context),
     };
     const showsSeen = input.on('seen') || ['last_seen', 'seen_mac'].includes(input.text('sort') ?? '');

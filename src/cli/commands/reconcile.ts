@@ -1,15 +1,19 @@
 import type { ReconcileResponse } from '../../client/client.ts';
+import { PoolError } from '../../errors.ts';
 import { plural } from '../../plural.ts';
 import { incompleteListMessage } from '../advice.ts';
 import { formatOwner, VM_WIDTH } from '../allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { selectedHostOf } from '../host-flag.ts';
 import { readLiveVms } from '../live-file.ts';
-import { defined, flagError, missingInputError } from '../parse/input.ts';
+import { defined, flagError } from '../parse/input.ts';
 import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 
 type Missing = ReconcileResponse['missing'][number];
+
+const NO_LIST =
+  'Specify the file that lists the existing VMs, for example: ippool reconcile --live vms.txt. To see the leaks that earlier runs have found, run: ippool list --missing';
 
 const MISSING: ListLayout<Missing> = {
   none: 'No VM is missing.',
@@ -33,13 +37,13 @@ const MISSING: ListLayout<Missing> = {
 export const reconcile: Command = {
   words: 'reconcile',
   group: 'Addresses',
-  help: 'Find allocations of VMs that no longer exist, and release them with --apply',
+  help: 'Mark the leaked addresses of VMs that no longer exist, and release them with --apply',
   flags: [
     {
       name: 'live',
       kind: 'text',
       completes: 'file',
-      help: 'File with the ID of every existing VM, one per line; - for standard input',
+      help: 'File with the ID (not the name) of every existing VM, one per line; - for standard input',
     },
     { name: 'host', kind: 'text', help: 'Only VMs of this host; use it if the list has the VMs of one host' },
     { name: 'empty', kind: 'switch', help: 'With --host: accept an empty list, as after a reboot' },
@@ -61,7 +65,7 @@ export const reconcile: Command = {
   run: async (context) => {
     const { input, out, client } = context;
     const file = input.text('live');
-    if (file === undefined) throw missingInputError('the file that lists the existing VMs', 'reconcile --live vms.txt');
+    if (file === undefined) throw new PoolError('usage', NO_LIST);
     if (input.on('empty') && input.text('host') === undefined) throw flagError('empty', 'needs --host');
     const scope = defined({ vm_id_prefix: input.text('vm-prefix'), tag: input.text('tag') });
     const request = {

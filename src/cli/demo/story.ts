@@ -9,6 +9,7 @@ type Step = readonly [daysAgo: number, run: () => Promise<unknown>];
 export const HINTS: readonly (readonly [command: string, hint: string])[] = [
   ['why reports', 'a VM gets no address'],
   ['why db2', 'its clone uses the same address'],
+  ['list --missing', 'an address has leaked'],
   ['host list', 'a hypervisor has gone silent'],
   ['vm restore wiki', 'a VM was deleted by mistake'],
   ['network forecast build', 'a network is filling up'],
@@ -37,6 +38,9 @@ export function storyOf(operator: Client, agentOf: (host: string) => DemoAgent):
     host: 'hv-2',
     nics: [{ name: 'eth0', networks: ['servers'], mac: 'auto' }],
   };
+  const leaked = { vm_id: 'load-test-7', network: 'build', description: 'Its script never released the address' };
+  const findLeak = () =>
+    operator.reconcile({ live: [], scope: { vm_id_prefix: 'load-test-' }, dry_run: true, force: true });
   const steps: Step[] = [
     ...DEMO_NETWORKS.map((network): Step => [DAYS, () => operator.networks.add(network)]),
     [
@@ -46,6 +50,8 @@ export function storyOf(operator: Client, agentOf: (host: string) => DemoAgent):
     ...HOSTS.map((host): Step => [DAYS, () => agentOf(host).register()]),
     ...vms.map((vm): Step => [vm.age, () => create(vm)]),
     ...oldPreviews.map((vm): Step => [vm.age - 20, () => agentOf(vm.host).delete(vm)]),
+    [19, () => operator.allocations.create(leaked)],
+    [3, findLeak],
     [0.12, () => operator.vms.set('reports', misspelled)],
     [0.08, () => losePower(agentOf('hv4'))],
     ...named('wiki').map(({ id }): Step => [0.02, () => operator.vms.delete(id)]),
