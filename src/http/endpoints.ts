@@ -113,7 +113,10 @@ function parsersOf(id: string, method: string, operation: Operation): Parsers {
   };
 }
 
-/** Creates the body reader for an operation. If the operation declares no body, the reader only reports the fields that were sent. */
+/**
+ * Creates the body reader for an operation. If the operation declares no body, the reader reports the fields that were sent as ignored,
+ * but may refuse a misplaced query parameter or a request for a dry run.
+ */
 function bodyOf(id: string, operation: Operation): ReadBody {
   const { body: schema, bodyLimit, isBodyOptional } = operation;
   if (!schema) {

@@ -22,7 +22,7 @@ export interface BlockRequirement {
   /** The growth factor to leave room for: 1.5 means 50 % more hosts, or for a container, 50 % more space for its children. */
   readonly growth?: number | undefined;
   readonly purpose?: string | undefined;
-  /** A higher number is more important. The default is 1, or for a container, the highest priority of its children. */
+  /** A higher number is more important. The default is 1, or for a container, the highest priority of its children if that is higher. */
   readonly priority?: number | undefined;
 }
 

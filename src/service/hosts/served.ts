@@ -85,7 +85,7 @@ function isServed(allocation: Allocation, source: Network | undefined): boolean 
   return allocation.size === 1n && !source?.byOwner(storedOwner(source, ownerOf(allocation)));
 }
 
-/** Whether several VMs share a MAC, which is possible if they had it before their network enforced unique MACs. */
+/** Whether several VMs share a MAC, which is possible if their network does not enforce unique MACs, or did not when they got it. */
 export function isSharedMac(network: Network, mac: string): boolean {
   const owned = network.byMac(mac).find(({ vm_id }) => vm_id !== '');
   return owned !== undefined && findSameMac(network, { vm_id: owned.vm_id, mac }) !== undefined;
