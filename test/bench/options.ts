@@ -74,7 +74,7 @@ export const USAGE = `npm run bench -- [SUITE…] [flags]
   cluster    three nodes: rates, one hot network, loss of the leader, a start with many allocations
   postgres   three nodes on PostgreSQL, beside it alone, and how many statements they send
   churn      etcd's database while a tenth of many VMs is replaced, within an hour
-  peers      PostgreSQL, CNI host-local, Kea and etcd beside ippool; npm run test:setup installs them
+  peers      PostgreSQL, etcd, CNI host-local, libvirt, and Kea beside ippool; needs npm run test:setup, and root for libvirt
   compare    CPU time of allocating and releasing, relative to the build that --against names
   instructions  of a durable allocation, relative to release 8af07f0 or to --against; needs npm run test:setup
   guard      exits with 1 if these have grown by 3%, a start loads more, a full network or a bulk costs twice as much, or
@@ -90,7 +90,7 @@ export const USAGE = `npm run bench -- [SUITE…] [flags]
   sightings  the service's CPU time for what ten agents see among 20,000 addresses
   filter     what the port filter costs a packet and a start, with 1,000 ports; needs root
   dnsmasq    what a new VM costs a dnsmasq with many names and leases, and the queries lost in a storm; needs root
-  cni        CPU time of the CNI plugin beside host-local, in an empty pool and with 20,000 allocated
+  cni        CPU time of the CNI plugin beside a bare curl and host-local, with 20,000 allocated and with large configurations
   image      size of the container image; needs root
 
 Without a name: ${USUAL.join(', ')}.
@@ -111,7 +111,8 @@ Without a name: ${USUAL.join(', ')}.
                           The tables of fleet are 'connect' and 'steady'. The parts of footprint are 'idle', 'list',
                           'peak', and 'koa', each with the version of Node.js, as in 'idle on 24'.
                           The cases of growth are 'export', 'import', 'hosts', and 'vms'.
-                          The parts of history are 'journal', 'etcd', 'PostgreSQL', and 'disk'
+                          The parts of history are 'journal', 'etcd', 'PostgreSQL', and 'disk'.
+                          The parts of peers are 'calls', with one process for each call, and 'connections'
   --minutes 60            of churn
   --kills 5               of the leader
   --against DIR           another built checkout, which compare, cluster, postgres, and fleet measure in turn with this one

@@ -9,6 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { OPERATIONS_BY_ID } from '../../src/api/endpoints.ts';
 import { missingHost } from '../dnsmasq/host.ts';
 import { compiled } from '../support/bundle.ts';
+import { missingChroot } from '../support/programs/chroot.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
 import { missingHypervisor } from '../support/programs/hypervisor.ts';
 import { missingPostgres } from '../support/programs/postgres-programs.ts';
@@ -363,6 +364,18 @@ describe('bench', { concurrency: 2 }, () => {
       `${name} scattered`,
     ]);
     assertTable(stdout, { heading: 'DNS during', rows, columns: 5, names: 2 });
+  });
+
+  it('compares the products with one process for each call', { skip: missingChroot('libvirt') }, async () => {
+    const { code, stdout, stderr } = await bench('peers', '--only', 'calls', '--quick', '--markdown');
+    assert.equal(code, 0, stderr);
+    assert.deepEqual(stdout.match(/^Left out: .*/gm), null);
+    const rows = rowsOf(stdout, 'One process for each call');
+    assert.deepEqual(
+      rows.map(([name = '', , synced]) => `${name.split(' ').at(-1)} ${synced}`),
+      ['curl yes', 'psql yes', 'psql yes', 'etcdctl yes', 'host-local no', 'virsh yes'],
+    );
+    for (const row of rows) for (const cell of row.slice(3)) assert.match(cell, /^\d/, row.join(' | '));
   });
 
   it('compares the CNI plugin with host-local', async () => {

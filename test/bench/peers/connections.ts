@@ -73,7 +73,7 @@ export async function compareConnections(
 export function ratesPlot({ figures }: ConnectionFigures): Plot {
   const loads = new Set(figures[0]?.cases.map(({ load }) => load));
   const series = figures.map(({ name, cases }) => ({
-    name,
+    name: name.replace(/ \d[\d.]*/, ''), // the legend has no room for versions
     points: cases.flatMap(({ load, rate }) => (loads.has(load) ? [{ x: load, y: rate }] : [])),
   }));
   return {

@@ -6,10 +6,11 @@ import type { Command } from './loop.ts';
 import { addressOf, type Product, SUBNET } from './product.ts';
 
 const NETWORK = 'bench';
+const PORT_MAPPING = { hostPort: 8080, containerPort: 80, protocol: 'tcp' };
 
-export function startHostLocal(parent: { readonly folder: string }, held: number): Promise<Product> {
+export function startHostLocal(parent: { readonly folder: string }, held: number, kilobytes = 0): Promise<Product> {
   const dataDir = mkdtempSync(join(parent.folder, 'host-local-'));
-  const config = writeConfig(dataDir, { type: 'host-local', dataDir, ranges: [[{ subnet: SUBNET }]] });
+  const config = writeConfig(dataDir, { type: 'host-local', dataDir, ranges: [[{ subnet: SUBNET }]] }, kilobytes);
   const addresses = join(dataDir, NETWORK);
   mkdirSync(addresses);
   for (let n = 0; n < held; n++) writeFileSync(join(addresses, addressOf(n)), `vm-${n}\r\neth0`);
@@ -24,10 +25,15 @@ export function startHostLocal(parent: { readonly folder: string }, held: number
   });
 }
 
-/** Writes a network configuration as a runtime sends it, in one line. @returns its path */
-export function writeConfig(folder: string, ipam: object): string {
+/** Writes a network configuration in one line, as a runtime sends it, with `kilobytes` of port mappings. @returns its path */
+export function writeConfig(folder: string, ipam: object, kilobytes: number): string {
+  const length = Math.round((kilobytes * 1000) / `${JSON.stringify(PORT_MAPPING)},`.length);
+  const runtimeConfig = { portMappings: Array.from({ length }, () => PORT_MAPPING) };
   const path = join(folder, 'config');
-  writeFileSync(path, JSON.stringify({ cniVersion: '0.4.0', name: NETWORK, type: 'bridge', bridge: 'br0', ipam }));
+  writeFileSync(
+    path,
+    JSON.stringify({ cniVersion: '0.4.0', name: NETWORK, type: 'bridge', bridge: 'br0', ipam, runtimeConfig }),
+  );
   return path;
 }
 
