@@ -43,7 +43,7 @@ async function recordFolder(): Promise<void> {
   writeFileSync(join(target, 'export.json'), ippool('export', '--db', 'data', '--format', 'json'));
   writeFileSync(join(target, 'export.csv'), ippool('export', '--db', 'data', '--format', 'csv'));
   writeFileSync(join(target, 'journal-export.json'), ippool('journal', 'export', 'data'));
-  if (/^\s+backup /m.test(ippool('--help'))) ippool('backup', join(target, 'backup.gz'), '--db', 'data');
+  if (/\bbackup\b/.test(ippool('--help'))) ippool('backup', join(target, 'backup.gz'), '--db', 'data');
 }
 
 /** Only for the legacy layout: a log refers to the revisions of its keys, which only the folder of a node preserves. */
