@@ -4,6 +4,7 @@ import { type Running, start } from '../compose/compose.ts';
 import type { Config } from '../config/config.ts';
 import { loadConfig, type Raw } from '../config/load.ts';
 import type { PoolError } from '../errors.ts';
+import { shellWord } from '../shell-quote.ts';
 import type { Context } from './command.ts';
 import { exitCodeOf } from './exit.ts';
 import { SIGNALS, stopProcess } from './stop.ts';
@@ -42,7 +43,18 @@ export async function runServer(
   // They then keep the young objects of finished requests alive, which makes a request through Koa a fifth more expensive.
   setFlagsFromString('--no-allocation-site-pretenuring');
   setTimeout(collectGarbage, FIRST_COLLECTION_MS).unref();
-  return serveUntilSignal(context, (fatal) => start(config, fatal));
+  return serveUntilSignal(context, async (fatal) => {
+    const running = await start(config, fatal);
+    if (context.out.stderr.isTTY === true) context.out.note(firstStepsAt(running.url, config));
+    return running;
+  });
+}
+
+/** Tells a user who has started the service in a terminal what to try next. */
+function firstStepsAt(url: string, { hasConsole, initialNetwork }: Config): string {
+  const command = initialNetwork ? 'allocate --vm vm-1' : 'network list';
+  const browser = hasConsole && !url.startsWith('unix:') ? `Console: ${url}\n` : '';
+  return `\n${browser}Try:     ippool ${command} --server ${shellWord(url)}\n`;
 }
 
 /** Forces a full collection. {@link GARBAGE_PERCENT} applies only after the first one, which V8 delays on a busy server. */

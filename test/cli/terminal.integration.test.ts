@@ -73,6 +73,12 @@ describe('ippool at a terminal', { skip: missingTools({ script: 'bsdutils' }) },
     assert.match(await serve({ NO_COLOR: '1' }), /^[^\u001B]*INFO: ready on http[^\u001B]*$/);
   });
 
+  it('names the console and a first command after the start', async () => {
+    const line = `${ippool} serve --memory --port 0 & read -r enter; kill $!; wait $!`;
+    const text = await terminal(line, {}, /Try: /);
+    assert.match(text, /^Console: (http:\S+)\r\nTry: +ippool allocate --vm vm-1 --server \1\r$/m);
+  });
+
   it('fits its width', async () => {
     let before = 0;
     for (const columns of [30, 60, 120]) {
