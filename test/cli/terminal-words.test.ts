@@ -50,5 +50,7 @@ describe('ippool backup and restore', () => {
     await output('restore', file, '--data', folder);
     assert.match(await output('vm', 'list', '--data', folder), /^kept /m);
     await output('backup', file, '--data', folder);
+    const { code, stderr } = await ippool(['list', '--db', folder, '--data', folder]);
+    assert.deepEqual([code, stderr], [2, 'ippool: --db was given more than once; --data means the same\n']);
   });
 });

@@ -47,6 +47,8 @@ export function targetOf(flags: Raw, env: NodeJS.ProcessEnv): ConnectionTarget {
   if (flags.server !== undefined && flags.db !== undefined) {
     throw new PoolError('usage', '--server cannot be combined with --db', { field: '--db' });
   }
+  if (Array.isArray(flags.db))
+    throw new PoolError('usage', '--db was given more than once; --data means the same', { field: '--db' });
   const [server, source] =
     flags.server === undefined ? [setIn(env, 'IPPOOL_SERVER'), 'IPPOOL_SERVER'] : [flags.server, '--server'];
   const db = flags.db ?? (server === undefined ? setIn(env, 'IPAM_DB_PATH') : undefined);
