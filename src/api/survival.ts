@@ -10,7 +10,7 @@ interface Survival {
   readonly isPair?: boolean;
 }
 
-export const SINGLE_SERVER: Survival = { survives: false, text: 'it is a single server; see docs/guides/cluster.md' };
+export const SINGLE_SERVER: Survival = { survives: false, text: 'one server; see docs/guides/cluster.md' };
 
 export function describeSurvival({ survives, text }: Survival): string {
   return `${survives ? 'would be survived' : 'would stop the service'} (${text})`;

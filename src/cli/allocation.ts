@@ -2,8 +2,9 @@ import type { LastSeen } from '../api/schemas/sightings.ts';
 import type { NetworkAllocation } from '../client/client.ts';
 import { formatAddress, parseAddress } from '../net/address.ts';
 import { metadataFacts, nameFacts } from './metadata.ts';
-import type { ListLayout } from './output/table.ts';
-import { shortColumnsOf } from './short-list.ts';
+import { shortAge } from './output/age.ts';
+import type { ListLayout, OutputColumn } from './output/table.ts';
+import { shortColumnsOf, VM_WIDTH } from './short-list.ts';
 
 // How the command line shows an allocation.
 
@@ -54,9 +55,6 @@ export function lastSeenFact(seen: LastSeen | undefined): [string, string | unde
 export function formatOwner({ vm_id, nic }: { readonly vm_id: string | null; readonly nic: string }): string {
   return `${vm_id ?? ''}${nic === '' ? '' : `/${nic}`}`;
 }
-
-/** The minimum width of a column of VM IDs in a narrow terminal. It fits a whole UUID, because people copy it. */
-export const VM_WIDTH = 36;
 
 export const ALLOCATIONS: ListLayout<NetworkAllocation> = {
   none: 'No allocations found.',
@@ -126,22 +124,40 @@ export const SEEN_ALLOCATIONS: ListLayout<NetworkAllocation> = {
   ],
 };
 
-/** Adds the short table that `list` shows in a terminal. The columns of `--seen` stay in it, because the user has asked for them. */
-export function withShortTable(listed: ListLayout<NetworkAllocation>): ListLayout<NetworkAllocation> {
+/** Replaces the column `last_seen` in a terminal. An address that was never seen sorts first, because it is the most likely leak. */
+const SEEN_AGO: OutputColumn<NetworkAllocation> = {
+  name: 'seen',
+  head: 'Last seen',
+  rank: 2,
+  cell: ({ last_seen }) =>
+    last_seen ? `${shortAge(Math.max(0, Date.now() - Date.parse(last_seen.at)))} ago` : 'never',
+  exact: ({ last_seen }) => last_seen?.at ?? '0',
+};
+
+/**
+ * Adds the short table that `list` shows in a terminal. The columns of `--seen` stay in it, because the user has asked for them.
+ *
+ * @param areMissing whether the list has only the allocations of missing VMs, which an allocation itself does not show
+ */
+export function withShortTable(
+  listed: ListLayout<NetworkAllocation>,
+  areMissing = false,
+): ListLayout<NetworkAllocation> {
   const short = shortColumnsOf<NetworkAllocation>({
-    name: ({ hostname, vm_id }) => hostname || (vm_id ?? ''),
+    name: ({ hostname, vm_id, description }) => hostname || (vm_id ?? description),
     addresses: (allocation) => [formatSpan(allocation)],
     vrfs: ({ vrf }) => [vrf],
     host: ({ host }) => host,
     state: ({ status, last_seen, migrating_to }) => {
       if (status !== 'allocated') return status;
       if (last_seen?.conflict_with !== undefined) return 'conflict';
+      if (areMissing) return 'missing';
       return migrating_to === undefined ? status : 'migrating';
     },
     since: ({ allocated_at }) => allocated_at,
   });
-  const seen = listed.columns.filter((column) => !ALLOCATIONS.columns.includes(column));
-  const others = ALLOCATIONS.columns.filter(({ name }) => !['ip', 'hostname', 'vrf', 'status'].includes(name));
+  const seen = listed.columns.flatMap((column) => (column.name === 'seen_mac' ? [SEEN_AGO, column] : []));
+  const others = listed.columns.filter(({ name }) => !['ip', 'hostname', 'vrf', 'status', 'seen_mac'].includes(name));
   return { ...listed, terminal: { usual: [...short, ...seen], others } };
 }
 

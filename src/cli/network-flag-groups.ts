@@ -18,4 +18,4 @@ export const NETWORK_FLAG_GROUPS = {
     'vlan',
   ],
   'Cloud subnet': ['realize', 'provider', 'provider-network', 'zone', 'range-of', 'apply', 'reason'],
-};
+} as const;

@@ -7,7 +7,7 @@ import { isUuid } from '../pool/owner/uuid.ts';
 import { shellWord } from '../shell-quote.ts';
 import { AdvisedNames } from './advised-names.ts';
 import type { VmProbe } from './doctor/vm-probes.ts';
-import { wrap } from './help/wrap.ts';
+import { wrapAdvice } from './help/wrap.ts';
 import type { Output } from './output/output.ts';
 import { oneLine, printable } from './output/printable.ts';
 
@@ -23,6 +23,8 @@ const PROBE_STATUSES = {
   taken: 'broken',
   skipped: 'skipped',
 } as const;
+/** These links bring an allocated address to its guest. */
+const DELIVERY: readonly Chain['broken'][] = ['mac', 'host', 'agent', 'dnsmasq'];
 
 interface Result {
   readonly chain: Chain;
@@ -40,7 +42,7 @@ export async function printChain(out: Output, client: Client, { chain, vm, probe
   const isForPeople = out.stdout.isTTY === true;
   const color = colors.createColors(isForPeople && colors.isColorSupported);
   const paint = { ok: color.green, broken: color.red, unknown: color.yellow, skipped: color.dim };
-  const fit = (text: string, indent = 0) => wrap(printable(text), indent, out.columns);
+  const fit = (text: string, indent = 0) => wrapAdvice(printable(text), indent, out.columns);
   const names = new AdvisedNames(client);
   const named = (text: string) => (isForPeople ? names.apply(text) : Promise.resolve(text));
   const printLine = (text: string): unknown => out.line(text);
@@ -78,7 +80,11 @@ function verdictWith(chain: Chain, probes: readonly VmProbe[] = []): string {
     if (result !== 'silent') return [];
     return target === 'guest' ? `the guest does not answer at ${ip}` : `the gateway ${ip} does not answer`;
   });
-  if (chain.broken !== null || faults.length === 0) return verdictOf(chain);
+  if (chain.broken !== null) {
+    const effect = DELIVERY.includes(chain.broken) ? ' The address is allocated, but may not reach the guest.' : '';
+    return `First problem: ${LINK_TITLES[chain.broken]}.${effect}`;
+  }
+  if (faults.length === 0) return verdictOf(chain);
   return `${IN_ORDER}, but ${[...new Set(faults)].join(', and ')}.`;
 }
 

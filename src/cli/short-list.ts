@@ -32,6 +32,8 @@ const COLORS: Readonly<Record<State, Color | undefined>> = {
   expired: 'dim',
 };
 
+/** The minimum width of a column of VM IDs in a narrow terminal. It fits a whole UUID, because people copy it. */
+export const VM_WIDTH = 36;
 /** The length of the longest IPv6 address. A longer range takes two lines. */
 const ADDRESS_WIDTH = 39;
 
@@ -43,7 +45,7 @@ export function shortColumnsOf<T>({ name, addresses, vrfs, host, state, since }:
     return time === undefined ? '' : format(Math.max(0, now - Date.parse(time)));
   };
   return [
-    { name: 'name', head: 'Name', rank: 2, shrinksTo: 10, cell: name },
+    { name: 'name', head: 'Name', rank: 2, shrinksTo: 10, growsTo: VM_WIDTH, cell: name },
     {
       name: 'address',
       head: 'Address',

@@ -2,10 +2,9 @@
 import type { ListedVm } from '../api/schemas/vms.ts';
 import { vmConditionOf } from '../api/vm-condition.ts';
 import type { Client, Host } from '../client/client.ts';
-import { VM_WIDTH } from './allocation.ts';
 import type { Context } from './command.ts';
 import type { ListLayout, OutputColumn } from './output/table.ts';
-import { shortColumnsOf } from './short-list.ts';
+import { shortColumnsOf, VM_WIDTH } from './short-list.ts';
 
 const addressesOf = ({ nics }: ListedVm) => nics.flatMap(({ addresses }) => addresses);
 

@@ -180,18 +180,18 @@ describe('the help of every command', () => {
     }
   });
 
-  it('names every flag, which --all, the manual page, and completion describe', async () => {
+  it('names every flag with its short form, which --all, the manual page, and completion describe', async () => {
     const manual = (await ippool(['man'])).stdout.replaceAll('\\-', '-');
     const sections = manual.split(/^\.S[SH] /m);
     const common = sections.find((section) => section.startsWith('OPTIONS\n'));
     for (const [index, command] of VISIBLE.entries()) {
-      const named = (await helpOf(command)).replace(/ {2}Examples\n[^]*?\n\n/, '').split(/\s+/);
+      const named = (await helpOf(command)).replace(/ {2}Examples\n[^]*?\n\n/, '').split(/[\s,/]+/);
       const all = (await helpOf(command, '--all')).replaceAll(/\s+/g, ' ');
       const section = sections.filter((text) => text.startsWith('ippool '))[index];
       const completions = complete([...command.words.split(' '), '--'], COMMANDS);
-      for (const { name, help } of flagsOf(command)) {
+      for (const { name, short, help } of flagsOf(command)) {
         const found = {
-          named: named.includes(`--${name}`),
+          named: named.includes(`--${name}`) && (short === undefined || named.includes(`-${short}`)),
           all: all.includes(` --${name} ${help.replaceAll(/\s+/g, ' ')}`),
           manual: `${section}${command.isLocal ? '' : common}`.includes(`\\fB--${name}\\fR`),
           completion: [completions].flat().some((each) => each.text === `--${name}` && each.help === help),

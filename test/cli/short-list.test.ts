@@ -73,6 +73,30 @@ describe('list and vm list in a terminal', () => {
     assert.deepEqual(second, ['', `${SIX}:def0`]);
   });
 
+  it('shorten the host rather than a UUID, which people copy', async (t) => {
+    const { table, allocate } = await setUp(t);
+    await allocate({ vm_id: UUID, host: 'hypervisor-12.example.com' });
+    for (const command of COMMANDS) {
+      const [, [name, , host = ''] = []] = await table(command);
+      assert.equal(name, UUID);
+      assert.match(host, /^hypervisor-12.*…$/);
+    }
+  });
+
+  it('name an allocation without a VM by its description', async (t) => {
+    const { table, allocate } = await setUp(t);
+    await allocate({ description: 'Load balancer' });
+    assert.deepEqual((await table('list'))[1], ['Load balancer', '10.50.0.2', 'allocated', 'AGE']);
+  });
+
+  it('call a suspected leak missing', async (t) => {
+    const { client, table, allocate } = await setUp(t);
+    await allocate({ vm_id: 'gone' });
+    await client.reconcile({ live: [], dry_run: true, force: true });
+    for (const command of ['list --missing', 'vm list'])
+      assert.deepEqual((await table(command))[1], ['gone', '10.50.0.2', 'missing', 'AGE']);
+  });
+
   it('cut no address that comes after the measured rows, or that is wider than the terminal', async (t) => {
     const { client, output, table, allocate } = await setUp(t);
     const requests = Array.from({ length: 1001 }, (_, at) => ({ network: 'default', vm_id: `${UUID}-${at}` }));

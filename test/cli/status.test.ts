@@ -48,7 +48,7 @@ describe('ippool status', () => {
     const text = await output('status');
     assert.match(text, /Hosts whose DHCP and DNS are not in step: 1\n +→ ippool host list\n/);
     assert.doesNotMatch(text, /offline|restore/);
-    assert.match(text, /Node loss: +would stop the service \(it is a single server; see docs\/guides\/cluster\.md\)\n/);
+    assert.match(text, /Node loss: +would stop the service \(one server; see docs\/guides\/cluster\.md\)\n/);
   });
 
   it('warns for as long as VMs are left on a dead host', async () => {

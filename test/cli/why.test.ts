@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import { stripVTControlCharacters } from 'node:util';
 import { AdvisedNames } from '../../src/cli/advised-names.ts';
 import { macOf, nicOf, startSite } from '../service/hosts/site.ts';
 import { ippool } from './in-process.ts';
@@ -26,7 +27,9 @@ async function start(t: TestContext) {
       assert.equal(code, 0, stderr);
     }
   };
-  return { ...site, hv1, piped, run, follow };
+  const narrow = async (...args: string[]) =>
+    stripVTControlCharacters((await ippool(args, { env, columns: 80 })).stdout);
+  return { ...site, hv1, piped, run, narrow, follow };
 }
 
 describe('the names of a VM', () => {
@@ -169,5 +172,31 @@ describe('the words for people', () => {
     const { hv1, run, follow } = await start(t);
     await hv1.report({ subnets: [{ vrf: 'default', cidr: '10.9.0.0/29', needs: [] }] });
     await follow(await run('network', 'resize', '10.9.0.0/29', '--cidr', '10.9.0.0/28'));
+  });
+});
+
+describe('a terminal of 80 columns', () => {
+  it('shows the effect of a problem, its whole text, and a command that can be copied', async (t) => {
+    const { admin, narrow, piped } = await start(t);
+    await admin.vms.set('reports', { host: 'hvv1', nics: [{ name: 'eth0', ...nicOf(1) }] });
+    const text = await narrow('why', 'reports');
+    assert.match(text, /^ +ippool vm move reports --to hv1 --force$/m);
+    assert.match(text, /\nFirst problem: Host\. The address is allocated, but may not reach the guest\.\n$/);
+    assert.match((await piped('why', 'reports')).stdout, /\nFirst broken link: Host\.\n$/);
+    const table = await narrow('check', '--severity', 'info');
+    assert.match(table, /^ {10}.*under that name$/m);
+    assert.doesNotMatch(table, /….|^.{81}/m);
+    assert.doesNotMatch(await narrow('host', 'list'), /Held/);
+    assert.match((await piped('host', 'list')).stdout, /Held/);
+  });
+
+  it('lists an address that was never seen before the others', async (t) => {
+    const { hv1, narrow, piped } = await start(t);
+    await hv1.declare(1);
+    await hv1.declare(2);
+    const seen = [{ vrf: 'default', ip: '10.9.0.2', mac: macOf(1), source: 'neighbor', age: 0 }] as const;
+    await hv1.client.hosts.reportSightings('hv1', { seen });
+    assert.match(await narrow('list', '--seen', '--sort', 'seen'), /10\.9\.0\.3 .* never\n.*10\.9\.0\.2 .* \d+\w ago /);
+    assert.match((await piped('list', '--sort', 'last_seen')).stdout, /\n10\.9\.0\.2 .*\n10\.9\.0\.3 /);
   });
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { wrap, wrapCommand } from '../../src/cli/help/wrap.ts';
+import { wrap, wrapAdvice, wrapCommand } from '../../src/cli/help/wrap.ts';
 
 describe('wrap', () => {
   it('breaks between words, and indents what follows', () => {
@@ -33,5 +33,23 @@ describe('wrapCommand', () => {
       wrapCommand(command, 0, 38),
       'ippool allocate -k 5 --description \\\n    "Load balancer pool" --separate',
     );
+  });
+});
+
+describe('wrapAdvice', () => {
+  it('keeps a suggested command on one line, and wraps the sentence around it', () => {
+    for (const [text, lines] of [
+      [
+        'If it is wrong, run ippool vm move a --to hv2 --force',
+        ['If it is wrong, run', 'ippool vm move a --to hv2 --force'],
+      ],
+      [
+        'To check, run ippool why 10.1.0.5 as root on the host',
+        ['To check, run', 'ippool why 10.1.0.5 as', 'root on the host'],
+      ],
+      ['First of all, see ippool vm list. Then wait', ['First of all, see', 'ippool vm list. Then', 'wait']],
+      ['Check first that ippool serves its network', ['Check first that ippool', 'serves its network']],
+    ] as const)
+      assert.deepEqual(wrapAdvice(text, 0, 24).split('\n'), lines);
   });
 });

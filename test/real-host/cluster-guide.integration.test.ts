@@ -103,7 +103,7 @@ describe('three hypervisors as a cluster', { skip: missingRealHost() }, () => {
   });
 
   it('follow the guide word for word, while a guest keeps its lease', async () => {
-    assert.match(await hv1.run('ippool status'), /Node loss: +would stop the service \(it is a single server/);
+    assert.match(await hv1.run('ippool status'), /Node loss: +would stop the service \(one server/);
     await followGuide('Before you begin', 'When a node fails');
     assert.match(await hv2.run(RENEW), new RegExp(`event renew ip=${GUEST_IP} `));
     for (const host of [hv1, hv2, hv3]) await knows(host, 'hv1 hv2 hv3');

@@ -90,7 +90,8 @@ export const allocate: Command = {
   },
   examples: [
     'allocate --vm vm-4711',
-    'allocate -c 192.168.1.0/24 -k 5 -d "Load balancer pool"',
+    'allocate --vm vm-4711 --server http://127.0.0.1:9000',
+    'allocate --cidr 192.168.1.0/24 --count 5 --description "Load balancers"',
     'allocate -n v4net,v6net --vm vm-4711 --mac auto',
     'allocate --from vms.csv',
   ],

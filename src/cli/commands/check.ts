@@ -19,7 +19,7 @@ const FINDINGS: ListLayout<Finding> = {
       color: ({ severity }) => COLORS[severity],
     },
     { name: 'rule', head: 'Rule', rank: 4, cell: ({ rule }) => rule },
-    { name: 'problem', head: 'Problem', rank: 1, shrinksTo: 40, cell: ({ problem }) => problem },
+    { name: 'problem', head: 'Problem', rank: 1, shrinksTo: 40, wraps: true, cell: ({ problem }) => problem },
     { name: 'remedy', head: 'Remedy', rank: 5, shrinksTo: 20, cell: ({ remedy }) => remedy },
     { name: 'command', head: 'Command', rank: 3, cell: ({ command }) => command },
   ],

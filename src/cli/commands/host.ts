@@ -3,6 +3,7 @@ import { sortedNetworksOf } from '../../api/host-networks.ts';
 import { describeSettings } from '../../api/host-settings.ts';
 import { awaitedRemedy } from '../../api/reconnect-words.ts';
 import type { Host } from '../../client/client.ts';
+import { plural } from '../../plural.ts';
 import { shellWord } from '../../shell-quote.ts';
 import type { Command, Context } from '../command.ts';
 import { printable } from '../output/printable.ts';
@@ -32,7 +33,14 @@ const HOSTS: ListLayout<Host> = {
     { name: 'status', head: 'Status', rank: 2, cell: ({ status }) => status },
     { name: 'in_step', head: 'DHCP and DNS', rank: 3, cell: stepOf },
     { name: 'last_seen', head: 'Last seen', rank: 4, cell: ({ last_seen }) => last_seen.replace(/\.\d+Z$/, 'Z') },
-    { name: 'held_addresses', head: 'Held', rank: 5, cell: ({ held_addresses }) => String(held_addresses) },
+    {
+      name: 'held_addresses',
+      head: 'Held',
+      rank: 5,
+      cell: ({ held_addresses }) => String(held_addresses),
+      // A terminal hides the column unless a host holds an address.
+      readable: ({ held_addresses }) => (held_addresses === 0 ? '' : plural(held_addresses, 'address', 'addresses')),
+    },
     { name: 'networks', head: 'Networks', rank: 7, shrinksTo: 18, cell: networksOf, readable: namedNetworksOf },
     { name: 'agent_version', head: 'Agent', rank: 6, cell: versionOf },
   ],

@@ -30,7 +30,12 @@ export const list: Command = {
     ...viewFlags(sortColumnsOf(withShortTable(SEEN_ALLOCATIONS))),
   ],
   flagGroups: { 'More filters': ['vrf', 'vm-prefix', 'cidr', 'hostname', 'mac', 'label', 'status'] },
-  examples: ['list -n default', 'list --tag web --sort expires_at --limit 10', 'list --host hv7 -o name'],
+  examples: [
+    'list -n default',
+    'list --tag web --sort expires_at --limit 10',
+    'list --seen --sort seen --limit 10',
+    'list --host hv7 -o name',
+  ],
   missingFolder: 'empty',
   run: async (context) => {
     const { input, out, client } = context;
@@ -50,8 +55,8 @@ export const list: Command = {
       missing: input.on('missing') ? true : undefined,
       vm_id: await vmFilterOf(context),
     };
-    const showsSeen = input.on('seen') || ['last_seen', 'seen_mac'].includes(input.text('sort') ?? '');
-    const listed = withShortTable(showsSeen ? SEEN_ALLOCATIONS : ALLOCATIONS);
+    const showsSeen = input.on('seen') || ['seen', 'last_seen', 'seen_mac'].includes(input.text('sort') ?? '');
+    const listed = withShortTable(showsSeen ? SEEN_ALLOCATIONS : ALLOCATIONS, input.on('missing'));
     await out.list((await client()).allocations.list(filter), listed);
     return 0;
   },

@@ -2,13 +2,14 @@ import type { ReconcileResponse } from '../../client/client.ts';
 import { PoolError } from '../../errors.ts';
 import { plural } from '../../plural.ts';
 import { incompleteListMessage } from '../advice.ts';
-import { formatOwner, VM_WIDTH } from '../allocation.ts';
+import { formatOwner } from '../allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { selectedHostOf } from '../host-flag.ts';
 import { readLiveVms } from '../live-file.ts';
 import { defined, flagError } from '../parse/input.ts';
 import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
+import { VM_WIDTH } from '../short-list.ts';
 
 type Missing = ReconcileResponse['missing'][number];
 

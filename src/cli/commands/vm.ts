@@ -237,7 +237,13 @@ const vmConfig: Command = {
   operand: '<vm>',
   help: "Print the network configuration for a VM's guest, or write a cloud-init seed",
   flags: [
-    { name: 'format', kind: 'text', choices: CONFIG_FORMATS, fallback: 'cloud-init', help: 'Format' },
+    {
+      name: 'format',
+      kind: 'text',
+      choices: CONFIG_FORMATS,
+      fallback: 'cloud-init',
+      help: `Format: ${CONFIG_FORMATS.join(', ')}`,
+    },
     { name: 'seed', kind: 'text', completes: 'folder', help: 'Write a NoCloud seed for cloud-init to this folder' },
     { name: 'nic', kind: 'text', allowsEmpty: true, help: 'Only the NIC with this name' },
     { name: 'family', kind: 'text', choices: ['4', '6'], help: 'Only IPv4 or only IPv6 addresses' },

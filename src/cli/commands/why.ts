@@ -5,7 +5,7 @@ export const why: Command = {
   words: 'why',
   group: 'Addresses',
   operand: '<vm>',
-  help: 'Diagnose a VM, by ID, name, address, or MAC; exit code 1 if a link is broken',
+  help: 'Explain why a VM has no working address; exit code 1 if a problem is found',
   flags: [{ name: 'vrf', kind: 'text', help: 'Only the addresses in this VRF' }],
   examples: ['why web1', 'why 10.1.0.5', 'why 52:54:00:12:34:56'],
   usesAgentSettings: true,

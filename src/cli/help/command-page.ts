@@ -47,5 +47,5 @@ function flagRow({ name, short, help, fallback }: Flag): HelpRow {
 }
 
 function namesRow({ title, flags }: FlagGroup): HelpRow {
-  return [title, flags.map(({ name }) => `--${name}`).join(' ')];
+  return [title, flags.map(({ name, short }) => (short === undefined ? `--${name}` : `--${name}/-${short}`)).join(' ')];
 }

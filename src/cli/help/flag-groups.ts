@@ -10,8 +10,10 @@ export const USUAL_GROUP = 'Options';
 export const OUTPUT_GROUP = 'Output';
 export const CONNECTION_GROUP = 'Connection';
 
-const OUTPUT_NAMES = ['output', 'sort', 'reverse', 'limit', 'watch', 'quiet', 'json'];
-const CONNECTION_NAMES = CONNECTION_FLAGS.map(({ name }) => name).filter((name) => !OUTPUT_NAMES.includes(name));
+const OUTPUT_NAMES: readonly string[] = ['output', 'sort', 'reverse', 'limit', 'watch', 'quiet', 'json'];
+const CONNECTION_NAMES: readonly string[] = CONNECTION_FLAGS.map(({ name }) => name).filter(
+  (name) => !OUTPUT_NAMES.includes(name),
+);
 
 /** Divides all flags of a command into the usual ones, the command's own groups, the output, and the connection. No group is empty. */
 export function groupedFlags(command: Command): FlagGroup[] {

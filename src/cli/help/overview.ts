@@ -4,7 +4,8 @@ import { type Command, CONNECTION_FLAGS } from '../command.ts';
 import { exampleSection, HELP_WIDTH, type HelpRow, helpSection, nameWidth } from './section.ts';
 import { wrap } from './wrap.ts';
 
-const ABOUT = 'ippool gives every VM its own IP address. By default, it runs the service.';
+const ABOUT =
+  'ippool gives every VM its own IP address. Without a command, it runs the service, which has an HTTP API and a web console.';
 
 /** These three flags of `serve` are enough to start. */
 const FIRST_FLAGS: readonly HelpRow[] = [

@@ -1,4 +1,5 @@
 import colors from 'picocolors';
+import { wrap } from '../help/wrap.ts';
 import { printable } from './printable.ts';
 import { blankColumnsIn, cellOf, fit, layOutColumns, type ListLayout, type OutputColumn, widthOf } from './table.ts';
 
@@ -78,11 +79,12 @@ function forPipe<T>(columns: readonly OutputColumn<T>[], first: readonly T[]): F
 
 function forTerminal<T>(columns: readonly OutputColumn<T>[], first: readonly T[], available: number): Formatter<T> {
   const color = colors.createColors(colors.isColorSupported);
-  const rowsOf = (item: T) => {
-    const cells = columns.map(({ cell, readable = cell, lines }) => lines?.(item) ?? [readable(item)]);
-    const length = Math.max(...cells.map((each) => each.length));
-    return Array.from({ length }, (_, row) => cells.map((each) => printable(each[row] ?? '')));
-  };
+  const rowsOf = (item: T) =>
+    transposed(
+      columns.map(({ cell, readable = cell, lines }) =>
+        (lines?.(item) ?? [readable(item)]).map((text) => printable(text)),
+      ),
+    );
   const heads = columns.map(({ head }) => head);
   const measured = [heads, ...first.flatMap(rowsOf)];
   let fitted = fit(columns, measured, available);
@@ -103,6 +105,13 @@ function forTerminal<T>(columns: readonly OutputColumn<T>[], first: readonly T[]
   const needsRoom = (cells: readonly string[]) =>
     blank.some((at) => cells[at] !== '') ||
     fitted.some(({ at, width }) => !mayCut(at) && width < Math.min(widthOf(cells[at] ?? ''), available));
+  const wrapped = (cells: readonly string[]) =>
+    transposed(
+      cells.map((text, at) => {
+        const width = columns[at]?.wraps && fitted.find((column) => column.at === at)?.width;
+        return width === undefined ? [text] : wrap(text, 0, width).split('\n');
+      }),
+    );
   const linesOf = (item: T) => {
     const rows = rowsOf(item);
     const before = fitted;
@@ -115,9 +124,15 @@ function forTerminal<T>(columns: readonly OutputColumn<T>[], first: readonly T[]
       const name = columns[at]?.color?.(item);
       return name === undefined ? text : color[name](text);
     };
-    return [...(hasSameColumns ? [] : [head()]), ...rows.map((cells) => line(cells, paint))];
+    return [...(hasSameColumns ? [] : [head()]), ...rows.flatMap(wrapped).map((cells) => line(cells, paint))];
   };
   return { head, linesOf };
+}
+
+/** Turns the lines of each cell into the cells of each line. */
+function transposed(cells: readonly (readonly string[])[]): string[][] {
+  const length = Math.max(...cells.map((lines) => lines.length));
+  return Array.from({ length }, (_, row) => cells.map((lines) => lines[row] ?? ''));
 }
 
 async function* toAsync<T>(items: AsyncIterable<T> | Iterable<T>): AsyncGenerator<T, void> {

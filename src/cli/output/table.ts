@@ -17,6 +17,10 @@ export interface OutputColumn<T> {
    * column is then not narrowed to make room for others, and its cells are never cut.
    */
   readonly shrinksTo?: number;
+  /** The width that a shortened column gets back before the others share the spare room. */
+  readonly growsTo?: number;
+  /** Set if a terminal continues a long cell on further lines, instead of cutting it. */
+  readonly wraps?: true;
   /** A narrow terminal drops the column with the highest number first. */
   readonly rank: number;
   readonly color?: (item: T) => Color | undefined;
@@ -59,7 +63,7 @@ const BESIDE_ONE = 12;
  * @param available the width of a line, in characters
  */
 export function fit(
-  columns: readonly Pick<OutputColumn<never>, 'shrinksTo' | 'rank'>[],
+  columns: readonly Pick<OutputColumn<never>, 'shrinksTo' | 'growsTo' | 'rank'>[],
   rows: readonly (readonly string[])[],
   available: number,
 ): readonly Fitted[] {
@@ -77,12 +81,18 @@ export function fit(
   // Give the spare width to the shortened columns, beginning with those that need the least, so that many are shown in full. Those that
   // stay shortened share the rest. Free text in the last column gets all that remains, because later rows may have longer text.
   let spare = Math.max(0, available - sum(kept.map(least)));
+  const grown = kept.map((column) => {
+    const { at, growsTo = 0 } = column;
+    const whole = natural[at] ?? 0;
+    const width = Math.max(least(column), Math.min(whole, growsTo, least(column) + spare));
+    spare -= width - least(column);
+    return { at, width, need: whole - width };
+  });
   const widths = new Map<number, number>();
-  const needOf = (column: (typeof kept)[number]) => (natural[column.at] ?? 0) - least(column);
-  for (const column of [...kept].sort((a, b) => needOf(a) - needOf(b))) {
-    const extra = needOf(column) <= spare ? needOf(column) : Math.floor(spare / (kept.length - widths.size));
+  for (const { at, width, need } of grown.sort((a, b) => a.need - b.need)) {
+    const extra = need <= spare ? need : Math.floor(spare / (kept.length - widths.size));
     spare -= extra;
-    widths.set(column.at, least(column) + extra);
+    widths.set(at, width + extra);
   }
   return kept.map(({ at, shrinksTo }, place) => {
     const rest = place === kept.length - 1 && shrinksTo !== undefined && spare < Infinity ? spare : 0;

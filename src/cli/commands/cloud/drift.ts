@@ -24,7 +24,7 @@ const DRIFTS: ListLayout<Drift> = {
     },
     { name: 'kind', head: 'Kind', rank: 5, cell: ({ kind }) => kind },
     { name: 'vrf', head: 'VRF', rank: 6, shrinksTo: 12, cell: ({ vrf }) => vrf },
-    { name: 'problem', head: 'Problem', rank: 1, shrinksTo: 40, cell: ({ problem }) => problem },
+    { name: 'problem', head: 'Problem', rank: 1, shrinksTo: 40, wraps: true, cell: ({ problem }) => problem },
     { name: 'remedies', head: 'Remedies', rank: 4, cell: ({ remedies }) => remedies.join(', ') },
   ],
 };

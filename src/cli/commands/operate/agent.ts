@@ -83,7 +83,7 @@ export const sweep: Command = {
   words: 'sweep',
   group: 'Service',
   operand: '[cidr]...',
-  help: "Find the devices in this hypervisor's IPv4 networks, and report them",
+  help: "Probe this hypervisor's IPv4 networks for devices; for leaks, see reconcile",
   flags: [
     {
       name: 'config',

@@ -27,7 +27,7 @@ const FLAGS: readonly Flag[] = [
     alias: 'db',
     kind: 'text',
     completes: 'folder',
-    help: `Folder for cluster.json and the data  (default ${DEFAULT_DATA_DIR})`,
+    help: `Folder for cluster.json and the data (default ${DEFAULT_DATA_DIR})`,
   },
   { name: 'initial-members', kind: 'text', help: 'Every node: 1:host1:5001,2:host2:5002,3:host3:5003' },
   { name: 'json', kind: 'switch', help: 'Print results and errors as JSON' },

@@ -52,7 +52,7 @@ export const restore: Command = {
       'postgres-schema',
     ],
   },
-  examples: ['restore ippool.backup.gz --db restored-data', 'restore ippool.backup.gz --dry-run'],
+  examples: ['restore ippool.backup.gz --data restored-data', 'restore ippool.backup.gz --dry-run'],
   isLocal: true,
   run: async (context) => {
     const { input, out } = context;

@@ -77,7 +77,7 @@ const SETUP_FLAG_GROUPS = {
   'This host': ['host', 'port'],
   Joining: ['join', 'join-file', 'token-file'],
   Connection: ['server', 'cacert', 'cert', 'key', 'token', 'actor'],
-};
+} as const;
 
 export const setupLibvirt: Command = {
   words: 'setup libvirt',

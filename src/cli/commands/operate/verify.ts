@@ -14,7 +14,7 @@ const CONFLICTS: ListLayout<Conflict> = {
     { name: 'severity', head: 'Severity', rank: 2, cell: ({ severity }) => severity, color: ({ severity }) => COLORS[severity] }, // prettier-ignore
     { name: 'kind', head: 'Kind', rank: 3, cell: ({ kind }) => kind },
     { name: 'vrf', head: 'VRF', rank: 4, cell: ({ object }) => object?.vrf ?? '' },
-    { name: 'problem', head: 'Problem', rank: 1, shrinksTo: 40, cell: ({ problem }) => problem },
+    { name: 'problem', head: 'Problem', rank: 1, shrinksTo: 40, wraps: true, cell: ({ problem }) => problem },
   ],
 };
 
