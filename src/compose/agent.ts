@@ -43,9 +43,11 @@ export async function startAgent(settings: AgentSettings, environment: AgentEnvi
     : undefined;
   const stopped = new AbortController();
   void nodes.follow(stopped.signal);
-  notify(environment.notifySocket, log, 'READY=1');
-  log.info(`The agent of ${settings.host} is ready`);
   return {
+    announce: () => {
+      notify(environment.notifySocket, log, 'READY=1');
+      log.info(`The agent of ${settings.host} is ready`);
+    },
     stop: async () => {
       notify(environment.notifySocket, log, 'STOPPING=1');
       stopped.abort();

@@ -135,12 +135,14 @@ async function startService(
   }
   await run(server.url);
   logReady(config, log, server.url, pool, defaultNetwork);
-  await room?.open();
+  // Do not wait for this here: the server has said that it is ready, so a signal must now stop it in an orderly way.
+  const opened = room?.open();
   return {
     url: server.url,
     stop: async () => {
       notify(config.notifySocket, log, 'STOPPING=1');
       log.info('stopping: finishing the current requests');
+      await opened;
       drain();
       await Promise.all([server.close(), scrapes?.close()]);
       await close();

@@ -6,9 +6,21 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
-import { startServer } from '../support/server.ts';
+import { MAIN, startServer } from '../support/server.ts';
 import { missingTools } from '../support/programs/tools.ts';
 import { LIMIT_MS } from '../support/limit.ts';
+
+/** Makes the process send itself SIGTERM when it reports that it is ready. */
+const SIGNAL_WHEN_READY = `
+  import programs from 'node:child_process';
+  import { syncBuiltinESMExports } from 'node:module';
+  const { spawn } = programs;
+  programs.spawn = (program, args, options) => {
+    if (args.includes('READY=1')) process.kill(process.pid, 'SIGTERM');
+    return spawn(program, args, options);
+  };
+  syncBuiltinESMExports();
+`;
 
 describe('Type=notify', { skip: missingTools({ 'systemd-notify': 'systemd', perl: 'perl-base' }) }, () => {
   it('notifies systemd with its own process id when it is ready, and when it is stopping', async (t) => {
@@ -23,6 +35,19 @@ describe('Type=notify', { skip: missingTools({ 'systemd-notify': 'systemd', perl
     assert.equal((await server.stop()).code, 0);
     assert.match(await manager.received('STOPPING=1'), /^STOPPING=1\nALIVE=1$/m);
     assert.doesNotMatch(server.stdout(), /cannot tell systemd/);
+  });
+
+  it('stops in an orderly way on a signal that comes at the moment when it is ready', async (t) => {
+    const manager = await listen(t);
+    const preload = `--import=data:text/javascript,${encodeURIComponent(SIGNAL_WHEN_READY)}`;
+    const server = await startServer({
+      args: ['--memory'],
+      env: { NOTIFY_SOCKET: manager.path },
+      command: [process.execPath, preload, MAIN],
+    });
+    t.after(() => server.kill('SIGKILL'));
+    assert.equal((await server.exited).code, 0);
+    assert.match(server.stdout(), /"stopped"/);
   });
 
   it('serves all the same where systemd-notify is missing, and logs that', async (t) => {

@@ -63,7 +63,10 @@ export const agent: Command = {
       journalStream: setIn(env, 'JOURNAL_STREAM'),
       PATH: env.PATH,
     });
-    await Promise.race(['SIGINT', 'SIGTERM'].map((signal) => once(process, signal)));
+    // Listen for signals before saying that the agent is ready. Otherwise, an immediate SIGTERM would kill it.
+    const signalled = Promise.race(['SIGINT', 'SIGTERM'].map((signal) => once(process, signal)));
+    running.announce();
+    await signalled;
     await stopProcess(() => running.stop(), context.printError);
     return 0;
   },
