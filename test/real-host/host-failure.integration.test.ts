@@ -76,6 +76,7 @@ describe('the hypervisor that survives the host of the service', { skip: missing
     const output = await hv2.run(scriptBelow('1. Restore the copies'));
     for (const heading of ['2. Reconnect the other hosts', '3. Declare the failed host dead'])
       assert.ok(output.includes(`  ${scriptBelow(heading)}\n`), output);
+    assert.equal(JSON.parse(await hv2.run('ippool host show hv2 --json')).restored_at, null);
     // Without --force, the test would have to wait until hv1 counts as offline.
     await hv2.run(scriptBelow('libvirt by hand').replace('declare-dead hv1', '$& --force'));
     assert.equal(await lease(hv2, 1, 'br0'), '10.1.0.100');

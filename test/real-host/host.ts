@@ -94,7 +94,7 @@ export class RealHost {
       if (Date.now() < end) continue;
       const log = await this.attempt('journalctl --lines 25');
       assert.fail(
-        `${lines}\n${stdout}${stderr}\n${log.stdout || readFileSync(join(this.#folder, 'console.log'), 'utf8')}`,
+        `${stderr}${lines}\n${stdout}\n${log.stdout || readFileSync(join(this.#folder, 'console.log'), 'utf8')}`,
       );
     }
   }

@@ -1,9 +1,11 @@
 // Tells the operator what to do about the other hosts after a recovery.
 import { BlockList, isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { reconnectCommand } from '../../../../api/reconnect-words.ts';
 import { machineAddresses } from '../../../../config/machine-names.ts';
 import { shellWord } from '../../../../shell-quote.ts';
+import { readAgentStatus } from '../../agent-status.ts';
 import type { Programs } from '../../programs.ts';
 import { Admin } from '../admin.ts';
 import { serviceUrlOf, urlHostnameOf } from '../endpoint.ts';
@@ -14,6 +16,8 @@ import type { RecoveryPlan } from './plan.ts';
 
 /** The maximum number of hosts that each get their own `ippool host declare-dead` line. For more hosts, one line has a placeholder. */
 const MAX_NAMED = 3;
+const OWN_HOST_WAIT_MS = 60_000;
+const POLL_MS = 500;
 
 /**
  * Returns a URL for this service with an IP address in the same subnet as the other hosts, because DNS may be down too. It returns
@@ -35,6 +39,25 @@ export function nearbyUrlOf({ backup, formerUrls }: RecoveryPlan, { names, confi
     if (near) return serviceUrlOf('https', near.address, config.port);
   }
   return undefined;
+}
+
+/**
+ * Waits until this machine's agent has registered its VMs again, because the service refuses new starts here until then. The agent first
+ * compares its VMs with the hypervisor, so it finishes a few seconds after it has connected.
+ *
+ * @returns a warning if the agent has not finished in time
+ */
+export async function waitForOwnHost(env: NodeJS.ProcessEnv, programs: Programs): Promise<string[]> {
+  const agent = readAgent();
+  if (!agent || !(await readAgentStatus(agent.socket))?.agent.is_connected) return [];
+  const { client } = await Admin.connect(new ServiceSettings(programs), env);
+  for (const end = Date.now() + OWN_HOST_WAIT_MS; Date.now() < end; await sleep(POLL_MS)) {
+    const hosts = await client.hosts.list();
+    if (!hosts.some(({ name, restored_at }) => name === agent.host && restored_at !== null)) return [];
+  }
+  return [
+    `The agent on this machine has not registered all its VMs yet. See: ippool host show ${shellWord(agent.host)}`,
+  ];
 }
 
 /** Asks the running service which other hosts it still waits for. @returns their names, and the lines that say what to do */

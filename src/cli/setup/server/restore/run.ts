@@ -5,7 +5,7 @@ import type { SetupProgress } from '../../progress.ts';
 import { planOf } from '../../steps.ts';
 import { BACKUP_FOLDER } from '../backups.ts';
 import { goalOf, planServer, planStart, publicUrlOf } from '../plan.ts';
-import { adviceOnHosts, nearbyUrlOf } from './next-steps.ts';
+import { adviceOnHosts, nearbyUrlOf, waitForOwnHost } from './next-steps.ts';
 import { planRecovery } from './plan.ts';
 
 /** Recovers the service from the copies in a folder, and prints each step. Returns the exit code. */
@@ -32,6 +32,7 @@ export async function runRecovery(
   await progress.run({ steps, notes: steps.length > 0 ? [...notes, advice] : notes });
   if (input.on('dry-run')) return progress.finish([]);
 
+  progress.note(await waitForOwnHost(context.env, programs));
   const url = nearbyUrlOf(recovery, goal) ?? publicUrlOf(goal);
   const { awaited, lines } = await adviceOnHosts(url, context.env, programs);
   const code = await progress.finish([`The recovered service runs at ${url}.`], { url, awaited_hosts: awaited });
