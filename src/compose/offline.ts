@@ -1,4 +1,3 @@
-import { randomBytes } from 'node:crypto';
 import type { TokenAdded } from '../access/events.ts';
 import type { Config } from '../config/config.ts';
 import type { ClusterSource, ClusterState } from '../migration/cluster-state.ts';
@@ -10,6 +9,7 @@ import { FORMAT_VERSION } from '../store/journal/codec/format.ts';
 import { replayFolder } from '../store/journal/corrections.ts';
 import { journalFormatOf, later, load, repair, setTime, verifyDataFolder } from '../store/journal/offline.ts';
 import { allReducers } from './reducers.ts';
+import { word } from './word.ts';
 
 export { FIRST_SET } from '../service/core/clock.ts';
 export { moveAside } from '../store/journal/create.ts';
@@ -45,11 +45,6 @@ export async function withNewMember<T>(config: Config, work: () => Promise<T>): 
 /** See {@link ./lone-member.ts}. */
 export async function withLoneMember<T>(dir: string, binary: string, work: (url: string) => Promise<T>): Promise<T> {
   return (await import('./lone-member.ts')).runLoneMember(dir, binary, work);
-}
-
-/** Returns a new random string, for use as a unique ID. */
-export function word(): string {
-  return randomBytes(8).toString('hex');
 }
 
 /** Returns the reducers of all event families, each with an empty state. */

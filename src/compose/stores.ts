@@ -11,7 +11,7 @@ import type { ReplicatedStore } from '../store/replicated-store.ts';
 import type { Store } from '../store/store.ts';
 import type { Cluster } from '../service/cluster/cluster.ts';
 import { DAY_MS } from '../time-units.ts';
-import { word } from './offline.ts';
+import { word } from './word.ts';
 
 /** The journal may grow to twice the size of its snapshot. Compared with a ratio of 1, snapshots are rarer, but startup is slower. */
 const COMPACT_RATIO = 2;

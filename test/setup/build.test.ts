@@ -88,6 +88,7 @@ describe('the compiled server', () => {
       sources.filter((path) => path.startsWith('cli/commands')),
       ['cli/commands/operate/serve.ts'],
     );
+    assert.ok(!sources.includes('compose/offline.ts'), 'the tools that verify and repair a data folder are loaded');
   });
 
   it('loads no Redis client for the rate limits that the image has by default', async () => {
