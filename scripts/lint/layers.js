@@ -216,7 +216,9 @@ export const LAYERS = {
   },
   'migration/': { imports: ['errors.ts', 'retry.ts', 'pool/', 'store/'], node: true },
   // layer 5, and the wiring
-  'importer/': { imports: ['net/', 'errors.ts', 'marks.ts', 'shell-quote.ts', 'input/', 'api/', 'client/'] },
+  'importer/': {
+    imports: ['net/', 'collections/', 'errors.ts', 'marks.ts', 'shell-quote.ts', 'input/', 'api/', 'client/'],
+  },
   'web/': {
     imports: ['net/', 'access/', 'input/', 'api/', 'client/', 'importer/', 'shell-quote.ts'],
     packages: ['preact', 'uplot'],
