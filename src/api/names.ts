@@ -42,6 +42,8 @@ interface Names {
 /** The members of an object. */
 interface Members extends Names {
   readonly byName: ReadonlyMap<string, Member>;
+  /** The names that need no check, because they are established and have no members of their own. */
+  readonly plain: ReadonlySet<string>;
 }
 
 interface Member {
@@ -61,6 +63,8 @@ type Steps<T> = Generator<number, T, void>;
 /** The costs of visiting an entry of a list, of comparing an unknown name with the known ones, and of describing an invalid value. */
 const [VISIT, COMPARISON, DESCRIPTION] = [2, 30, 400] as const;
 
+type StepwiseRule = (value: unknown, handling?: Handling) => Steps<readonly Ignored[]>;
+
 type Declared = Pick<
   Operation,
   'body' | 'parameters' | 'responses' | 'isFrozen' | 'isTolerant' | 'addedMembers' | 'refusedMembers'
@@ -78,8 +82,11 @@ export const MAX_IGNORED_NAMES = 10;
  * @returns a function that throws PoolError `invalid_request` for a refused name, suggesting the name that was probably intended
  */
 export function memberRule(id: string, operation: Declared): (value: unknown) => readonly Ignored[] {
-  const rule = stepwiseMemberRule(id, operation);
-  const plain = plainNamesOf(id, operation);
+  const all = bodyMembersOf(id, operation);
+  const rule = ruleFor(all, operation);
+  const plain = new Set(all?.plain);
+  // An added member is not known in every body.
+  for (const name of operation.addedMembers?.flatMap(({ names }) => names) ?? []) plain.delete(name);
   return (value) => {
     if (hasOnly(plain, value)) return NONE; // The usual body is spared the cost of the generators.
     for (const steps = rule(value); ;) {
@@ -89,30 +96,23 @@ export function memberRule(id: string, operation: Declared): (value: unknown) =>
   };
 }
 
-/** Returns the names that need no check: they are established, are known in every body, and have no members of their own. */
-function plainNamesOf(id: string, operation: Declared): ReadonlySet<string> {
-  const { body, addedMembers = [] } = operation;
-  const all = body && membersOf(body, establishedTest(id, operation));
-  const plain = new Set<string>();
-  for (const [name, { inner, problemOf }] of all?.byName ?? []) {
-    if (!inner && !problemOf && !addedMembers.some(({ names }) => names.includes(name))) plain.add(name);
-  }
-  return plain;
-}
-
 function hasOnly(names: ReadonlySet<string>, value: unknown): boolean {
   for (const name in value as object) if (!names.has(name)) return false;
   return true;
 }
 
 /** Like {@link memberRule}, for a body that may be large. */
-export function stepwiseMemberRule(
-  id: string,
-  operation: Declared,
-): (value: unknown, handling?: Handling) => Steps<readonly Ignored[]> {
+export function stepwiseMemberRule(id: string, operation: Declared): StepwiseRule {
+  return ruleFor(bodyMembersOf(id, operation), operation);
+}
+
+function bodyMembersOf(id: string, operation: Declared): Members | undefined {
+  return operation.body && membersOf(operation.body, establishedTest(id, operation));
+}
+
+function ruleFor(all: Members | undefined, operation: Declared): StepwiseRule {
   const { body, parameters = [], responses, isFrozen = false, isTolerant = false } = operation;
   const { addedMembers = [], refusedMembers = [] } = operation;
-  const all = body ? membersOf(body, establishedTest(id, operation)) : undefined;
   const membersFor = all && memberChooser(all, addedMembers);
   // Collect the field names of the responses, because a client may send a response back, for example after changing one field.
   const returned = new Set(Object.values(responses).flatMap((schema) => (schema ? [...resourceNames(schema)] : [])));
@@ -290,7 +290,8 @@ function* findUnestablished(value: unknown, members: Members, path: string, foun
   if (Array.isArray(value)) {
     for (const [index, item] of value.entries()) {
       // No schema has lists of lists, and a body may nest them thousands deep.
-      if (!Array.isArray(item)) yield* findUnestablished(item, members, `${path}[${index}]`, found);
+      const needsSearch = typeof item === 'object' && !Array.isArray(item) && !hasOnly(members.plain, item);
+      if (needsSearch) yield* findUnestablished(item, members, `${path}[${index}]`, found);
       yield VISIT;
     }
     return;
@@ -337,7 +338,8 @@ function membersOf(schema: TSchema | Described, isEstablished: (name: string) =>
 
 function membersFrom(entries: readonly (readonly [string, Member])[]): Members {
   const byName = new Map(entries);
-  return { byName, ...namesOf([...byName.keys()], (name) => !byName.get(name)?.problemOf) };
+  const plain = new Set(entries.filter(([, { inner, problemOf }]) => !inner && !problemOf).map(([name]) => name));
+  return { byName, plain, ...namesOf([...byName.keys()], (name) => !byName.get(name)?.problemOf) };
 }
 
 function namesOf(all: readonly string[], isEstablished: (name: string) => boolean): Names {
