@@ -176,7 +176,9 @@ export function metadataOf({
   ptr,
 }: AllocationChange): MetadataChange | undefined {
   const meta = { role, purpose, environment, aliases, ptr, labels: labels ?? tagsAndLabels(tags).pairs ?? labels };
-  return Object.values(meta).some((value) => value !== undefined) ? meta : undefined;
+  // A bulk request gets here for each item, and Object.values is several times slower than this loop.
+  for (const name in meta) if (meta[name as keyof typeof meta] !== undefined) return meta;
+  return undefined;
 }
 
 function tagsOf(item: BulkItem): readonly string[] | undefined {

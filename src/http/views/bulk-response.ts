@@ -27,9 +27,11 @@ export class BulkBody {
 
   add(outcomes: readonly AllocationOutcome[]): void {
     if (outcomes.length === 0) return;
-    let text = '';
-    for (const outcome of outcomes) text += `,${this.#encode(outcome)}`;
-    this.#results.push(Buffer.from(this.#results.length === 0 ? text.slice(1) : text));
+    // One call for the whole slice is cheaper than one for each result.
+    const list = Buffer.from(JSON.stringify(outcomes.map((outcome) => this.#resultOf(outcome))));
+    // All slices become one list, so the brackets go, and a comma takes the place of the first one between two slices.
+    list.write(',');
+    this.#results.push(list.subarray(this.#results.length === 0 ? 1 : 0, -1));
   }
 
   /** The errors to log: one for each network that has no address left. */
@@ -43,21 +45,17 @@ export class BulkBody {
     return [Buffer.from(head), ...this.#results, Buffer.from(']}')];
   }
 
-  #encode(outcome: AllocationOutcome): string {
+  #resultOf(outcome: AllocationOutcome): Result {
     if ('error' in outcome) {
       const { error } = outcome;
       this.#failed++;
       const { network } = error.details;
       if (error.code === 'pool_exhausted' && !this.#exhausted.has(network)) this.#exhausted.set(network, error);
       const status = STATUS[error.code];
-      return encode({ status, error: errorBody(error, status, this.#requestId) });
+      return { status, error: errorBody(error, status, this.#requestId) };
     }
     if (outcome.created) this.#created++;
     else this.#existing++;
-    return encode({ status: outcome.created ? 201 : 200, allocation: this.#view.allocation(outcome) });
+    return { status: outcome.created ? 201 : 200, allocation: this.#view.allocation(outcome) };
   }
-}
-
-function encode(result: Result): string {
-  return JSON.stringify(result);
 }

@@ -8,7 +8,7 @@ import type { Decide } from '../core/decision.ts';
 import type { LockKey } from '../core/inflight.ts';
 import { type AllocationOutcome, decidePart, partOf } from './allocation-request.ts';
 import type { AllocationResult, RequestedAllocation, RequestPart } from './request-types.ts';
-import { lockKeysOf } from './request-parts.ts';
+import { lockKeysOfPart } from './request-parts.ts';
 import type { Core } from '../core/core.ts';
 
 /** The maximum number of attempts to commit a slice of requests together. After that, the requests are handled one by one. */
@@ -56,7 +56,7 @@ export class Bulk {
         continue;
       }
       const together = this.#isTogether ? await this.#allocateTogether(scope, slice) : [];
-      this.#allocations.counters.allocated(Object.values(together)); // the array has gaps
+      this.#allocations.counters.allocated(together.filter(Boolean)); // the array has gaps
       const outcomes: AllocationOutcome[] = together;
       // The remaining requests run concurrently, so that they can share a disk sync. Requests of the same owner wait for each other in
       // order.
@@ -94,7 +94,7 @@ export class Bulk {
         const part = attempt(() => partOf(this.#forwarding, scope, request, index));
         if (!part) continue;
         // Each request is decided on the stored state and does not see the others, so two requests for one owner cannot share a commit.
-        const keys = lockKeysOf([part]);
+        const keys = lockKeysOfPart(part);
         if (keys.some((key) => subjects.has(key))) continue;
         for (const key of keys) subjects.add(key);
         parts.push(part);
