@@ -1,3 +1,4 @@
+import { bisect } from '../../collections/bisect.ts';
 import type { Network } from '../../pool/network/network.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 
@@ -18,23 +19,12 @@ export function otherResolversOf(hosts: HostTable, name: string, network: Networ
   // Hosts may share an address, such as that of an anycast gateway.
   const isUsable = (ip: string) =>
     network.offsetOf(ip) !== undefined && !addressesOf(name).includes(ip) && !resolvers.includes(ip);
-  const start = countUpTo(names, name);
+  const start = bisect(names, (each) => each > name);
   for (let step = 0; step < names.length && resolvers.length < MAX_OTHERS; step++) {
     const ip = addressesOf(names[(start + step) % names.length] ?? name).find(isUsable);
     if (ip !== undefined) resolvers.push(ip);
   }
   return resolvers;
-}
-
-/** Counts the names that do not sort after `name`, by binary search. */
-function countUpTo(sorted: readonly string[], name: string): number {
-  let [low, high] = [0, sorted.length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if ((sorted[middle] ?? '') <= name) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }
 
 /**
