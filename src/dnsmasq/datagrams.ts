@@ -62,11 +62,11 @@ export function isIn(cidr: Cidr, ip: string): boolean {
  * @returns the answer, or undefined if nothing listens on that address
  * @throws NoAnswer
  */
-export async function roundTrip(serverIp: string): Promise<Buffer | undefined> {
+export async function roundTrip(serverIp: string, waitMs = ANSWER_MS): Promise<Buffer | undefined> {
   try {
     const [answer] = await connected(serverIp, 53, (socket) => {
       socket.send(QUERY);
-      return once(socket, 'message', { signal: AbortSignal.timeout(ANSWER_MS) }) as Promise<[Buffer]>;
+      return once(socket, 'message', { signal: AbortSignal.timeout(waitMs) }) as Promise<[Buffer]>;
     });
     return answer;
   } catch (cause) {

@@ -42,6 +42,9 @@ import type { MacConflict } from './mac-claims.ts';
 import { bootsByHttp } from './options.ts';
 import { defaultPidFile, findDnsmasq, reload } from './process.ts';
 
+/** How long a pass waits for dnsmasq between two files, in milliseconds. It is short, because a VM's start may wait for the next pass. */
+const CATCH_UP_MS = 500;
+
 /** An address on which dnsmasq has just answered a query, and its subnet. */
 interface Server {
   readonly cidr: Cidr;
@@ -86,6 +89,8 @@ export class Dnsmasq {
   #isSettled = false;
   /** The subnets at dnsmasq's last confirmation. A subnet that has been removed since then may still have leases to release. */
   #formerSubnets: readonly DnsmasqSubnet[] = [];
+  /** A subnet in which dnsmasq answered at its last confirmation. */
+  #answeredIn: DnsmasqSubnet | undefined;
   #unreached: readonly Cidr[] = [];
   /** The unreached subnets in which this host's address is still tentative. dnsmasq will reach them by itself when a guest starts. */
   #idle: readonly Cidr[] = [];
@@ -113,6 +118,7 @@ export class Dnsmasq {
       ownAddresses: readOwnAddresses,
       leaseEnds: () => this.#leaseEnds(),
       hasOtherServersFile: () => this.#hasOtherServersFile(),
+      catchUp: () => this.#catchUp(),
     });
     this.#localNames = new LocalNames(this.#files);
   }
@@ -353,6 +359,7 @@ export class Dnsmasq {
     this.#idle = cidrs.filter(hasTentativeAddress);
     const servers = await findServers([...this.#formerSubnets, ...subnets]);
     this.#unreached = cidrs.filter((cidr) => !servers.some((server) => server.cidr === cidr));
+    this.#answeredIn = subnets.find(({ cidr }) => servers.some((server) => server.cidr === cidr));
     const [first] = servers;
     if (first) {
       this.#version = versionIn(first.answer);
@@ -402,7 +409,7 @@ export class Dnsmasq {
   async #leaseEnds(): Promise<(entry: DnsmasqEntry) => number> {
     const first = this.#readLeases();
     // A later step of the pass reports a dnsmasq that does not answer.
-    if (findDnsmasq(this.#pidFile) !== undefined) await findServers(this.#files.subnets).catch(() => []);
+    if (this.isRunning) await findServers(this.#files.subnets).catch(() => []);
     const readings = [first, this.#readLeases()];
     const leases = new Map(readings.flatMap((each) => each.leases).map((lease) => [lease.ip, lease]));
     const expiries = new Map(readings.flatMap((each) => [...each.expiries]));
@@ -410,6 +417,13 @@ export class Dnsmasq {
       const lease = leases.get(ip);
       return lease && (!('mac' in lease) || lease.mac === mac) ? Number(expiries.get(ip) ?? 0) : 0;
     };
+  }
+
+  /** Sends one query, and returns whether dnsmasq has answered it soon. A later step of the pass reports a failure. */
+  async #catchUp(): Promise<boolean> {
+    if (!this.#isServing || !this.#answeredIn) return false;
+    const servers = await findServers([this.#answeredIn], CATCH_UP_MS).catch(() => []);
+    return servers.length > 0;
   }
 
   /** Always reads the file, but parses it only if it has changed. */
@@ -429,13 +443,13 @@ async function ownGatewayOf(subnet: DnsmasqSubnet): Promise<string | undefined> 
 }
 
 /** Queries dnsmasq in each subnet, and returns the addresses that answer. Of two subnets with the same CIDR, only the last is used. */
-async function findServers(subnets: readonly DnsmasqSubnet[]): Promise<Server[]> {
+async function findServers(subnets: readonly DnsmasqSubnet[], waitMs?: number): Promise<Server[]> {
   const servers: Server[] = [];
   for (const subnet of new Map(subnets.map((each) => [formatCidr(each.cidr), each])).values()) {
     const { cidr } = subnet;
     const ip = (await ownGatewayOf(subnet)) ?? (await localAddressIn(cidr));
     if (ip === undefined) continue;
-    const answer = await roundTrip(ip);
+    const answer = await roundTrip(ip, waitMs);
     if (answer) servers.push({ cidr, ip, answer });
   }
   return servers;

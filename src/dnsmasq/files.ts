@@ -5,7 +5,7 @@ import { unwritableText } from '../process/folder.ts';
 import { parseAddress } from '../net/address.ts';
 import { type Cidr, contains, formatCidr, overlaps, parseCidr } from '../net/cidr.ts';
 import { DnsDomains } from '../net/host-name.ts';
-import { isReloadCheaper } from './cost.ts';
+import { filesPerBatch, isReloadCheaper } from './cost.ts';
 import type { DnsmasqEntry, DnsmasqSubnet, OwnFiles } from './entry.ts';
 import {
   createDnsmasqFolder,
@@ -55,6 +55,8 @@ export interface DnsmasqChange {
 interface FileSurroundings extends MacSurroundings {
   /** Whether dnsmasq is known to have a `servers-file` besides the one in our configuration file. */
   readonly hasOtherServersFile: () => boolean;
+  /** Waits until dnsmasq has read the changed files and answered the waiting queries. Resolves with false if it does not answer soon. */
+  readonly catchUp: () => Promise<boolean>;
 }
 
 /** The new text of a file, or undefined if the file is to be removed. */
@@ -213,21 +215,25 @@ export class Files {
       this.#decideOnLabels();
       const edits = await this.#findEdits(onChange);
       if (edits.length === 0) return undefined;
-      const files = edits.length;
       const leases = readLeases();
+      const load = {
+        files: edits.length,
+        names: this.#entries.size + edits.length,
+        leases: leases.filter((lease) => 'mac' in lease && !lease.isLabeled).length,
+        dhcpLines: this.#dhcp.size,
+        usesLabels: this.#usesLabels,
+      };
       const needsReload =
         edits.some(({ folder, key }) => folder !== this.#hosts && folder.get(key) !== undefined) ||
         // If the PTR record of an address comes from the name of its lease, a label in a changed file could get a second one.
         leases.some(({ ip }) => this.#getsLabel(ip) && !this.hasLabel(ip)) ||
-        isReloadCheaper({
-          files,
-          names: this.#entries.size + files,
-          leases: leases.filter((lease) => 'mac' in lease && !lease.isLabeled).length,
-          dhcpLines: this.#dhcp.size,
-          usesLabels: this.#usesLabels,
-        });
+        isReloadCheaper(load);
       onChange({ needsReload });
+      // Only names wait for dnsmasq's clients. A VM of this host cannot start before its other files are written.
+      let isPaced = !needsReload && edits.every(({ folder }) => folder === this.#hosts);
+      const batch = filesPerBatch(load);
       for (const [index, { folder, key, text }] of edits.entries()) {
+        if (isPaced && index > 0 && index % batch === 0) isPaced = await this.#surroundings.catchUp();
         const write = needsReload ? writeUnnoticed : writeNoticed;
         try {
           folder.set(key, text, write);

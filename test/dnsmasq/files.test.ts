@@ -7,6 +7,7 @@ import type { DnsmasqEntry, DnsmasqSubnet } from '../../src/dnsmasq/entry.ts';
 import { Files } from '../../src/dnsmasq/files.ts';
 import { configText } from '../../src/dnsmasq/format.ts';
 import { parseCidr } from '../../src/net/cidr.ts';
+import { NO_DNSMASQ } from './surroundings.ts';
 
 const subnetOf = (cidr: string, realm: string): DnsmasqSubnet => ({
   cidr: parseCidr(cidr) ?? assert.fail(cidr),
@@ -19,12 +20,8 @@ const WEB_OF_B: DnsmasqEntry = { ip: '10.2.0.2', subnet: B, name: 'web' };
 function setUp(t: TestContext) {
   const dir = mkdtempSync(join(tmpdir(), 'ippool-files-'));
   t.after(() => rmSync(dir, { recursive: true }));
-  const open = (entries: readonly DnsmasqEntry[]) => {
-    const files = new Files(
-      dir,
-      {},
-      { ownAddresses: assert.fail, leaseEnds: assert.fail, hasOtherServersFile: () => false },
-    );
+  const open = (entries: readonly DnsmasqEntry[], catchUp = NO_DNSMASQ.catchUp) => {
+    const files = new Files(dir, {}, { ...NO_DNSMASQ, catchUp });
     files.replace([A, B], entries);
     return files;
   };
@@ -70,6 +67,37 @@ describe('the options of a NIC', () => {
     );
     assert.deepEqual(changes, [{ needsReload: true }]);
   });
+});
+
+describe('several changed files of names', () => {
+  const subnet = subnetOf('10.1.0.0/16', 'a');
+  /** These entries need no files, but count as names. */
+  const crowd = Array.from({ length: 20_000 }, (_, index): DnsmasqEntry => {
+    return { ip: `10.1.${100 + (index >> 8)}.${index & 255}`, subnet };
+  });
+  const MAC = '52:54:00:00:00:05';
+  const cases = [
+    ['reach a dnsmasq with many names one at a time', { others: crowd, count: 4, answers: true }, [1, 2, 3]],
+    ['wait only once for a dnsmasq that does not answer', { others: crowd, count: 4, answers: false }, [1]],
+    ['do not wait if a VM of this host is among them', { others: crowd, count: 4, answers: true, mac: MAC }, []],
+    ['do not wait if a reload follows', { others: crowd, count: 90, answers: true }, []],
+    ['reach a dnsmasq with few names together', { others: [], count: 90, answers: true }, []],
+  ] as const;
+  for (const [title, { others, count, answers, ...first }, expected] of cases)
+    it(title, async (t) => {
+      const { dir, open, write } = setUp(t);
+      const countFiles = () => readdirSync(join(dir, 'hosts')).length;
+      const filesAtEachWait: number[] = [];
+      const files = open(others, () => {
+        filesAtEachWait.push(countFiles());
+        return Promise.resolve(answers);
+      });
+      await write(files);
+      for (let n = 0; n < count; n++)
+        files.set(`10.1.${n}.2`, { ip: `10.1.${n}.2`, subnet, name: `vm${n}`, ...(n === 0 && first) });
+      await write(files);
+      assert.deepEqual([filesAtEachWait, countFiles()], [expected, count]);
+    });
 });
 
 describe('a name that two tenants ask for', () => {

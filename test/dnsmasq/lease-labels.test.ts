@@ -9,6 +9,7 @@ import { type DnsmasqChange, Files } from '../../src/dnsmasq/files.ts';
 import { allowsLabels, MIN_LABELED_SIZE } from '../../src/dnsmasq/lease-labels.ts';
 import { type DnsmasqLease, parseLeases } from '../../src/dnsmasq/leases.ts';
 import { parseCidr } from '../../src/net/cidr.ts';
+import { NO_DNSMASQ } from './surroundings.ts';
 
 const SUBNET: DnsmasqSubnet = { cidr: parseCidr('10.1.0.0/16') ?? assert.fail(), domain: 'vm.test' };
 const MAC = '52:54:00:00:00:05';
@@ -28,8 +29,7 @@ function setUp(t: TestContext) {
   const dir = mkdtempSync(join(tmpdir(), 'ippool-labels-'));
   t.after(() => rmSync(dir, { recursive: true }));
   const open = (entries: readonly DnsmasqEntry[], isAllowed?: boolean) => {
-    const surroundings = { ownAddresses: assert.fail, leaseEnds: assert.fail, hasOtherServersFile: () => false };
-    const files = new Files(dir, {}, surroundings);
+    const files = new Files(dir, {}, NO_DNSMASQ);
     files.replace([SUBNET], entries);
     if (isAllowed !== undefined) files.allowLabels(isAllowed);
     return files;

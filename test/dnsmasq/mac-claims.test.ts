@@ -7,6 +7,7 @@ import type { DnsmasqEntry } from '../../src/dnsmasq/entry.ts';
 import { Files } from '../../src/dnsmasq/files.ts';
 import { dhcpLine } from '../../src/dnsmasq/format.ts';
 import { parseCidr } from '../../src/net/cidr.ts';
+import { NO_DNSMASQ } from './surroundings.ts';
 
 const entryOf = (ip: string, cidr: string, rank: number): DnsmasqEntry => ({
   ip,
@@ -32,7 +33,7 @@ function setUp(t: TestContext, pair: readonly DnsmasqEntry[]) {
     });
   const leaseEnds = () => Promise.resolve(({ ip }: DnsmasqEntry) => host.leases[ip] ?? 0);
   const open = (...entries: DnsmasqEntry[]) => {
-    const files = new Files(dir, {}, { ownAddresses, leaseEnds, hasOtherServersFile: () => false });
+    const files = new Files(dir, {}, { ...NO_DNSMASQ, ownAddresses, leaseEnds });
     files.replace([], entries);
     return files;
   };
