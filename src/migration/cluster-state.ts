@@ -45,6 +45,8 @@ const FIRST = {
  * The imported history is grouped into at most this many units, so that their positions precede the first segment's, which is 1024 or more.
  */
 const UNITS = 1000;
+/** A commit with more events may be divided among several units. A single server has no limit for a commit, but a unit must fit a chunk. */
+const LARGE_COMMIT = 2000;
 /** The maximum number of attempts for a change whose outcome is unknown. */
 const ATTEMPTS = 20;
 const RETRY_MS = 500;
@@ -100,7 +102,7 @@ export class ClusterState implements ClusterSource {
     const remove = [FIRST.state, FIRST.archive, FIRST.index, FIRST.filter];
     await this.#change({ when: [[FIRST.segment, before]], put: [[FIRST.segment, this.#word]], remove });
     let count = 0;
-    for await (const { items, value } of packed(events)) {
+    for await (const { items, value } of packed(events, this.#engine.maxDocumentBytes)) {
       const name = numbered(FIRST.state, count++);
       const when: Condition[] = [
         [FIRST.segment, this.#word],
@@ -123,7 +125,7 @@ export class ClusterState implements ClusterSource {
     let [until, chunks, bytes] = [0, 0, 0];
     let events: DomainEvent[] = [];
     const put = async (units: readonly ArchivedUnit[]) => {
-      for await (const { items, value } of packed(units)) {
+      for await (const { items, value } of packed(units, this.#engine.maxDocumentBytes)) {
         bytes += value.length;
         indexer.add(items, chunks);
         await this.#change({ when: [this.#isOwn], put: [[numbered(FIRST.archive, chunks++), value]] });
@@ -131,21 +133,27 @@ export class ClusterState implements ClusterSource {
     };
     await read(async (commits) => {
       const units: ArchivedUnit[] = [];
-      for (const commit of commits) {
-        for (const event of commit.events) events.push(event);
-        if (events.length < count / UNITS) continue;
+      const endUnitAt = (length: number) => {
+        if (events.length < length) return;
         units.push([++until, events]);
         events = [];
+      };
+      for (const commit of commits) {
+        for (const event of commit.events) {
+          events.push(event);
+          endUnitAt(count / UNITS + LARGE_COMMIT);
+        }
+        endUnitAt(count / UNITS);
       }
       await put(units);
     });
     if (events.length > 0) await put([[++until, events]]);
-    const { from, to, about } = await indexer.index(0);
+    const { from, to, text } = await indexer.index(0, this.#engine.maxDocumentBytes);
     // The archive gets the same empty digest as the snapshot, because a snapshot is trusted only if the two digests match.
     const head: ArchiveHead = { since: 0, until, from, to, digest: '', chunks, bytes };
     const documents = [
       [FIRST.index, JSON.stringify(head)],
-      [FIRST.filter, JSON.stringify(about)],
+      [FIRST.filter, text],
     ] as const;
     await this.#change({ when: [this.#isOwn], put: documents });
   }

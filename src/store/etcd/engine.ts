@@ -36,6 +36,8 @@ export const LAYOUT = { key: 'moving', log: 'log', converting: 'converting' } as
  * rewritten, so its place in the log is the revision that created it.
  */
 export class EtcdEngine implements Engine {
+  /** etcd's default limit for a request is 1.5 MiB, which must also hold the keys and the conditions. */
+  readonly maxDocumentBytes = 1_500_000;
   /** The prefix of all keys. It ends with a slash. */
   readonly prefix: string;
   readonly #client: EtcdClient;

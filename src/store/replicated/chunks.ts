@@ -5,10 +5,7 @@ import { nextSlice } from '../../time-slicer.ts';
 const deflate = promisify(deflateRaw);
 const inflate = promisify(inflateRaw);
 
-/**
- * A chunk ends with the item that brings it to this many characters before compression. The number is far below etcd's request limit of
- * 1.5 MiB.
- */
+/** A chunk ends with the item that brings it to this many characters before compression. */
 const CHUNK = 512 * 1024;
 /** The number of chunks to decompress in advance. */
 const AHEAD = 4;
@@ -20,22 +17,33 @@ interface Chunk<T> {
   readonly value: Buffer;
 }
 
-/** Encodes items as compressed chunks of JSON. A reader parses each chunk in one step, which is faster than line by line. */
-export async function* packed<T extends object>(all: Iterable<T>): AsyncGenerator<Chunk<T>> {
-  let [items, texts, length]: [T[], string[], number] = [[], [], 0];
-  const chunk = async () => ({ items, value: await deflate(`[${texts.join(',')}]`, { level: 4 }) });
+/**
+ * Encodes items as compressed chunks of JSON. A reader parses each chunk in one step, which is faster than line by line.
+ *
+ * Two nodes may write the same chunks at once, so the ends of the chunks must depend on the text alone, and not on how well it compresses.
+ *
+ * @param maxBytes a chunk also ends before an item that would bring it above this size before compression
+ */
+export async function* packed<T extends object>(all: Iterable<T>, maxBytes = Infinity): AsyncGenerator<Chunk<T>> {
+  let [items, texts, length, bytes]: [T[], string[], number, number] = [[], [], 0, 0];
+  const endChunk = async () => {
+    const chunk = { items, value: await deflate(`[${texts.join(',')}]`, { level: 4 }) };
+    [items, texts, length, bytes] = [[], [], 0, 0];
+    return chunk;
+  };
   let count = 0;
   for (const item of all) {
     const text = JSON.stringify(item);
+    const size = Buffer.byteLength(text) + 1;
+    if (texts.length > 0 && bytes + size > maxBytes) yield await endChunk();
     items.push(item);
     texts.push(text);
     length += text.length;
+    bytes += size;
     if (++count % TURN === 0) await nextSlice();
-    if (length < CHUNK) continue;
-    yield await chunk();
-    [items, texts, length] = [[], [], 0];
+    if (length >= CHUNK) yield await endChunk();
   }
-  if (texts.length > 0) yield await chunk();
+  if (texts.length > 0) yield await endChunk();
 }
 
 /** The items of a chunk. @throws Error when it is damaged */

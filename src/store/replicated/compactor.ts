@@ -1,10 +1,11 @@
 import { DAY_MS } from '../../time-units.ts';
+import { supports } from '../formats.ts';
 import type { DomainEvent, ReducersSnapshot } from '../reducers.ts';
 import { ArchiveIndexer } from './archive-indexer.ts';
 import { packed } from './chunks.ts';
-import type { Condition, Document, DocumentChange } from './engine.ts';
+import type { Document, DocumentChange } from './engine.ts';
 import type { Fence } from './fence.ts';
-import { segmentText } from './format.ts';
+import { segmentFormatOf, segmentText } from './format.ts';
 import {
   type ArchivedUnit,
   type ArchiveHead,
@@ -193,14 +194,15 @@ export class Compactor {
         for (const { position, events } of record) yield [(until = position), events];
     };
     const written = (chunk: readonly ArchivedUnit[], place: number) => indexer.add(chunk, place);
-    const { chunks } = await this.#writeChunks(isStored, `${numbered(ARCHIVE, number)}/`, units(), written);
-    const { from, to, about } = await indexer.index(this.#options.slowest());
+    const { chunks } = await this.#writeChunks(segment, `${numbered(ARCHIVE, number)}/`, units(), written);
+    const { engine, slowest } = this.#options;
+    const { from, to, text } = await indexer.index(slowest(), engine.maxDocumentBytes);
     const head: ArchiveHead = { since, until, from, to, digest, chunks, bytes };
     await this.#change({
       when: [isStored, [numbered(INDEX, number), undefined]],
       put: [
         [numbered(INDEX, number), JSON.stringify(head)],
-        [numbered(FILTER, number), JSON.stringify(about)],
+        [numbered(FILTER, number), text],
       ],
       remove: [`${numbered(RECORD, number)}/`],
     });
@@ -210,7 +212,7 @@ export class Compactor {
     const { number, isStored, digest = '' } = segment;
     await this.#measure();
     if (this.#logged < this.#limit) return; // another node has written a snapshot
-    const written = await this.#writeChunks(isStored, `${numbered(STATE, number)}/`, events);
+    const written = await this.#writeChunks(segment, `${numbered(STATE, number)}/`, events);
     const head: LogSnapshotHead = { position, digest, ...written };
     await this.#change({
       when: [isStored, [numbered(SNAPSHOT, number), undefined]],
@@ -221,13 +223,16 @@ export class Compactor {
   }
 
   async #writeChunks<T extends object>(
-    isStored: Condition,
+    { begins, isStored }: LogSegment,
     prefix: string,
     all: Iterable<T>,
     written?: (items: readonly T[], chunk: number) => void,
   ) {
+    // An earlier release knows no limit, and may archive a segment of its format at the same time. Both nodes must write equal chunks.
+    const isLimited = supports({ sharedFormat: segmentFormatOf(begins) }, 'subnets');
+    const maxBytes = isLimited ? this.#options.engine.maxDocumentBytes : undefined;
     let [chunks, bytes] = [0, 0];
-    for await (const { items, value } of packed(all)) {
+    for await (const { items, value } of packed(all, maxBytes)) {
       bytes += value.length;
       written?.(items, chunks);
       await this.#change({ when: [isStored], put: [[numbered(prefix, chunks++), value]] });

@@ -91,6 +91,8 @@ export class EngineError extends PoolError {
  * an older copy.
  */
 export interface Engine {
+  /** The maximum size of a document that the database accepts, in bytes. Undefined if it has no limit that matters. */
+  readonly maxDocumentBytes?: number;
   /**
    * Initializes the database for ippool, or only checks it if `isReadOnly` is set.
    *

@@ -15,10 +15,11 @@ import type { Admitted } from './tail.ts';
 
 /** The stored search index of an archive. Its time range is stored separately, in the {@link ArchiveHead}. */
 export interface ArchiveFilter extends Pick<HistoryIndex, 'ranges' | 'spans'> {
+  /** Empty if it is too large for the database. */
   readonly bloom: string;
-  /** The hourly counts of each network. Absent in archives that an earlier version wrote. */
+  /** The hourly counts of each network. Absent if they are too large, and in archives that an earlier version wrote. */
   readonly use?: StoredUse;
-  /** The chunks that contain events of each network. Absent in archives that an earlier version wrote. */
+  /** The chunks that contain events of each network. Absent if the list is too large, and in archives that an earlier version wrote. */
   readonly places?: StoredPlaces;
   /** The chunks that contain events without a network. Absent in archives that an earlier version wrote. */
   readonly types?: StoredTypeBlocks | undefined;

@@ -37,6 +37,14 @@ export function engineConformance({ name, place }: EnginePlace): void {
       assert.deepEqual(textOf([await (await engine.view()).get('b')]), [undefined]);
     });
 
+    it('stores a document of its maximum size, beside the conditions and the head of an archive', async (t) => {
+      const engine = await opened(place(t).engine());
+      const large = Buffer.alloc(engine.maxDocumentBytes ?? 100_000, 'x');
+      const when = ['fence', 'segment', 'index'].map((each) => [each.padEnd(300, '-'), undefined] as const);
+      await engine.change({ when, put: [['head', 'x'.repeat(1000)], ['large', large]] }); // prettier-ignore
+      assert.equal((await (await engine.view()).get('large'))?.value.length, large.length);
+    });
+
     it('gives every change a higher position, which its documents have', async (t) => {
       const engine = await opened(place(t).engine());
       const first = await engine.change({ put: [['a', '1'], ['b', '1']] }); // prettier-ignore
