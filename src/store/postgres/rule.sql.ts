@@ -3,7 +3,17 @@
  * their input. The functions hold no data, so the newest step of the schema replaces them all.
  */
 export const RULE = `
-CREATE OR REPLACE FUNCTION holds(claim jsonb, decided bigint, claims jsonb) RETURNS boolean LANGUAGE plpgsql AS $$
+-- Returns an object with a key "NETWORK ADDRESS" for each 'hold' claim.
+CREATE OR REPLACE FUNCTION held_by(claims jsonb) RETURNS jsonb LANGUAGE plpgsql AS $$
+BEGIN
+  RETURN (SELECT coalesce(jsonb_object_agg((claim->>1) || ' ' || host((claim->>2)::inet), true), '{}')
+    FROM jsonb_array_elements(claims) AS claim WHERE claim->>0 = 'hold');
+END $$;
+
+-- The last parameter had another name in steps 1 and 2, and PostgreSQL cannot rename a parameter.
+DROP FUNCTION IF EXISTS holds(jsonb, bigint, jsonb);
+-- Only a 'clear' claim needs held, which is the result of held_by() for the claims of its unit.
+CREATE FUNCTION holds(claim jsonb, decided bigint, held jsonb) RETURNS boolean LANGUAGE plpgsql AS $$
 DECLARE
   kind text := claim->>0;
   net text := claim->>1;
@@ -48,8 +58,7 @@ BEGIN
         UNION ALL SELECT ip FROM
         (SELECT ip, end_ip FROM allocation WHERE vrf = domain AND ip < first ORDER BY ip DESC LIMIT 1) AS before
         WHERE end_ip >= first
-      ) AS found WHERE ip NOT IN (SELECT (held->>2)::inet FROM jsonb_array_elements(claims) AS held
-        WHERE held->>0 = 'hold' AND held->>1 = net));
+      ) AS found WHERE NOT held ? (net || ' ' || host(ip)));
   END CASE;
 END $$;
 
@@ -150,19 +159,23 @@ BEGIN
 END $$;
 
 -- Returns a character for each unit: 1 if it took effect, otherwise 0. Positions are those of units.
+-- The operator -> copies its result, so the loops index variables instead of paths such as unit->3->i.
 CREATE OR REPLACE FUNCTION judge(units jsonb, since bigint, record bigint) RETURNS text LANGUAGE plpgsql AS $$
 DECLARE
   outcome text := '';
-  unit jsonb; claims jsonb; part jsonb; decided bigint; is_admitted boolean;
+  unit jsonb; claims jsonb; held jsonb; events jsonb; part jsonb; decided bigint; is_admitted boolean;
 BEGIN
   FOR place IN 0 .. jsonb_array_length(units) - 1 LOOP
     unit := units->place;
     decided := unit->0;
     claims := unit->1;
+    held := NULL;
     is_admitted := decided >= since;
     FOR i IN 0 .. jsonb_array_length(claims) - 1 LOOP
       EXIT WHEN NOT is_admitted;
-      is_admitted := holds(claims->i, decided, claims);
+      part := claims->i;
+      IF held IS NULL AND part->>0 = 'clear' THEN held := held_by(claims); END IF;
+      is_admitted := holds(part, decided, held);
     END LOOP;
     outcome := outcome || is_admitted::int;
     CONTINUE WHEN NOT is_admitted;
@@ -174,8 +187,9 @@ BEGIN
     END LOOP;
     INSERT INTO changed_aspect SELECT DISTINCT aspect, record + place FROM jsonb_array_elements_text(unit->2) AS aspect
       ON CONFLICT (aspect) DO UPDATE SET at = excluded.at;
-    FOR i IN 0 .. jsonb_array_length(unit->3) - 1 LOOP
-      PERFORM apply(unit->3->i);
+    events := unit->3;
+    FOR i IN 0 .. jsonb_array_length(events) - 1 LOOP
+      PERFORM apply(events->i);
     END LOOP;
   END LOOP;
   RETURN outcome;

@@ -238,7 +238,14 @@ BEGIN
   IF is_logged THEN PERFORM pg_notify(current_schema(), by); END IF;
   RETURN made;
 END $$;
-CREATE FUNCTION ippool.holds(claim jsonb, decided bigint, claims jsonb) RETURNS boolean
+CREATE FUNCTION ippool.held_by(claims jsonb) RETURNS jsonb
+    LANGUAGE plpgsql
+    AS $$
+BEGIN
+  RETURN (SELECT coalesce(jsonb_object_agg((claim->>1) || ' ' || host((claim->>2)::inet), true), '{}')
+    FROM jsonb_array_elements(claims) AS claim WHERE claim->>0 = 'hold');
+END $$;
+CREATE FUNCTION ippool.holds(claim jsonb, decided bigint, held jsonb) RETURNS boolean
     LANGUAGE plpgsql
     AS $$
 DECLARE
@@ -285,8 +292,7 @@ BEGIN
         UNION ALL SELECT ip FROM
         (SELECT ip, end_ip FROM allocation WHERE vrf = domain AND ip < first ORDER BY ip DESC LIMIT 1) AS before
         WHERE end_ip >= first
-      ) AS found WHERE ip NOT IN (SELECT (held->>2)::inet FROM jsonb_array_elements(claims) AS held
-        WHERE held->>0 = 'hold' AND held->>1 = net));
+      ) AS found WHERE NOT held ? (net || ' ' || host(ip)));
   END CASE;
 END $$;
 CREATE FUNCTION ippool.judge(units jsonb, since bigint, record bigint) RETURNS text
@@ -294,16 +300,19 @@ CREATE FUNCTION ippool.judge(units jsonb, since bigint, record bigint) RETURNS t
     AS $$
 DECLARE
   outcome text := '';
-  unit jsonb; claims jsonb; part jsonb; decided bigint; is_admitted boolean;
+  unit jsonb; claims jsonb; held jsonb; events jsonb; part jsonb; decided bigint; is_admitted boolean;
 BEGIN
   FOR place IN 0 .. jsonb_array_length(units) - 1 LOOP
     unit := units->place;
     decided := unit->0;
     claims := unit->1;
+    held := NULL;
     is_admitted := decided >= since;
     FOR i IN 0 .. jsonb_array_length(claims) - 1 LOOP
       EXIT WHEN NOT is_admitted;
-      is_admitted := holds(claims->i, decided, claims);
+      part := claims->i;
+      IF held IS NULL AND part->>0 = 'clear' THEN held := held_by(claims); END IF;
+      is_admitted := holds(part, decided, held);
     END LOOP;
     outcome := outcome || is_admitted::int;
     CONTINUE WHEN NOT is_admitted;
@@ -315,8 +324,9 @@ BEGIN
     END LOOP;
     INSERT INTO changed_aspect SELECT DISTINCT aspect, record + place FROM jsonb_array_elements_text(unit->2) AS aspect
       ON CONFLICT (aspect) DO UPDATE SET at = excluded.at;
-    FOR i IN 0 .. jsonb_array_length(unit->3) - 1 LOOP
-      PERFORM apply(unit->3->i);
+    events := unit->3;
+    FOR i IN 0 .. jsonb_array_length(events) - 1 LOOP
+      PERFORM apply(events->i);
     END LOOP;
   END LOOP;
   RETURN outcome;
@@ -673,7 +683,7 @@ INSERT INTO ippool.network VALUES ('net-nm5sxi3z', 'default', 'fd00:1::/64', NUL
 INSERT INTO ippool.network VALUES ('net-jwgxndbn', 'default', '10.200.0.0/24', NULL, 'micro', NULL, NULL, 'round-robin', NULL, '{}', NULL, NULL, NULL, NULL, NULL, '2026-12-30 02:31:50.5+00', '2026-12-30 02:31:50.5+00', 'active', NULL, NULL, NULL, NULL, NULL, 30);
 INSERT INTO ippool.schema_info VALUES (1, 1, '0.4.0', 'cb98397444f296ed', '2026-12-30 02:31:48.206758+00');
 INSERT INTO ippool.schema_info VALUES (2, 1, '0.4.0', 'a0313c69666203e4', '2026-12-30 02:31:48.581367+00');
-INSERT INTO ippool.schema_info VALUES (3, 1, '0.4.0', 'e14194a5b554ed3c', '2026-12-30 02:31:48.674771+00');
+INSERT INTO ippool.schema_info VALUES (3, 1, '0.4.0', 'faf5386c7a69ab1f', '2026-12-30 02:31:48.674771+00');
 ALTER TABLE ONLY ippool.account
     ADD CONSTRAINT account_pkey PRIMARY KEY (key);
 ALTER TABLE ONLY ippool.allocation

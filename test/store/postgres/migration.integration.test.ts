@@ -104,7 +104,7 @@ function testUpgrade(step: number): void {
     assert.deepEqual(await rows('SELECT checksum FROM ippool.schema_info ORDER BY version'), [
       'cb98397444f296ed',
       'a0313c69666203e4',
-      'e14194a5b554ed3c',
+      'faf5386c7a69ab1f',
     ]);
   });
 }
