@@ -2,6 +2,8 @@ import { type Claim, type ClaimedState, type EncodedAddress, INTACT, type PlaceS
 import { newerClusterError } from './format.ts';
 import type { CommitUnit } from './record.ts';
 
+type ClearClaim = Extract<Claim, readonly ['clear', ...unknown[]]>;
+
 interface Changed extends PlaceSpan {
   readonly network: string;
   readonly at: number;
@@ -66,11 +68,23 @@ export class SegmentChanges {
  */
 export function isAdmissible(unit: CommitUnit, state: ClaimedState, changes: SegmentChanges): boolean {
   if (unit.on < changes.since) return false;
-  for (const claim of unit.claims) if (!holds(claim, unit, state, changes)) return false;
+  let intact: ReadonlySet<string> | undefined;
+  for (const claim of unit.claims) {
+    const isMet =
+      claim[0] === 'clear'
+        ? isClear(claim, (intact ??= intactKeysOf(unit)), state)
+        : holds(claim, unit, state, changes);
+    if (!isMet) return false;
+  }
   return true;
 }
 
-function holds(claim: Claim, unit: CommitUnit, state: ClaimedState, changes: SegmentChanges): boolean {
+function holds(
+  claim: Exclude<Claim, ClearClaim>,
+  unit: CommitUnit,
+  state: ClaimedState,
+  changes: SegmentChanges,
+): boolean {
   switch (claim[0]) {
     case 'take': {
       const [, network, place, end = place] = claim;
@@ -86,8 +100,6 @@ function holds(claim: Claim, unit: CommitUnit, state: ClaimedState, changes: Seg
       const found = state.allocatedIn(network, BigInt(place), BigInt(place));
       return found?.first === BigInt(place) && found.last === BigInt(end);
     }
-    case 'clear':
-      return isClear(claim, unit, state);
     case 'same':
       return !changes.hasChanged(claim[1], unit.on);
     case 'count':
@@ -97,24 +109,21 @@ function holds(claim: Claim, unit: CommitUnit, state: ClaimedState, changes: Seg
   }
 }
 
-function isClear(
-  [, network, place, end]: Extract<Claim, readonly ['clear', ...unknown[]]>,
-  unit: CommitUnit,
-  state: ClaimedState,
-): boolean {
+/** Whether every allocation in a span is one that the unit claims as intact. */
+function isClear([, network, place, end]: ClearClaim, intact: ReadonlySet<string>, state: ClaimedState): boolean {
   const last = BigInt(end);
-  let named: Set<bigint> | undefined;
   for (let first = BigInt(place); first <= last;) {
     const found = state.allocatedIn(network, first, last);
     if (found === null) return false;
     if (found === undefined) return true;
-    named ??= new Set(
-      unit.claims.flatMap((each) => (each[0] === INTACT && each[1] === network ? [BigInt(each[2])] : [])),
-    );
-    if (!named.has(found.first)) return false;
+    if (!intact.has(keyOf(network, found.first))) return false;
     first = found.last + 1n;
   }
   return true;
 }
 
-const keyOf = (network: string, place: EncodedAddress) => `${network}\0${place}`;
+function intactKeysOf({ claims }: CommitUnit): Set<string> {
+  return new Set(claims.flatMap((claim) => (claim[0] === INTACT ? [keyOf(claim[1], BigInt(claim[2]))] : [])));
+}
+
+const keyOf = (network: string, place: EncodedAddress | bigint) => `${network}\0${place}`;

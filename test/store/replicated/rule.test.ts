@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { beforeEach, describe, it } from 'node:test';
-import type { Claim } from '../../../src/claim.ts';
+import { type Claim, INTACT } from '../../../src/claim.ts';
 import { parseAddress } from '../../../src/net/address.ts';
 import { parseCidr } from '../../../src/net/cidr.ts';
 import { parseRange } from '../../../src/net/range.ts';
@@ -46,6 +46,19 @@ describe('rule', () => {
     log = new UnitLog();
     admit(decideAddNetwork(log.reducer.pool, 'n', { cidr: parseCidr('10.0.0.0/28')! }, origin));
     assert.deepEqual(allAdmitted(allocate('vm-a', '10.0.0.5'), allocate('vm-r', '10.0.0.8', 4)), [true, true]);
+  });
+
+  it('walks the claims of a unit equally often for one cleared span and for many', (t) => {
+    const ip = place('10.0.0.5');
+    const walksFor = (spans: number) => {
+      const claims = Array.from({ length: 1 + spans }, (): Claim => ['clear', 'n', ip, ip]);
+      const first = t.mock.fn((): Claim => [INTACT, 'n', ip]);
+      Object.defineProperty(claims, 0, { get: first });
+      const unit = { on: log.position, claims, changes: [], events: [] };
+      assert.ok(isAdmissible(unit, log.reducer.claimed, log.changes));
+      return first.mock.callCount();
+    };
+    assert.equal(walksFor(50), walksFor(1));
   });
 
   it('take: nothing is allocated there, and nothing there has changed or ended since', () => {
