@@ -41,7 +41,7 @@ export async function storm(site: Site, vms: number, addVm: () => void): Promise
       sentAt.set(id, tick);
       socket.send(query);
     }
-    while (site.now() < tick + TICK_MS) await sleep(tick + TICK_MS - site.now());
+    while (site.now() < tick + TICK_MS) await sleep(Math.max(0, tick + TICK_MS - site.now()));
   }
   const queriesPerSecond = (1000 * vms * QUERIES_PER_TICK) / (site.now() - began);
   await Promise.all(syncs);
