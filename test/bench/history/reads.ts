@@ -9,8 +9,6 @@ import { backgroundDone, cpuMs, type StoreName, withStore } from './stores.ts';
 
 const SCOPE = { actor: 'bench', requestId: 'bench' };
 const PAGE = 100;
-/** A measurement repeats a read until it has used this much CPU time, in milliseconds. */
-const SAMPLE_MS = 100;
 
 /** The CPU time of a read in milliseconds, that of its baseline, and their ratio. */
 export interface Comparison {
@@ -24,10 +22,13 @@ export interface Sizes {
   readonly releases: number;
   readonly days: number;
   readonly rounds: number;
+  /** A measurement repeats a read until it has used this much CPU time. It must be long, or one garbage collection decides the result. */
+  readonly sampleMs: number;
 }
 
 /** Measures searches by host name, and then the audit log after quiet days. */
-export function measureReads(name: StoreName, dir: string, { releases, days, rounds }: Sizes): Promise<Comparison[]> {
+export function measureReads(name: StoreName, dir: string, sizes: Sizes): Promise<Comparison[]> {
+  const { releases, days } = sizes;
   const pool = new AddressSpace();
   return withStore(name, { dir, reducers: reducersOf(pool) }, async (store) => {
     const { history } = await createTestApp({ store, pool });
@@ -35,14 +36,14 @@ export function measureReads(name: StoreName, dir: string, { releases, days, rou
     const { vmId, hostname } = await writeVms(store, releases, begin);
     await backgroundDone();
     const past = (count: number, filter: object) => () => expect(count, history.ended(SCOPE, filter, undefined));
-    const unknown = await compare(rounds, past(0, { hostname: 'typo' }), past(0, { vmId: 'typo' }));
-    const deleted = await compare(rounds, past(1, { hostname }), past(1, { vmId }));
+    const unknown = await compare(sizes, past(0, { hostname: 'typo' }), past(0, { vmId: 'typo' }));
+    const deleted = await compare(sizes, past(1, { hostname }), past(1, { vmId }));
 
     await writeQuietDays(store, days, begin);
     await backgroundDone();
     const page = (after?: string) => expect(PAGE, history.audit(SCOPE, { after }));
     const [newest] = await page();
-    const audit = await compare(rounds, page, () => page(newest.id));
+    const audit = await compare(sizes, page, () => page(newest.id));
     return [
       { what: 'an unknown host name ÷ ID', ...unknown },
       { what: "a deleted VM's host name ÷ ID", ...deleted },
@@ -60,9 +61,9 @@ async function expect<T>(count: number, entries: AsyncIterable<T>): Promise<T[]>
 }
 
 /** Alternates between two reads. The first round warms up, and is not counted. */
-async function compare(rounds: number, read: () => Promise<unknown>, baseline: () => Promise<unknown>) {
+async function compare({ rounds, sampleMs }: Sizes, read: () => Promise<unknown>, baseline: () => Promise<unknown>) {
   const pairs: [number, number][] = [];
-  while (pairs.length <= rounds) pairs.push([await cpuOf(read), await cpuOf(baseline)]);
+  while (pairs.length <= rounds) pairs.push([await cpuOf(read, sampleMs), await cpuOf(baseline, sampleMs)]);
   pairs.shift();
   return {
     time: spreadOf(pairs.map(([time]) => time)),
@@ -71,9 +72,9 @@ async function compare(rounds: number, read: () => Promise<unknown>, baseline: (
   };
 }
 
-async function cpuOf(read: () => Promise<unknown>): Promise<number> {
+async function cpuOf(read: () => Promise<unknown>, sampleMs: number): Promise<number> {
   const before = cpuMs();
   let count = 0;
-  for (; cpuMs() - before < SAMPLE_MS; count++) await read();
+  for (; cpuMs() - before < sampleMs; count++) await read();
   return (cpuMs() - before) / count;
 }

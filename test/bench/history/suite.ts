@@ -24,7 +24,8 @@ export const history: Suite<Result> = {
         // A cluster keeps its history for 30 days.
         const share = store === 'journal' ? 1 : 1 / 3;
         const [dir, days] = [servers.makeFolder(), Math.round((quick ? 3 : 90) * share)];
-        const measured = await measureReads(store, dir, { releases: allocations * share, days, rounds });
+        const sampleMs = quick ? 100 : 1000;
+        const measured = await measureReads(store, dir, { releases: allocations * share, days, rounds, sampleMs });
         reads.push(...measured.map((comparison) => ({ ...comparison, store })));
         const idleYear = store === 'journal' ? idleYearOf(dir, Date.now() - days * DAY_MS) : undefined;
         if (idleYear) sizes.push(idleYear); // the days of a quick run do not fill a file
