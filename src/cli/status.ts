@@ -1,7 +1,7 @@
 import { describeDifference, hostDifferencesOf } from '../api/host-settings.ts';
 import { roundPercent } from '../api/percent.ts';
 import { describeSurvival, SINGLE_SERVER, survivalOf } from '../api/survival.ts';
-import { attentionOf, findStrandedVms, withoutConflicts } from '../client/attention.ts';
+import { attentionOf, type StrandedHost, withoutConflicts } from '../client/attention.ts';
 import {
   ApiError,
   type Client,
@@ -41,7 +41,7 @@ export async function showStatus({ input, out, env, client }: Context): Promise<
   const ready = health.status === 'healthy';
   const hosts = summary && db === undefined ? await hostsOf(service) : [];
   const isForPeople = out.stdout.isTTY === true && !out.isJson;
-  const stranded = await findStrandedVms(service, hosts, () => hostsWithoutAgent(service));
+  const stranded = [...(await deadHostsWithVms(service, hosts)), ...(await unknownHosts(service, hosts))];
   const attention = summary
     ? attentionOf({ health, summary: isForPeople ? withoutConflicts(summary) : summary, hosts, stranded })
     : [];
@@ -109,11 +109,38 @@ async function hostsOf(client: Client): Promise<Host[]> {
   }
 }
 
+/** Asks for the VMs of each dead host, because a large site has no counts of VMs until its first count has ended. */
+async function deadHostsWithVms({ vms }: Client, hosts: readonly Host[]): Promise<StrandedHost[]> {
+  const found: StrandedHost[] = [];
+  for (const { name, status } of hosts) {
+    if (status === 'dead' && (await vms.page({ host: name }, { limit: 1 })).rows.length > 0)
+      found.push({ name, isDead: true });
+  }
+  return found;
+}
+
+/** Finds the hosts without an agent, such as misspelled ones, that have VMs in a network which agents serve. Elsewhere, they are normal. */
+async function unknownHosts(client: Client, hosts: readonly Host[]): Promise<StrandedHost[]> {
+  const living = hosts.filter(({ status }) => status !== 'dead');
+  const served = new Set(living.flatMap(({ networks }) => networks.map(({ id }) => id)));
+  const hasServedVm = async (host: string) => {
+    const { rows } = await client.vms.page({ host }, { limit: 100 });
+    const addresses = rows.flatMap(({ nics }) => nics.flatMap((nic) => nic.addresses));
+    return addresses.some(({ network_id }) => served.has(network_id));
+  };
+  const found: StrandedHost[] = [];
+  for (const { name, in_served_network } of served.size > 0 ? await hostsWithoutAgent(client) : []) {
+    // An older service does not send this field.
+    if (in_served_network ?? (await hasServedVm(name))) found.push({ name, isDead: false });
+  }
+  return found;
+}
+
 /** Returns the hosts that VMs are assigned to, but that have no agent. An older service refuses the query, which gives an empty list. */
-async function hostsWithoutAgent(client: Client): Promise<string[]> {
+async function hostsWithoutAgent(client: Client): Promise<NonNullable<Summary['vms']>['hosts']> {
   try {
     const { vms } = await client.summary({ vms: true });
-    return vms?.hosts.filter(({ status }) => status === null).map(({ name }) => name) ?? [];
+    return vms?.hosts.filter(({ status }) => status === null) ?? [];
   } catch (error) {
     if (error instanceof ApiError && error.code === 'invalid_request') return [];
     throw error;

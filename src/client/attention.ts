@@ -3,7 +3,7 @@ import { NEARLY_FULL } from '../api/percent.ts';
 import { survivalOf } from '../api/survival.ts';
 import { hostMeantBy } from '../net/host-name.ts';
 import { shellWord } from '../shell-quote.ts';
-import type { Client, HealthReport, Host, Summary } from './client.ts';
+import type { HealthReport, Host, Summary } from './client.ts';
 
 /** The stable identifier of a problem, for scripts. */
 export type AttentionKind =
@@ -34,24 +34,33 @@ export interface Attention {
   readonly problem: string;
   /** The command that solves the problem or shows more. */
   readonly command: string;
-  /** How many things have the problem, if the item stands for all of its kind. */
-  readonly count?: number;
+  /** How many things have the problem, if that is known. */
+  readonly count?: number | undefined;
   /** The names of the affected hosts, or the ID of the affected VM. */
   readonly subjects?: readonly string[];
+  /** The host with an agent that a misspelled host probably stands for. */
+  readonly meant?: string | undefined;
+}
+
+/** A host whose VMs can start nowhere, because it is dead, or has no agent although agents serve the networks of its VMs. */
+export interface StrandedHost {
+  readonly name: string;
+  readonly isDead: boolean;
+  /** The number of its VMs, if that is known. */
+  readonly vms?: number;
 }
 
 interface SiteState {
-  readonly health?: Partial<HealthReport>;
+  readonly health: Pick<HealthReport, 'replaced_services'>;
   readonly summary: Summary;
   readonly hosts: readonly Host[];
-  /** The result of {@link findStrandedVms}. */
-  readonly stranded: readonly Attention[];
+  readonly stranded: readonly StrandedHost[];
 }
 
 const FULLEST = 'ippool stats --sort utilization_percent --reverse';
 
 /** Lists everything that needs attention. */
-export function attentionOf({ health = {}, summary, hosts, stranded }: SiteState): Attention[] {
+export function attentionOf({ health, summary, hosts, stranded }: SiteState): Attention[] {
   return [
     ...replacedAttention(health),
     ...conflictAttention(summary),
@@ -61,64 +70,27 @@ export function attentionOf({ health = {}, summary, hosts, stranded }: SiteState
     ...hosts.flatMap(leaseAttention),
     ...hosts.flatMap(filterAttention),
     ...guestAttention(hosts),
-    ...stranded,
+    ...stranded.map((host) => strandedAttention(host, hosts)),
     ...networkAttention(summary),
   ];
 }
 
-/**
- * Finds the VMs that can start nowhere, with one request for each host that is dead or has no agent.
- *
- * @param withoutAgent returns the hosts that VMs are assigned to, but that have no agent
- */
-export async function findStrandedVms(
-  client: Client,
-  hosts: readonly Host[],
-  withoutAgent: () => Promise<readonly string[]>,
-): Promise<Attention[]> {
-  return [...(await deadHostAttention(client, hosts)), ...(await unknownHostAttention(client, hosts, withoutAgent))];
-}
-
-async function deadHostAttention({ vms }: Client, hosts: readonly Host[]): Promise<Attention[]> {
-  const found: Attention[] = [];
-  for (const { name, status } of hosts) {
-    if (status !== 'dead' || (await vms.page({ host: name }, { limit: 1 })).rows.length === 0) continue;
-    const command = `ippool vm move --from ${shellWord(name)} --to HOST`;
+function strandedAttention({ name, isDead, vms }: StrandedHost, hosts: readonly Host[]): Attention {
+  const move = `ippool vm move --from ${shellWord(name)} --to`;
+  const about = { count: vms, subjects: [name] };
+  if (isDead) {
     const problem = `VMs are left on the dead host ${name}`;
-    found.push({ kind: 'vms_on_dead_host', problem, command, subjects: [name] });
+    return { kind: 'vms_on_dead_host', problem, command: `${move} HOST`, ...about };
   }
-  return found;
+  const living = hosts.filter(({ status }) => status !== 'dead').map((host) => host.name);
+  const meant = hostMeantBy(name, living);
+  const command =
+    meant === undefined ? `ippool vm list --host ${shellWord(name)}` : `${move} ${shellWord(meant)} --force`;
+  const problem = `VMs are assigned to the host ${name}, but no agent has registered under that name`;
+  return { kind: 'vms_on_unknown_host', problem, command, meant, ...about };
 }
 
-/**
- * Finds VMs that are assigned to a host without an agent, such as a misspelled host, because they can start nowhere. Networks that no agent
- * serves are skipped, because such hosts are normal there.
- */
-async function unknownHostAttention(
-  client: Client,
-  hosts: readonly Host[],
-  withoutAgent: () => Promise<readonly string[]>,
-): Promise<Attention[]> {
-  const living = hosts.filter(({ status }) => status !== 'dead');
-  const served = new Set(living.flatMap(({ networks }) => networks.map(({ id }) => id)));
-  const names = living.map(({ name }) => name);
-  const found: Attention[] = [];
-  for (const name of served.size > 0 ? await withoutAgent() : []) {
-    const { rows } = await client.vms.page({ host: name }, { limit: 100 });
-    const addresses = rows.flatMap(({ nics }) => nics.flatMap((nic) => nic.addresses));
-    if (!addresses.some(({ network_id }) => served.has(network_id))) continue;
-    const meant = hostMeantBy(name, names);
-    const command =
-      meant !== undefined
-        ? `ippool vm move --from ${shellWord(name)} --to ${shellWord(meant)} --force`
-        : `ippool vm list --host ${shellWord(name)}`;
-    const problem = `VMs are assigned to the host ${name}, but no agent has registered under that name`;
-    found.push({ kind: 'vms_on_unknown_host', problem, command, subjects: [name] });
-  }
-  return found;
-}
-
-function replacedAttention({ replaced_services = [] }: Partial<HealthReport>): Attention[] {
+function replacedAttention({ replaced_services = [] }: SiteState['health']): Attention[] {
   return replaced_services.map(({ url, has_stepped_down }) => ({
     kind: 'replaced_service',
     problem: `The replaced service at ${url} still answers, and ${has_stepped_down ? 'has stepped down' : 'may give out the same addresses'}. Turn it off`,

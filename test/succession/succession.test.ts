@@ -151,6 +151,7 @@ describe('a service that a recovery has replaced', () => {
     await site.start(1);
     await until('it is reported', reported);
     assert.deepEqual(await reported(), { url: site.url(1), has_stepped_down: true });
+    assert.deepEqual((await site.client(2).summary({})).replaced_services, [await reported()]);
     assert.match((await ask('doctor --memory', site, 2)).stdout, /Old service.*has stepped down, but still runs/);
   });
 

@@ -60,7 +60,7 @@ describe('ippool demo', () => {
     t.after(() => browser.close());
     const { page } = await openPage(browser, demo.url);
     const { problem, latest, link } = overviewPage(page);
-    const expected = [conflict, '1 hypervisor is offline: hv4', 'VMs are assigned to hv-2', '1 network is nearly full'];
+    const expected = [conflict, '1 hypervisor is offline: hv4', '1 VM is assigned to hv-2', '1 network is nearly full'];
     for (const text of expected) await problem(text).getByRole('link').waitFor();
     await page.getByText('Released 2 addresses of wiki').waitFor();
     // The provider that stores the sightings of agents is neither a change nor a cloud.

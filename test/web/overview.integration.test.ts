@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { assertAccessible } from '../support/programs/chromium.ts';
+import { callsOf } from './calls.ts';
 import { openNewSite } from './new-site.ts';
 import { allocationsPage } from './pages/allocations.ts';
 import { consolePage } from './pages/console.ts';
@@ -65,6 +66,38 @@ describe('the overview', () => {
     await page.getByText('2 more problems').click();
     await problem('Guest 6').waitFor();
     assert.deepEqual([await countImages(), problems], [0, []]);
+  });
+
+  it('finds the VMs on misspelled hypervisors without a call for each', async (t) => {
+    const { client, page } = await openNewSite(t, '#/access/roles');
+    const { id: served } = await client.networks.add({ cidr: '10.7.0.0/24' });
+    await client.hosts.report('hv1', { bindings: [{ networks: [served] }] });
+    for (const [network, host] of [
+      [served, 'HV1'],
+      [served, 'other'],
+      ['default', 'hook'],
+    ] as const)
+      await client.allocations.create({ network, vm_id: `on-${host}`, host });
+    const calls = callsOf(page);
+    const { problem, visit } = overviewPage(page);
+    await visit('#/');
+    await problem('1 VM is assigned to HV1').getByText('ippool vm move --from HV1 --to hv1 --force').waitFor();
+    await problem('1 VM is assigned to other').getByText('Set up the agent there').waitFor();
+    assert.equal(await problem('hook').count(), 0);
+    assert.deepEqual(
+      calls.filter((call) => call.startsWith('/vms')),
+      [],
+    );
+  });
+
+  it('warns of a replaced service that still answers', async (t) => {
+    const { client, page } = await openNewSite(t, '#/access/roles');
+    const replaced_services = [{ url: 'https://hv1:8080', has_stepped_down: false }];
+    const json = { ...(await client.summary({ vms: true })), replaced_services };
+    await page.route(/\/api\/v1\/summary\?/, (route) => route.fulfill({ json }));
+    const { problem, visit } = overviewPage(page);
+    await visit('#/');
+    await problem('https://hv1:8080 still answers').getByText('Run ippool doctor').waitFor();
   });
 
   it('leads to critical drift', async () => {

@@ -15,7 +15,7 @@ const LOOKS = {
 } as const;
 /** The pictures of the manual: the URL of each, and the elements that show that it has loaded. */
 const IN_MANUAL = {
-  console: ['#/', '.first-to-fill', '.latest li', 'text=Address conflict', 'text=VMs are assigned'],
+  console: ['#/', '.first-to-fill', '.latest li', 'text=Address conflict', 'text=hypervisor is offline'],
   networks: ['#/networks', '.tree'],
 } as const;
 

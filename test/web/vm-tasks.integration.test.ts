@@ -206,7 +206,7 @@ describe('one dialog of the console', () => {
     await visit('#/');
     const { problem, shows } = overviewPage(page);
     await shows('4 VMs · 1 hypervisor');
-    await problem('VMs are left on the dead hypervisor hv1').getByRole('link').click();
+    await problem('2 VMs are left on the dead hypervisor hv1').getByRole('link').click();
     await row('hv1').waitFor();
     assert.deepEqual(await row('hv1').getByRole('button').allInnerTexts(), ['Move VMs']);
     await pressIn('hv1', 'Move VMs');

@@ -30,6 +30,12 @@ const VmCounts = Type.Object(
             description: 'null if the host has no agent; absent for a limited token',
           }),
         ),
+        in_served_network: Type.Optional(
+          Type.Boolean({
+            description:
+              'only if the host has no agent: whether one of its VMs is in a network that agents serve, and so cannot start there',
+          }),
+        ),
       }),
       { description: 'all hosts with an agent and up to 20 others, those with the most VMs first' },
     ),
@@ -43,6 +49,7 @@ const VmCounts = Type.Object(
 
 export const Summary = Type.Object({
   ...{ status: HealthReport.properties.status, reason: HealthReport.properties.reason },
+  replaced_services: HealthReport.properties.replaced_services,
   cluster_mode: Type.Boolean(),
   cluster: Type.Optional(ClusterStatus),
   networks: Type.Integer(),

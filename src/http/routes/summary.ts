@@ -100,12 +100,14 @@ export function summaryHandlers(
       const vmCount = vms ? await services.vmCounts.of(scope, selection) : undefined;
       const hosts = isLimited(scope) ? undefined : services.hosts.list(scope);
       const refused_hosts = hosts ? refusedAgents.names : [];
+      const replaced_services = hosts ? [...health.replacedServices] : [];
       const where = { vrf: selection.vrf, account: selection.account };
       const address_conflicts = (await drifts.lastConflicts(scope, where))
         .slice(0, MAX_CONFLICTS)
         .map((drift) => ({ drift: drift.id, problem: describeDrift(drift) }));
       respondJson(ctx, 200, {
         ...health.summary,
+        ...(replaced_services.length > 0 && { replaced_services }),
         cluster_mode: health.isCluster,
         ...included,
         ...counts,
@@ -158,15 +160,22 @@ function countHosts(hosts: readonly HostStatus[]): Summary['hosts'] {
 
 /** @param agents the hosts that have an agent, or undefined if the caller may not see them */
 function viewVms(
-  { total, byHost, at }: VmCount,
+  { total, byHost, networksByHost, at }: VmCount,
   agents: readonly HostStatus[] | undefined,
 ): NonNullable<Summary['vms']> {
   const known = new Map(agents?.map(({ name, status }) => [name, status]));
   const byCount = (a: string, b: string) => (byHost.get(b) ?? 0) - (byHost.get(a) ?? 0) || (a < b ? -1 : 1);
   const others = [...byHost.keys()].filter((name) => !known.has(name)).sort(byCount);
+  const living = agents?.filter(({ status }) => status !== 'dead');
+  const served = new Set(living?.flatMap(({ networks }) => networks.map(({ id }) => id)));
+  const stateOf = (name: string) => {
+    const status = known.get(name);
+    if (status !== undefined) return { status };
+    return { status: null, in_served_network: [...(networksByHost.get(name) ?? [])].some((id) => served.has(id)) };
+  };
   const hosts = [...known.keys(), ...others.slice(0, MAX_HOSTS_WITHOUT_AGENT)]
     .sort(byCount)
-    .map((name) => ({ name, vms: byHost.get(name) ?? 0, ...(agents && { status: known.get(name) ?? null }) }));
+    .map((name) => ({ name, vms: byHost.get(name) ?? 0, ...(agents && stateOf(name)) }));
   return { total, hosts, counted_at: new Date(at).toISOString() };
 }
 

@@ -8,6 +8,8 @@ import type { Core } from '../core/core.ts';
 export interface VmCount {
   readonly total: number;
   readonly byHost: ReadonlyMap<string, number>;
+  /** The IDs of the networks in which the VMs of each host have addresses. */
+  readonly networksByHost: ReadonlyMap<string, ReadonlySet<string>>;
   /** When the count began; milliseconds since 1970. */
   readonly at: number;
 }
@@ -71,7 +73,8 @@ export class VmCounts {
   /** Counts each VM only when its first address is visited, so that no set of all VM IDs is needed. */
   async #count(scope: Scope, networks: ReadonlySet<Network>, slicer: TimeSlicer): Promise<VmCount> {
     const { now } = this.#core;
-    const count = { total: 0, byHost: new Map<string, number>(), at: now() };
+    const networksByHost = new Map<string, Set<string>>();
+    const count = { total: 0, byHost: new Map<string, number>(), networksByHost, at: now() };
     const isCounted = ({ network, allocation }: LocatedAllocation) =>
       networks.has(network) && (allocation.attributes.expires_at ?? Infinity) > count.at;
     const large = new Set<string>();
@@ -85,6 +88,11 @@ export class VmCounts {
       if (first) count.total++;
       for (const host of new Set(own.map(({ allocation }) => allocation.attributes.host)))
         if (host !== undefined) count.byHost.set(host, (count.byHost.get(host) ?? 0) + 1);
+      for (const located of own) {
+        const { host } = located.allocation.attributes;
+        if (host !== undefined)
+          networksByHost.set(host, (networksByHost.get(host) ?? new Set()).add(located.network.id));
+      }
     };
     for (const network of networks)
       await slicer.each(network.allocations(), (allocation) => visit({ network, allocation }), LOOKUP);

@@ -46,12 +46,7 @@ function Rows({ rows }: { readonly rows: readonly ProblemRow[] }) {
               <b>{problem}</b>
             </p>
             <p class="hint">
-              {advice}
-              {command !== undefined && (
-                <>
-                  Run <CommandText text={command} />
-                </>
-              )}
+              {advice ?? 'Run'} {command !== undefined && <CommandText text={command} />}
             </p>
           </div>
           {link && (

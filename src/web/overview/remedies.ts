@@ -10,7 +10,7 @@ export interface ProblemRow {
   readonly problem: string;
   /** What to do, in words. */
   readonly advice?: string;
-  /** The command to run, for a problem that the console cannot solve. */
+  /** The command to run, for a problem that the console cannot solve. It follows the advice. */
   readonly command?: string;
   /** The page on which the user can act. */
   readonly link?: readonly [title: string, href: string];
@@ -38,7 +38,7 @@ function serviceRowsOf({ status, reason, cluster }: Summary): ProblemRow[] {
 }
 
 function rowOf(item: Attention, selection: FacetSelection): ProblemRow | undefined {
-  const { kind, problem, command, count = 0, subjects = [] } = item;
+  const { kind, problem, command, count = 0, subjects = [], meant } = item;
   const { vrf = '', account = '' } = selection;
   const [subject = ''] = subjects;
   const hostsThat = (state: string) =>
@@ -81,13 +81,15 @@ function rowOf(item: Attention, selection: FacetSelection): ProblemRow | undefin
     port_filter: ofVm,
     guest_problem: { problem, command },
     vms_on_dead_host: {
-      problem: `VMs are left on the dead hypervisor ${subject}`,
-      advice: 'Move them to another hypervisor.',
+      problem: `${counted(count, 'VM is', 'VMs are')} left on the dead hypervisor ${subject}`,
+      advice: 'A VM cannot start until you move it to another hypervisor.',
       link: hypervisors,
     },
     vms_on_unknown_host: {
-      problem: `VMs are assigned to ${subject}, but no agent has registered under that name`,
-      advice: 'Move them to the right hypervisor, or set up the agent there.',
+      problem: `${counted(count, 'VM is', 'VMs are')} assigned to ${subject}, but no agent has registered under that name`,
+      ...(meant === undefined
+        ? { advice: 'Set up the agent there, or move each VM to the right hypervisor.' }
+        : { advice: `If you meant ${meant}, run`, command }),
       link: ['View VMs', linkTo('vms', undefined, { host: subject })],
     },
     networks_full: {

@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
-import { type Attention, attentionOf, findStrandedVms, withoutConflicts } from '../../client/attention.ts';
+import { type Attention, attentionOf, withoutConflicts } from '../../client/attention.ts';
 import type { Summary } from '../../client/client.ts';
 import { type Loaded, useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
@@ -12,12 +12,7 @@ export function useAttention(
   { client, live }: Pick<PageProps, 'client' | 'live'>,
   summary: Summary,
 ): Loaded<Attention[]> & { readonly isPending: boolean } {
-  const withVms = summary.vms?.hosts.filter(({ vms }) => vms > 0) ?? [];
-  const namesOf = (wanted: 'dead' | null) =>
-    withVms.flatMap(({ name, status }) => (status === wanted ? [name] : [])).sort();
-  const [dead, withoutAgent] = [namesOf('dead'), namesOf(null)];
-  const hasAgents = summary.hosts.total > 0 || dead.length > 0;
-
+  const hasAgents = summary.hosts.total > 0;
   const [round, setRound] = useState(0);
   const loaded = useLoaded(
     live,
@@ -30,20 +25,13 @@ export function useAttention(
     const timer = setTimeout(() => setRound((last) => last + 1), POLL_MS);
     return () => clearTimeout(timer);
   }, [loaded]);
-  const hosts = loaded.value ?? [];
-
-  // Listing a host's VMs is slow on a large site, so it is repeated only when the suspect hosts or the number of agents change.
-  const suspects = hosts.filter(({ name, status }) => status !== 'dead' || dead.includes(name));
-  const key = JSON.stringify([dead, withoutAgent, suspects.length]);
-  const stranded = useLoaded(
-    undefined,
-    async () => ({ key, found: await findStrandedVms(client, suspects, () => Promise.resolve(withoutAgent)) }),
-    [client, key],
-  );
-  const error = loaded.error ?? stranded.error;
+  const { value: hosts = [], error } = loaded;
+  const stranded = (summary.vms?.hosts ?? [])
+    .filter(({ status, vms, in_served_network }) => (status === 'dead' ? vms > 0 : in_served_network === true))
+    .map(({ name, status, vms }) => ({ name, isDead: status === 'dead', vms }));
   return {
-    value: attentionOf({ summary: withoutConflicts(summary), hosts, stranded: stranded.value?.found ?? [] }),
+    value: attentionOf({ health: summary, summary: withoutConflicts(summary), hosts, stranded }),
     error,
-    isPending: error !== undefined || (hasAgents && (hosts.length === 0 || stranded.value?.key !== key)),
+    isPending: error !== undefined || (hasAgents && (hosts.length === 0 || !summary.vms)),
   };
 }

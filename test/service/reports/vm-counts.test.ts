@@ -20,13 +20,30 @@ describe('the count of VMs', () => {
     const { vms } = (await get<Summary>('/summary?vms=true')).body;
     assert.equal(vms?.total, 3);
     assert.deepEqual(vms.hosts, [
-      { name: 'hv1', vms: 2, status: null },
+      { name: 'hv1', vms: 2, status: null, in_served_network: false },
       { name: 'idle', vms: 0, status: 'online' },
     ]);
     assert.equal((await get<Summary>('/summary?vms=true&vrf=blue')).body.vms?.total, 2);
     assert.equal((await get<Summary>('/summary')).body.vms, undefined);
     const limited = await vmCounts.of({ ...SCOPE, networks: new Set([blue]) }, {});
     assert.deepEqual([limited?.total, limited?.byHost], [2, new Map([['hv1', 1]])]);
+  });
+
+  it('says whether a host without an agent has a VM in a network that a living agent serves', async () => {
+    const { api, add, give, get } = await startSite();
+    const { id: served } = await add('10.1.0.0/24', { unique_mac: true });
+    await api
+      .put(`${V1}/hosts/hv1`)
+      .send({ bindings: [{ networks: [served] }] })
+      .expect(200);
+    await give({ network: 'default', vm_id: 'hooked', host: 'hook' });
+    for (const network of ['default', served]) await give({ network, vm_id: 'lost', host: 'hv-1' });
+    const { vms } = (await get<Summary>('/summary?vms=true')).body;
+    assert.deepEqual(Object.fromEntries(vms!.hosts.map((host) => [host.name, host.in_served_network])), {
+      hook: false,
+      'hv-1': true,
+      hv1: undefined,
+    });
   });
 
   it('is taken in the background on a large site, and reused for the same scope', async (t) => {
