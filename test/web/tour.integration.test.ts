@@ -5,13 +5,18 @@ import { callsOf } from './calls.ts';
 import { sampleSite } from './site.ts';
 import { tourOf } from './tour.ts';
 
+const WITHOUT_CALLS = '#/access/roles';
+
 describe('every page of the console', () => {
   it('is accessible, fits in 360 pixels, makes three calls at most (four for a VM and the overview), and loads less than 150 KB together with all others', async () => {
     const { client, server, open } = await sampleSite();
-    const { page, problems } = await open('#/access/roles'); // it makes no call
+    const { page, problems } = await open(WITHOUT_CALLS);
     const [tooWide, tooMany] = [[], []] as [string[], string[]];
     const calls = callsOf(page);
     for (const [name, [hash, ...selectors]] of Object.entries(await tourOf(client))) {
+      // Leave the last page first, so that neither its polls nor its elements count for the next one.
+      await page.goto(`${server.url}/${WITHOUT_CALLS}`);
+      await page.locator('.roles').waitFor();
       await page.setViewportSize({ width: 1366, height: 768 });
       calls.length = 0;
       await page.goto(`${server.url}/${hash}`);
@@ -19,7 +24,7 @@ describe('every page of the console', () => {
       await assertAccessible(page);
       const commands = await page.locator('summary:not(dialog *)', { hasText: 'As a command' }).count();
       assert.ok(commands <= 1, `${name} has ${commands} commands`);
-      // Some pages poll.
+      // Some pages poll. The overview's fourth call lists the hypervisors, whose problems are not in the summary.
       if (new Set(calls).size > (name === 'vm' || name === 'overview' ? 4 : 3))
         tooMany.push(`${name}: ${calls.join(' ')}`);
       await page.setViewportSize({ width: 360, height: 740 });

@@ -11,7 +11,7 @@ export async function tourOf(client: Client): Promise<Readonly<Record<string, re
   const [pending, sent] = [2, 0].map((needed) => rows.find(({ required }) => required === needed));
   assert.ok(plan && allocation && pending && sent);
   return {
-    overview: ['#/', '.first-to-fill', '.latest li', 'text=out of step'],
+    overview: ['#/', '.first-to-fill', '.latest li', 'text=View hypervisors'],
     networks: ['#/networks', '.tree'],
     'networks-table': ['#/networks?view=table', '.list tbody'],
     network: ['#/networks/servers', '.addresses tbody'],
