@@ -27,16 +27,17 @@ async function paste(page: Page, env: Readonly<Record<string, string>> = {}) {
 describe('a new installation', () => {
   it('shows a call that works, and then its address', async (t) => {
     const { page, problems } = await openNewSite(t, '#/');
-    const { link, shows } = vmPage(page);
+    const { heading, link, shows } = vmPage(page);
     await shows('Waiting for the first address');
     const { origin } = new URL(page.url());
     await shows(`ippool setup libvirt --server ${origin} --dry-run`);
-    await shows(`ippool setup proxmox --all-guests --bridge vmbr0 --server ${origin} --dry-run`);
+    await shows(`ippool setup proxmox --all-guests --bridge vmbr0 --range FIRST-LAST --server ${origin} --dry-run`);
     assert.doesNotMatch(await page.locator('main').innerText(), /first network|cloud|Fullest|IPPOOL_/);
     await assertAccessible(page);
     assert.equal((await paste(page)).ip, '172.16.0.2');
     await shows('Allocated 172.16.0.2 to vm-1');
     await link('vm-1').click();
+    await heading('Diagnosis').waitFor();
     await link('Overview').click();
     await shows('All is well');
     assert.equal(await page.locator('.first-steps').count(), 0);
@@ -53,6 +54,20 @@ describe('a new installation', () => {
     await client.networks.add({ cidr: '10.6.0.0/24', vrf: 'blue' });
     await callOn(page).getByText('10.6.0.0/24').waitFor({ state: 'detached' });
     assert.equal((await paste(page)).network, '10.6.0.0/24');
+  });
+
+  it("keeps a network's ID as text in the call", async (t) => {
+    const { client, page } = await openNewSite(t, '#/api');
+    const { id } = await client.networks.add({ cidr: '10.6.0.0/24', vrf: 'blue' });
+    const odd = `it's "$HOME" \`echo x\` \\`;
+    const json = JSON.parse(
+      JSON.stringify(await client.summary({ vms: true })).replaceAll(`"${id}"`, () => JSON.stringify(odd)),
+    );
+    await page.route(/\/api\/v1\/summary\?/, (route) => route.fulfill({ json }));
+    await vmPage(page).visit('#/');
+    const script = `curl() { printf %s "$4"; }; ${await callOn(page).innerText()}`;
+    const { stdout } = await promisify(execFile)('sh', ['-c', script]);
+    assert.deepEqual(JSON.parse(stdout), { vm_id: 'vm-1', network: odd });
   });
 
   it('takes the token and the CA from variables, and shows no secret', async (t) => {

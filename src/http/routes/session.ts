@@ -23,12 +23,17 @@ const TOKEN_SESSION_S = 12 * HOUR_SECONDS;
 type Site = Pick<UseCases, 'providers' | 'reviews'>;
 
 /** A proxy sets at least one of these headers. */
-const PROXY_HEADERS = ['Forwarded', 'X-Forwarded-For', 'X-Forwarded-Proto', 'X-Forwarded-Host', 'X-Forwarded-Prefix'];
+const PROXY_HEADERS: readonly string[] = [
+  'Forwarded',
+  'X-Forwarded-For',
+  'X-Forwarded-Proto',
+  'X-Forwarded-Host',
+  'X-Forwarded-Prefix',
+];
 
 /**
  * Creates the routes for browser sessions: reading the current session, signing in with a token, and signing out. They are for the console,
- * and are not part of the API.
- * Without OIDC, `options.login` is absent, and users sign in only with tokens.
+ * and are not part of the API. Without OIDC, `options.login` is absent, and users sign in only with tokens.
  */
 export function sessionRouter(identify: Identify, options: AppOptions): Router {
   const { useCases: site, login: provider, isDemo, tls } = options;

@@ -88,8 +88,9 @@ function HypervisorSetup({ client, cidr }: { readonly client: Client; readonly c
       ) : (
         <>
           <p>
-            Run one of these as root. It prints what it would do; remove <code>--dry-run</code> to do it. For another
-            machine, use "Add hypervisor" under <a href={linkTo('hypervisors')}>Hypervisors</a>.
+            On the service's machine, run one of these as root. It prints what it would do; remove{' '}
+            <code>--dry-run</code> to do it. For another machine, use "Add hypervisor" under{' '}
+            <a href={linkTo('hypervisors')}>Hypervisors</a>.
           </p>
           <div class="setups">
             <div>
@@ -104,15 +105,14 @@ function HypervisorSetup({ client, cidr }: { readonly client: Client; readonly c
             <div>
               <h3>Proxmox VE</h3>
               <p class="hint">
-                {cidr === undefined ? (
-                  <>
-                    Serves every guest on a bridge. Add <code>--range FIRST-LAST</code> for them.
-                  </>
-                ) : (
-                  `Serves every guest on a bridge. Replace vmbr0 with your bridge in ${cidr}.`
-                )}
+                Serves every guest on a bridge.{' '}
+                {cidr === undefined
+                  ? 'Replace FIRST-LAST with free addresses.'
+                  : `Replace vmbr0 with your bridge in ${cidr}.`}
               </p>
-              <CopyableCommand text={setup('proxmox --all-guests --bridge vmbr0')} />
+              <CopyableCommand
+                text={setup(`proxmox --all-guests --bridge vmbr0${cidr === undefined ? ' --range FIRST-LAST' : ''}`)}
+              />
             </div>
           </div>
         </>

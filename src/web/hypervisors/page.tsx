@@ -3,6 +3,7 @@ import { sortedNetworksOf } from '../../api/host-networks.ts';
 import { describeSettings } from '../../api/host-settings.ts';
 import { MAX_HOSTS_WITHOUT_AGENT } from '../../api/limits.ts';
 import type { Client, Host } from '../../client/client.ts';
+import { shellWord } from '../../shell-quote.ts';
 import { Age } from '../age.tsx';
 import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
@@ -131,7 +132,7 @@ function Step({ host }: { readonly host: Host }) {
 }
 
 function HowToConnect() {
-  const setup = `ippool setup libvirt --server ${consoleUrlOf('')}`;
+  const setup = `ippool setup libvirt --server ${shellWord(consoleUrlOf(''))}`;
   return (
     <>
       No agent has reported yet. To connect another machine, an admin chooses Add hypervisor. If libvirt runs on the
