@@ -70,7 +70,7 @@ describe('the overview', () => {
 
   it('finds the VMs on misspelled hypervisors without a call for each', async (t) => {
     const { client, page } = await openNewSite(t, '#/access/roles');
-    const { id: served } = await client.networks.add({ cidr: '10.7.0.0/24' });
+    const { id: served } = await client.networks.add({ cidr: '10.7.0.0/24', unique_mac: true });
     await client.hosts.report('hv1', { bindings: [{ networks: [served] }] });
     for (const [network, host] of [
       [served, 'HV1'],
@@ -82,12 +82,25 @@ describe('the overview', () => {
     const { problem, visit } = overviewPage(page);
     await visit('#/');
     await problem('1 VM is assigned to HV1').getByText('ippool vm move --from HV1 --to hv1 --force').waitFor();
-    await problem('1 VM is assigned to other').getByText('Set up the agent there').waitFor();
+    await problem('1 VM is assigned to other').getByText('set up the agent').waitFor();
     assert.equal(await problem('hook').count(), 0);
     assert.deepEqual(
       calls.filter((call) => call.startsWith('/vms')),
       [],
     );
+  });
+
+  it('leads to leak suspects through the palette, and says why there are none', async (t) => {
+    const { page } = await openNewSite(t, '#/');
+    const { shows, toggleFilters } = allocationsPage(page);
+    await palette(page).search('leak');
+    await palette(page).option('Find leaked addresses').click();
+    await shows('No VM has been reported missing');
+    await toggleFilters();
+    const first = page.locator('.filters label').first();
+    assert.equal(await first.innerText(), 'Leak suspects');
+    await page.keyboard.press('Escape');
+    await first.waitFor({ state: 'hidden' });
   });
 
   it('warns of a replaced service that still answers', async (t) => {

@@ -25,13 +25,16 @@ import { Timeline } from './timeline.tsx';
 
 const FILTERS: readonly TableFilter[] = [
   { name: 'text', title: 'Search', example: 'Address, VM, MAC, name, or tag' },
-  ...NETWORK_FILTERS,
+  { name: 'missing', title: 'Leak suspects', on: 'true' },
+  { name: 'expires_within', title: 'Expires within 24 hours', on: '86400' },
   { name: 'tag', title: 'Tag', example: 'rack-7' },
   { name: 'vrf', title: 'VRF', example: 'default' },
-  { name: 'expires_within', title: 'Expires within 24 hours', on: '86400' },
-  { name: 'missing', title: 'Leak suspects', on: 'true' },
-  { name: 'every', title: 'All matches', on: 'true' },
+  ...NETWORK_FILTERS,
+  { name: 'every', title: `Search beyond ${MATCHES} matches`, on: 'true' },
 ];
+
+const NO_SUSPECTS =
+  'No VM has been reported missing. Agents report missing VMs by themselves. For other hosts, pass the list of their VMs to ippool reconcile.';
 
 const COLUMNS: readonly TableColumn<NetworkAllocation>[] = [
   {
@@ -91,6 +94,13 @@ const COLUMNS: readonly TableColumn<NetworkAllocation>[] = [
     look: 'wide',
   },
   { name: 'id', value: ({ id }) => id },
+  {
+    name: 'last_seen',
+    title: 'Last seen',
+    value: ({ last_seen }) => (last_seen?.expected ? last_seen.at : undefined),
+    cell: ({ last_seen }) => last_seen?.expected && <Age since={last_seen.at} suffix=" ago" />,
+    look: 'wide whole',
+  },
 ];
 
 /** The page that lists and searches allocations, with their VMs. */
@@ -134,6 +144,7 @@ export function AllocationsPage({ client, live, route, can }: PageProps) {
         concerns={({ type }) => type.startsWith('ip_')}
         path={text.length < 2 ? '/api/v1/allocations' : `/api/v1/search?${new URLSearchParams({ q: text }).toString()}`}
         {...(parseAddress(text) && route.query.size === 1 && { noMatch: `Nobody has ${text} now.` })}
+        {...(route.query.has('missing') && route.query.size === 1 && { noMatch: NO_SUSPECTS })}
         empty={
           <>
             No VM has an address yet.{' '}

@@ -66,6 +66,7 @@ export function FindingsTab({ client, route }: PageProps) {
       <p role="status">
         {found.join(', ')} in {counted(networks, 'network')} and {counted(allocations, 'allocation')}.
       </p>
+      <p class="hint">These checks examine the records. For what affects VMs right now, see the overview.</p>
       <ActiveFilters filters={FILTERS} query={route.query} />
       {byRule(findings ?? []).map((group, index) => (
         <RuleGroup

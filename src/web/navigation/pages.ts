@@ -67,6 +67,12 @@ export const PAGES: readonly ConsolePage[] = GROUPS.flatMap(({ pages }) => pages
 /** The actions that the command palette offers in addition to the pages. */
 const ACTIONS = [
   ['Which network fills up first', 'forecast of when it is full', linkTo(''), 'read'],
+  [
+    'Find leaked addresses',
+    'unused or stale: leak suspects',
+    linkTo('allocations', undefined, { missing: 'true' }),
+    'read',
+  ],
   ['Add a network', 'or a container', linkTo('networks', undefined, { add: '1' }), 'operate'],
   ['Add a VM', 'with its hypervisor and MAC', linkTo('vms', undefined, { add: '1' }), 'allocate'],
   ['Restore a VM', 'that was deleted', linkTo('vms', undefined, { restore: '1' }), 'allocate'],

@@ -88,7 +88,7 @@ function rowOf(item: Attention, selection: FacetSelection): ProblemRow | undefin
     vms_on_unknown_host: {
       problem: `${counted(count, 'VM is', 'VMs are')} assigned to ${subject}, but no agent has registered under that name`,
       ...(meant === undefined
-        ? { advice: 'Set up the agent there, or move each VM to the right hypervisor.' }
+        ? { advice: 'A VM gets no address there. Move it to the right hypervisor, or set up the agent.' }
         : { advice: `If you meant ${meant}, run`, command }),
       link: ['View VMs', linkTo('vms', undefined, { host: subject })],
     },
@@ -105,7 +105,7 @@ function rowOf(item: Attention, selection: FacetSelection): ProblemRow | undefin
     },
     vms_missing: {
       problem: `${counted(count, 'address', 'addresses')} may have leaked`,
-      advice: 'Their VMs no longer seem to exist. Release the addresses of those that are really gone.',
+      advice: 'Check that each missing VM is really gone, and then release its addresses.',
       link: ['View leak suspects', linkTo('allocations', undefined, { missing: 'true', vrf, account })],
       canWait: true,
     },

@@ -26,7 +26,7 @@ export function FilterBar({ filters, query }: FilterProps) {
     <>
       {search && <SearchField filter={search} query={query} />}
       {more.length > 0 && (
-        <details class="filters">
+        <details class="filters" onKeyDown={closeOnEscape}>
           <summary class="button">{count === 0 ? 'Filters' : `Filters (${count})`}</summary>
           <div>
             {more.map((filter) => (
@@ -37,6 +37,12 @@ export function FilterBar({ filters, query }: FilterProps) {
       )}
     </>
   );
+}
+
+function closeOnEscape(event: KeyboardEvent & { readonly currentTarget: HTMLDetailsElement }): void {
+  if (event.key !== 'Escape') return;
+  event.currentTarget.querySelector('summary')?.focus(); // the field that has the focus is about to be hidden
+  event.currentTarget.open = false;
 }
 
 /** A search field that updates the URL when the user pauses typing. */
