@@ -51,9 +51,11 @@ export async function waitForOwnHost(env: NodeJS.ProcessEnv, programs: Programs)
   const agent = readAgent();
   if (!agent || !(await readAgentStatus(agent.socket))?.agent.is_connected) return [];
   const { client } = await Admin.connect(new ServiceSettings(programs), env);
-  for (const end = Date.now() + OWN_HOST_WAIT_MS; Date.now() < end; await sleep(POLL_MS)) {
+  const end = Date.now() + OWN_HOST_WAIT_MS;
+  while (Date.now() < end) {
     const hosts = await client.hosts.list();
     if (!hosts.some(({ name, restored_at }) => name === agent.host && restored_at !== null)) return [];
+    await sleep(POLL_MS);
   }
   return [
     `The agent on this machine has not registered all its VMs yet. See: ippool host show ${shellWord(agent.host)}`,
