@@ -43,6 +43,7 @@ export class Observed implements ObservedState {
   readonly #unexpected = new Set<AgentSighting>();
   /** The addresses that are not stale, of all providers and VRFs. */
   readonly #byIp = new SetMap<string, Sighting>();
+  readonly #additions = new WeakMap<KnownListing, number>();
   #addresses = 0;
   #version = 0;
 
@@ -53,6 +54,11 @@ export class Observed implements ObservedState {
   /** The providers by name. */
   get sources(): ReadonlyMap<string, ProviderSource> {
     return this.#sources;
+  }
+
+  /** Counts the IDs that this process has added to a listing, so that a reader can tell whether its sorted copy of them is complete. */
+  additionsTo(listing: KnownListing): number {
+    return this.#additions.get(listing) ?? 0;
   }
 
   get hasAddresses(): boolean {
@@ -166,7 +172,7 @@ export class Observed implements ObservedState {
   #put(listing: KnownListing, sighting: Sighting): void {
     const known = listing.sightings.get(sighting.resource.id);
     if (known) this.#index('delete', known);
-    else listing.additions++;
+    else this.#additions.set(listing, this.additionsTo(listing) + 1);
     listing.sightings.set(sighting.resource.id, sighting);
     this.#keysOf(sighting).set(sighting.key, sighting);
     this.#index('add', sighting);
@@ -194,8 +200,7 @@ export class Observed implements ObservedState {
 function listingOf({ listings }: ProviderSource, { account, region, kind }: ListingId): KnownListing {
   const key = listingKey({ account, region, kind });
   let listing = listings.get(key);
-  if (!listing)
-    listings.set(key, (listing = { account, region, kind, sightings: new Map(), additions: 0, completed: undefined }));
+  if (!listing) listings.set(key, (listing = { account, region, kind, sightings: new Map(), completed: undefined }));
   return listing;
 }
 

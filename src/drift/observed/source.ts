@@ -14,8 +14,6 @@ export interface Sighting extends Observation {
 export interface KnownListing extends ListingId {
   /** The observations by resource ID. */
   readonly sightings: Map<string, Sighting>;
-  /** Counts the IDs that were ever added, so that a reader can tell whether its sorted copy of them is complete. */
-  additions: number;
   /** The number and start time of the last sync that read this listing completely, or undefined if none has. */
   completed: { readonly sync: number; readonly listed_at: number } | undefined;
 }

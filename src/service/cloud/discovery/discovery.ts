@@ -175,7 +175,8 @@ export class Discovery {
 
   /** Returns a listing's IDs in order, possibly with some of forgotten resources. They are kept, so that the next page need not sort. */
   async #idsOf(listing: KnownListing, slicer: TimeSlicer): Promise<readonly string[]> {
-    const { additions, sightings } = listing;
+    const { sightings } = listing;
+    const additions = this.#options.observed.additionsTo(listing);
     const kept = this.#sortedIds.get(listing);
     if (kept?.additions === additions) return kept.ids;
     const sorted = await slicer.sort([...sightings.values()], (a, b) => (a.resource.id < b.resource.id ? -1 : 1));
