@@ -76,16 +76,16 @@ export function attentionOf({ health, summary, hosts, stranded }: SiteState): At
 }
 
 function strandedAttention({ name, isDead, vms }: StrandedHost, hosts: readonly Host[]): Attention {
-  const move = `ippool vm move --from ${shellWord(name)} --to`;
+  const moveTo = (host: string) => `ippool vm move --from ${shellWord(name)} --to ${shellWord(host)}`;
   const about = { count: vms, subjects: [name] };
   if (isDead) {
     const problem = `VMs are left on the dead host ${name}`;
-    return { kind: 'vms_on_dead_host', problem, command: `${move} HOST`, ...about };
+    return { kind: 'vms_on_dead_host', problem, command: moveTo('HOST'), ...about };
   }
   const living = hosts.filter(({ status }) => status !== 'dead').map((host) => host.name);
   const meant = hostMeantBy(name, living);
   const command =
-    meant === undefined ? `ippool vm list --host ${shellWord(name)}` : `${move} ${shellWord(meant)} --force`;
+    meant === undefined ? `ippool vm list --host ${shellWord(name)}` : `${moveTo(meant)} --force`;
   const problem = `VMs are assigned to the host ${name}, but no agent has registered under that name`;
   return { kind: 'vms_on_unknown_host', problem, command, meant, ...about };
 }
