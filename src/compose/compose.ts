@@ -134,15 +134,14 @@ async function startService(
     throw error;
   }
   await run(server.url);
+  await room?.open();
+  // This comes last, because until the start has returned, a signal ends the process at once.
   logReady(config, log, server.url, pool, defaultNetwork);
-  // Do not wait for this here: the server has said that it is ready, so a signal must now stop it in an orderly way.
-  const opened = room?.open();
   return {
     url: server.url,
     stop: async () => {
       notify(config.notifySocket, log, 'STOPPING=1');
       log.info('stopping: finishing the current requests');
-      await opened;
       drain();
       await Promise.all([server.close(), scrapes?.close()]);
       await close();
