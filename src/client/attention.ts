@@ -84,8 +84,7 @@ function strandedAttention({ name, isDead, vms }: StrandedHost, hosts: readonly 
   }
   const living = hosts.filter(({ status }) => status !== 'dead').map((host) => host.name);
   const meant = hostMeantBy(name, living);
-  const command =
-    meant === undefined ? `ippool vm list --host ${shellWord(name)}` : `${moveTo(meant)} --force`;
+  const command = meant === undefined ? `ippool vm list --host ${shellWord(name)}` : `${moveTo(meant)} --force`;
   const problem = `VMs are assigned to the host ${name}, but no agent has registered under that name`;
   return { kind: 'vms_on_unknown_host', problem, command, meant, ...about };
 }
