@@ -30,7 +30,7 @@ const FILTERS: readonly TableFilter[] = [
   { name: 'tag', title: 'Tag', example: 'rack-7' },
   { name: 'vrf', title: 'VRF', example: 'default' },
   ...NETWORK_FILTERS,
-  { name: 'every', title: `Search beyond ${MATCHES} matches`, on: 'true' },
+  { name: 'every', title: `Show more than ${MATCHES} matches`, on: 'true' },
 ];
 
 const NO_SUSPECTS =
