@@ -13,6 +13,11 @@ import type { Core } from '../core/core.ts';
 
 /** The maximum number of attempts to commit a slice of requests together. After that, the requests are handled one by one. */
 const ATTEMPTS = 8;
+/**
+ * The maximum size of a slice whose requests cannot share a commit, as in a cluster. Their time limits run side by side, so on a busy node,
+ * the requests of a large slice would time out while they wait for each other.
+ */
+const MAX_SEPARATE = 50;
 
 export interface BulkOptions {
   readonly allocations: Allocations;
@@ -35,8 +40,8 @@ export class Bulk {
     this.#core = core;
     this.#forwarding = forwarding;
     this.#allocations = allocations;
-    this.#batch = batch;
     this.#isTogether = atOnce >= batch;
+    this.#batch = this.#isTogether ? batch : Math.min(batch, MAX_SEPARATE);
   }
 
   /**

@@ -28,6 +28,15 @@ describe('bulk.allocate', () => {
     assert.equal(failed, 501);
   });
 
+  it('starts only a few requests at a time if they cannot share a commit, so that none times out behind the others', async () => {
+    const { bulk, store, durable } = await startService('10.0.0.0/16', { atOnce: 250 });
+    const requests = Array.from({ length: 600 }, (_, i) => requestOf(`vm-${i}`));
+    const first = bulk.allocate(SCOPE, requests).next();
+    await settled();
+    assert.equal(store.commits.length, 50);
+    assert.equal((await durable(first)).value.length, 50);
+  });
+
   it('does not wait until all of its owners are idle at the same time', async () => {
     const { allocate, bulk, hold, store } = await startService();
     for (const vm of ['a', 'b']) await hold(vm);
