@@ -134,24 +134,17 @@ const SEEN_AGO: OutputColumn<NetworkAllocation> = {
   exact: ({ last_seen }) => last_seen?.at ?? '0',
 };
 
-/**
- * Adds the short table that `list` shows in a terminal. The columns of `--seen` stay in it, because the user has asked for them.
- *
- * @param areMissing whether the list has only the allocations of missing VMs, which an allocation itself does not show
- */
-export function withShortTable(
-  listed: ListLayout<NetworkAllocation>,
-  areMissing = false,
-): ListLayout<NetworkAllocation> {
+/** Adds the short table that `list` shows in a terminal. The columns of `--seen` stay in it, because the user has asked for them. */
+export function withShortTable(listed: ListLayout<NetworkAllocation>): ListLayout<NetworkAllocation> {
   const short = shortColumnsOf<NetworkAllocation>({
     name: ({ hostname, vm_id, description }) => hostname || (vm_id ?? description),
     addresses: (allocation) => [formatSpan(allocation)],
     vrfs: ({ vrf }) => [vrf],
     host: ({ host }) => host,
-    state: ({ status, last_seen, migrating_to }) => {
+    state: ({ status, last_seen, missing_since, migrating_to }) => {
       if (status !== 'allocated') return status;
       if (last_seen?.conflict_with !== undefined) return 'conflict';
-      if (areMissing) return 'missing';
+      if (missing_since !== undefined) return 'missing';
       return migrating_to === undefined ? status : 'migrating';
     },
     since: ({ allocated_at }) => allocated_at,

@@ -93,7 +93,7 @@ describe('list and vm list in a terminal', () => {
     const { client, table, allocate } = await setUp(t);
     await allocate({ vm_id: 'gone' });
     await client.reconcile({ live: [], dry_run: true, force: true });
-    for (const command of ['list --missing', 'vm list'])
+    for (const command of ['list --missing', ...COMMANDS])
       assert.deepEqual((await table(command))[1], ['gone', '10.50.0.2', 'missing', 'AGE']);
   });
 

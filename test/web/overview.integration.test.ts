@@ -143,6 +143,8 @@ describe('the overview', () => {
       await page.getByRole('cell', { name: vm, exact: true }).waitFor();
       await list.activeFilter('Account: onprem:leaky').waitFor();
       assert.equal(await list.rows.count(), 1);
+      await list.rows.getByRole('link', { name: /^10\.140\.0\.\d$/ }).click();
+      await page.getByText(vm === 'gone' ? /^May have leaked/ : 'In use').waitFor();
     }
   });
 

@@ -227,6 +227,12 @@ export const NetworkAllocation = Type.Object({
   ),
   released_at: Type.Union([Time, Type.Null()]),
   last_seen: Type.Optional(LastSeen),
+  missing_since: Type.Optional(
+    Type.String({
+      format: 'date-time',
+      description: 'when the VM was reported missing, if the address may have leaked',
+    }),
+  ),
 });
 export type NetworkAllocation = Static<typeof NetworkAllocation>;
 export const NetworkAllocationList = Type.Array(NetworkAllocation);

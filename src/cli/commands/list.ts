@@ -56,7 +56,7 @@ export const list: Command = {
       vm_id: await vmFilterOf(context),
     };
     const showsSeen = input.on('seen') || ['seen', 'last_seen', 'seen_mac'].includes(input.text('sort') ?? '');
-    const listed = withShortTable(showsSeen ? SEEN_ALLOCATIONS : ALLOCATIONS, input.on('missing'));
+    const listed = withShortTable(showsSeen ? SEEN_ALLOCATIONS : ALLOCATIONS);
     await out.list((await client()).allocations.list(filter), listed);
     return 0;
   },

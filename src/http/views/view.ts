@@ -107,6 +107,7 @@ export class Views {
       host,
       migrating_to,
       floating,
+      missing_since,
       meta,
     } = attributes;
     const ip = network.ipAt(offset);
@@ -144,6 +145,7 @@ export class Views {
       limited_ttl: located.limitedTtl,
       released_at: null,
       last_seen: this.lastSeen(network, offset),
+      missing_since: missing_since === undefined ? undefined : this.#times.format(missing_since),
     };
   };
 

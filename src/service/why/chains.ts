@@ -20,6 +20,7 @@ import {
   okLink,
   unknownLink,
 } from './finding.ts';
+import { leakLinks } from './leak.ts';
 import { nameLink } from './name.ts';
 import { withNamesake } from './namesakes.ts';
 import { withOtherAddress } from './other-address.ts';
@@ -82,7 +83,7 @@ export class Chains {
       return { vmId: vm.id, links: linksOf([{ allocation }, ...filtered]), refusal: latest };
     }
     const subjects = subjectsOf(scope, vm, now);
-    const all = [...(await this.#followAll(subjects)), ...filtered];
+    const all = [...(await this.#followAll(subjects)), ...filtered, ...leakLinks(subjects.slice(0, MAX_ADDRESSES))];
     if (subjects[0] && all[0]) all[0] = await withNamesake(this.#options.vmDirectory, subjects[0], all[0]);
     if (configuration) all.push({ allocation: configuration });
     const isRunning = all.some(({ start }) => start?.status === 'ok');

@@ -60,12 +60,22 @@ export function AllocationPage({ client, live, id, can }: PageProps & { readonly
   );
 }
 
+function State({ missingSince }: { readonly missingSince: string | undefined }) {
+  if (missingSince === undefined) return <small class="pill allocated">In use</small>;
+  return (
+    <>
+      <small class="pill warn">May have leaked</small> Its VM was reported missing{' '}
+      <Age since={missingSince} suffix=" ago" />
+    </>
+  );
+}
+
 function Facts({ allocation }: { readonly allocation: NetworkAllocation }) {
   const { network, network_id, vrf, pool, vm_id, nic, hostname, mac, description, tags, labels } = allocation;
   const { role, purpose, environment, host, migrating_to, allocated_at, expires_at, released_at, gateway } = allocation;
   const { last_seen: seen } = allocation;
   const facts: readonly Fact[] = [
-    ['State', allocation.status === 'allocated' && <small class="pill allocated">In use</small>],
+    ['State', allocation.status === 'allocated' && <State missingSince={allocation.missing_since} />],
     ['VM', vm_id !== null && <VmLink id={vm_id} hostname={hostname} />],
     ['NIC', nic],
     ['Host name', hostname],

@@ -39,6 +39,27 @@ describe('the chain of a VM', () => {
     assert.deepEqual(await statuses('static'), { allocation: 'ok', dnsmasq: 'skipped', seen: 'unknown' });
   });
 
+  it('points out an address that may have leaked, until its VM is reported again', async (t) => {
+    const { admin, app } = await startVm(t);
+    await admin.networks.add({ name: 'storage', cidr: '10.8.0.0/24', vrf: 'red' });
+    const { id } = await admin.allocations.create({ network: 'storage', vm_id: 'gone' });
+    const findings = async () => (await admin.vms.why('gone')).links.filter(({ link }) => link === 'allocation');
+    await admin.reconcile({ network: 'storage', live: ['other'], force: true });
+    app.pass(180_000);
+    assert.deepEqual((await findings())[1], {
+      link: 'allocation',
+      status: 'unknown',
+      text: '10.8.0.1 may have leaked: its VM was reported missing 3 min ago',
+      remedy: 'If the VM is gone for good, run ippool release 10.8.0.1 --vrf red',
+    });
+    assert.equal((await admin.vms.why('gone')).broken, null);
+    assert.match((await admin.allocations.get(id)).missing_since, /^\d{4}-.*Z$/);
+
+    await admin.reconcile({ network: 'storage', live: ['gone'] });
+    assert.equal((await findings()).length, 1);
+    assert.equal((await admin.allocations.get(id)).missing_since, undefined);
+  });
+
   for (const cidr of ['fd00::/56', '192.0.2.7/32'])
     it(`expects no lease in ${cidr}, which dnsmasq cannot serve`, async (t) => {
       const { admin, register, statuses } = await startVm(t);
