@@ -1,8 +1,8 @@
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { type AgentSettings, type Binding, DEFAULT_SETTINGS_FILE, serversOf } from '../../agent/settings.ts';
 import { type AgentSocketStatus, isOtherRelease, readAgentStatus } from './agent-status.ts';
 import { changedAt, jsonText, readTextIfExists, writeSteps } from './files.ts';
+import { poll } from './poll.ts';
 import type { Programs } from './programs.ts';
 import { AGENT_UNIT } from './shipped.ts';
 import type { SetupStep } from './steps.ts';
@@ -10,7 +10,6 @@ import { hasSystemd, SystemdUnit } from './systemd.ts';
 import { requireRunnable } from './unit-program.ts';
 
 const WAIT_MS = 60_000;
-const POLL_MS = 200;
 
 export function agentUnit(programs: Programs): SystemdUnit {
   return new SystemdUnit('ippool-agent.service', AGENT_UNIT, programs);
@@ -92,12 +91,9 @@ async function waitFor(
   { socket }: AgentSettings,
   problemIn: (status: AgentSocketStatus['agent']) => string | undefined,
 ): Promise<void> {
-  const end = Date.now() + WAIT_MS;
-  for (;;) {
+  const problem = await poll(WAIT_MS, async () => {
     const status = await readAgentStatus(socket);
-    const problem = status ? problemIn(status.agent) : `Nothing answers at ${socket}`;
-    if (problem === undefined) return;
-    if (Date.now() > end) throw new Error(problem);
-    await sleep(POLL_MS);
-  }
+    return status ? problemIn(status.agent) : `Nothing answers at ${socket}`;
+  });
+  if (problem !== undefined) throw new Error(problem);
 }

@@ -1,11 +1,11 @@
 // Tells the operator what to do about the other hosts after a recovery.
 import { BlockList, isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { reconnectCommand } from '../../../../api/reconnect-words.ts';
 import { machineAddresses } from '../../../../config/machine-names.ts';
 import { shellWord } from '../../../../shell-quote.ts';
 import { readAgentStatus } from '../../agent-status.ts';
+import { poll } from '../../poll.ts';
 import type { Programs } from '../../programs.ts';
 import { Admin } from '../admin.ts';
 import { serviceUrlOf, urlHostnameOf } from '../endpoint.ts';
@@ -17,7 +17,6 @@ import type { RecoveryPlan } from './plan.ts';
 /** The maximum number of hosts that each get their own `ippool host declare-dead` line. For more hosts, one line has a placeholder. */
 const MAX_NAMED = 3;
 const OWN_HOST_WAIT_MS = 60_000;
-const POLL_MS = 500;
 
 /**
  * Returns a URL for this service with an IP address in the same subnet as the other hosts, because DNS may be down too. It returns
@@ -51,12 +50,10 @@ export async function waitForOwnHost(env: NodeJS.ProcessEnv, programs: Programs)
   const agent = readAgent();
   if (!agent || !(await readAgentStatus(agent.socket))?.agent.is_connected) return [];
   const { client } = await Admin.connect(new ServiceSettings(programs), env);
-  const end = Date.now() + OWN_HOST_WAIT_MS;
-  while (Date.now() < end) {
-    const hosts = await client.hosts.list();
-    if (!hosts.some(({ name, restored_at }) => name === agent.host && restored_at !== null)) return [];
-    await sleep(POLL_MS);
-  }
+  const awaited = await poll(OWN_HOST_WAIT_MS, async () =>
+    (await client.hosts.list()).find(({ name, restored_at }) => name === agent.host && restored_at !== null),
+  );
+  if (!awaited) return [];
   return [
     `The agent on this machine has not registered all its VMs yet. See: ippool host show ${shellWord(agent.host)}`,
   ];
