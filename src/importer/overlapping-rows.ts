@@ -1,3 +1,4 @@
+import { bisect } from '../collections/bisect.ts';
 import { isObject } from '../input/json.ts';
 import { BITS, parseAddress } from '../net/address.ts';
 import { parseRange, type Range } from '../net/range.ts';
@@ -57,15 +58,9 @@ function merge(ranges: readonly Range[]): Span[] {
   return spans;
 }
 
-/** The span in which a range starts. @param spans sorted */
+/** Returns the span in which a range starts. The spans must be sorted. */
 function spanAt(spans: readonly Span[], range: Range): Span | undefined {
-  let [low, high] = [0, spans.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (compareStarts(spans[middle] as Span, range) <= 0) low = middle + 1;
-    else high = middle;
-  }
-  const span = spans[low - 1];
+  const span = spans[bisect(spans, (each) => compareStarts(each, range) > 0) - 1];
   return span?.family === range.family && range.first <= span.last ? span : undefined;
 }
 

@@ -1,3 +1,4 @@
+import { bisect } from '../../collections/bisect.ts';
 import type { Span } from '../../collections/span.ts';
 import { factMaskOf, type RecordCursor } from '../../pool/table/record-cursor.ts';
 import type { Network } from '../../pool/network/network.ts';
@@ -88,13 +89,7 @@ class Survey {
   /** Marks the part that contains `offset` as changed. Call it when an allocation that begins there is added, replaced, or removed. */
   noteChange(offset: bigint): void {
     const entries = this.#entries;
-    let [low, high] = [0, entries.length - 1];
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((entries[middle] as Entry).last < offset) low = middle + 1;
-      else high = middle;
-    }
-    const entry = entries[low];
+    const entry = entries[bisect(entries, ({ last }) => last >= offset)] ?? entries.at(-1);
     if (entry) entry.hasChanged = true;
   }
 
