@@ -91,6 +91,7 @@ export class Agent {
   readonly vms: KnownVms;
   readonly records: Records;
   readonly book: AddressBook;
+  readonly ownership: Ownership;
   readonly reporter: Reporter;
   readonly reconciler: ServiceReconciler;
   readonly guests: GuestReporter;
@@ -148,6 +149,7 @@ export class Agent {
     this.vms = new KnownVms(all);
     this.records = records;
     this.book = book;
+    this.ownership = parts.ownership;
     this.reporter = reporter;
     this.reconciler = reconciler;
     this.guests = guests;

@@ -21,7 +21,7 @@ export interface LocalVmFacts {
 }
 
 /** @param text the ID, name, VMID, address, or MAC of a VM */
-export function findLocalVms({ records, book, guests, settings }: Agent, text: string): LocalVmFacts[] {
+export function findLocalVms({ records, book, guests, settings, ownership }: Agent, text: string): LocalVmFacts[] {
   const wanted = new Set([text, text.toLowerCase(), nearestHostName(text)].filter((each) => each !== undefined));
   const isNamed = (...names: readonly (string | null | undefined)[]) => names.some((name) => name && wanted.has(name));
   const leased = new Set(book.segments.flatMap((segment) => segment.expiries().map(([key]) => key)));
@@ -42,7 +42,7 @@ export function findLocalVms({ records, book, guests, settings }: Agent, text: s
         is_leased: leased.has(addressKeyOf(entry)),
         problem: book.segments.find((segment) => segment.includes(entry))?.dnsmasqProblems[0] ?? null,
       })),
-      starts_without_service: startsFromCache(record, settings.host),
+      starts_without_service: !ownership.isForeign && startsFromCache(record, settings.host),
       refusal: record.state === 'running' ? null : (refusal?.text ?? null),
     };
   });

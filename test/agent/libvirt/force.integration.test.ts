@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { promisify } from 'node:util';
 import { serveSocket } from '../../../src/agent/hooks/socket.ts';
+import { findLocalVms } from '../../../src/agent/vm-facts.ts';
 import { auditText } from '../../../src/api/audit-text.ts';
 import { awaitHosts, startLan } from '../service.ts';
 import { eventually, Hypervisor } from '../site.ts';
@@ -390,7 +391,9 @@ describe('a host whose only network card was replaced', () => {
     const hv = withCard('b', before);
     await hv.cutOff();
     await assert.rejects(hv.boot(1), { code: 'store_unavailable' });
+    assert.equal(findLocalVms(hv.agent, 'vm1')[0].starts_without_service, false);
     await hv.agent.gate.acceptHardware();
+    assert.equal(findLocalVms(hv.agent, 'vm1')[0].starts_without_service, true);
     assert.deepEqual([await hv.boot(1), await hv.boot(2)], ips);
 
     const clone = withCard('c', hv);
