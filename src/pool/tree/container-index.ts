@@ -58,9 +58,12 @@ export class ContainerIndex {
     const { id, vrf, cidr } = container;
     this.#byId.delete(id);
     this.#names.delete(container);
-    const row = this.#rows.get(vrf)?.[cidr.family];
-    row?.order.delete(container);
-    if (row) row.lengths[cidr.prefixLength] = (row.lengths[cidr.prefixLength] ?? 1) - 1;
+    const rows = this.#rows.get(vrf);
+    if (!rows) return;
+    const { order, lengths } = rows[cidr.family];
+    order.delete(container);
+    lengths[cidr.prefixLength] = (lengths[cidr.prefixLength] ?? 1) - 1;
+    if (rows[4].order.size + rows[6].order.size === 0) this.#rows.delete(vrf);
   }
 
   /** Runs `change`, which may change the container's name, and updates the name index. */

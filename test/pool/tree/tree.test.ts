@@ -51,6 +51,20 @@ it(`finds what lies in what as a list does, seed ${SEED}`, () => {
   );
 });
 
+it('lists a VRF until its last container is removed', () => {
+  const pool = new AddressSpace();
+  const apply = (events) => events.forEach((event) => pool.apply(event));
+  for (const family of [4, 6]) {
+    const cidr = { family, base: FIRST[family], prefixLength: 16 };
+    apply(decideAddContainer(pool, `c${family}`, { cidr, vrf: 'blue' }, ORIGIN));
+  }
+  for (const container of [...pool.tree.containers]) {
+    assert.deepEqual(pool.tree.vrfs, ['blue']);
+    apply(decideRemoveContainer(container, ORIGIN));
+  }
+  assert.deepEqual(pool.tree.vrfs, []);
+});
+
 function change(pool: AddressSpace, random: Random, step: number): PoolEvent[] {
   const family = random.pick([4, 6] as const);
   const length = random.below(5);
