@@ -5,6 +5,7 @@ import type { RequestedAllocation } from '../../service/allocations/allocations.
 import type { ImportedAllocation } from '../../service/transfer/imports.ts';
 import { changeMetadata, type MetadataChange } from '../../service/networks/networks.ts';
 import { macField, timeField } from '../../api/fields.ts';
+import { BULK_LIMIT } from '../../api/limits.ts';
 import type { AllocationRow } from '../../api/schemas/imports.ts';
 import { HOUR_SECONDS } from '../../time-units.ts';
 import { tagsAndLabels } from './own-names.ts';
@@ -67,8 +68,8 @@ export function allocationRequestsOf(body: AllocationRequest, key: string | unde
       field: 'contiguous',
     });
   }
-  if (count * networks.length > 10_000) {
-    const text = 'count is invalid: a list can have at most 10000 addresses across all networks';
+  if (count * networks.length > BULK_LIMIT) {
+    const text = `count is invalid: a list can have at most ${BULK_LIMIT} addresses across all networks`;
     throw new PoolError('invalid_request', text, { field: 'count' });
   }
   return networks.flatMap((network) => {
