@@ -56,8 +56,8 @@ export class Policies implements DecisionChecks {
   }
 
   /**
-   * Passes a decision through the checks. The order matters: each step sees the events that earlier steps have added. For example, a
-   * release that is mirrored to the other network of a renumbering gets its hold too.
+   * Passes a decision through the checks, unless it has no events. The order matters: each step sees the events that earlier steps have
+   * added. For example, a release that is mirrored to the other network of a renumbering gets its hold too.
    */
   run<T>(scope: Scope, decided: Decision<T>, origin: Origin): Decision<T> {
     if (!hasEvents(decided)) return decided;

@@ -52,7 +52,7 @@ export class VmAddresses {
   }
 
   /**
-   * Releases all allocations of a VM, or none.
+   * Releases all {@link releasable} allocations of a VM, or none.
    *
    * @throws PoolError `allocation_not_found`, `address_mismatch`, `host_mismatch`, `lifetime_mismatch`, `ambiguous_vrf`, `storage_full`,
    *   `store_unavailable`

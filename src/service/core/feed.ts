@@ -284,8 +284,8 @@ class Cursor implements FeedSubscription {
   }
 
   async #receive(delivered: Delivered): Promise<void> {
-    // Before a large commit, each listener waits for a time slice of its own, because there may be hundreds of listeners, such as one for
-    // each event stream.
+    // Before it receives a large commit, each listener waits for a time slice of its own, because there may be hundreds of listeners, such
+    // as one for each event stream.
     if (delivered.events.length > THRESHOLDS.largeCommit) await nextSlice();
     if (!this.#isOpen) return;
     try {

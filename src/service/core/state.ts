@@ -10,7 +10,10 @@ import type { Visibility } from './visibility.ts';
 import type { Quotas } from './quotas.ts';
 import type { Realms } from './realms.ts';
 
-/** The state and the services that do not commit. The checks of policies.ts take only these, because they run inside a transaction. */
+/**
+ * The state and the services that do not commit. The checks of policies.ts take these instead of the `Core`, because they run inside a
+ * transaction.
+ */
 export interface CoreState {
   readonly pool: AddressSpace;
   readonly tokens: TokenTable;

@@ -307,7 +307,11 @@ export class Visibility {
     return onlyNetwork(this.containing(scope, ip, vrf), ip);
   }
 
-  /** The allocation with an id; undefined when it has ended or never existed. @throws PoolError `forbidden`; see {@link hidesOwner} */
+  /**
+   * Returns the allocation with an ID, or undefined if it does not exist or the scope may not see it.
+   *
+   * @throws PoolError `forbidden`; see {@link hidesOwner}
+   */
   findAllocation(scope: Scope, id: string): LocatedAllocation | undefined {
     const found = findById(this.#pool, id);
     if (!found || !this.canSee(scope, found.network)) return undefined;

@@ -8,7 +8,7 @@ export function describeVm({ vm_id, attributes: { hostname, host } }: Allocation
   return `VM ${isUuid(vm_id) ? (hostname ?? vm_id) : vm_id}${host === undefined ? '' : ` on ${host}`}`;
 }
 
-/** Describes the VM that has a MAC in a network. Undefined if there is none, or more than one. */
+/** Describes the VM that has a MAC in a network, ignoring floating addresses. Undefined if there is none, or more than one. */
 export function vmWithMac(network: Network, mac: string): string | undefined {
   const [first, ...others] = network.byMac(mac).filter(({ vm_id, attributes }) => vm_id !== '' && !attributes.floating);
   return first && others.every(({ vm_id }) => vm_id === first.vm_id) ? describeVm(first) : undefined;

@@ -3,8 +3,8 @@
  * for allocations that have ended, and for tenures. A `Tenure` (tenure.ts) is the period during which an owner had an address, and
  * tenure-walk.ts builds tenures from events.
  *
- * `Events` (events.ts) lists the same events oldest first, and streams new ones from the feed. webhooks.ts manages webhooks and records how
- * far their deliveries have come.
+ * `Events` (events.ts) lists the same events oldest first, and streams new ones from the feed. webhooks.ts manages webhooks and records the
+ * progress of their deliveries.
  */
 
 import { formatAddress, parseAddress } from '../../net/address.ts';

@@ -72,7 +72,7 @@ export function guestConflictAt(hosts: HostTable, network: Network, offset: bigi
 /** All nodes of a Proxmox cluster report the same static addresses, so only the node with the newest report counts. */
 function reportersOf(hosts: HostTable, { id, origin }: Network, offset: bigint): string[] {
   const names = hosts.namesConfiguring(id, origin + offset);
-  if (names.length === 0) return names; // Ranking visits all hosts of the network again after each report.
+  if (names.length === 0) return names; // Skip the ranking, which visits all hosts of the network again after each report.
   const ranks = hosts.latestReporters(id);
   return names.filter((name) => ranks.has(name)).sort((a, b) => (ranks.get(a) ?? 0) - (ranks.get(b) ?? 0));
 }

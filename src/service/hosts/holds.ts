@@ -16,8 +16,8 @@ export interface LastStart {
 }
 
 /**
- * Returns why a host keeps a hold, according to its last report. Undefined if the hold has changed since that report, because each change
- * gives it a new ID.
+ * Returns why a host keeps a hold, according to its last report. Undefined if that report does not list the hold. A hold that has changed
+ * since the report is not listed, because each change gives it a new ID.
  */
 export function keptBy(hosts: HostTable, host: string, { id }: HeldAddress): StoredKeptHold['by'] | undefined {
   return hosts.all.get(host)?.report.kept?.find((each) => each.id === id)?.by;

@@ -73,7 +73,12 @@ export class HostVms {
     return hasKeptAllAddresses(this.#options.history, scope, this.#local(scope, agent), vm);
   }
 
-  /** Gives the NICs of a VM their addresses, and releases nothing. @throws PoolError as {@link declarationFor} and `VmChanges.add` */
+  /**
+   * Gives the NICs of a VM their addresses. It releases an address only if a static address in the configuration of a starting guest
+   * replaces it; see local-declaration.ts.
+   *
+   * @throws PoolError as {@link declarationFor} and `VmChanges.add`
+   */
   declare(scope: Scope, agent: CallingAgent, request: LocalRequest): Promise<VmOnHost> {
     const options = this.#options;
     const domainNow = () => domainOf(options, scope, this.#local(scope, agent), request);
@@ -122,7 +127,7 @@ export class HostVms {
    * arrives after the VM has started again from the agent's cache. A request without an epoch creates no holds for this host: its sender
    * guarantees that the host has stopped serving the addresses.
    *
-   * @throws PoolError `stale_request`; `host_mismatch` for a NIC during a migration, and on its target
+   * @throws PoolError `stale_request`; `host_mismatch` if the VM is migrating, and the request names a NIC or comes from the target host
    */
   release(scope: Scope, agent: CallingAgent, release: LocalRelease): Promise<VmOnHost> {
     const assurances = release.epoch === undefined ? { withdrawnOn: agent.host } : {};

@@ -13,8 +13,8 @@ const STORE_MS = 60_000;
 /** A refused machine counts as a problem for this long after its last stored request. Agents report every 30 s. Milliseconds. */
 const FORGET_MS = STORE_MS + 90_000;
 /**
- * How long after a machine was refused `host replace` can still accept it. A joining machine asks only once, and its join secret lasts an
- * hour.
+ * How long `host replace` can still accept a refused machine; milliseconds. A joining machine asks only once, and its join secret lasts an
+ * hour. If the registered machine keeps reporting, the refusal is dropped earlier, after {@link FORGET_MS}.
  */
 const REPLACE_MS = HOUR_MS;
 

@@ -22,7 +22,7 @@ import { type CallingAgent, recordingConflicts } from './identity.ts';
 import type { HostOptions } from './options.ts';
 
 interface JoinTokenRequest {
-  /** Each network by ID, name, or CIDR. Defaults to the current networks of a known host. */
+  /** Each network by ID, name, or CIDR. For a known host, it defaults to the networks of {@link guardedNetworksOf}. */
   readonly networks: readonly string[] | undefined;
   readonly digest: string;
   readonly id_key: string;

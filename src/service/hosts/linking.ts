@@ -23,8 +23,8 @@ export interface MacMatch extends LocatedAllocation {
 }
 
 /**
- * Finds the allocations of other VM IDs that have one of a domain's MACs. Floating addresses never match, because their MAC belongs to a
- * service.
+ * Finds the allocations of other VM IDs that have one of a domain's MACs. A domain whose ID is not a UUID has no matches. Floating
+ * addresses never match, because their MAC belongs to a service.
  */
 export function matchesOf(scope: Scope, { id, local, nics }: ReportedDomain): MacMatch[] {
   if (!isUuid(id)) return [];
@@ -86,7 +86,7 @@ export function allocationsToLink(
   return joining;
 }
 
-/** A VM has a domain if it is linked, if an agent has started it, or if it is on a host under a UUID. */
+/** A VM has a domain if it is linked, if an agent has started it, or if it is on a host under a UUID. Floating addresses do not count. */
 export function hasDomain(located: LocatedAllocation): boolean {
   const { vm_id, attributes } = located.allocation;
   if (attributes.floating) return false;

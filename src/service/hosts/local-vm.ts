@@ -82,7 +82,10 @@ export class LocalVms {
     return this.awaited ?? (findDisputeOf(hosts, this.served.all, vmId) && 'other_hosts');
   }
 
-  /** Returns a VM's allocations on this host, plus its allocations in served networks that name no host, such as a floating address. */
+  /**
+   * Returns a VM's allocations on this host. If the VM belongs to this host (see {@link belongsTo}), its allocations in served networks
+   * that name no host, such as a floating address, are included too.
+   */
   allocationsOf(vmId: string): LocatedAllocation[] {
     return this.#localAmong(vmId, this.#options.finder.ofGuest(this.#scope, vmId));
   }

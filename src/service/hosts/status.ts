@@ -42,7 +42,7 @@ export interface HostStatus {
    */
   readonly holds: readonly (HeldAddress & { readonly kept: StoredKeptHold | undefined })[] | undefined;
   readonly missing: readonly StoredMissingVm[];
-  /** The guests to which another DHCP server has given a wrong address. Empty for a host's token. */
+  /** The guests to which another DHCP server has given a wrong address. Empty if the host is not online, and for a host's token. */
   readonly wrongLeases: readonly WrongLease[];
   /** The port filter's findings. Undefined if the filter is off or the host is dead, and for a host's token: they name other VMs. */
   readonly filterFindings: readonly ExplainedFinding[] | undefined;
