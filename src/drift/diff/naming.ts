@@ -30,7 +30,7 @@ function withSuffix(name: string, source: string): string {
 
 /**
  * Returns the tags that are valid as labels: the first {@link MAX_LABELS}, sorted by name. This omits AWS's own tags, such as
- * `aws:createdBy`, and ippool's marks.
+ * `aws:createdBy`, ippool's marks, and a `Name` tag that repeats the resource's name.
  */
 export function labelsOf({ name, tags = {} }: Resource): [name: string, value: string][] {
   return Object.entries(tags)

@@ -17,7 +17,7 @@ export interface SightedAddress extends ObservedAddress {
     readonly host: string;
     /** Identifies the owner that the address had in ippool when it was seen. The sighting counts only while the owner is unchanged. */
     readonly tenure: string;
-    /** `no` if the address had no owner in ippool, or if the MAC that answered is not expected for that owner. */
+    /** `no` if the address was neither allocated nor kept for a host, or if the MAC that answered is not expected for its owner. */
     readonly expected: 'yes' | 'no';
   };
 }
