@@ -106,7 +106,8 @@ export class Usage {
   }
 
   /**
-   * Forecasts a network's usage from its last 26 weeks. There is no forecast if it has fewer than {@link MIN_DAYS} days of history.
+   * Forecasts a network's usage from its last 26 weeks, or from the days since its last {@link TrendBreak}. There is no forecast if that
+   * leaves fewer than {@link MIN_DAYS} days.
    *
    * @throws PoolError `network_not_found`, `ambiguous_vrf`
    */

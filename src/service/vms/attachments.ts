@@ -91,7 +91,11 @@ export class Attachments {
     throw new PoolError('allocation_not_found', `No address is allocated on ${description}: restart the container`);
   }
 
-  /** @throws PoolError `network_not_found`, `network_draining`, or `pool_exhausted`, if a new NIC would get no address */
+  /**
+   * Checks that a new NIC would get an address in each network.
+   *
+   * @throws PoolError `network_not_found`, `ambiguous_vrf`, `network_draining`, `pool_exhausted`; `invalid_request` for an unknown pool
+   */
   async requireRoom(scope: Scope, attached: AttachedNetworks): Promise<void> {
     const { pool } = attached;
     const networks = (await this.#resolve(scope, attached)).map((network) => this.#successorOf(scope, network));

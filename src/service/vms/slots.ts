@@ -44,7 +44,8 @@ export class SlotMatcher {
    * MAC or requested IP, or else the allocation with the NIC's name, or else the VM's allocation without a NIC name, which a hook has made.
    *
    * @param existing the allocations of the VM that the scope may see
-   * @throws PoolError `network_not_found`, `ambiguous_vrf`, `invalid_request`, `invalid_address`, `address_mismatch`
+   * @throws PoolError `network_not_found`, `ambiguous_vrf`, `invalid_request`, `invalid_address`, `address_mismatch`,
+   * `renumbering_conflict`
    */
   match(scope: Scope, declaration: Declaration, existing: readonly LocatedAllocation[]): Slot[] {
     const wishes = declaration.nics.flatMap((nic, position) => this.#wishesOf(scope, declaration, nic, position));

@@ -99,8 +99,8 @@ export class Discovery {
    * Records listings as one sync of a push provider, and adds the provider if it is new. A push is safe to repeat. A large push takes
    * several commits; if one fails, the earlier commits stay in effect.
    *
-   * @throws PoolError `provider_conflict` if ippool polls the provider itself, if the provider would have too many resources, or if
-   * another node has accepted a push for it in the meantime
+   * @throws PoolError `provider_conflict` if the name is reserved, if ippool polls the provider itself, if there would be too many
+   * providers, listings, or resources, or if the sync is cancelled meanwhile, for example by a push to another node
    */
   async push(scope: Scope, provider: string, listings: readonly PushedListing[]): Promise<SyncEvent> {
     requireWholeSite(scope, 'providers');

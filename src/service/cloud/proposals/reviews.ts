@@ -87,7 +87,7 @@ export class Reviews {
     return resolveProposal(this.#options.table, id);
   }
 
-  /** Returns the current status. A proposal is `expired` once its expiry time has passed, even if that is not recorded yet. */
+  /** Returns the current status. A proposal that has not begun by its expiry time is `expired`, even if that is not recorded yet. */
   statusOf(proposal: Proposal): ProposalStatus {
     return statusAt(proposal, this.#options.transactions.now());
   }

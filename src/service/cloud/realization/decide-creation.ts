@@ -35,7 +35,8 @@ const META_LENGTH = 64;
  *
  * @returns the settings to give the network: a status that prevents allocations for now, and the provider's reserved addresses
  *
- * @throws PoolError `invalid_request`, which names the field to set; `network_in_use` if a reserved address is allocated
+ * @throws PoolError `invalid_request`, which names the field to set; `network_in_use` if a reserved address is allocated;
+ * `renumbering_conflict`
  */
 export function decideCreation(
   options: RealizationOptions,

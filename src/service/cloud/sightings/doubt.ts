@@ -6,7 +6,7 @@ import type { Spot } from './spot.ts';
 
 /** A MAC that answers for more than this many addresses of a network is assumed to be a router. */
 const MAX_PER_MAC = 16;
-/** Up to this many strangers reported by one host are credible, even if they occupy the last free addresses of a pool. */
+/** Up to this many strangers reported by one host are not doubted merely because they occupy the last free addresses of a pool. */
 const FEW_STRANGERS = 16;
 /** Up to this many sightings are credible even in the smallest pool. */
 const ALWAYS_CREDIBLE = 2;
