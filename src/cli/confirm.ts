@@ -1,6 +1,6 @@
 import type { Output } from './output/output.ts';
 
-/** Asks a yes-or-no question. Without a terminal, it returns false without asking, so a script never waits. */
+/** Asks a yes-or-no question. Without a terminal, or with JSON output, it returns false without asking, so a script never waits. */
 export async function confirm(out: Output, question: string): Promise<boolean> {
   if (out.isJson || out.stdout.isTTY !== true || out.stderr.isTTY !== true || !process.stdin.isTTY) return false;
   const { createInterface } = await import('node:readline');

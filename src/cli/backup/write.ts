@@ -19,7 +19,7 @@ const COMPRESSION = { level: 4 } as const;
  * Writes a backup to a file that only its owner can read, and verifies it by reading it back. An existing file is replaced only after that
  * check has passed.
  *
- * @throws PoolError `data_io`, `data_corrupt`; any error that `lines` throws
+ * @throws PoolError `usage` if `file` is not a regular file, `data_io`, `data_corrupt`; any error that `lines` throws
  */
 export async function writeBackup(file: string, lines: AsyncIterable<string>): Promise<WrittenBackup> {
   const existing = await stat(file).catch(() => undefined);

@@ -54,8 +54,8 @@ export const hostAdd: Command = {
 };
 
 /**
- * Returns the CA certificates that this command trusts for the service. Returns undefined if there are none, or if they are too long for a
- * joining host, as a system's whole bundle is.
+ * Returns the CA certificates that this command trusts for the service. Returns undefined if there are none, if it trusts only the
+ * service's own certificate, or if they are too long for a joining host, as a system's whole bundle is.
  */
 function trustedCa({ input: { flags }, env }: Context): string | undefined {
   const { ca, allowPartialTrustChain } = clientTls(flags, env, targetOf(flags, env).login);

@@ -27,7 +27,7 @@ export async function* exportNetworks(client: Client): AsyncGenerator<string, vo
   for (const network of await client.networks.tree()) yield row(cellsOfNetwork(network));
 }
 
-/** Writes a file through a temporary file, so a failure leaves an existing file unchanged. @throws PoolError `data_io` */
+/** Writes a regular file through a temporary file, so a failure leaves an existing file unchanged. @throws PoolError `data_io` */
 export async function writeExportFile(file: string, text: AsyncIterable<string>): Promise<void> {
   const isPlain = !existsSync(file) || statSync(file).isFile(); // false for a device such as /dev/stdout
   const written = isPlain ? `${file}.tmp-${process.pid}` : file;

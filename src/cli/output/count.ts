@@ -6,7 +6,7 @@ export function readableCount(count: number | string): string {
   return Number(count) < PLENTY ? String(count) : 'plenty';
 }
 
-/** Formats a number of addresses for a pipe. A huge count is rounded to two digits, such as 1.8e+19. */
+/** Formats a number of addresses as a number that scripts can parse. A huge count is rounded to two digits, such as 1.8e+19. */
 export function shortCount(count: number | string): string {
   return Number(count) < PLENTY ? String(count) : Number(count).toExponential(1);
 }

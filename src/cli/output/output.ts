@@ -1,7 +1,7 @@
 /*
  * This folder prints the results of commands. `Output` prints one value or a list in the `ListView` that the user has chosen (view.ts): a
  * table, JSON, CSV, or names. A command describes a list with a `ListLayout` object and its `OutputColumn`s (table.ts), and print-table.ts
- * fits them to the terminal. Scripts parse piped output, so colors and shortened cells are used only in a terminal.
+ * fits them to the terminal. Scripts parse piped output, so only a terminal gets colors and cells that are cut to fit.
  */
 
 import { once } from 'node:events';

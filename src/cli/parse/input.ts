@@ -26,7 +26,7 @@ export class Input {
     throw flagError(name, 'was given more than once');
   }
 
-  /** The text, or null for `none`, which clears a setting. */
+  /** Returns the text, or null for `none` or an empty value, which clears a setting. */
   clearable(name: string): string | null | undefined {
     const text = this.text(name);
     return text === 'none' || text === '' ? null : text;
@@ -42,7 +42,7 @@ export class Input {
     return trimmed;
   }
 
-  /** Like {@link list}, but returns an empty list for `none`, which clears a setting. */
+  /** Like {@link list}, but returns an empty list for `none` or an empty value, which clears a setting. */
   clearableList(name: string): string[] | undefined {
     const value = this.flags[name];
     return value === 'none' || value === '' ? [] : this.list(name);

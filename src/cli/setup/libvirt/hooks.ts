@@ -18,8 +18,8 @@ const COPY = /^# +vm-hook\.sh start VM_ID/m;
 const WRAPPER_LINE = /^\s*(?:#.*|(?:export +)?IPPOOL_\w+.*|(?:exec +)?\S*vm-hook\.sh "\$@"\s*)?$/;
 
 /**
- * Installs the agent's hook in place of config/vm-hook.sh. With both, a VM would get two allocations, and vm-hook.sh releases its address
- * at every stop.
+ * Installs the agent's hook in place of config/vm-hook.sh. With both, a VM would get two allocations, and by default, vm-hook.sh releases
+ * its address at every stop.
  */
 export function planHooks(settings: AgentSettings): StepPlan {
   const replaced = oldHooks();
