@@ -38,7 +38,10 @@ const REQUESTED = { requested: true } as const;
 /** A request for an address, a range, or a prefix. */
 export interface AllocationSpec {
   readonly owner: Owner;
-  /** The attributes to set. Undefined and null both leave an attribute unchanged; `mac: 'auto'` derives a MAC from the address. */
+  /**
+   * The attributes to set; `mac: 'auto'` derives a MAC from the address. In an existing allocation, undefined and null both leave an
+   * attribute unchanged, except that they remove `lifetime`. In a new one, null for `expires_at` and `ttl` drops the pool's default lease.
+   */
   readonly attributes: AttributesSpec;
   /**
    * Seconds until the lease expires. Without it or `expires_at`, an existing lease is unchanged, and a new allocation gets its pool's
@@ -305,7 +308,7 @@ export function macFor(
   }
 }
 
-/** Removes null and undefined attributes, which mean the same in an allocation request, and also removes `mac: 'auto'`. */
+/** Removes null and undefined attributes, which mean the same in a repeated allocation request, and also removes `mac: 'auto'`. */
 export function withoutNulls(spec: AttributesSpec): AttributesSpec & Attributes {
   const set: Record<string, unknown> = {};
   for (const name in spec) {

@@ -7,7 +7,7 @@ import type { AddressSpace } from '../address-space.ts';
 import { isScattered, usedBlocksOf } from '../network/scattered.ts';
 import type { Block } from '../tree/tree.ts';
 
-/** The shortest and longest prefix length that a network may have, for each address family. */
+/** The shortest and longest prefix length that a network may have, for each address family. A scattered network may be larger. */
 export const PREFIX_LENGTHS = { 4: [8, 32], 6: [8, 128] } as const;
 
 /**

@@ -3,7 +3,7 @@ import type { Origin, PoolEvent, ReleaseReason } from '../events/events.ts';
 import type { Network } from '../network/network.ts';
 import { coolingAt, poolField } from '../space/network-pools.ts';
 
-/** Releases an allocation. Its addresses then cool down and stay sticky according to the network's settings. */
+/** Releases an allocation. Unless the network is being removed, its addresses then cool down and stay sticky; see {@link coolingAt}. */
 export function decideRelease(
   network: Network,
   allocation: Allocation,

@@ -139,7 +139,10 @@ export function restoreReservation(
   return withKind(kind, event);
 }
 
-/** @throws PoolError `invalid_address`, `address_taken`, `address_mismatch` when the owner has another address */
+/**
+ * @throws PoolError `invalid_address`, `invalid_request`, `address_taken`; `address_mismatch` when the owner has another address;
+ *   `address_reserved` when the allocation contradicts a fixed MAC
+ */
 export function restoreAllocation(
   network: Network,
   spec: AllocationToRestore,

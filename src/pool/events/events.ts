@@ -47,7 +47,7 @@ export interface NetworkUpdated extends Origin, NetworkSettings, EventNetwork {
   readonly type: 'network_updated';
   /** The names of the settings that an update changes. Absent in events of earlier releases. */
   readonly changed?: readonly string[];
-  /** The new CIDR; absent if it is unchanged. */
+  /** The CIDR after the change, which may be the same as before. If absent, the CIDR is unchanged. */
   readonly cidr?: string;
   /** The new gateway; null removes it, and absent leaves it unchanged. */
   readonly gateway?: string | null;
@@ -176,8 +176,8 @@ interface Identity {
    * {@link ../allocation/allocation-id.ts}. It is present if the derived ID would differ from the ID that clients know: after an import, or
    * after the allocation has moved. It must satisfy {@link isAllocationId} and be unique across all VRFs.
    *
-   * Set it on `ip_allocated` only; later events repeat it. Decide such an event while no other transaction runs
-   * (`commitExclusive` with `ALL`), after `findById` has found no allocation with that id.
+   * Set it on `ip_allocated` only; later events repeat it. The invariants refuse an ID for which `findById` finds an allocation. An import
+   * decides such events while no other transaction runs (`commitExclusive` with `ALL`).
    */
   readonly id?: string;
 }
@@ -189,9 +189,12 @@ export interface IpAllocated extends Origin, Owner, Attributes, Place, Identity 
    * {@link ../rules/claims.ts}.
    */
   readonly selected?: true;
-  /** Set if the strategy did not choose the address. The search cursor then stays where it is. */
+  /**
+   * Keeps the search cursor where it is. It is set if the strategy did not choose the address. A snapshot may set it too, and so does a
+   * node that applies another node's allocation.
+   */
   readonly requested?: true;
-  /** Set by an import or a repair: when the address was first allocated, in milliseconds since 1970. Defaults to `at`. */
+  /** Set by an import, restore, or repair: when the address was first allocated, in milliseconds since 1970. Defaults to `at`. */
   readonly allocated_at?: number;
   /** Set if this allocation cuts a cool-down short: when the cool-down would have ended, in milliseconds since 1970. */
   readonly was_cooling_until?: number;
@@ -233,7 +236,10 @@ export interface IpReleased extends Origin, Owner, Attributes, Place, Identity {
   readonly sticky_until?: number;
 }
 
-/** A released address and its previous owner. Written by an import, by a correction of the clock, and, without an origin, by a snapshot. */
+/**
+ * A released address and its previous owner. Written by an import, by the restore of a deleted network, by a correction of the clock, and,
+ * without an origin, by a snapshot.
+ */
 export interface IpCooling extends Partial<Origin>, Owner, Place {
   readonly type: 'ip_remembered';
   readonly cooling_until?: number;

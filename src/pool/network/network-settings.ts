@@ -34,7 +34,10 @@ export interface NetworkSettings extends Lifecycle {
   readonly sticky_seconds?: number;
   /** Defaults to `refuse`. */
   readonly cooldown_policy?: CooldownPolicy;
-  /** When a network with the status `reserved` is deleted, in milliseconds since 1970. If absent, it never expires. */
+  /**
+   * When a network with the status `reserved` expires, in milliseconds since 1970. It is then deleted as soon as none of its addresses is
+   * allocated or cooling. If absent, it never expires.
+   */
   readonly expires_at?: number;
   /**
    * If set, a request for the MAC of another VM in this network is refused. If absent, a second VM with the same MAC only causes a warning.

@@ -70,8 +70,8 @@ export function hostsNamedIn(kind: 'hold' | 'host', reason: string): string[] {
 }
 
 /**
- * How long setup reserves an address that it found in use. The expiry in the old DHCP server's lease file is unreliable, because that
- * server may keep renewing the lease until the site has moved to ippool.
+ * How long setup reserves an address that it found in use; the reservation of a static host never expires. The expiry in the old DHCP
+ * server's lease file is unreliable, because that server may keep renewing the lease until the site has moved to ippool.
  */
 const PREEXISTING_SECONDS = 7 * DAY_SECONDS;
 const SETUP_EVIDENCE = /^(guest agent|neighbor|ipconfig|lease|static host) of ([\da-f:]+|an unknown client) /;

@@ -59,8 +59,8 @@ export function reservedSpansOf(reservations: Iterable<Reservation>): ReservedSp
 }
 
 /**
- * Omits each reservation of a host's own address if another reservation also covers that address. The result does not depend on the input
- * order.
+ * Omits each reservation of a host's own address if another reservation also covers that address. If only hosts have reserved it, the
+ * reservation that expires last is kept. The result does not depend on the input order.
  */
 export function withoutCoveredHosts(all: readonly Reservation[]): Reservation[] {
   const endOf = ({ expires_at = Number.MAX_SAFE_INTEGER }: Reservation) => expires_at;
