@@ -1,6 +1,6 @@
 /**
- * How many rounds of upkeep (one minute) an attempt lasts while the agent is connected. By then, the feed is assumed to have shown whether
- * the service stored the VM.
+ * How many rounds of upkeep an attempt lasts while the agent is connected; together, they take about a minute. By then, the feed is assumed
+ * to have shown whether the service stored the VM.
  */
 const ROUNDS = 30;
 

@@ -32,7 +32,10 @@ const Binding = Type.Object(
      * IPv4 address.
      */
     exact_name: Type.Optional(Type.Boolean({ description: 'true or false' })),
-    /** The networks in which each NIC gets an address. By default, dnsmasq serves all networks of the VRF that enforce unique MACs. */
+    /**
+     * The networks in which each NIC gets an address. By default, dnsmasq serves all networks of the VRF that enforce unique MACs and have
+     * no per-VM subnets.
+     */
     networks: Type.Optional(
       Type.Array(Type.String({ minLength: 1, maxLength: 64 }), {
         minItems: 1,

@@ -66,6 +66,7 @@ export class DhcpAcks {
    * Reads the table, and creates it if it is missing. It never throws: the parts that depend on nft report its failure.
    *
    * @param now milliseconds since 1970
+   * @param isUrgent if false, the call does nothing within {@link IDLE_MS} of the last read
    */
   async refresh(now: number, isUrgent: boolean): Promise<void> {
     if (!isUrgent && Math.abs(now - this.#readAt) < IDLE_MS) return;

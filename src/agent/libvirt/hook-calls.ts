@@ -228,7 +228,7 @@ export class LibvirtHookCalls {
     await waitWhile(isPending, HANDOVER_MS, POLL_MS);
   }
 
-  /** @returns undefined if there is nothing to do */
+  /** @returns undefined if there is nothing to do, or if a forced VM starts unserved */
   async #serve(
     domain: DomainDefinition,
     serve: (vm: LocalVm, force: boolean) => Promise<Served> | undefined,

@@ -90,7 +90,7 @@ export class ProxmoxHookCalls {
     });
   }
 
-  /** @throws Error if the addresses of a guest are on record for another VMID */
+  /** @throws Error if the addresses of a guest are on record for another VMID, unless its next start is forced */
   refuseCopy({ id, config }: ProxmoxGuest, cluster: ProxmoxCluster): void {
     const owner = this.guests.ownerOf(id, cluster);
     if (owner && owner.vmid !== config.vmid && !this.#agent.gate.isForced(config.vmid)) throw copyError(config, owner);
