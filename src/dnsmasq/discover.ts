@@ -56,7 +56,7 @@ export async function discoverServers(ownIp: string): Promise<DhcpOffer[]> {
   }
 }
 
-/** Sends from the first socket until an offer arrives on any of them. Later offers are added to the returned list. */
+/** Sends from the first socket until any of them gets an offer, at most `attempts` times. Later offers are added to the returned list. */
 async function ask(sockets: readonly [Socket, ...Socket[]], mac: string, attempts: number): Promise<DhcpOffer[]> {
   const [message, transaction] = [ipv4Message(DISCOVER, mac), randomBytes(4)];
   message.set(transaction, 4);

@@ -229,7 +229,7 @@ export class Files {
         leases.some(({ ip }) => this.#getsLabel(ip) && !this.hasLabel(ip)) ||
         isReloadCheaper(load);
       onChange({ needsReload });
-      // Only names wait for dnsmasq's clients. A VM of this host cannot start before its other files are written.
+      // Pause for dnsmasq's clients only if nothing but names change, because a VM's start waits for its DHCP and option files.
       let isPaced = !needsReload && edits.every(({ folder }) => folder === this.#hosts);
       const batch = filesPerBatch(load);
       for (const [index, { folder, key, text }] of edits.entries()) {

@@ -17,7 +17,7 @@ export interface OwnAddress extends Address {
   readonly prefixLength: number;
 }
 
-/** The addresses of all interfaces, in ascending order, except those that are valid only on this machine or on one link. */
+/** The addresses of all interfaces, in ascending order, except loopback addresses and link-local IPv6 addresses. */
 export function readOwnAddresses(): OwnAddress[] {
   const trie = readUnlessLong('/proc/net/fib_trie');
   const ipv4 = trie === undefined ? activeIpv4Addresses() : ipv4Addresses(trie, readUnlessLong('/proc/net/route'));
