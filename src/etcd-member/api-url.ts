@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
-// Saves the URL of the node's API for `cluster status`, because the port is a flag of `serve` and is not in cluster.json.
+// Saves the URL of the node's API for commands such as `cluster status`, because the port is a flag of `serve` and is not in cluster.json.
 
 export const API_URL_FILE = 'api-url';
 

@@ -30,7 +30,8 @@ const SAY_AGAIN_MS = 10_000;
  *     they do not list this node                             wait until an operator adds it
  *     no member responds                                     part of a new cluster if `initial_members` has this node; otherwise wait
  *
- * A member that already has data resumes from it, and etcd then ignores these arguments.
+ * Without `join` in the cluster file, the member is part of a new cluster, and no other member is asked. A member that already has data
+ * resumes from it, and etcd then ignores these arguments.
  */
 export async function beginningOf(settings: MemberSettings, log: Log): Promise<InitialCluster> {
   const { file } = settings;

@@ -26,7 +26,7 @@ export class MemberQuotas {
     this.#now = now;
   }
 
-  /** Returns the quota in bytes of the member at a client URL, or undefined if it reports none. The result is cached for a minute. */
+  /** Returns the quota in bytes of the member at a client URL, or undefined if it cannot be read. The result is cached for a minute. */
   async of(url: string): Promise<number | undefined> {
     const known = this.#known.get(url);
     if (known && this.#now() - known.at < KEEP_MS) return known.bytes;
