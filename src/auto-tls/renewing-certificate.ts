@@ -53,7 +53,7 @@ export class RenewingCertificate implements ServedTls {
     if (Math.abs(now - this.#checkedAt) < CHECK_MS) return false;
     this.#checkedAt = now;
     const names = [...new Set(this.#options.names())];
-    // A missing address is no reason to renew. Its link may be down for a moment, and clients need it as soon as the link is back.
+    // Do not renew because an address has disappeared. Its link may be down for a moment, and clients need it as soon as the link is back.
     const isCovered = names.every((name) => this.#names.has(name));
     if (isCovered && Math.abs(now - this.#issuedAt) < RENEWAL_MS) return false;
 

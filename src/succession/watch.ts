@@ -153,7 +153,7 @@ export function successorsIn(answers: readonly ProofAnswer[]): Successor[] {
   return [...servicesIn(answers), ...named].sort((a, b) => b.rank - a.rank);
 }
 
-/** Returns the services that have answered, and that have neither stepped down nor are copies. */
+/** Returns the services that have answered with a valid proof, and that have neither stepped down nor are copies. */
 export function servicesIn(answers: readonly ProofAnswer[]): Successor[] {
   return answers.flatMap(({ url, statement }) =>
     !statement || statement.successor || statement.is_copy
