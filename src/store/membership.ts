@@ -55,14 +55,14 @@ export interface LiveNode {
   readonly process: string;
 }
 
-/** Lists and changes the members. Every method throws `store_unavailable` when the store does not respond. */
+/** Lists and changes the members. When the store does not respond, `promote` returns false and the others throw `store_unavailable`. */
 export interface Membership {
   /** The members, and the cluster id that the store assigned. */
   cluster(): Promise<{ readonly id: string; readonly members: readonly Member[] }>;
   nodes(): Promise<readonly LiveNode[]>;
   /** Adds a learner. @throws PoolError `node_exists`, `quorum_at_risk` */
   add(node: string, address: string): Promise<void>;
-  /** Promotes a learner to a voting member. @returns false if it has not caught up yet */
+  /** Promotes a learner to a voting member. @returns false if that fails, usually because the learner has not caught up yet */
   promote(id: string): Promise<boolean>;
   /** Removes a member. Succeeds if it is already gone. @throws PoolError `quorum_at_risk` */
   remove(id: string): Promise<void>;

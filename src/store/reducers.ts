@@ -21,7 +21,7 @@ export interface DomainEvent {
   readonly vm_id?: string;
   /** The UUID of the hypervisor's domain to which the VM `vm_id` is linked. */
   readonly linked_uuid?: string | undefined;
-  /** The host name and the MAC of the event's allocation. Null in an update that removes them. */
+  /** The host name and the MAC of the event's allocation. They are missing in an update that removes them. */
   readonly hostname?: string | null | undefined;
   readonly mac?: string | null | undefined;
   /** The previous owner, in an event that transfers an allocation to `vm_id`. */

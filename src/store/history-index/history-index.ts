@@ -13,7 +13,7 @@ export interface HistoryIndex {
   readonly to: number;
   /** The address ranges of the events that have an `end_ip`. The Bloom filter has only the first address of each range. */
   readonly spans: readonly EncodedSpan[];
-  /** True if there are too many ranges to list in `spans`, so that any address may match. */
+  /** True if there are too many ranges to list in `spans`, or if one is invalid. Any address may then match. */
   readonly ranges: boolean;
   /** A Bloom filter over every `id`, `ip`, `vm_id`, `linked_uuid`, `type`, `network`, `range`, and `cidr` in the events. */
   readonly filter: Bloom;

@@ -21,7 +21,7 @@ import { type VerifiedFolder, verifyFolder } from './verify.ts';
 /** The number of bytes to read for a header, which has about 110. */
 const HEADER_BYTES = 1000;
 
-/** Names every rule that the files of a folder break; see {@link verifyFolder}. @throws PoolError `data_locked` */
+/** Names every rule that the files of a folder break. @throws PoolError `data_locked`, and the errors of {@link verifyFolder} */
 export function verifyDataFolder(dir: string, registry: Reducers): Promise<VerifiedFolder> {
   return locked(dir, () => verifyFolder(dir, registry));
 }

@@ -32,7 +32,8 @@ export interface VerifiedFolder {
  * Besides the rules of each file it checks that the files continue each other, that no event violates a rule of its family,
  * and that each snapshot is the state that the journal before it leads to.
  *
- * @throws PoolError `data_mismatch` when the folder has no journal, or one of a newer version
+ * @throws PoolError `data_mismatch` when the folder has neither a journal nor a snapshot, or has data of a newer version; `data_corrupt`
+ *   when a repair was interrupted
  */
 export async function verifyFolder(dir: string, registry: Reducers): Promise<VerifiedFolder> {
   const contents = await listFolder(dir);

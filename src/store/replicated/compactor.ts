@@ -85,7 +85,7 @@ export class Compactor {
     if (bytes >= segmentBytes * (isOwn ? 1 : 1.25)) this.#endSegment();
   }
 
-  /** Ends the open segment if it is older than a day, or if all nodes support a newer format. Called about every second. */
+  /** Ends the open segment if it has records and is older than a day, or if all nodes support a newer format. Called about every second. */
   review(): void {
     const { replica, commonFormat, clock } = this.#options;
     const isOld = clock() - this.#since > SEGMENT_MS && (replica.segments.at(-1)?.bytes ?? 0) > 0;

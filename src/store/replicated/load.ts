@@ -56,7 +56,7 @@ export interface StoredLog {
   readonly parts: readonly Part[];
 }
 
-/** Reads the newest trusted snapshot and the log after it. @throws EngineError, PoolError `data_corrupt` */
+/** Reads the newest trusted snapshot and the log after it. @throws EngineError; PoolError `data_corrupt`, `data_mismatch` */
 export async function readAll(view: DocumentView): Promise<StoredLog> {
   const snapshot = await readSnapshot(view);
   return { snapshot, parts: await readParts(view, (snapshot?.number ?? 0) + 1) };

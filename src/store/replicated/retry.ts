@@ -7,9 +7,9 @@ const START_MS = 30_000;
 const RETRY_MS = 500;
 
 /**
- * Retries a call for up to START_MS, unless the store refuses the request or the certificate.
+ * Retries a call that fails with an EngineError for up to START_MS, unless the store refuses the request, the login, or the certificate.
  *
- * @throws EngineError (`store_unavailable`) from the last attempt
+ * @throws the error of the last attempt
  */
 export function retryAtStart<T>(
   { clock, log }: Pick<LogStoreOptions, 'clock' | 'log'>,
