@@ -378,7 +378,11 @@ async function build(
   };
   const sweep = () => sweepExpired({ config, cases, clock, log, isShared: cluster !== undefined });
   let sweeper: NodeJS.Timeout | undefined;
-  /** Starts accepting requests, and starts the background work. @param url the URL at which other nodes reach this node */
+  /**
+   * Starts accepting requests, and starts the background work.
+   *
+   * @param url the server's URL, which is published to the other nodes unless `--advertise-url` is set
+   */
   const run = async (url: string) => {
     sweeper = setInterval(() => {
       sweep().catch((error: unknown) => log.debug({ err: error }, 'could not release expired leases; will retry'));

@@ -91,7 +91,7 @@ export class DefaultNetwork {
    * Commits the changes that make the network match the settings. If another node of the cluster commits first, this node retries and
    * checks its settings against the network that the other node stored.
    *
-   * @param isEmpty whether the store has no events
+   * @param isEmpty whether the store has never had a network; it may already have tokens
    * @throws PoolError `data_mismatch`, or any error of a commit
    */
   bringUp(gate: Gate, origin: () => Origin, isEmpty: () => boolean): Promise<void> {
@@ -106,7 +106,7 @@ export class DefaultNetwork {
   /**
    * Returns the events that make the network match the settings, or an empty list if it already matches.
    *
-   * @param isEmpty whether the store has no events. A removed network is added again only if a setting names it
+   * @param isEmpty whether the store has never had a network. A removed network is added again only if a setting names it
    */
   settle(origin: Origin, isEmpty: boolean): PoolEvent[] {
     const { network, exclude, strategy, sticky, cooldown } = this.#config;
