@@ -47,7 +47,8 @@ const DISTRUST = /CERT|SELF_SIGNED|UNABLE_TO_|ERR_TLS_|ERR_SSL_|EPROTO/;
  * follows no redirect, which would take the credentials elsewhere. Its errors name the origin and the path, and quote no query, header, or
  * body beyond the message that `explain` returns.
  *
- * @throws ProviderError for every status outside of 200 to 299, and for every failure of the connection; the reason of the signal
+ * @throws ProviderError for every status outside of 200 to 299, and for every failure of the connection; or the signal's reason if it is
+ *   aborted
  */
 export async function requestJson(url: string | URL, request: JsonRequest): Promise<JsonResponse> {
   const target = URL.canParse(String(url)) ? new URL(url) : undefined;

@@ -27,7 +27,8 @@ const MAX_BYTES = 64 * 1024 * 1024;
 /**
  * Runs a program until it exits. It has no timeout or retries; for those, call it within `ProviderContext.call`.
  *
- * @throws ProviderError `denied` if it is not installed, `transient` if it ends without an exit code; the reason of the signal
+ * @throws ProviderError `denied` if it is not installed, `transient` if it ends without an exit code; or the signal's reason if it is
+ *   aborted
  */
 export function runProgram({
   program,

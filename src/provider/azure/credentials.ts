@@ -38,7 +38,7 @@ export interface Access {
 
 /** A source of tokens. */
 export interface AzureCredentials {
-  /** @throws ProviderError; the reason of the signal */
+  /** @throws ProviderError, or the signal's reason if it is aborted */
   access(signal: AbortSignal): Promise<Access>;
   /** Discards the cached token after Azure has rejected it. */
   forget(): void;
