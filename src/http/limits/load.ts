@@ -45,7 +45,7 @@ interface Waiting {
 
 /**
  * Limits the number of requests in flight, so that overload does not exhaust memory. Further requests wait in a queue. When the queue is
- * full, requests are refused with 503: first reads and bulk requests, then allocations, and releases last. Probes always pass.
+ * full, requests are refused with 503: first reads and other requests, then allocations, and releases last. Probes always pass.
  *
  * A caller that already has an active request gets at most half of the capacity that other callers leave free, so that its slow requests
  * cannot lock them out.

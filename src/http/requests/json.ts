@@ -86,8 +86,8 @@ const COLON = 0x3a;
 const BACKSLASH = 0x5c;
 
 /**
- * Counts the members of a parsed value. It does not recurse, because 64 KiB can nest 30,000 levels, which would overflow the
- * stack. It avoids Object.values, which would allocate an array for each of the thousands of objects in a bulk request.
+ * Counts the members of a parsed value. It does not recurse, so that deep nesting cannot overflow the stack. It avoids Object.values,
+ * which would allocate an array for each of the thousands of objects in a bulk request.
  */
 function countMembers(body: unknown): number {
   let count = 0;

@@ -22,7 +22,7 @@ const LIMITS = {
 const BACKLOG = 4096;
 /** A client that neither sends nor reads for this long is disconnected, unless it is waiting for a response. */
 const STALLED_MS = 30_000;
-/** How long a shutdown waits for active requests. The whole shutdown takes at most 8 s, or 10 s if the node runs an etcd member. */
+/** How long a shutdown waits for active requests. The whole shutdown normally takes at most 8 s, or 10 s if the node runs etcd. */
 const DRAIN_MS = 6_000;
 
 export interface RunningServer {

@@ -20,8 +20,8 @@ interface Services extends HookServices {
 }
 
 /**
- * The handlers of the sidecar API, which clients of the Rust ippool know. They use the network `default` unless the query
- * names another.
+ * The handlers of the sidecar API, which clients of the Rust ippool know. If a request names no network, they use the network
+ * `default`, except that a release by address uses the network that contains the address.
  */
 export function ipHandlers(services: Services): Handlers<typeof IP_OPERATIONS> {
   const { allocations, listing, networks } = services;
