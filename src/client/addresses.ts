@@ -1,7 +1,7 @@
 import type { AllocateRequest, Allocation, Released, Stats } from '../api/schema.ts';
 import type { Transport } from './transport.ts';
 
-/** Selects a network by id, name, or CIDR. The default is the network `default`. */
+/** Selects a network by id, name, or CIDR. The default is the network `default`, or for `releaseByIp`, the address's network. */
 export interface InNetwork {
   readonly network?: string | undefined;
 }

@@ -246,7 +246,7 @@ export class Transport {
         ...this.#headers,
         ...headers,
       },
-      // Escape U+FFFD. The server refuses the literal character, because invalid UTF-8 is decoded to it.
+      // Escape U+FFFD. Early versions of the server refuse the literal character, because invalid UTF-8 is decoded to it.
       ...(body === undefined ? {} : { body: JSON.stringify(body).replaceAll('\ufffd', '\\ufffd') }),
       signal,
     };
