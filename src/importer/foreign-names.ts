@@ -24,7 +24,7 @@ export class VrfNames {
     return this.#chosen.get(text) ?? text;
   }
 
-  /** @throws PoolError `import_refused` if two VRFs would get the same name */
+  /** @throws PoolError `import_refused` if no valid name can be derived, or if two VRFs would get the same name */
   foreignName(text: string): string {
     const known = this.#chosen.get(text) ?? this.#names.get(text);
     if (known !== undefined) return known;

@@ -25,7 +25,7 @@ export class StoredAllocations {
     return stored;
   }
 
-  /** The allocation that a row would change: the one with its address, or else one of its VM. */
+  /** Returns the allocation that a row would change: the one with its address, or, if the row has no address, one of its VM. */
   ofRow({ ip, vm_id, vrf }: Readonly<Record<string, unknown>>): StoredAllocation | undefined {
     return this.#find(keysOf(ip === undefined ? { vm_id } : { ip }), vrf).at(-1);
   }

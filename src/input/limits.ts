@@ -1,4 +1,4 @@
-// The limits of files. docs/guides/import.md lists them.
+// The limits of files. docs/operate/limits.md lists them.
 
 export const MIB = 1024 * 1024;
 

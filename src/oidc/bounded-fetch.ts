@@ -1,7 +1,7 @@
 /** The maximum size of a response, which protects memory. Even the largest key sets have only about 10 KiB. */
 const MAX_BYTES = 1024 * 1024;
 
-/** Fetches a response, and reads at most 1 MiB of it. */
+/** Fetches a response, and reads its whole body. @throws Error if the body is larger than 1 MiB */
 export async function boundedFetch(url: string, options: RequestInit): Promise<Response> {
   const response = await fetch(url, options);
   if (!response.body) return response;
