@@ -150,7 +150,7 @@ export class ConsoleStore {
   };
 }
 
-/** Whether a request is a dry run. Some routes take `dry_run` in the query, and others in the body. */
+/** Whether a request explicitly asks for a dry run. Some routes take `dry_run` in the query, and others in the body. */
 function isDryRun(url: string, body: unknown): boolean {
   return url.includes('dry_run=true') || (typeof body === 'string' && body.includes('"dry_run":true'));
 }

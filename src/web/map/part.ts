@@ -81,7 +81,7 @@ export class MapPart {
     return BigInt(last - first + 1) * this.#size;
   }
 
-  /** Returns the CIDR to show after zooming in on a cell, or undefined if every address is already visible. */
+  /** Returns the CIDR to show after zooming in on a cell, or undefined if the part has at most {@link MAX_IN_ROWS} addresses. */
   closer(index: number): string | undefined {
     const size = this.#range.last - this.#range.first + 1n;
     return size <= MAX_IN_ROWS ? undefined : this.#around(this.addressOf(index), this.#length + STEP);

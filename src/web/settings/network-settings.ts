@@ -205,7 +205,7 @@ export const NETWORK_FORM_SETTINGS: readonly FormSetting[] = [
   ...SECTIONS.flatMap(({ settings }) => settings),
 ];
 
-/** The settings that cannot be changed after the network is created. */
+/** The settings that the form offers only for a new network, because an update cannot change them. */
 export const ONLY_WHEN_NEW: readonly string[] = ['vrf', 'reserve_first', 'reserve_last', 'template'];
 /** The settings that apply to containers, which provide no addresses. */
 export const OF_CONTAINERS: readonly string[] = [

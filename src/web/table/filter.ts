@@ -42,7 +42,7 @@ export function splitFilters(values: Readonly<Record<string, string>>) {
   };
 }
 
-/** Converts filters to API parameters. The search text becomes `q`, unless it is a single character, which would find nothing. */
+/** Converts filters to API parameters. The search text becomes `q`, unless it is a single character, which the service refuses. */
 export function searchQuery({ text = '', ...filters }: Readonly<Record<string, string>>): Record<string, string> {
   return { ...filters, ...(text.trim().length > 1 && { q: text.trim() }) };
 }

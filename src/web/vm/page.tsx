@@ -109,8 +109,8 @@ interface VrfProps {
 }
 
 /**
- * Lets the user limit the page to one VRF. Two tenants may each have a VM with this ID, so the service changes a VM in only one VRF at a
- * time.
+ * Lets the user limit the page to one VRF. Two tenants may each have a VM with this ID, so the service may refuse a change that would
+ * affect several VRFs.
  */
 function VrfChoice({ id, vm, vrf }: VrfProps) {
   if (vrf !== undefined) {
