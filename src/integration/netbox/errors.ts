@@ -27,7 +27,7 @@ const FIELDS: ReadonlyMap<string, string> = new Map([
   ['pools', 'start_address'],
 ]);
 
-/** Responds with `{"FIELD":["…"]}` to invalid input, and with `{"detail":"…"}` otherwise. */
+/** Responds with `{"FIELD":["…"]}` to an invalid field, and with `{"detail":"…"}` otherwise. */
 export function errors(server: Server): Middleware {
   return async (ctx, next) => {
     try {
