@@ -43,7 +43,7 @@ export class Tree {
     this.#networks = networks;
   }
 
-  /** The VRFs that have networks or containers, `default` first. A VRF stays listed after its last container is removed. */
+  /** The VRFs that have networks or containers, `default` first. */
   get vrfs(): string[] {
     return [...new Set([...this.#networks.vrfs, ...this.#containers.vrfs])].sort(compareVrfs);
   }

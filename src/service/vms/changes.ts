@@ -86,8 +86,8 @@ export class VmChanges {
   }
 
   /**
-   * Allocates the declared addresses that the VM lacks, and releases nothing. It does not check that a host's token stays within its own
-   * host; `prepare` must do that.
+   * Allocates the declared addresses that the VM lacks. It releases an address only to replace it, if the declaration asks for that. It
+   * does not check that a host's token stays within its own host; `prepare` must do that.
    *
    * @param prepare called once, on the latest state. It returns a function that is called for each attempt, enforces the limits of a
    *   host's token, and returns the declaration
