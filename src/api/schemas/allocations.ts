@@ -230,7 +230,7 @@ export const NetworkAllocation = Type.Object({
   missing_since: Type.Optional(
     Type.String({
       format: 'date-time',
-      description: 'when the VM was reported missing, if the address may have leaked',
+      description: 'when its VM or NIC was reported missing, if the address may have leaked',
     }),
   ),
 });

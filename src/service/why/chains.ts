@@ -83,10 +83,11 @@ export class Chains {
       return { vmId: vm.id, links: linksOf([{ allocation }, ...filtered]), refusal: latest };
     }
     const subjects = subjectsOf(scope, vm, now);
-    const all = [...(await this.#followAll(subjects)), ...filtered, ...leakLinks(subjects.slice(0, MAX_ADDRESSES))];
+    const all = [...(await this.#followAll(subjects)), ...filtered];
     if (subjects[0] && all[0]) all[0] = await withNamesake(this.#options.vmDirectory, subjects[0], all[0]);
     if (configuration) all.push({ allocation: configuration });
     const isRunning = all.some(({ start }) => start?.status === 'ok');
+    if (!isRunning) all.push(...leakLinks(subjects.slice(0, MAX_ADDRESSES)));
     // The refusal is past if the VM has started or moved since. The epoch is the time of the last start or move. A start from the agent's
     // cache has no epoch yet, so a guest that runs on the refusing host counts too.
     const isRefusalPast =

@@ -1,14 +1,15 @@
-import { command, vrfFlagOf } from '../core/remedy.ts';
 import { ago, type LinkFindings, unknownLink } from './finding.ts';
 import type { WhySubject } from './subject.ts';
 
-/** Points out the addresses whose VM was reported missing. The link is not broken, because the report may have been incomplete. */
+/** `reconcile` compares again before it releases. A plain release would trust a report that may have been incomplete. */
+const REMEDY = 'If the VM is gone, run ippool reconcile --apply with a current list of VMs: see ippool help reconcile';
+
+/** Points out the addresses whose VM or NIC was reported missing. */
 export function leakLinks(subjects: readonly WhySubject[]): LinkFindings[] {
-  return subjects.flatMap(({ allocation, network, ip, now }) => {
+  return subjects.flatMap(({ allocation, ip, now }) => {
     const since = allocation.attributes.missing_since;
     if (since === undefined) return [];
-    const text = `${ip} may have leaked: its VM was reported missing ${ago(since, now)}`;
-    const release = command('release', ip, ...vrfFlagOf(network.vrf));
-    return { allocation: unknownLink(text, `If the VM is gone for good, run ${release}`) };
+    const text = `${ip} may have leaked: its VM or NIC was reported missing ${ago(since, now)}`;
+    return { allocation: unknownLink(text, REMEDY) };
   });
 }

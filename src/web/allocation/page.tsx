@@ -64,7 +64,7 @@ function State({ missingSince }: { readonly missingSince: string | undefined }) 
   if (missingSince === undefined) return <small class="pill allocated">In use</small>;
   return (
     <>
-      <small class="pill warn">May have leaked</small> Its VM was reported missing{' '}
+      <small class="pill warn">May have leaked</small> Its VM or NIC was reported missing{' '}
       <Age since={missingSince} suffix=" ago" />
     </>
   );

@@ -41,7 +41,7 @@ describe('the chain of a VM', () => {
 
   it('points out an address that may have leaked, until its VM is reported again', async (t) => {
     const { admin, app } = await startVm(t);
-    await admin.networks.add({ name: 'storage', cidr: '10.8.0.0/24', vrf: 'red' });
+    await admin.networks.add({ name: 'storage', cidr: '10.8.0.0/24' });
     const { id } = await admin.allocations.create({ network: 'storage', vm_id: 'gone' });
     const findings = async () => (await admin.vms.why('gone')).links.filter(({ link }) => link === 'allocation');
     await admin.reconcile({ network: 'storage', live: ['other'], force: true });
@@ -49,8 +49,8 @@ describe('the chain of a VM', () => {
     assert.deepEqual((await findings())[1], {
       link: 'allocation',
       status: 'unknown',
-      text: '10.8.0.1 may have leaked: its VM was reported missing 3 min ago',
-      remedy: 'If the VM is gone for good, run ippool release 10.8.0.1 --vrf red',
+      text: '10.8.0.1 may have leaked: its VM or NIC was reported missing 3 min ago',
+      remedy: 'If the VM is gone, run ippool reconcile --apply with a current list of VMs: see ippool help reconcile',
     });
     assert.equal((await admin.vms.why('gone')).broken, null);
     assert.match((await admin.allocations.get(id)).missing_since, /^\d{4}-.*Z$/);
@@ -58,6 +58,14 @@ describe('the chain of a VM', () => {
     await admin.reconcile({ network: 'storage', live: ['gone'] });
     assert.equal((await findings()).length, 1);
     assert.equal((await admin.allocations.get(id)).missing_since, undefined);
+  });
+
+  it('suspects no leak while the guest runs', async (t) => {
+    const { admin, tell, statuses } = await startVm(t);
+    await admin.reconcile({ live: ['other'], force: true });
+    assert.equal((await statuses()).allocation, 'unknown');
+    await tell({ addresses: [LEASED] });
+    assert.equal((await statuses()).allocation, 'ok');
   });
 
   for (const cidr of ['fd00::/56', '192.0.2.7/32'])
