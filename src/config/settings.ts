@@ -7,7 +7,7 @@ export interface ServeSetting {
   readonly kind: 'text' | 'switch' | 'list';
   /** Another program's variable with the same meaning, such as one of go-ipam. IPPOOL_NAME takes precedence. */
   readonly variable?: string;
-  /** The default for the help text; undefined if there is no fixed default. */
+  /** The default that the help text shows after `help`. If it is absent, `help` may describe the default itself. */
   readonly fallback?: string;
   readonly help: string;
 }

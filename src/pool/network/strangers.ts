@@ -40,7 +40,7 @@ export interface Strangers {
   };
 }
 
-/** Returns the offsets that are not allocated, but that guests use as static addresses. Statistics count them as allocated. */
+/** Returns the free offsets that guests use as static addresses. Statistics count them as allocated. */
 export function occupiedIn(network: Network, strangers: Strangers | undefined): bigint[] {
   const offsets = strangers?.configured?.all(network) ?? [];
   return offsets.length === 0 ? offsets : [...new Set(offsets)].filter((offset) => network.free.has(offset));

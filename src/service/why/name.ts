@@ -19,7 +19,11 @@ import { type SiteDnsStatus, type Sources, subjectsOf, type WhySubject } from '.
 /** An update of the DNS server that lags by more than this many seconds is considered stuck. */
 const MAX_LAG = 5;
 
-/** Returns undefined if ippool publishes no name for the address. @param delivery the findings for the earlier links */
+/**
+ * Returns undefined for a range, or if neither dnsmasq nor the site's DNS server is responsible for the address's names.
+ *
+ * @param delivery the findings for the earlier links
+ */
 export function nameLink(sources: Sources, subject: WhySubject, delivery: LinkFindings): LinkFinding | undefined {
   const { network, allocation, ip } = subject;
   const { hostname, meta } = allocation.attributes;
