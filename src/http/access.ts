@@ -72,7 +72,7 @@ export interface TokenOptions {
   /** Returns the time in milliseconds since 1970. */
   readonly now: () => number;
   readonly authenticator?: SignedIn | undefined;
-  /** If set, the node catches up with the cluster before it refuses an unknown token, which another node may have just created. */
+  /** If set, the node catches up with the cluster before it judges a token that {@link mayBeOutdated}. */
   readonly store?: { barrier(): Promise<void> } | undefined;
 }
 
@@ -109,8 +109,17 @@ export function byToken({ tokens, now, authenticator, store }: TokenOptions): Id
       return permitted({ actor, behind, role, networks, tenant, host: own ? actor : undefined });
     };
     const token = tokens.find(digest, now());
-    return token || !store ? ofToken(token) : store.barrier().then(() => ofToken(tokens.find(digest, now())));
+    if (!store || !mayBeOutdated(token)) return ofToken(token);
+    return store.barrier().then(() => ofToken(tokens.find(digest, now())));
   };
+}
+
+/**
+ * Whether another node's recent change could matter. It may have created an unknown token. It may also have replaced or revoked a host's
+ * join secret, and setup learns how far it got from which secret is accepted.
+ */
+function mayBeOutdated(token: Token | undefined): boolean {
+  return !token || (token.join !== undefined && !token.join.node);
 }
 
 /** Refuses requests that are not part of joining. The APIs of other products reuse our operation IDs, so the path must match too. */

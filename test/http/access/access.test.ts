@@ -212,7 +212,7 @@ describe('a token', () => {
     assert.deepEqual(both.map(({ status }) => status).sort(), ['fulfilled', 'rejected']);
   });
 
-  it('is looked for again when another node may have created it a moment ago, and only then', async () => {
+  it('is looked for again when another node may have created it a moment ago, but not if it is known', async () => {
     const tokens = new TokenTable();
     const add = (name: string, secret: string) =>
       tokens.apply({
@@ -236,5 +236,26 @@ describe('a token', () => {
     assert.equal(await callerOf('ipp_new'), 'new');
     await assert.rejects(callerOf('ipp_none'), { code: 'unauthorized' });
     assert.equal(asked, 2);
+  });
+
+  it('is looked for again if it is a join secret, which another node may have replaced a moment ago', async () => {
+    const tokens = new TokenTable();
+    const token = { token: 'token-join', name: 'join:hv2', at: 0, actor: 'root', request_id: 'r-0' };
+    tokens.apply({
+      ...{ type: 'token_added', ...token, role: 'allocator', join: { host: 'hv2' } },
+      ...{ digest: secretDigestOf('ipp_created'), id_key: newIdKey() },
+    });
+    const barrier = () => {
+      const join = { host: 'hv2', claimed: true };
+      tokens.apply({ type: 'token_rotated', ...token, digest: secretDigestOf('ipp_claimed'), join });
+      return Promise.resolve();
+    };
+    const identify = byToken({ tokens, now: () => 1, store: { barrier } });
+    const request = new IncomingMessage(new Socket());
+    request.url = '/api/v1/hosts/hv2/join';
+    request.headers.authorization = 'Bearer ipp_created';
+    await assert.rejects(async () => identify(request, 'r-1', 'POST /api/v1/hosts/{host}/join'), {
+      code: 'unauthorized',
+    });
   });
 });
