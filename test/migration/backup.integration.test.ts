@@ -43,11 +43,14 @@ async function run(...words: string[]) {
   return { summary, position, history };
 }
 
-/** Everything that the audit log has, oldest first. */
+/** A node records these in the background, a moment after its start. */
+const OF_THE_CLUSTER = ['node_joined', 'member_added', 'leader_changed'];
+
+/** The audit log, oldest first, without the changes of the cluster itself. */
 async function audited(client: Client): Promise<string[]> {
   const all: string[] = [];
   for await (const { timestamp, action, resource, user } of client.streamAudit())
-    all.unshift([timestamp, action, resource, user].join(' '));
+    if (!OF_THE_CLUSTER.includes(action)) all.unshift([timestamp, action, resource, user].join(' '));
   return all;
 }
 
