@@ -24,8 +24,8 @@ import { DhcpAcks } from './dhcp-acks.ts';
 import { type AttachedPort, checkPorts, type PortReport, readPorts } from './ports.ts';
 import { GuestStates } from './states.ts';
 
-/** The minimum pause between rounds, and the pause per VM, which takes over on a host with more than 1,000 VMs; milliseconds. */
-const [ROUND_MS, ROUND_MS_PER_VM] = [2000, 2] as const;
+/** The pause between rounds, in milliseconds. A takeover waits only a little longer for a report; see service/hosts/takeovers.ts. */
+const ROUND_MS = 2000;
 /** The longest pause while reports fail, as they do with an older or overloaded service; milliseconds. */
 const MAX_BACKOFF_MS = 60_000;
 /** How often everything is sent again, in case the service has lost it; milliseconds. */
@@ -116,7 +116,7 @@ export class GuestReporter {
     const pause = (ms: number) => sleep(ms, signal).then(() => !signal.aborted);
     const backoff = () => (this.isWorking ? 0 : backoffMs(this.#failures, ROUND_MS, MAX_BACKOFF_MS));
     const idle = new IdleRounds(records);
-    while (await pause(Math.max(ROUND_MS, records.all.length * ROUND_MS_PER_VM, backoff()))) {
+    while (await pause(Math.max(ROUND_MS, backoff()))) {
       if (idle.skip() && isConnected() && !this.#expectsNews) continue;
       await this.#rounds.runExclusive(() => this.#round(isConnected()));
     }

@@ -4,7 +4,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { GuestReporter } from '../../../src/agent/guests/guest-reporter.ts';
 import { ApiError } from '../../../src/client/client.ts';
 
-/** A reporter with stopped VMs. Each round takes 10 s, and resolves with the reports that it has sent. */
+/** A reporter with stopped VMs. A round takes 10 s by default, and resolves with the reports that it has sent. */
 function startReporter(t: TestContext, count: number) {
   t.mock.timers.enable({ apis: ['setTimeout', 'Date'] });
   const entryOf = (n: number) => ({ vrf: 'default', ip: `10.9.${n >> 8}.${n & 255}`, mac: '52:54:00:00:00:01' });
@@ -31,8 +31,8 @@ function startReporter(t: TestContext, count: number) {
     now: () => Date.now(),
   });
   void reporter.run(() => true, t.signal);
-  const round = async () => {
-    t.mock.timers.tick(10_000);
+  const round = async (ms = 10_000) => {
+    t.mock.timers.tick(ms);
     await nextTurn();
     return reports.splice(0);
   };
@@ -50,6 +50,15 @@ describe('the reports about guests', () => {
     assert.deepEqual(await sizes(), [1]);
     expiries.push(['default 10.9.0.7', '100']);
     assert.deepEqual(await sizes(), [1]);
+  });
+
+  it('follow a start within 2 s, however many VMs the host has', async (t) => {
+    const { records, round } = startReporter(t, 5000);
+    await round();
+    records.all[7].state = 'running';
+    records.changes++;
+    const sent = (await round(2000)).flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
+    assert.deepEqual(sent, ['10.9.0.7']);
   });
 
   it('become rare while they fail', async (t) => {
