@@ -85,7 +85,7 @@ export function parsePattern(text: string): RegExp | undefined {
   }
 }
 
-export const TARGETS_RULE = 'must be host names, addresses, and CIDRs, separated by commas, or none';
+export const TARGETS_RULE = 'must be host names, addresses, ranges, and CIDRs, separated by commas, or none';
 
 export function parseTargets(text: string): string[] | undefined {
   if (text === 'none') return [];

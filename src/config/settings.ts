@@ -151,7 +151,7 @@ export const SERVE_SETTINGS: readonly ServeSetting[] = [
   {
     name: 'webhook-allow',
     kind: 'list',
-    help: 'Hosts in private networks that webhooks may reach: names, addresses, or CIDRs',
+    help: 'Hosts in private networks that webhooks may reach: names, addresses, ranges, or CIDRs',
   },
   { name: 'secrets', kind: 'text', help: 'Folder with provider credentials, one per file' },
   {

@@ -3,23 +3,22 @@ import type { LookupFunction } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { invalid } from '../api/fields.ts';
 import { parseAddress } from '../net/address.ts';
-import { type Cidr, lastAddress, parseCidr } from '../net/cidr.ts';
+import { isInRanges, parseRange } from '../net/range.ts';
 
 /**
  * The networks that webhooks may not reach by default, to prevent server-side request forgery against this machine, its neighbors, or a
  * cloud's metadata service. In IPv6, only 2000::/3 is public, except for its special ranges, such as those that embed an IPv4 address.
  */
-const PRIVATE: readonly (Cidr | undefined)[] = [
+const PRIVATE: readonly string[] = [
   ...['0.0.0.0/8', '10.0.0.0/8', '100.64.0.0/10', '127.0.0.0/8', '169.254.0.0/16', '172.16.0.0/12', '192.0.0.0/24'],
   ...['192.0.2.0/24', '192.88.99.0/24', '192.168.0.0/16', '198.18.0.0/15', '198.51.100.0/24', '203.0.113.0/24'],
   ...['224.0.0.0/3', '::/3', '4000::/2', '8000::/1', '2001::/23', '2001:db8::/32', '2002::/16', '3fff::/20'],
   '168.63.129.16/32', // Azure's WireServer: a public address that every VM there reaches on its host
-].map(parseCidr);
+];
 
 /** Whether an address belongs to the public internet. */
 function isPublic(text: string): boolean {
-  const address = parseAddress(text);
-  return address !== undefined && !PRIVATE.some((network) => network && contains(network, text));
+  return parseAddress(text) !== undefined && !isInRanges(PRIVATE, text);
 }
 
 /**
@@ -28,12 +27,6 @@ function isPublic(text: string): boolean {
  */
 function isOwn(address: string): boolean {
   return Object.values(networkInterfaces()).some((own) => own?.some((each) => each.address === address));
-}
-
-function contains(network: Cidr, text: string): boolean {
-  const address = parseAddress(text);
-  if (address?.family !== network.family) return false;
-  return address.value >= network.base && address.value <= lastAddress(network);
 }
 
 /** Validates and normalizes the URL of a webhook. @throws PoolError `invalid_request` */
@@ -50,23 +43,20 @@ export function parseWebhookUrl(text: string): string {
 /** Decides which hosts webhooks may reach. */
 export class Targets {
   readonly #names: ReadonlySet<string>;
-  readonly #networks: readonly Cidr[];
+  readonly #ranges: readonly string[];
   readonly #lookUp: typeof lookUp;
 
-  /** @param allowed host names, addresses, and CIDRs in private networks */
+  /** @param allowed host names, addresses, ranges, and CIDRs in private networks */
   constructor(allowed: readonly string[], resolver = lookUp) {
     this.#lookUp = resolver;
-    const networks = allowed.map((text) => parseCidr(text) ?? parseCidr(`${text}/${text.includes(':') ? 128 : 32}`));
-    this.#networks = networks.filter((network) => network !== undefined);
-    this.#names = new Set(
-      allowed.filter((_, index) => networks[index] === undefined).map((name) => name.toLowerCase()),
-    );
+    this.#ranges = allowed.filter((text) => parseRange(text));
+    this.#names = new Set(allowed.filter((text) => !parseRange(text)).map((name) => name.toLowerCase()));
   }
 
   /** Returns why a connection to an address is refused, or undefined if it is allowed. @param host the name that resolved to `address` */
   refusal(host: string, address: string): string | undefined {
     if (this.#names.has(host) || (isPublic(address) && !isOwn(address))) return undefined;
-    if (this.#networks.some((network) => contains(network, address))) return undefined;
+    if (isInRanges(this.#ranges, address)) return undefined;
     const found = host === address ? address : `${host} (${address})`;
     const reason = isPublic(address) ? 'is this machine' : 'is not on the public internet';
     return `${found} ${reason}: allow it with --webhook-allow`;

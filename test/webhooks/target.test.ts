@@ -50,6 +50,12 @@ describe('a webhook', () => {
     assert.equal(received.length, 3);
   });
 
+  it('reaches the addresses of an allowed range, and none beside it', () => {
+    const targets = new Targets(['10.0.0.5-10.0.0.9']);
+    const isAllowed = (address: string) => targets.refusal('hook.test', address) === undefined;
+    assert.deepEqual(['10.0.0.4', '10.0.0.5', '10.0.0.9', '10.0.0.10'].filter(isAllowed), ['10.0.0.5', '10.0.0.9']);
+  });
+
   it('does not reach the host of a VM in Azure, whose address looks public', () => {
     assert.match(new Targets([]).refusal('hook.test', '168.63.129.16') ?? '', /--webhook-allow/);
   });
