@@ -1,6 +1,6 @@
 // Decides which addresses of a VM dnsmasq serves.
 import type { DhcpEntry } from '../api/schemas/hosts.ts';
-import { includes, isAllocated, isGuarded, isLive, type ServedEntry, type VmRecord } from './record.ts';
+import { includes, isAllocated, isGuarded, isLive, ranHereLast, type ServedEntry, type VmRecord } from './record.ts';
 
 /**
  * Returns the entries that dnsmasq serves but the pool has forgotten, for example after a backup was restored. An address that the pool has
@@ -74,6 +74,17 @@ export function withoutEntries(record: VmRecord, entries: readonly ServedEntry[]
 export function hasLostSince(record: VmRecord, earlier: VmRecord): boolean {
   const isUsable = ({ dhcp, view }: VmRecord, entry: DhcpEntry) => includes(dhcp, entry) && isAllocated(view, entry);
   return earlier.dhcp.some((entry) => isGuarded(entry) && isUsable(earlier, entry) && !isUsable(record, entry));
+}
+
+/** Returns the entries with which a VM may start without the service, or undefined if it may not start without it at all. */
+export function cachedEntriesOf(
+  record: VmRecord,
+  host: string,
+  ownership: { readonly isForeign: boolean },
+): ServedEntry[] | undefined {
+  if (ownership.isForeign || !ranHereLast(record, host)) return undefined;
+  const { view, dhcp } = onlyGuarded(record);
+  return dhcp.filter((entry) => isAllocated(view, entry));
 }
 
 /** Keeps only the addresses that a hold would protect. The others may have gone to another VM without the agent's knowledge. */

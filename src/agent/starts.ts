@@ -8,7 +8,7 @@ import { nearestHostName } from '../net/host-name.ts';
 import { newNicName } from '../pool/owner/nic-name.ts';
 import { backoffMs, retry, type RetryPolicy, within } from '../retry.ts';
 import type { AddressBook } from './address-book.ts';
-import { addedOf, onlyGuarded, withEntries } from './entries.ts';
+import { addedOf, cachedEntriesOf, withEntries } from './entries.ts';
 import type { FeedFollower } from './follower.ts';
 import { runningOnRecord } from './forced/records.ts';
 import type { LocalNic, LocalVm } from './local-vm.ts';
@@ -16,7 +16,7 @@ import { withResumedImage } from './memory.ts';
 import type { Ownership } from './ownership.ts';
 import type { Loan } from './peers.ts';
 import type { ServiceReconciler } from './reconciler.ts';
-import { includes, isAllocated, isGuarded, isLive, ranHereLast, type VmRecord } from './record.ts';
+import { includes, isGuarded, isLive, type VmRecord } from './record.ts';
 import type { Records } from './records.ts';
 import { refusesStart } from './refusals.ts';
 import type { Reporter } from './reporter.ts';
@@ -365,11 +365,8 @@ export class Starts {
 
   /** Returns the record for a start from the cache, or undefined unless each NIC has an address that cannot have gone to another VM. */
   #fromCache(before: VmRecord, started: VmRecord, vm: LocalVm): VmRecord | undefined {
-    const { host, ownership } = this.#options;
-    const { view, dhcp } = onlyGuarded(before);
-    const allocated = dhcp.filter((entry) => isAllocated(view, entry));
-    if (!ranHereLast(before, host) || ownership.isForeign || !this.#covers(allocated, vm)) return undefined;
-    return asStartedFromCache(started, before);
+    const entries = cachedEntriesOf(before, this.#options.host, this.#options.ownership);
+    return entries && this.#covers(entries, vm) ? asStartedFromCache(started, before) : undefined;
   }
 
   #usableLoan({ loan }: Intent, vm: LocalVm, cached: VmRecord | undefined): Loan | undefined {

@@ -1,8 +1,8 @@
 // What the agent knows about a VM by itself. `ippool why` shows it while the service is unreachable.
 import { nearestHostName } from '../net/host-name.ts';
 import type { Agent } from './agent.ts';
-import { onlyGuarded } from './entries.ts';
-import { addressKeyOf, isAllocated, newRecord, ranHereLast, type VmRecord, type VmState } from './record.ts';
+import { cachedEntriesOf } from './entries.ts';
+import { addressKeyOf, newRecord, type VmRecord, type VmState } from './record.ts';
 
 export interface LocalVmFacts {
   readonly vm_id: string;
@@ -42,16 +42,13 @@ export function findLocalVms({ records, book, guests, settings, ownership }: Age
         is_leased: leased.has(addressKeyOf(entry)),
         problem: book.segments.find((segment) => segment.includes(entry))?.dnsmasqProblems[0] ?? null,
       })),
-      starts_without_service: !ownership.isForeign && startsFromCache(record, settings.host),
+      starts_without_service: coversLastNics(cachedEntriesOf(record, settings.host, ownership) ?? [], record),
       refusal: record.state === 'running' ? null : (refusal?.text ?? null),
     };
   });
 }
 
-/** Whether a VM could start from the cache, assuming that it has the same NICs as at its last start. */
-function startsFromCache(record: VmRecord, host: string): boolean {
-  const { view, dhcp } = onlyGuarded(record);
-  const hasAddress = ({ mac }: { readonly mac: string }) =>
-    dhcp.some((entry) => entry.mac === mac && isAllocated(view, entry));
-  return ranHereLast(record, host) && record.dhcp.length > 0 && record.dhcp.every(hasAddress);
+/** Whether the VM had NICs at its last start, and each of them has one of the entries. */
+function coversLastNics(entries: VmRecord['dhcp'], { dhcp }: VmRecord): boolean {
+  return dhcp.length > 0 && dhcp.every(({ mac }) => entries.some((entry) => entry.mac === mac));
 }
