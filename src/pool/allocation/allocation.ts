@@ -1,7 +1,7 @@
 import type { Attributes, Owner } from '../events/events.ts';
 
 const NONE: Attributes = {};
-const NAMES = [
+export const ATTRIBUTE_NAMES = [
   'hostname',
   'mac',
   'description',
@@ -75,7 +75,7 @@ export function attributesOf(source: Attributes): Attributes {
   if ((others ?? source.lifetime ?? source.migrating_to) === undefined)
     return hostname === undefined ? NONE : { hostname }; // the common case
   const picked: Record<string, unknown> = {};
-  for (const name of NAMES) if (source[name] !== undefined) picked[name] = source[name];
+  for (const name of ATTRIBUTE_NAMES) if (source[name] !== undefined) picked[name] = source[name];
   return picked;
 }
 

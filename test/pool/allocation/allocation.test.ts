@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { attributesOf } from '../../../src/pool/allocation/allocation.ts';
+import { ATTRIBUTE_NAMES, attributesOf } from '../../../src/pool/allocation/allocation.ts';
 
-it('keeps the target of a migration, even if it is the only attribute', () => {
-  assert.deepEqual(attributesOf({ migrating_to: 'hv2' }), { migrating_to: 'hv2' });
+it('keeps each attribute, even if it is the only one', () => {
+  for (const name of ATTRIBUTE_NAMES) assert.deepEqual(attributesOf({ [name]: 1, other: 2 }), { [name]: 1 });
 });
