@@ -1,3 +1,4 @@
+import { bisect } from '../../collections/bisect.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import { comparerFor, type Keyed, type SortDirection, type SortKey, sortList } from '../core/sorted-list.ts';
@@ -140,12 +141,6 @@ class Window {
   }
 
   #indexAfter(key: SortKey): number {
-    let [low, high] = [0, this.#vms.length];
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if (this.#compare((this.#vms[middle] as KeyedVm).key, key) <= 0) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return bisect(this.#vms, (vm) => this.#compare(vm.key, key) > 0);
   }
 }
