@@ -3,9 +3,8 @@ import { join } from 'node:path';
 import { PoolError } from '../errors.ts';
 import { decode } from '../input/decode.ts';
 import { ProviderError } from './error.ts';
+import { SECRET_FILE_NAME } from './secret-setting.ts';
 
-/** Matches a plain file name, which excludes paths and hidden files. */
-const NAME = /^[A-Za-z0-9][\w.-]{0,127}$/;
 /** The maximum size of a secret. A bundle of all public CA certificates is about 200 KiB. */
 const MAX_BYTES = 1024 * 1024;
 
@@ -16,7 +15,7 @@ const MAX_BYTES = 1024 * 1024;
  * @throws ProviderError `denied`; the message does not quote an invalid name, which may be the secret itself
  */
 export async function readSecretFile(folder: string | undefined, name: string): Promise<string> {
-  if (!NAME.test(name)) {
+  if (!SECRET_FILE_NAME.test(name)) {
     throw new ProviderError('denied', 'A secret name must be a file name without a path: letters, digits, and . _ -');
   }
   if (folder === undefined) {

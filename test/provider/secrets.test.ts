@@ -10,10 +10,11 @@ it('readSecret: reads the files of its folder, and nothing else', async (t) => {
   t.after(() => rmSync(parent, { recursive: true }));
   const folder = join(parent, 'secrets');
   mkdirSync(join(folder, 'inner'), { recursive: true });
-  for (const file of ['outside', 'secrets/token', 'secrets/.hidden', 'secrets/inner/token']) {
+  for (const file of ['outside', 'secrets/token', 'secrets/_token', 'secrets/.hidden', 'secrets/inner/token']) {
     writeFileSync(join(parent, file), file);
   }
   assert.equal(await readSecretFile(folder, 'token'), 'secrets/token');
+  assert.equal(await readSecretFile(folder, '_token'), 'secrets/_token');
   for (const name of ['../outside', join(parent, 'outside'), '.hidden', 'inner/token', 'inner', 'none', '']) {
     await assert.rejects(readSecretFile(folder, name), { failure: 'denied' }, name);
   }
