@@ -100,13 +100,16 @@ describe('a Proxmox node', { skip: missingHypervisor() }, () => {
   });
 
   it('leaves templates and containers without an address alone, and explains bad calls', async () => {
-    const allocations = await node.run('ippool list --json');
+    // The agent reports what it has seen every 30 seconds.
+    const allocations = async () =>
+      JSON.parse(await node.run('ippool list --json')).map(({ last_seen: _, ...allocation }) => allocation);
+    const former = await allocations();
     await node.run(`echo 'net0: name=eth0,bridge=vmbr0,hwaddr=${macOf(200)}' > /etc/pve/lxc/200.conf
       ${create(900)} --template 1; ${HOOK} 200 pre-start; ${HOOK} 900 pre-start`);
     await assertFails(node, `${HOOK} 900 ipconfig`, /is a template/);
     await assertFails(node, `${HOOK} 555 show`, /no VM "555"/);
     await assertFails(node, `${HOOK} web1 show`, /usage/);
-    assert.equal(await node.run('ippool list --json'), allocations);
+    assert.deepEqual(await allocations(), former);
   });
 
   it('lets doctor name each broken link, and setup repair it', async () => {
