@@ -77,11 +77,14 @@ class Guest {
   }
 }
 
-/** The service's data is in the test's temporary folder, and doctor rightly warns on a machine that has this folder in memory. */
+/** The service's data is in the test's temporary folder, and doctor rightly warns if that folder is in memory, or slow to sync. */
 async function assertGreen(node: Hypervisor): Promise<void> {
   await node.run('ippool status');
-  const { code, stdout } = await node.machine.run('ippool doctor');
-  assert.ok(code === 0 || /in memory \(tmpfs\)[^]*\n1 thing to do/.test(stdout), stdout);
+  const { findings } = JSON.parse((await node.machine.run('ippool doctor --json')).stdout);
+  const complaints = findings
+    .filter(({ level }) => level === 'problem' || level === 'warning')
+    .filter(({ about, what }) => about !== 'Sync time' && !what.includes('in memory (tmpfs)'));
+  assert.deepEqual(complaints, []);
 }
 
 describe('two Proxmox nodes on a LAN with a router', { skip: missingHypervisor() }, () => {
