@@ -4,6 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import { Hypervisor, missingHypervisor, nicXml } from '../support/programs/hypervisor.ts';
 import { assertRefused, brokenLinks, mac, stateOf } from './checks.ts';
+import { following } from './site.ts';
 
 const skip = missingHypervisor();
 
@@ -81,6 +82,7 @@ describe('ippool setup libvirt with a new network', { skip }, () => {
     await host.startLibvirtd();
     await host.machine.until('virsh domstate web1 | grep running');
     assert.equal(await host.lease('ippool0', mac(1)), '10.30.0.2');
+    await following(host);
     assert.match((await brokenLinks(host)).join('\n'), /^Agent to service: Cannot reach [^\n]*$/);
     await host.run('systemctl start ippool; virsh destroy web1');
     await host.machine.until('ippool doctor | grep -E "^ok +Agent +running"');
@@ -120,6 +122,7 @@ describe('ippool setup libvirt with a new network', { skip }, () => {
     await host.run(`mkdir /run/sys; mount -t sysfs none /run/sys; mount -t tmpfs none /sys/class
       ln -s /run/sys/class/* /sys/class; rm -f /sys/class/dmi`);
     await boot(randomUUID());
+    await following(host);
     assert.deepEqual(await brokenLinks(host), []);
     await boot(randomUUID());
     assert.match((await brokenLinks(host)).join('\n'), /^Agent: .*ippool host replace hv1/m);
