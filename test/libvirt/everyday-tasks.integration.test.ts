@@ -37,12 +37,13 @@ describe('the everyday tasks', { skip: missingHypervisor() }, () => {
     await followOn(hv2.machine, script.splice(0, count), `export IPPOOL_SERVER=${SERVER} WEB1=${WEB1.uuid}`);
   }
   const resolves = (ip: string) => hv1.machine.until(`nslookup -type=A web1.vm.test 10.1.0.11 | grep -w ${ip}`);
+  const offers = (ip: string) => hv1.machine.until(`grep -rw ${ip} /var/lib/ippool-dnsmasq/*/dhcp`);
   const reservations = `${IPPOOL} reservation list --network lan`;
 
   it('finds a VM, and repairs one that nobody serves', async () => {
     assert.equal(await hv1.lease('br0', macOf(1)), '10.1.0.100');
     await followThrough('vm move db1');
-    await hv1.machine.until('grep -rw 10.1.0.101 /var/lib/ippool-dnsmasq/*/dhcp');
+    await offers('10.1.0.101');
     await hv2.machine.until(`${IPPOOL} why db1`);
   });
 
@@ -57,6 +58,8 @@ describe('the everyday tasks', { skip: missingHypervisor() }, () => {
   it('changes an address, and holds the old one', async () => {
     await followThrough('--replace');
     await resolves('10.1.0.150');
+    // The agent serves a name as soon as it hears of it, and an address only after it has asked for the VM.
+    await offers('10.1.0.150');
     assert.match(await hv2.run(reservations), /10\.1\.0\.100 /);
     assert.equal(await hv1.lease('br0', macOf(1)), '10.1.0.150');
   });
