@@ -23,14 +23,17 @@ const TOOLS = {
   perl: 'perl-base',
 };
 
-/** Process 1 of a machine. For 1,000 seconds, it reaps orphans such as QEMU, and prints the signal and the name of each. */
+/**
+ * Process 1 of a machine. It reaps orphans such as QEMU, and prints the signal and the name of each. It ends after an hour, which is longer
+ * than a test with a machine may take.
+ */
 const REAPER = String.raw`
   use Config;
   my @signals = split ' ', $Config{sig_name};
   sub contents { open my $file, '<', shift or return ''; <$file> // '' }
   $| = 1;
   $SIG{CHLD} = sub {}; # ends the sleep
-  while (time < $^T + 1000) {
+  while (time < $^T + 3600) {
     for my $pid (split ' ', contents '/proc/1/task/1/children') {
       my ($name) = contents("/proc/$pid/stat") =~ /\((.*)\) Z /s or next;
       print "SIG$signals[$? & 127] $name\n" if waitpid($pid, 1) > 0;
