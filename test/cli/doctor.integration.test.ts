@@ -182,7 +182,8 @@ describe('ippool doctor', () => {
     assert.equal(code, 1);
     assert.match(stdout, /^ok {7}Node\.js {6}v\d+/);
     assert.match(stdout, /\nwarning {2}Data folder {2}other users can read .*\n {22}→ chmod 700 .*\n/);
-    assert.match(stdout, /\n\n1 thing to do\.\n$/);
+    const isDiskSlow = stdout.includes(`\nwarning  ${OF_MACHINE} `);
+    assert.match(stdout, isDiskSlow ? /\n\n2 things to do\.\n$/ : /\n\n1 thing to do\.\n$/);
   });
 });
 
