@@ -85,8 +85,14 @@ describe('joining', () => {
     const node = (id: string) => ({ memory: false, etcd: etcd.endpoints.join(), 'node-id': id });
     const other = await startService({ ...node('a'), 'tls-cert': files.cert, 'tls-key': files.key });
     t.after(other.stop);
-    const { url, open, secret } = await start(t, files, node('b'));
+    const { url, add, open } = await start(t, files, node('b'));
     t.after(() => etcd.stop());
+    let secret: JoinSecret;
+    // A node registers in the background.
+    await eventually(async () => {
+      secret = parseJoinSecret((await add('hv2 -n default -q')).stdout.trim());
+      assert.equal(secret.nodes.length, 2);
+    });
     assert.deepEqual(new Set((await open(secret)).location.servers), new Set([url, other.url]));
     const machines = await Promise.all(secret.nodes.map((urls) => open({ ...secret, nodes: [urls] })));
     const results = await Promise.allSettled(machines.map((each) => each.firstSteps()[0].run()));
