@@ -3,6 +3,7 @@ import { mkdtemp, readdir, readFile, rm, stat, unlink, writeFile } from 'node:fs
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, beforeEach, describe, it } from 'node:test';
+import { eventually } from '../agent/site.ts';
 import { ippool, startService } from './in-process.ts';
 
 interface Exported {
@@ -20,11 +21,19 @@ describe('ippool journal', () => {
     root = await mkdtemp(join(tmpdir(), 'ippool-offline-'));
     const served = join(root, 'served');
     const server = await startService({ data: served, 'compact-bytes': '3000' });
-    const call = (method: string, path: string, body?: object) =>
-      fetch(`${server.url}/api/v1/ip/${path}`, {
+    const call = async (method: string, path: string, body?: object) => {
+      const response = await fetch(`${server.url}/api/v1/ip/${path}`, {
         method,
         ...(body ? { body: JSON.stringify(body), headers: { 'content-type': 'application/json' } } : {}),
       });
+      // A snapshot is written in the background. A slow one would delay the next compaction, or be aborted by the stop.
+      await eventually(async () => {
+        const names = await readdir(served);
+        const seq = Math.max(...names.filter((name) => name.startsWith('journal-')).map(seqOf));
+        assert.ok(seq === 0 || names.includes(`snapshot-${seq}.json`), String(names));
+      });
+      return response;
+    };
     for (let i = 0; i < 40; i++) assert.equal((await call('POST', 'allocate', { vm_id: `vm-${i}` })).status, 201);
     for (let i = 0; i < 40; i += 2) assert.equal((await call('DELETE', `release/vm-${i}`)).status, 200);
     await server.stop();
