@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { eventually } from '../../agent/site.ts';
 import { missingPostgres } from '../../support/programs/postgres-programs.ts';
 import { Postgres } from '../../support/programs/postgres.ts';
 import { type Server, startServer } from '../../support/server.ts';
@@ -25,10 +26,24 @@ it('answers reads from a standby, also after that has become the server', { skip
     });
 
   const writer = await serve('--postgres', first.url, '--node-id', 'a', '--network', '10.1.0.0/24');
+  // A reader does not start without the tables that the writer has just created.
+  const [{ lsn }] = await first.sql('SELECT pg_current_wal_flush_lsn() AS lsn');
+  await eventually(async () =>
+    assert.deepEqual(await standby.sql(`SELECT pg_last_wal_replay_lsn() >= '${lsn}' AS reached`), [{ reached: true }]),
+  );
   const reader = await serve('--postgres-read', standby.url, '--node-id', 'r', '--network', '10.1.0.0/24');
+  /** Returns the first response other than 503, which the reader sends while its standby is seconds behind. */
+  const readAt = async (revision: string, path: string) => {
+    let response: Response;
+    await eventually(async () => {
+      response = await fetch(new URL(path, reader.url), { headers: { [REVISION]: revision } });
+      if (response.status === 503) assert.fail(await response.text());
+    });
+    return response;
+  };
   for (let n = 0; n < 20; n++) {
     const revision = (await allocate(writer, `vm${n}`)).headers.get(REVISION) ?? '';
-    const list = await fetch(new URL('/api/v1/allocations', reader.url), { headers: { [REVISION]: revision } });
+    const list = await readAt(revision, '/api/v1/allocations');
     assert.equal(((await list.json()) as unknown[]).length, n + 1);
     assert.match(list.headers.get('Warning') ?? '', /110/);
   }
@@ -44,6 +59,6 @@ it('answers reads from a standby, also after that has become the server', { skip
   await standby.sql('SELECT pg_promote()');
   const next = await serve('--postgres', standby.url, '--node-id', 'a');
   const revision = (await allocate(next, 'later')).headers.get(REVISION) ?? '';
-  const found = await fetch(new URL('/api/v1/ip/later', reader.url), { headers: { [REVISION]: revision } });
+  const found = await readAt(revision, '/api/v1/ip/later');
   assert.equal(found.status, 200);
 });
