@@ -6,8 +6,9 @@ import { assertFails } from '../../proxmox/node.ts';
 import { Hypervisor, missingHypervisor, nicXml } from '../../support/programs/hypervisor.ts';
 
 const RESTORE = 'ippool setup server --restore';
-const STATE =
-  'find /etc/ippool /etc/default/ippool /var/lib/ippool* /etc/systemd/system/ippool* -maxdepth 1 -type f -exec cksum {} + || true';
+/** Without the agent's cache of networks and DNS names, which it updates in the background after a VM has started. */
+const STATE = `find /etc/ippool /etc/default/ippool /var/lib/ippool* /etc/systemd/system/ippool* -maxdepth 1 -type f \
+  ! -path '/var/lib/ippool-agent/*networks.json*' -exec cksum {} + || true`;
 
 describe('ippool setup server --restore', { skip: missingHypervisor() }, () => {
   let server: Hypervisor;
