@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { EventEmitter, once } from 'node:events';
 import { after, before, describe, it, type TestContext } from 'node:test';
+import { eventually } from '../../agent/site.ts';
 import { SECRET, startReceiver } from '../../webhooks/receiver.ts';
 import { Client } from '../../../src/client/client.ts';
 import { ApiError } from '../../../src/client/errors.ts';
@@ -15,6 +16,9 @@ export interface SharedDatabase {
   /** Returns the flags of `serve` for a place of its own in the database, by its number. */
   readonly start: () => Promise<{ readonly flags: (place: number) => string[]; readonly stop: () => unknown }>;
 }
+
+/** Gives each request a new connection, because a busy node may close an idle one just when a request reuses it. */
+export const fetchOnce = (url, init) => fetch(url, { ...init, headers: { ...init.headers, Connection: 'close' } });
 
 /** What nodes do together that share a database, as real processes. About 5 s. */
 export function sharedNodes({ name, skip, start }: SharedDatabase): void {
@@ -69,12 +73,15 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
       assert.deepEqual(await body(again), await body(first));
       const taken = await allocate(b, 'vm2', { ip: (await body(await ask(b, '/api/v1/ip/vm1'))).ip });
       assert.equal(taken.status, 409);
-      const metrics = await (await ask(a, '/metrics')).text();
-      const valueOf = (metric: string) =>
-        Number(new RegExp(`^ippool_${metric}(?:{.*})? (\\S+)$`, 'm').exec(metrics)?.[1] ?? Number.NaN);
-      assert.deepEqual(['store_writable', 'cluster_nodes', 'cluster_member_up'].map(valueOf), [1, 2, 1], metrics);
-      assert.ok(valueOf('cluster_revision') > 0 && valueOf('cluster_database_bytes') > 10_000, metrics);
-      assert.ok(valueOf('cluster_lag_seconds') >= 0 && valueOf('cluster_conflicts_total') >= 0, metrics);
+      // A node registers in the background, and a scrape omits what the database does not tell it in time.
+      await eventually(async () => {
+        const metrics = await (await ask(a, '/metrics')).text();
+        const valueOf = (metric: string) =>
+          Number(new RegExp(`^ippool_${metric}(?:{.*})? (\\S+)$`, 'm').exec(metrics)?.[1] ?? Number.NaN);
+        assert.deepEqual(['store_writable', 'cluster_nodes', 'cluster_member_up'].map(valueOf), [1, 2, 1], metrics);
+        assert.ok(valueOf('cluster_revision') > 0 && valueOf('cluster_database_bytes') > 10_000, metrics);
+        assert.ok(valueOf('cluster_lag_seconds') >= 0 && valueOf('cluster_conflicts_total') >= 0, metrics);
+      }, 200);
     });
 
     it('gives no address twice, whichever node is asked, and keeps all over kill -9', async (t) => {
@@ -117,21 +124,27 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
     it('ends what has expired, once, on whichever node', async (t) => {
       const { servers } = await nodes(t);
       const [a, b] = servers;
-      await Promise.all(Array.from({ length: 80 }, (_, n) => allocate(n % 2 ? a : b, `vm${n}`, { ttl: 1 })));
-      const ended = async () => {
+      const leases = Array.from({ length: 80 }, async (_, n) => {
+        let response = await allocate(n % 2 ? a : b, `vm${n}`, { ttl: 1 });
+        while (response.status === 503) response = await allocate(n % 2 ? a : b, `vm${n}`, { ttl: 1 }); // a busy machine
+        assert.ok(response.ok, await response.text());
+      });
+      await Promise.all(leases);
+      const assertEachEndedOnce = async () => {
         const audit = (await (await ask(a, '/api/v1/audit?limit=1000')).json()) as {
           action: string;
           resource: string;
         }[];
-        return audit.filter(({ action }) => action === 'ip_released').map(({ resource }) => resource);
+        const [given = [], ended = []] = ['ip_allocated', 'ip_released'].map((wanted) =>
+          audit.filter(({ action }) => action === wanted).map(({ resource }) => resource),
+        );
+        // There are more than 80 if a request took effect despite a 503, and its lease ended before it was repeated.
+        assert.ok(given.length >= 80, String(given));
+        assert.deepEqual(ended.sort(), given.sort());
       };
-      for (const end = Date.now() + LIMIT_MS; (await ended()).length < 80;) {
-        assert.ok(Date.now() < end, 'they do not end');
-        await new Promise((resolve) => setTimeout(resolve, 100));
-      }
+      await eventually(assertEachEndedOnce, 100);
       await new Promise((resolve) => setTimeout(resolve, 1500)); // the next sweep of each
-      assert.equal((await ended()).length, 80);
-      assert.equal(new Set(await ended()).size, 80);
+      await assertEachEndedOnce();
     });
 
     it('accepts a token on every node, until one of them revokes it', async (t) => {
@@ -222,8 +235,6 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
       const { place, servers } = await nodes(t);
       const third = await startServer({ args: args(place, 'c') });
       t.after(() => third.kill('SIGKILL'));
-      // Each request gets a new connection, because a busy node may close an idle one just when a repeated request reuses it.
-      const fetchOnce = (url, init) => fetch(url, { ...init, headers: { ...init.headers, Connection: 'close' } });
       const clients = [...servers, third].map(({ url }) => new Client({ server: url, fetch: fetchOnce }));
       const [first] = clients;
       await first!.networks.add({ cidr: '10.64.0.0/12', kind: 'container', name: 'four' });
@@ -288,7 +299,8 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
       await second;
       const audit: string[] = [];
       for await (const { id } of new Client({ server: b.url }).audit({ limit: 10_000 })) audit.unshift(id);
-      assert.deepEqual(seen, audit);
+      // The cluster may record that a node has joined or left after the stream's last event.
+      assert.deepEqual(seen, audit.slice(0, audit.indexOf(seen.at(-1)!) + 1));
       assert.ok(cut > 0 && cut < seen.length, `cut after ${cut} of ${seen.length}`);
     });
 
