@@ -3,9 +3,11 @@ import { after, before, describe, it, type TestContext } from 'node:test';
 import type { AllocationRequest, NetworkAllocation } from '../../../src/api/schemas/allocations.ts';
 import { Client } from '../../../src/client/client.ts';
 import { ApiError } from '../../../src/client/errors.ts';
+import { eventually } from '../../agent/site.ts';
 import { fillForRenumbering, untilRenumbering } from '../../support/renumbering.ts';
 import { startServer } from '../../support/server.ts';
 import { ETCD, POSTGRES } from './shared-databases.ts';
+import { fetchOnce } from './shared-nodes.ts';
 
 // What three nodes decide at the same time about pools, floating addresses, and selections: about 30 s for each database.
 for (const { name, skip, start } of [ETCD, POSTGRES]) {
@@ -26,10 +28,12 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
       t.after(async () => {
         for (const start of await Promise.allSettled(starts)) if ('value' in start) await start.value.kill('SIGKILL');
       });
-      const [a, b, c] = (await Promise.all(starts)).map(({ url }) => new Client({ server: url }));
+      const [a, b, c] = (await Promise.all(starts)).map(({ url }) => new Client({ server: url, fetch: fetchOnce }));
       return [a!, b!, c!];
     }
 
+    /** How often {@link allocate} has repeated a request that may have taken effect. */
+    let doubts = 0;
     /** An address, or the code of a refusal. Repeated while the machine is too busy. */
     async function allocate(client: Client, request: AllocationRequest): Promise<string> {
       for (;;) {
@@ -38,6 +42,7 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
         } catch (error) {
           if (!(error instanceof ApiError)) throw error;
           if (error.code !== 'conflict' && error.code !== 'store_unavailable') return error.code;
+          if (error.code === 'store_unavailable') doubts++;
         }
       }
     }
@@ -89,6 +94,7 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
     it('move a floating address, which has one owner at any time', async (t) => {
       const all = await nodes(t);
       const vip = { network: 'default', ip: '10.1.0.240', nic: 'vip', floating: true };
+      doubts = 0;
       const moves = times(30, (n) => allocate(all[n % 3]!, { ...vip, vm_id: `lb-${n}` }));
       assert.deepEqual(new Set(await Promise.all(moves)), new Set(['10.1.0.240']));
       const owners = new Set<string>();
@@ -100,7 +106,9 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
       }
       assert.equal(owners.size, 1);
       const history = await all[1].history({ ip: vip.ip });
-      assert.deepEqual([history.length, new Set(history.map(({ vm_id }) => vm_id)).size], [30, 30]);
+      assert.equal(new Set(history.map(({ vm_id }) => vm_id)).size, 30);
+      // A repeated request takes the address back if it has moved on meanwhile.
+      assert.ok(history.length <= 30 + doubts, `${history.length} moves, of which ${doubts} may be repeats`);
       assert.equal(history.filter(({ until }) => until === null).length, 1);
     });
 
@@ -122,23 +130,30 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
       const [a, b, c] = all;
       await a.networks.add({ cidr: '10.5.0.0/30', name: 'one', gateway: 'first', cooldown_seconds: 1 });
       await Promise.all(all.map((client) => client.networks.get('one')));
-      await a.allocations.create({ network: 'one', vm_id: 'leased', ttl: 1 });
+      const leased = await a.allocations.create({ network: 'one', vm_id: 'leased', ttl: 3600 });
       const order: number[] = [];
-      const waiting = times(6, async (n) => {
-        await new Promise((resolve) => setTimeout(resolve, n * 50));
+      const wait = async (n: number) => {
         const given = (await all[n % 3]!.allocations.create({ network: 'one', vm_id: `vm-${n}`, wait: 25 })) as {
           readonly id: string;
         };
         order.push(n);
         await all[(n + 1) % 3]!.allocations.release(given.id);
-      });
-      await Promise.all(waiting);
+      };
+      const activeOn = async ({ server }: Client) => {
+        const metrics = await (await fetchOnce(`${server}/metrics`, {})).text();
+        return Number(/^ippool_http_requests_active (\d+)$/m.exec(metrics)?.[1]);
+      };
+      // A node gets its second request when it has the first one. The address stays taken until then.
+      const idle = await Promise.all(all.map(activeOn));
+      const first = times(3, wait);
+      await Promise.all(all.map((client, n) => eventually(async () => assert.ok((await activeOn(client)) > idle[n]!))));
+      await Promise.all([...first, ...times(3, (n) => wait(n + 3)), a.allocations.renew(leased.id, { ttl: 1 })]);
       assert.equal(order.length, 6);
       for (const node of [0, 1, 2]) {
         const own = order.filter((n) => n % 3 === node);
         assert.deepEqual(own, own.toSorted(), `the order on a node: ${String(order)}`);
       }
-      assert.equal(await allocate(b, { network: 'one', vm_id: 'late', wait: 5 }), '10.5.0.2');
+      assert.equal(await allocate(b, { network: 'one', vm_id: 'late', wait: 25 }), '10.5.0.2');
       assert.equal(await allocate(c, { network: 'one', vm_id: 'too-late', wait: 1 }), 'pool_exhausted');
     });
   });
