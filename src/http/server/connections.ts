@@ -45,7 +45,19 @@ export function pendingResponse(socket: Socket): ServerResponse | undefined {
   return (socket as { _httpMessage?: ServerResponse | null })._httpMessage ?? undefined;
 }
 
+/**
+ * Closes a connection whose timeout has passed, unless its client is waiting for the server. It first lets the event loop read once more,
+ * because timers run before I/O: after a pause of this process, a request that came in time may still be unread.
+ */
+export function closeIfStalled(socket: Socket): void {
+  if (isWaitingForServer(socket)) return;
+  const { bytesRead } = socket;
+  setImmediate(() => {
+    if (socket.bytesRead === bytesRead) socket.destroy();
+  });
+}
+
 /** Whether the client has sent its whole request, and no output is still buffered for it. */
-export function isWaitingForServer(socket: Socket): boolean {
+function isWaitingForServer(socket: Socket): boolean {
   return pendingResponse(socket)?.req.complete === true && socket.writableLength === 0;
 }

@@ -2,7 +2,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { AddressInfo, Socket } from 'node:net';
 import { PoolError } from '../../errors.ts';
 import { browserHeaders } from '../browser.ts';
-import { isWaitingForServer, MAX_CONNECTIONS, OpenConnections, pendingResponse } from './connections.ts';
+import { closeIfStalled, MAX_CONNECTIONS, OpenConnections, pendingResponse } from './connections.ts';
 import { errorBody } from '../errors.ts';
 import { oneAtATime } from './pipelining.ts';
 import { REQUEST_ID_HEADER, RequestIds } from '../request-id.ts';
@@ -89,9 +89,7 @@ function serverOf(
     refuse(socket, ids.next(), 405, 'Method Not Allowed', noProxyError()),
   );
   const connections = new OpenConnections(server, secure ? 'secureConnection' : 'connection', mostConnections);
-  server.setTimeout(stalledMs, (socket) => {
-    if (!isWaitingForServer(socket)) socket.destroy();
-  });
+  server.setTimeout(stalledMs, closeIfStalled);
   server.on('clientError', (cause: ParseError, socket: Socket) => refuseUnreadable(cause, socket, ids));
   return { server, connections };
 }

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { EventEmitter, once } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { connect } from 'node:net';
+import { text } from 'node:stream/consumers';
 import { describe, it } from 'node:test';
 import { listen } from '../../../src/http/server/server.ts';
 import { createTestApp } from '../../support/app.ts';
@@ -25,6 +27,22 @@ describe('an idle connection', () => {
     const { url } = await serve(t, (await createTestApp()).handler);
     const { status, headers } = await sendRaw(url, 'GET /livez HTTP/1.1\r\nHost: a\r\n\r\n'); // reads until it is closed
     assert.deepEqual([status, headers.get('keep-alive')], [200, 'timeout=5']);
+  });
+
+  it('stays open for a request that arrived while the server was paused', async (t) => {
+    const stalledMs = 1000;
+    const server = await listen((_, response) => response.end('done'), '127.0.0.1', 0, { stalledMs });
+    t.after(() => server.close());
+    const accepted = new Promise((resolve) => {
+      subscribe('net.server.socket', resolve);
+      t.after(() => unsubscribe('net.server.socket', resolve));
+    });
+    const client = connect(Number(new URL(server.url).port), '127.0.0.1');
+    t.after(() => client.destroy());
+    await Promise.all([accepted, once(client, 'connect')]);
+    client.write('GET / HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n');
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, stalledMs + 100);
+    assert.match(await text(client), /^HTTP\/1.1 200 .*done$/s);
   });
 });
 
