@@ -1,5 +1,4 @@
 import { describe, it } from 'node:test';
-import { PoolError } from '../../../src/errors.ts';
 import { SEED } from '../../faults/random.ts';
 import { Site } from '../../store/etcd/site.ts';
 import { missingEtcd } from '../../support/programs/etcd-binary.ts';
@@ -10,8 +9,6 @@ import { checkRoundTrip } from './round-trip.ts';
 
 /** Random states in each test. IPPOOL_ROUNDS=10000 makes a long run. */
 const ROUNDS = Number(process.env.IPPOOL_ROUNDS ?? sized(16, 500));
-/** On a busy machine, etcd may not respond in time. That says nothing about the state, which then makes the trip again. */
-const ATTEMPTS = 10;
 /** States that make the trip at once: most of its time is spent waiting for etcd. */
 const AT_A_TIME = 16;
 
@@ -36,12 +33,6 @@ describe(`export and import of ${ROUNDS} random states, seed ${SEED}`, () => {
   it('give the same bytes again through a data folder and a cluster', { skip: missingEtcd() }, async (t) => {
     const site = await Site.start();
     t.after(() => site.stop());
-    const check = (seed: number, attempt = 1): Promise<void> =>
-      checkClusterTrip(site, randomState(seed)).catch((error: unknown) => {
-        const isBusy = error instanceof PoolError && error.code === 'store_unavailable';
-        if (!isBusy || attempt === ATTEMPTS) throw error;
-        return check(seed, attempt + 1);
-      });
-    await checkEverySeed(check);
+    await checkEverySeed((seed) => checkClusterTrip(site, () => randomState(seed)));
   });
 });
