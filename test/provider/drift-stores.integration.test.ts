@@ -55,7 +55,7 @@ async function decide(client: Client): Promise<void> {
 }
 
 async function announced(client: Client) {
-  return (await collect(client.audit({ action: 'drift_found' }))).map(({ details }) => details);
+  return (await eventually(() => collect(client.audit({ action: 'drift_found' })))).map(({ details }) => details);
 }
 
 async function stateOf({ drift }: Client) {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import type { Client, Proposal } from '../../src/client/client.ts';
+import { ApiError, type Client, type Proposal } from '../../src/client/client.ts';
 import { ETCD } from '../cli/databases/shared-databases.ts';
 import { awsEnvironment, FakeAws, HOME } from './aws/fake.ts';
 import { isChange } from './aws/writable.ts';
@@ -52,7 +52,13 @@ async function setUp({ providers, proposals }: Client): Promise<void> {
 
 async function realize({ networks }: Client, cidr: string): Promise<void> {
   const place = { provider: 'aws', account: `aws:${HOME}`, region, zone: `${region}a` };
-  await eventually(() => networks.add({ cidr, ...place, realize: true, dry_run: false }));
+  await eventually<object>(() =>
+    networks.add({ cidr, ...place, realize: true, dry_run: false }).catch((error: unknown) => {
+      // An attempt that was answered with 503 may have added it nevertheless.
+      if (error instanceof ApiError && error.code === 'network_overlap') return networks.get(cidr);
+      throw error;
+    }),
+  );
 }
 
 const untilEnded = ({ proposals }: Client): Promise<Proposal> =>
