@@ -20,6 +20,8 @@ export async function startProxy(target: string): Promise<Proxy> {
     });
     incoming.pipe(forward.on('error', () => outgoing.destroy()));
   });
+  // A connection that the server closes just when the client reuses it would be an attempt that no test expects.
+  server.keepAliveTimeout = 0;
   await once(server.listen(0, '127.0.0.1').unref(), 'listening');
   const proxy: Proxy = {
     url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,

@@ -64,6 +64,8 @@ export class FakeProxmox {
         () => response.destroy(),
       );
     });
+    // A connection that the server closes just when the client reuses it would be an attempt that no test expects.
+    this.#server.keepAliveTimeout = 0;
   }
 
   static async start(): Promise<FakeProxmox> {
