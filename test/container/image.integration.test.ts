@@ -5,9 +5,11 @@ import { join } from 'node:path';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { Spec, Validation } from '@cyclonedx/cyclonedx-library';
 import { nodeFetch } from '../../src/client/node-fetch.ts';
+import { eventually } from '../agent/site.ts';
 import { freePort } from '../config-files/hook-run.ts';
 import { makeCertificates } from '../support/programs/certificates.ts';
 import { readCompose } from '../support/compose-file.ts';
+import { LIMIT_MS } from '../support/limit.ts';
 import { type Exit, type Server, startServer } from '../support/server.ts';
 import { missingTools } from '../support/programs/tools.ts';
 import { boxed, environmentOf, inBox, type Restrictions } from './box.ts';
@@ -153,14 +155,14 @@ describe('the image of the Dockerfile', { skip }, () => {
     assert.deepEqual(Test, ['CMD', 'healthcheck']);
     assert.ok(Interval <= 30e9 && Timeout <= 5e9 && Timeout < Interval);
     const server = await start(t, await newVolume('checked'), ['--host', '127.0.0.2']); // at --port 0, a free one
-    assert.equal((await exec(server, ['healthcheck'])).code, 0);
+    await untilHealthy(server);
     process.kill(await hostPid(server), 'SIGSTOP');
     assert.equal((await exec(server, ['healthcheck'])).code, 1);
   });
 
   it('is checked in the same way on the socket of --socket', async (t) => {
     const server = await start(t, await newVolume('socket'), ['--socket', '/var/lib/ippool/ippool.sock']);
-    assert.equal((await exec(server, ['healthcheck'])).code, 0);
+    await untilHealthy(server);
     process.kill(await hostPid(server), 'SIGSTOP');
     assert.equal((await exec(server, ['healthcheck'])).code, 1);
   });
@@ -171,7 +173,7 @@ describe('the image of the Dockerfile', { skip }, () => {
     await chmod(join(volume, 'key.pem'), 0o644);
     const files = ['--tls-cert', '/var/lib/ippool/cert.pem', '--tls-key', '/var/lib/ippool/key.pem'];
     const server = await start(t, volume, [...files, '--data', '/var/lib/ippool/data']);
-    assert.equal((await exec(server, ['healthcheck'])).code, 0);
+    await untilHealthy(server);
     process.kill(await hostPid(server), 'SIGSTOP');
     assert.equal((await exec(server, ['healthcheck'])).code, 1);
   });
@@ -180,7 +182,7 @@ describe('the image of the Dockerfile', { skip }, () => {
     const volume = await newVolume('tls-auto');
     const auto = { IPPOOL_TLS_AUTO: 'true', IPPOOL_TLS_NAME: 'ippool.example.com' };
     const first = await start(t, volume, [], auto);
-    assert.equal((await exec(first, ['healthcheck'])).code, 0);
+    await untilHealthy(first);
     const created = await exec(first, 'env IPPOOL_TLS_AUTO=true ippool token create admin --role admin -q'.split(' '));
     assert.equal(created.code, 0, created.stderr);
     const request = nodeFetch(undefined, { ca: await readFile(join(volume, 'tls/ca.pem')) });
@@ -199,7 +201,7 @@ describe('the image of the Dockerfile', { skip }, () => {
     const withProxy = ['env', `http_proxy=${proxy}`, `HTTPS_PROXY=${proxy}`, 'NODE_USE_ENV_PROXY=1'];
     for (const args of [[], ['--host', '::'], ['--host', '::1'], ['--socket', '/var/lib/ippool/ippool.sock']]) {
       const server = await start(t, volume, ['--metrics-port', `127.0.0.1:${await freePort()}`, ...args]);
-      assert.equal((await exec(server, [...withProxy, 'healthcheck'])).code, 0, args.join(' '));
+      await untilHealthy(server, withProxy, args.join(' '));
       await terminate(server);
     }
   });
@@ -279,6 +281,11 @@ describe('the image of the Dockerfile', { skip }, () => {
     return server;
   }
 
+  /** Repeats the check, as a container runtime does: it gives up after a second or two, which a busy machine may exceed. */
+  function untilHealthy(server: Server, prefix: readonly string[] = [], message?: string): Promise<void> {
+    return eventually(async () => assert.equal((await exec(server, [...prefix, 'healthcheck'])).code, 0, message), 250);
+  }
+
   /** Runs a command as `docker exec` does. */
   async function exec(server: Server, command: readonly string[]): Promise<Output> {
     const [program, ...args] = inBox(image, await hostPid(server), command);
@@ -294,7 +301,7 @@ interface Output {
 
 function collect(program: string, args: readonly string[], env: Readonly<Record<string, string>>): Promise<Output> {
   return new Promise((resolve) => {
-    const child = execFile(program, args, { env, timeout: 30_000 }, (_, stdout, stderr) => {
+    const child = execFile(program, args, { env, timeout: LIMIT_MS }, (_, stdout, stderr) => {
       resolve({ code: child.exitCode, stdout, stderr });
     });
   });
