@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import type { ClusterStatus } from '../../src/api/schemas/cluster.ts';
+import { eventually } from '../agent/site.ts';
 import { readCompose } from '../support/compose-file.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
 import { Machine, missingMachine, quoted } from '../support/programs/machine.ts';
@@ -49,8 +50,11 @@ describe(
       }
       const [status, ip] = await allocate('ippool-1', 'vm-new');
       assert.ok(status === '201' && ![...before.values()].includes(ip), `${status}: ${ip}`);
-      const { stdout } = await machine.run(`curl --silent ${url('ippool-1')}/api/v1/cluster/status`);
-      assert.deepEqual((JSON.parse(stdout) as ClusterStatus).clients.map(({ node_id }) => node_id).sort(), NODES);
+      // The status leaves out a node that has not registered yet, or is slow to answer a probe.
+      await eventually(async () => {
+        const { stdout } = await machine.run(`curl --silent ${url('ippool-1')}/api/v1/cluster/status`);
+        assert.deepEqual((JSON.parse(stdout) as ClusterStatus).clients.map(({ node_id }) => node_id).sort(), NODES);
+      }, 250);
     });
   },
 );
