@@ -65,7 +65,8 @@ export class ComposeProject {
     for (const name of this.#order().reverse()) {
       await this.#run(`kill -TERM $(ip netns pids ${name})`);
       // As long as `docker stop` waits before it kills.
-      await this.#run(`timeout 10 sh -c 'while [ -n "$(ip netns pids ${name})" ]; do sleep 0.1; done'`);
+      const grace = this.#services[name]?.stop_grace_period ?? '10s';
+      await this.#run(`timeout ${grace} sh -c 'while [ -n "$(ip netns pids ${name})" ]; do sleep 0.1; done'`);
       await this.#run(`ip netns delete ${name}`);
     }
   }
