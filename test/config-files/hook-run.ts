@@ -3,11 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Server, startServer } from '../support/server.ts';
 import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { createServer, type IncomingMessage, request as send, type ServerResponse } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { type IncomingMessage, request as send, type ServerResponse } from 'node:http';
 import { fileURLToPath } from 'node:url';
 import { LIMIT_MS } from '../support/limit.ts';
+import { freePorts } from '../support/programs/etcd.ts';
 
 const HOOK = fileURLToPath(new URL('../../config/vm-hook.sh', import.meta.url));
 
@@ -49,12 +48,9 @@ export function ipIn(stdout: string): string {
   return /^IP='(.+)'$/m.exec(stdout)?.[1] ?? '';
 }
 
-/** The port of a server that has just closed, so nothing listens on it. */
+/** A port on which nothing listens, and which neither the kernel nor another test hands out. */
 export async function freePort(): Promise<number> {
-  const server = createServer();
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  const { port } = server.address() as AddressInfo;
-  await new Promise((resolve) => server.close(resolve));
+  const [port = 0] = await freePorts(1);
   return port;
 }
 
