@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import type { ClusterStatus } from '../../src/api/schemas/cluster.ts';
+import { eventually } from '../agent/site.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
 import { Machine, missingMachine, quoted } from '../support/programs/machine.ts';
 import { pageText, tableRows } from '../support/page.ts';
@@ -52,7 +53,9 @@ describe('the guides of other products', { skip: missingEtcd() || missingMachine
     const { run, start, inClone } = await make(t);
     await run(await inClone('--single-node'));
     await start(await inClone('--config ipam-cluster-data'), 8080);
-    assert.match(await run(guides.find(`curl ${API}/cluster/status`)), /"responds":true/);
+    // The node waits only a second for its member.
+    const status = guides.find(`curl ${API}/cluster/status`);
+    await eventually(async () => assert.match(await run(status), /"responds":true/), 250);
   });
 
   it('start three nodes on one machine, by a script', async (t) => {
