@@ -5,6 +5,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { promisify } from 'node:util';
 import { Redis } from 'ioredis';
 import { Client } from '../../src/client/client.ts';
+import { eventually } from '../agent/site.ts';
 import { missingRedis, RedisServer } from '../support/programs/redis.ts';
 import { MAIN, type Server, startServer } from '../support/server.ts';
 import { SOURCE } from './checkout.ts';
@@ -42,11 +43,9 @@ describe('the packages that dist/ loads on demand', () => {
     const { url } = await serve(t, '--limits', 'shared', '--redis', redis.url);
     const client = new Client({ server: url });
     // A server counts in its own memory until it has connected.
-    let keys: string[] = [];
-    for (let attempt = 0; attempt < 2_000 && keys.length === 0; attempt++) {
+    await eventually(async () => {
       await client.ip.allocate({ vm_id: 'vm-1' });
-      keys = await reader.keys('*');
-    }
-    assert.match(keys.join(), /ippool:limit:allocate/);
+      assert.match((await reader.keys('*')).join(), /ippool:limit:allocate/);
+    });
   });
 });
