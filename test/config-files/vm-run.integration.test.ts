@@ -384,7 +384,8 @@ describe('config/vm-run.sh', { skip }, () => {
       touch done; wait $!; echo $? >> codes`,
     );
     await host.machine.start('sh -e jobs', 'jobs.log');
-    for (let count = 1; count <= 61; count += 20) await until(`[ $(wc -l < codes) -ge ${count} ]`);
+    // In small steps, because each wait has a time limit.
+    for (let count = 1; count <= 61; count += 5) await until(`[ $(wc -l < codes) -ge ${count} ]`);
     assert.deepEqual([await run('sort -u codes'), await run('cat jobs.log')], ['0', '']);
     await assertNothingLeft();
   });
