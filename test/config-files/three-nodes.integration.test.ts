@@ -12,8 +12,9 @@ describe('scripts/3-node-cluster.sh', { skip: missingEtcd() || missingMachine() 
   it('starts three nodes, and leaves nothing behind after Ctrl-C', async (t) => {
     const machine = await Machine.make();
     t.after(() => machine.stop());
-    // Sorted here, because a `sort` in the shell could itself appear in the output of ps.
-    const processes = async () => (await machine.run('ps -e -o args=')).stdout.split('\n').sort();
+    // Sorted here, because a `sort` in the shell could itself appear in the output of ps. Process 1 belongs to the machine, and may still
+    // be about to replace its program.
+    const processes = async () => (await machine.run('ps --deselect -p 1 -o args=')).stdout.split('\n').sort();
     const before = await processes();
     // As in a terminal: Ctrl-C goes to a process group of its own, in which SIGINT is not ignored.
     const inGroup = `python3 -c 'import os, signal, sys; os.setsid(); signal.signal(signal.SIGINT, signal.SIG_DFL); os.execvp(sys.argv[1], sys.argv[1:])'`;
