@@ -1,8 +1,7 @@
 import { connect, type Socket } from 'node:net';
+import { LIMIT_MS } from '../support/limit.ts';
 
 const HEAD_END = '\r\n\r\n';
-/** What a hook would wait for. */
-const TIMEOUT_MS = 5_000;
 
 export interface Answer {
   readonly status: number;
@@ -29,7 +28,7 @@ export class Wire {
     socket.setTimeout(timeoutMs, () => socket.destroy(new Error(`no answer within ${timeoutMs} ms`)));
   }
 
-  static open(url: URL, timeoutMs = TIMEOUT_MS): Promise<Wire> {
+  static open(url: URL, timeoutMs = LIMIT_MS): Promise<Wire> {
     return new Promise((resolve, reject) => {
       const socket = connect({ host: url.hostname, port: Number(url.port), noDelay: true });
       socket.once('error', reject);

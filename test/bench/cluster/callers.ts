@@ -4,6 +4,8 @@ import type { Answers } from './responses.ts';
 
 /** Delay between a failure and the next attempt. */
 const RETRY_MS = 20;
+/** What a hook would wait for. */
+const TIMEOUT_MS = 5_000;
 
 /** Clients that allocate without a pause, each at its own node. They retry for the same VM until they get a response. */
 export class Callers {
@@ -33,7 +35,7 @@ export class Callers {
     let wire: Wire | undefined;
     for (let n = 0; !this.#isStopped;) {
       try {
-        wire ??= await Wire.open(url);
+        wire ??= await Wire.open(url, TIMEOUT_MS);
         if (await this.#allocate(wire, `${name}-${n}`)) n++;
         else await delay(RETRY_MS);
       } catch {
