@@ -1,6 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { EtcdClient } from '../../../src/store/etcd/client.ts';
 import { MemberCalls } from '../../../src/etcd-member/member-calls.ts';
+import { LIMIT_MS } from '../../support/limit.ts';
 import type { Etcd } from '../../support/programs/etcd.ts';
 import type { EtcdMember } from '../../support/programs/etcd-member.ts';
 import type { Options } from '../options.ts';
@@ -13,10 +14,9 @@ import { Callers } from './callers.ts';
 import { startNodes, stopNodes } from './nodes.ts';
 
 const CALLERS = 8;
-/** Time of observation before a kill, and at least after it; then until allocations are acknowledged again. */
+/** Time of observation before a kill, and at least after it. */
 const BEFORE_MS = 5_000;
 const AFTER_MS = 8_000;
-const LIMIT_MS = 30_000;
 /** Allocations have recovered when the last one is not older than this. */
 const FLOWING_MS = 200;
 /** Width of a step of the time line. */
@@ -56,7 +56,7 @@ export async function measureRecovery(etcd: Etcd, options: Options, progress: Pr
       const callers = new Callers(urls, CALLERS, `kill-${n}`, responses);
       const began = performance.now();
       await delay(beforeMs);
-      const leader = await leaderOf(etcd);
+      const leader = await patiently(() => leaderOf(etcd));
       const killedAt = performance.now();
       await leader.kill('SIGKILL');
       await flowing(callers, killedAt, afterMs);
@@ -71,7 +71,7 @@ export async function measureRecovery(etcd: Etcd, options: Options, progress: Pr
         ...{ acknowledged: acknowledged.length, failed },
         duplicates: responses.duplicates - reported.duplicates,
         moved: responses.moved - reported.moved,
-        lost: responses.lostIn(await heldAt(urls[0] ?? '')),
+        lost: responses.lostIn(await patiently(() => heldAt(urls[0] ?? ''))),
         rates: ratesOf(acknowledged, killedAt - beforeMs, killedAt + afterMs),
       });
     }
@@ -79,6 +79,17 @@ export async function measureRecovery(etcd: Etcd, options: Options, progress: Pr
     await stopNodes(servers);
   }
   return { beforeMs, kills };
+}
+
+/** Repeats a call that fails during an election, which a busy machine can cause at any time. */
+async function patiently<T>(call: () => Promise<T>): Promise<T> {
+  for (const end = performance.now() + LIMIT_MS; ; await delay(STEP_MS)) {
+    try {
+      return await call();
+    } catch (error) {
+      if (performance.now() > end) throw error;
+    }
+  }
 }
 
 async function leaderOf({ members }: Etcd): Promise<EtcdMember> {
@@ -118,6 +129,7 @@ export function ratesOf(acknowledged: readonly number[], begin: number, end: num
 
 async function heldAt(url: string): Promise<{ ip: string; vm_id: string }[]> {
   const response = await fetch(`${url}/api/v1/ip/allocations`);
+  if (!response.ok) throw new Error(`status ${response.status}: ${await response.text()}`);
   return (await response.json()) as { ip: string; vm_id: string }[];
 }
 
