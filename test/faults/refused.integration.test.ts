@@ -6,7 +6,7 @@ import { FORMAT_VERSION } from '../../src/store/journal/codec/format.ts';
 import { asNewer } from '../store/journal/versions.ts';
 import { Caller } from './caller.ts';
 import { contentsOf, fileLike } from './folder.ts';
-import { refusal, scratch, serve } from './serving.ts';
+import { logged, refusal, scratch, serve } from './serving.ts';
 
 const NETWORK = ['--network', '10.9.0.0/24', '--gateway', '10.9.0.1'];
 
@@ -140,11 +140,13 @@ describe('a data folder that cannot be trusted', () => {
     for (const cleanUp of cleanUps.reverse()) cleanUp();
   });
 
-  async function fill(name: string, args: string[]): Promise<void> {
+  async function fill(name: Refused['of'], args: string[]): Promise<void> {
     const server = await serve(context, { data: join(root, name), args: [...NETWORK, ...args] });
     const caller = new Caller(server.url);
     for (let i = 0; i < 8; i++) assert.equal((await caller.allocate(`vm-${i}`)).status, 201);
     caller.close();
+    // A stop aborts a compaction that is under way.
+    if (name === 'compacted') await logged(server, 'journal compacted');
     await server.stop();
   }
 
