@@ -43,6 +43,8 @@ const FAILURES: readonly Failure[] = [
 ];
 /** Concurrent requests, so that some wait for the batch that fails. */
 const CLIENTS = 4;
+/** Of each client. A compaction runs in the background, so it is not known how many are answered before its call fails. */
+const MAX_REQUESTS = 5000;
 
 describe('a disk that fails', { skip: missingTools({ strace: 'strace' }) }, () => {
   for (const { what, call, when, trace, args } of FAILURES) {
@@ -52,7 +54,7 @@ describe('a disk that fails', { skip: missingTools({ strace: 'strace' }) }, () =
       const log = join(root, 'strace.log');
       const server = await serve(t, {
         data,
-        args,
+        args: ['--network', '10.9.0.0/16', ...args],
         // strace counts calls per thread, so use only one.
         env: { UV_THREADPOOL_SIZE: '1', UV_USE_IO_URING: '0' },
         under: [
@@ -65,7 +67,7 @@ describe('a disk that fails', { skip: missingTools({ strace: 'strace' }) }, () =
       await Promise.all(
         Array.from({ length: CLIENTS }, async (_, client) => {
           const caller = new Caller(server.url);
-          for (let i = 0; i < 50; i++) {
+          for (let i = 0; i < MAX_REQUESTS; i++) {
             const vm = `vm-${client}-${i}`;
             if (!(await history.note(vm, 'allocate', () => caller.allocate(vm)))) break;
           }
