@@ -10,6 +10,7 @@ import { scratch, serve } from './serving.ts';
 
 /** IPPOOL_ROUNDS=1000 is a soak test. */
 const ROUNDS = Number(process.env.IPPOOL_ROUNDS ?? 12);
+const MAX_ROUNDS = ROUNDS + 12;
 const COMPACT_BYTES = 20_000;
 const CLIENTS = 8;
 const VMS_EACH = 12;
@@ -17,7 +18,7 @@ const VMS_EACH = 12;
 const RESIDENTS = 100;
 
 describe('a server that is killed with SIGKILL under load', () => {
-  it(`keeps every promise over ${ROUNDS} kills`, { timeout: ROUNDS * 30_000 }, async (t) => {
+  it(`keeps every promise over ${ROUNDS} kills`, { timeout: MAX_ROUNDS * 30_000 }, async (t) => {
     t.diagnostic(`IPPOOL_SEED=${SEED}`);
     const random = new Random(SEED);
     const data = scratch(t);
@@ -28,7 +29,8 @@ describe('a server that is killed with SIGKILL under load', () => {
     let duringCompaction = 0;
     let compactions = 0;
 
-    for (let round = 0; round < ROUNDS; round++) {
+    // On a busy machine, every kill may come too late to hit a compaction, or too early for one to end.
+    for (let round = 0; round < ROUNDS || (round < MAX_ROUNDS && !(duringCompaction > 0 && compactions > 0)); round++) {
       const server = await serve(t, { data, args });
       const caller = new Caller(server.url);
       await judge(history, caller, `round ${round}`);
