@@ -1,13 +1,14 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import request from 'supertest';
 import type { PoolEvent } from '../../src/pool/events/events.ts';
 import { encodeHeader, encodeRecord } from '../../src/store/journal/codec/format.ts';
+import { pathOf } from '../support/programs/tools.ts';
 import { MAIN } from '../support/server.ts';
 import { scratch } from './serving.ts';
 import { LIMIT_MS } from '../support/limit.ts';
@@ -22,16 +23,19 @@ describe('a server that reads its data folder', () => {
       const data = scratch(t);
       const file = join(data, 'journal-0.jsonl');
       writeFileSync(file, journal);
-      const child = spawn(process.execPath, [MAIN, '--data', data, '--port', '0'], { timeout: LIMIT_MS });
+      // The folder is locked before it is read. A signal from this process might come only after the start.
+      const bin = scratch(t);
+      const script = `#!/bin/sh\n'${String(pathOf('flock'))}' "$@" && kill -s ${signal.slice('SIG'.length)} $PPID\n`;
+      writeFileSync(join(bin, 'flock'), script, { mode: 0o755 });
+      const child = spawn(process.execPath, [MAIN, '--data', data, '--port', '0'], {
+        env: { PATH: bin },
+        timeout: LIMIT_MS,
+      });
       let output = '';
       for (const stream of [child.stdout, child.stderr]) {
         stream.setEncoding('utf8').on('data', (text: string) => (output += text));
       }
-      const closed = once(child, 'close');
-      // The folder is locked before it is read.
-      while (!existsSync(join(data, 'LOCK')) && child.exitCode === null) await sleep(2);
-      child.kill(signal);
-      assert.deepEqual(await closed, [0, null], `${signal}: ${output}`);
+      assert.deepEqual(await once(child, 'close'), [0, null], `${signal}: ${output}`);
       assert.equal(output, '', 'it was not ready yet, and logged no error');
       assert.ok(readFileSync(file).equals(journal));
     }
