@@ -79,6 +79,8 @@ describe('ippool agent', { skip: missingHost() }, () => {
     const settings = { ...ipv6, unique_mac: true, domain: 'vm.test', dns_servers: ['fd88::53'] };
     await host.run(`${api('POST', 'networks')} --json ${quoted(JSON.stringify(settings))}`);
     await Promise.all([startAgent('hv1'), startAgent('hv2')]);
+    // An agent says that it is ready without its networks if the service is slow, and dnsmasq reads them only when it starts.
+    for (const name of ['hv1', 'hv2']) await host.machine.until(`grep dhcp-range.*fd88: /var/lib/${name}/ippool.conf`);
   });
   after(() => host.machine.stop());
 

@@ -96,6 +96,8 @@ for (const writer of ['agent', 'serve --dnsmasq']) {
         await api('POST', 'networks', { name, cidr, gateway, strategy: 'lowest', sticky_seconds: 0, unique_mac: true });
       }
       if (isAgent) await startWriter('earlier');
+      // An agent says that it is ready without its networks if the service is slow, and dnsmasq reads them only when it starts.
+      await host.machine.until(`grep dhcp-range.*fd93: ${DIR}/ippool.conf`);
       await startDnsmasq();
     });
     after(() => host.machine.stop());
