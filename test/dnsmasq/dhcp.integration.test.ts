@@ -242,6 +242,8 @@ describe('ippool serve --dnsmasq', { skip: missingHost() }, () => {
     const output = await host.run(`ippool allocate --vm patient --mac ${macOf(70)} --quiet 2>&1`);
     await host.run(`kill -CONT $(cat ${DIR}/pid)`);
     assert.match(output, /dnsmasq has not confirmed the change/);
+    // A pass that was already waiting for dnsmasq delays the one that writes the file.
+    await host.machine.until(`grep -r ${macOf(70)} ${DIR}/dhcp`);
     assert.equal((await discover(70)).ip, /10\.88\.0\.\d+/.exec(output)?.[0] ?? assert.fail(output));
   });
 });
