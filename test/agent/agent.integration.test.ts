@@ -36,7 +36,8 @@ describe('an agent', () => {
     await hv.agent.vms.release('vm2');
     await hv.reconnect();
     await assert.rejects(admin.vms.get('vm2'), { code: 'allocation_not_found' });
-    assert.deepEqual([hv.lines('hosts'), await hv.boot(3)], [['10.9.0.2 my-vm-1'], '10.9.0.3']);
+    await eventually(() => assert.deepEqual(hv.lines('hosts'), ['10.9.0.2 my-vm-1']));
+    assert.equal(await hv.boot(3), '10.9.0.3');
   });
 
   it('starts a VM from its cache with a lease, but never with an address that floats (rule 1)', async (t) => {
