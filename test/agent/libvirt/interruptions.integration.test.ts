@@ -43,6 +43,7 @@ describe('a new transient domain whose start gets no answer', () => {
   it('leaves no record once the service has refused it', async (t) => {
     const { hv1 } = await start(t);
     await hv1.start(1);
+    await hv1.reconciled(); // the pass after a start rewrites the record through a temporary file
     await assert.rejects(hv1.hook('prepare', xmlOf(2, [1])), { code: 'mac_taken' });
     assert.deepEqual(readdirSync(`${hv1.hv.settings.state_dir}/vms`), [`${uuidOf(1)}.json`]);
   });
