@@ -60,14 +60,16 @@ it(
     await reconciler.pass();
     await wire.drops(clone, arp('10.9.0.5'));
     await wire.passes(container, arp('10.9.0.5'));
-    const isNamed = (vmid: number) =>
+    const isNamed = (vmid: number, sender: readonly [port: string, mac: string]) =>
       eventually(async () => {
+        // The agent misses a packet that arrives between its reading and its flushing of earlier violations.
+        await wire.drops(sender, arp('10.9.0.5'));
         await agent.reporter.report();
         const { links } = await admin.vms.why((await admin.vms.getByVmid('101')).vm_id);
         assert.match(links.map(({ text }) => text).join('\n'), new RegExp(`^Container ${vmid} .* blocked it`, 'm'));
         assert.match(JSON.stringify(agent.status()), new RegExp(`VM ${vmid} used`));
       });
-    await isNamed(102);
+    await isNamed(102, clone);
     root.defineContainer(102, CONTAINER.replace(macOf(2), macOf(3)).replace('10.9.0.5', '10.9.0.6'));
     await reconciler.pass();
     await wire.passes(clone, arp('10.9.0.6'));
@@ -82,7 +84,7 @@ it(
       await wire.drops(copy, arp('10.9.0.5'));
       await wire.passes(container, arp('10.9.0.5'));
     }
-    await isNamed(99);
+    await isNamed(99, copy);
     assert.match(host.lines('dhcp').join(), /10\.9\.0\.5/);
     root.setContainerRunning(101, false);
     await reconciler.pass();
