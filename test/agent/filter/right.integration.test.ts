@@ -122,10 +122,12 @@ describe('the port filter and a guest that is right', { skip: missingLab(), conc
   });
 
   it('passes the virtual MAC with which a floating address was allocated', async (t) => {
-    const { host, wire, admin } = await startLab(t);
+    const lab = await startLab(t);
+    const { host, wire, admin } = lab;
     const [ip, mac] = ['10.9.0.5', '00:00:5e:00:01:07'];
     await admin.allocations.create({ network: 'lan', vm_id: uuidOf(1), nic: 'vip', ip, mac, floating: true });
     await eventually(() => assert.ok(host.hv.lines('dhcp').join().includes(mac)));
+    await untilListed(lab, '10.9.0.0-10.9.0.4');
     await host.hv.agent.filter!.refresh();
     await wire.passes(['vnet2', mac], arp(ip));
     await wire.drops(['vnet2', macOf(1)], arp(ip));
