@@ -259,6 +259,7 @@ describe('libvirt with the hook', { skip: missingHypervisor() }, () => {
 
     await crash(hv1, '/run/libvirtd.pid');
     await hv1.startLibvirtd();
+    await reconciled(hv1); // the agent sees a deletion only after it has reconnected
     await remove(hv1, 30);
   });
 
