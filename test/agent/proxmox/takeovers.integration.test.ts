@@ -1,5 +1,6 @@
 // The agents of three Proxmox nodes in this process, with a real service and shared files. The tests run each pass themselves.
 import assert from 'node:assert/strict';
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { cpSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
 import { HOOKSCRIPT } from '../../../src/agent/proxmox/config.ts';
@@ -258,10 +259,15 @@ describe('an offered address', () => {
     const { pve1 } = await startCluster(t);
     await pve1.host.reconnect();
     pve1.hooks = new ProxmoxHookCalls(pve1.host.agent, pve1.root.files);
-    const report = t.mock.method(pve1.host.agent.reporter, 'report', () => Promise.reject(new Error('timed out')));
-    await pve1.pass();
-    await pve1.pass();
-    assert.deepEqual([await pve1.has('offer'), report.mock.callCount()], [true, 2]);
+    // Only the reports of the passes fail and count, because the agent also reports periodically.
+    const { reporter } = pve1.host.agent;
+    const report = reporter.report.bind(reporter);
+    const failing = t.mock.fn(() => Promise.reject(new Error('timed out')));
+    const inPass = new AsyncLocalStorage<true>();
+    t.mock.method(reporter, 'report', () => (inPass.getStore() ? failing() : report()));
+    await inPass.run(true, () => pve1.pass());
+    await inPass.run(true, () => pve1.pass());
+    assert.deepEqual([await pve1.has('offer'), failing.mock.callCount()], [true, 2]);
   });
 
   it('is withdrawn by a peer if the service goes back to a version that does not protect it', async (t) => {
