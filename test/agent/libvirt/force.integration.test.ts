@@ -341,7 +341,7 @@ describe('the report of a forced start', () => {
     assert.equal((await admin.vms.get(uuidOf(1))).host, 'hv1');
     await admin.vms.move(uuidOf(1), { host: 'hv2', force: true });
     await reported('hv2', /^$/);
-    assert.deepEqual(servedBy(hv2), [IP]);
+    await eventually(() => assert.deepEqual(servedBy(hv2), [IP]));
   });
 
   it('takes no address from another VM, and names the conflict until the guest restarts', async (t) => {
