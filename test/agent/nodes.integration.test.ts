@@ -65,10 +65,14 @@ describe('an agent and a login with the URL of one node', { skip: missingEtcd() 
   });
 
   it('learn the other nodes', async () => {
-    await agentOf('hv1').nodes.refresh();
     saveLogin({ server: urls[0], token: adminToken, ca }, env);
-    await succeeds('network list');
-    assert.deepEqual([knownServers(settingsOf('hv1')), loginUrls(), warnings], [urls, urls, []]);
+    // Both give up on a node that is slow or not ready, and try again the next time.
+    await eventually(async () => {
+      warnings.length = 0;
+      await agentOf('hv1').nodes.refresh();
+      await succeeds('network list');
+      assert.deepEqual([knownServers(settingsOf('hv1')), loginUrls(), warnings], [urls, urls, []]);
+    }, 500);
     assert.match(await succeeds(`status --server ${urls[2]}`), /node 3 of 3/);
   });
 
@@ -95,8 +99,8 @@ describe('an agent and a login with the URL of one node', { skip: missingEtcd() 
     await eventually(async () => {
       await agentOf('hv3').nodes.refresh();
       assert.match(warnings.join(), /Cannot reach the node 3/);
+      assert.deepEqual(knownServers(settingsOf('hv3')), urls.slice(0, 2));
     }, 500);
-    assert.deepEqual(knownServers(settingsOf('hv3')), urls.slice(0, 2));
     await succeeds('network list');
     assert.match((await ippool(['status', '--server', stranger], { env })).stderr, /cannot be verified/);
   });
@@ -126,8 +130,11 @@ describe('an agent and a login with the URL of one node', { skip: missingEtcd() 
   it('forget that node when it is removed', async () => {
     await succeeds('cluster remove-node 1');
     const { client, nodes } = agentOf('hv1');
-    await client.networks.list();
-    await nodes.refresh();
-    assert.deepEqual([knownServers(settingsOf('hv1')), loginUrls()], [urls.slice(1), urls.slice(1)]);
+    await eventually(async () => {
+      await client.networks.list();
+      await nodes.refresh();
+      await succeeds('network list');
+      assert.deepEqual([knownServers(settingsOf('hv1')), loginUrls()], [urls.slice(1), urls.slice(1)]);
+    }, 500);
   });
 });
