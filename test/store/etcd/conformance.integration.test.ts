@@ -1,4 +1,3 @@
-import { LIMIT_MS } from '../../support/limit.ts';
 import { missingEtcd } from '../../support/programs/etcd-binary.ts';
 import { databaseConformance } from '../replicated/database.conformance.ts';
 import { Site } from './site.ts';
@@ -8,7 +7,7 @@ if (!missingEtcd()) {
     const site = await Site.start();
     return {
       place: () => site.prefix(),
-      engine: (prefix) => site.engine(prefix, undefined, { timeoutMs: LIMIT_MS }),
+      engine: (prefix) => site.engine(prefix),
       store: (t, prefix) => site.store(t, { prefix }),
       compact: async () => site.gateway.compact(Number((await site.gateway.status()).revision)),
       stop: () => site.stop(),

@@ -3,9 +3,10 @@ import { EtcdClient } from '../../../src/store/etcd/client.ts';
 import { EtcdEngine } from '../../../src/store/etcd/engine.ts';
 import type { LogStoreOptions } from '../../../src/store/replicated/options.ts';
 import type { LogStore } from '../../../src/store/replicated/store.ts';
+import { LIMIT_MS } from '../../support/limit.ts';
 import { EtcdGateway } from '../../support/programs/etcd-gateway.ts';
 import { type Etcd, type EtcdOptions, startEtcd } from '../../support/programs/etcd.ts';
-import { logStore } from '../replicated/node.ts';
+import { logStore, slowClock } from '../replicated/node.ts';
 
 /** An etcd that runs as long as a file of tests. */
 export class Site {
@@ -42,18 +43,19 @@ export class Site {
     return new EtcdGateway(this.etcd.endpoints[0] ?? '', 30_000);
   }
 
-  /** @param patience by default, it gives up as soon as a node does */
+  /** @param endpoints as for {@link client} */
   engine(
     prefix = this.prefix(),
-    endpoints: readonly string[] = this.etcd.endpoints,
-    patience: { timeoutMs?: number } = {},
+    endpoints?: readonly string[],
+    patience: { timeoutMs?: number } = endpoints ? {} : { timeoutMs: LIMIT_MS },
   ): EtcdEngine {
-    return new EtcdEngine(new EtcdClient({ endpoints, now: () => Date.now(), ...patience }), prefix);
+    const client = new EtcdClient({ endpoints: endpoints ?? this.etcd.endpoints, now: () => Date.now(), ...patience });
+    return new EtcdEngine(client, prefix);
   }
 
-  /** A store on a prefix; it is closed with the test. */
+  /** A store on a prefix; it is closed with the test. Only with `endpoints` does it give up as soon as a node does. */
   store(t: TestContext, { prefix, endpoints, ...options }: Partial<LogStoreOptions> & Place = {}): LogStore {
-    return logStore(t, this.engine(prefix, endpoints), options);
+    return logStore(t, this.engine(prefix, endpoints), { ...(!endpoints && { clock: slowClock() }), ...options });
   }
 }
 

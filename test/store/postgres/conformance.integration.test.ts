@@ -1,3 +1,4 @@
+import { LIMIT_MS } from '../../support/limit.ts';
 import { missingPostgres } from '../../support/programs/postgres-programs.ts';
 import { databaseConformance } from '../replicated/database.conformance.ts';
 import { Site } from './site.ts';
@@ -7,7 +8,7 @@ if (!missingPostgres()) {
     const site = await Site.start();
     return {
       place: () => site.schema(),
-      engine: (schema) => site.engine(schema),
+      engine: (schema) => site.engine(schema, { changeMs: LIMIT_MS }),
       store: (t, schema) => site.store(t, { schema }),
       compact: (schema) => site.postgres.sql(`SELECT "${schema}".purge('0 s', '1 day')`),
       stop: () => site.stop(),

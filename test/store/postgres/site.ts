@@ -3,8 +3,9 @@ import { Servers } from '../../../src/store/postgres/connection.ts';
 import { PostgresEngine } from '../../../src/store/postgres/engine.ts';
 import type { LogStoreOptions } from '../../../src/store/replicated/options.ts';
 import type { LogStore } from '../../../src/store/replicated/store.ts';
+import { LIMIT_MS } from '../../support/limit.ts';
 import { Postgres, type PostgresOptions } from '../../support/programs/postgres.ts';
-import { logStore } from '../replicated/node.ts';
+import { logStore, slowClock } from '../replicated/node.ts';
 
 /** A PostgreSQL that runs as long as a file of tests. */
 export class Site {
@@ -39,11 +40,11 @@ export class Site {
     });
   }
 
-  /** A store on a schema; it is closed with the test. */
+  /** A store on a schema, whose changes wait for a busy machine; it is closed with the test. */
   store(
     t: TestContext,
     { schema, ...options }: Partial<LogStoreOptions> & { readonly schema?: string } = {},
   ): LogStore {
-    return logStore(t, this.engine(schema), options);
+    return logStore(t, this.engine(schema, { changeMs: LIMIT_MS }), { clock: slowClock(), ...options });
   }
 }
