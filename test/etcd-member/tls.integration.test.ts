@@ -7,6 +7,7 @@ import { memberClientAddress, readClusterFile } from '../../src/config/cluster-f
 import { EtcdClient } from '../../src/store/etcd/client.ts';
 import { makeCertificates } from '../support/programs/certificates.ts';
 import { runCli } from '../support/cli.ts';
+import { LIMIT_MS } from '../support/limit.ts';
 import { freePorts } from '../support/programs/etcd.ts';
 import { etcdBinary, missingEtcd } from '../support/programs/etcd-binary.ts';
 import { OwnMembers, until } from '../support/programs/own-members.ts';
@@ -51,7 +52,7 @@ describe('nodes with certificates', { skip: missingEtcd() || missingTools({ open
     const [ca, cert, key] = [files.ca, files.cert, files.key].map((file) => readFileSync(file));
     await assert.rejects(ask(`http://${address}`, {}), { code: 'store_unavailable' });
     await assert.rejects(ask(`https://${address}`, { tls: { ca } }), { code: 'store_unavailable' });
-    assert.ok(await ask(`https://${address}`, { tls: { ca, cert, key } }));
+    assert.ok(await ask(`https://${address}`, { tls: { ca, cert, key }, timeoutMs: LIMIT_MS }));
   });
 
   it('add another node', async () => {

@@ -7,6 +7,7 @@ import { Client } from '../../src/client/client.ts';
 import type { StateSummary } from '../../src/migration/checksum.ts';
 import { EtcdClient } from '../../src/store/etcd/client.ts';
 import { runCli } from '../support/cli.ts';
+import { LIMIT_MS } from '../support/limit.ts';
 import { type Etcd, startEtcd } from '../support/programs/etcd.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
 import { startServer } from '../support/server.ts';
@@ -33,7 +34,7 @@ describe('ippool migrate', { skip: missingEtcd() }, () => {
     runCli(['migrate', '--from-etcd', etcd.endpoints.join(','), '--to', to, ...more]);
 
   const write = async (key: string, value: string) => {
-    const client = new EtcdClient({ endpoints: etcd.endpoints, now: () => Date.now() });
+    const client = new EtcdClient({ endpoints: etcd.endpoints, timeoutMs: LIMIT_MS, now: () => Date.now() });
     const request_put = { key, value: Buffer.from(value) };
     await client.txn({ compare: [], success: [{ request_put }], failure: [] });
     client.close();

@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { EtcdClient } from '../../../src/store/etcd/client.ts';
 import { EngineError } from '../../../src/store/replicated/engine.ts';
 import { missingEtcd } from '../../support/programs/etcd-binary.ts';
 import { Proxy } from './proxy.ts';
 import { Site } from './site.ts';
 
-// About 3 s.
+// About 7 s.
 describe('an etcd that does not respond', { skip: missingEtcd() }, () => {
   let site: Site;
   before(async () => {
@@ -24,7 +25,9 @@ describe('an etcd that does not respond', { skip: missingEtcd() }, () => {
 
   it('does not end a lease: the next member renews it', async (t) => {
     const proxy = await Proxy.start(t, site.etcd.endpoints[0]!);
-    const client = site.client(t, [proxy.url, site.etcd.endpoints[0]!]);
+    // The two calls that must succeed also open their connections within this time.
+    const client = new EtcdClient({ endpoints: [proxy.url, site.etcd.endpoints[0]!], timeoutMs: 5000, now: Date.now });
+    t.after(() => client.close());
     const { ID } = await client.grantLease(60);
     proxy.deafen();
     await assert.rejects(client.keepLease(ID), EngineError);
