@@ -5,9 +5,10 @@ import type { PoolError } from '../../../src/errors.ts';
 import type { PoolEvent } from '../../../src/pool/events/events.ts';
 import { EtcdClient } from '../../../src/store/etcd/client.ts';
 import { EtcdEngine } from '../../../src/store/etcd/engine.ts';
+import type { Store } from '../../../src/store/store.ts';
 import { missingEtcd } from '../../support/programs/etcd-binary.ts';
 import { allocated } from '../replicated/events.ts';
-import { logStore } from '../replicated/node.ts';
+import { logStore, slowClock } from '../replicated/node.ts';
 import { Proxy } from './proxy.ts';
 import { Site } from './site.ts';
 import { poolEvents } from '../../support/reducers.ts';
@@ -15,6 +16,8 @@ import { LIMIT_MS } from '../../support/limit.ts';
 
 const VM1 = allocated('vm1', '10.0.0.1');
 const VM2 = allocated('vm2', '10.0.0.2');
+/** On a real clock, giving up a call and then a watch uses most of the time that a commit has. */
+const FAILOVER_CLOCK = slowClock(4);
 
 // About 25 s, most of it waiting for deadlines.
 describe('a store on an etcd that fails', { skip: missingEtcd() }, () => {
@@ -25,19 +28,20 @@ describe('a store on an etcd that fails', { skip: missingEtcd() }, () => {
   after(() => site.stop());
 
   /** A store that reaches etcd through a proxy first, and at its own address when that fails. */
-  async function behindProxy(t: TestContext, { direct = true } = {}) {
+  async function behindProxy(t: TestContext, { direct = true, clock = () => performance.now() } = {}) {
     const [url] = site.etcd.endpoints as [string];
     const proxy = await Proxy.start(t, url);
     const prefix = site.prefix();
     const delivered: PoolEvent[] = [];
     const endpoints = direct ? [proxy.url, url] : [proxy.url];
-    const store = site.store(t, { prefix, endpoints });
+    const store = site.store(t, { prefix, endpoints, clock });
     await store.open((batch) => delivered.push(...poolEvents(batch.events)));
     const other = site.store(t, { prefix, node: 'other' });
     const seen: PoolEvent[] = [];
     await other.open((batch) => seen.push(...poolEvents(batch.events)));
     const settled = async () => {
-      await Promise.all([store.barrier(), other.barrier()]);
+      // After an outage, each store connects again in its own time.
+      await Promise.all([store, other].map((each) => until(() => catchesUp(each))));
       assert.deepEqual(delivered, seen);
       return delivered;
     };
@@ -45,14 +49,14 @@ describe('a store on an etcd that fails', { skip: missingEtcd() }, () => {
   }
 
   it('finds out that a commit counts whose answer was lost', async (t) => {
-    const { proxy, store, settled } = await behindProxy(t);
+    const { proxy, store, settled } = await behindProxy(t, { clock: FAILOVER_CLOCK });
     proxy.deafen();
     await store.commit([VM1]);
     assert.deepEqual(await settled(), [VM1]);
   });
 
   it('lets a commit be decided anew that was held up, and never counts it afterwards', async (t) => {
-    const { proxy, store, settled } = await behindProxy(t);
+    const { proxy, store, settled } = await behindProxy(t, { clock: FAILOVER_CLOCK });
     proxy.hold();
     const commit = store.commit([VM1]);
     commit.catch(() => undefined);
@@ -88,19 +92,9 @@ describe('a store on an etcd that fails', { skip: missingEtcd() }, () => {
   });
 
   it('moves to another member when its own falls silent', async (t) => {
-    const { proxy, store, other, settled } = await behindProxy(t);
+    const { proxy, other, settled } = await behindProxy(t);
     proxy.deafen();
     await other.commit([VM1]);
-    const started = Date.now();
-    while (Date.now() - started < LIMIT_MS) {
-      if (
-        await store.barrier().then(
-          () => true,
-          () => false,
-        )
-      )
-        break;
-    }
     assert.deepEqual(await settled(), [VM1]);
   });
 
@@ -152,7 +146,7 @@ describe('a store on an etcd that is full', { skip: missingEtcd() }, () => {
     // Patient: what is not answered in time on a busy machine is of unknown outcome, which is another answer.
     const patient = new EtcdClient({ endpoints: site.etcd.endpoints, timeoutMs: 30_000, now: () => Date.now() });
     // No segment ends meanwhile: a change that was decided before its end is a conflict.
-    const store = logStore(t, new EtcdEngine(patient, prefix), { segmentBytes: 100_000_000 });
+    const store = logStore(t, new EtcdEngine(patient, prefix), { segmentBytes: 100_000_000, clock: slowClock() });
     await store.open((batch) => delivered.push(...poolEvents(batch.events)));
     const { gateway } = site;
     let kept = 0;
@@ -185,8 +179,15 @@ describe('a store on an etcd that is full', { skip: missingEtcd() }, () => {
   });
 });
 
-async function until(holds: () => boolean): Promise<void> {
-  for (const end = Date.now() + LIMIT_MS; !holds();) {
+function catchesUp(store: Store): Promise<boolean> {
+  return store.barrier().then(
+    () => true,
+    () => false,
+  );
+}
+
+async function until(holds: () => boolean | Promise<boolean>): Promise<void> {
+  for (const end = Date.now() + LIMIT_MS; !(await holds());) {
     assert.ok(Date.now() < end, 'waited in vain');
     await new Promise((resolve) => setTimeout(resolve, 20));
   }
