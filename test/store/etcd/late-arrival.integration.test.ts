@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { stateSummaryOf } from '../../../src/migration/checksum.ts';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { ClusterState } from '../../../src/migration/cluster-state.ts';
+import { RECORD } from '../../../src/store/replicated/names.ts';
 import { createTestApp } from '../../support/app.ts';
 import { LIMIT_MS } from '../../support/limit.ts';
 import { missingEtcd } from '../../support/programs/etcd-binary.ts';
@@ -47,6 +48,7 @@ describe('a commit that nobody waits for any more', { skip: missingEtcd() }, () 
     ];
     const ask = (app: typeof here, vm_id: string, count?: number) =>
       app.allocations.allocate(SCOPE, requestOf(vm_id, count === undefined ? {} : { count })).then(ipOf);
+    const records = async () => (await site.gateway.range(prefix + RECORD)).entries.length;
     /** Holds back what the first node is asked for, until whoever asked has been told that it cannot be had. */
     const late = async (vm_id: string, count?: number): Promise<Late> => {
       proxy.hold();
@@ -58,8 +60,10 @@ describe('a commit that nobody waits for any more', { skip: missingEtcd() }, () 
       await rejects(asked, 'store_unavailable');
       return {
         arrive: async () => {
+          const before = await records();
           proxy.release();
-          await sleep(300);
+          for (const end = Date.now() + LIMIT_MS; (await records()) === before; await sleep(20))
+            assert.ok(Date.now() < end, 'the record has not arrived');
           await other.barrier();
         },
         reconnect: () => {
