@@ -3,6 +3,7 @@ import { after, before, describe, it, type TestContext } from 'node:test';
 import { Servers } from '../../../src/store/postgres/connection.ts';
 import { PostgresEngine } from '../../../src/store/postgres/engine.ts';
 import { encodeLogRecord } from '../../../src/store/replicated/record.ts';
+import { LIMIT_MS } from '../../support/limit.ts';
 import { missingPostgres } from '../../support/programs/postgres-programs.ts';
 import { Site } from './site.ts';
 
@@ -20,7 +21,8 @@ describe('a PostgreSQL with settings of its own', { skip: missingPostgres() }, (
     await site.postgres.sql(`CREATE ROLE ${role} LOGIN SUPERUSER`);
     for (const setting of settings) await site.postgres.sql(`ALTER ROLE ${role} SET ${setting}`);
     const servers = new Servers(site.postgres.url.replace('postgres@', `${role}@`));
-    const engine = new PostgresEngine({ servers, schema: site.schema(), application: 'test', retentionMs: 1000 });
+    const options = { servers, schema: site.schema(), application: 'test', retentionMs: 1000, changeMs: LIMIT_MS };
+    const engine = new PostgresEngine(options);
     t.after(() => engine.close());
     return engine;
   }
@@ -47,13 +49,23 @@ describe('a PostgreSQL with settings of its own', { skip: missingPostgres() }, (
     };
     await awaitStandby('none');
     t.after(() => awaitStandby(''));
-    let isSettled = false;
-    const change = engine.change({ put: [['a', '']] }).finally(() => (isSettled = true)); // prettier-ignore
-    const cancel = async () => {
-      while (!isSettled)
-        await site.postgres.sql(`SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE wait_event = 'SyncRep'`);
+    /** Cancels the wait of a commit for its standby. @returns whether it has waited */
+    const cancelWait = async (commit: Promise<unknown>) => {
+      const cancel = `SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE wait_event = 'SyncRep'`;
+      let [isSettled, hasWaited] = [false, false];
+      void Promise.allSettled([commit]).then(() => (isSettled = true));
+      while (!isSettled) if ((await site.postgres.sql(cancel)).length > 0) hasWaited = true;
+      return hasWaited;
     };
-    await Promise.all([assert.rejects(change, { failure: 'unknown', message: /repli[ck]ation/i }), cancel()]);
+    // Commits wait only after the server's checkpointer has read the new setting.
+    for (
+      const end = Date.now() + LIMIT_MS;
+      !(await cancelWait(site.postgres.sql('CREATE TABLE probe (); DROP TABLE probe')));
+    )
+      assert.ok(Date.now() < end, 'no commit waits for the standby');
+    const change = engine.change({ put: [['a', '']] }); // prettier-ignore
+    await cancelWait(change);
+    await assert.rejects(change, { failure: 'unknown', message: /repli[ck]ation/i });
   });
 
   it('says in any language that it has refused a change', async (t) => {
