@@ -5,7 +5,7 @@ import { describe, it } from 'node:test';
 import { Client } from '../../src/client/client.ts';
 import { runCli } from '../support/cli.ts';
 import { etcdBinary, missingEtcd } from '../support/programs/etcd-binary.ts';
-import { OwnMembers } from '../support/programs/own-members.ts';
+import { OwnMembers, until } from '../support/programs/own-members.ts';
 
 /** What a backup and a restore report about the state. */
 function checksums(json: string): unknown[] {
@@ -29,8 +29,9 @@ describe('a cluster of which one data folder is left', { skip: missingEtcd() }, 
     // The one that is left may lag: let it have everything before all of them end.
     await new Client({ server: members.node(3).url }).ip.get('vm-1');
     for (const id of [1, 2, 3]) await members.node(id).kill('SIGKILL');
+    await until('its etcd is gone', () => members.processesOf(3).length === 0);
     const before = readdirSync(left, { recursive: true });
-    const saved = await runCli(words, { timeout: 60_000 });
+    const saved = await runCli(words);
     assert.equal(saved.code, 0, saved.stderr);
     assert.deepEqual(readdirSync(left, { recursive: true }), before);
 
@@ -38,7 +39,7 @@ describe('a cluster of which one data folder is left', { skip: missingEtcd() }, 
     t.after(() => next.remove());
     await next.configure(1);
     const restore = ['restore', file, '--node-data', next.dataDir(1), '--etcd-binary', etcdBinary(), '--json'];
-    const restored = await runCli(restore, { timeout: 60_000 });
+    const restored = await runCli(restore);
     assert.equal(restored.code, 0, restored.stderr);
     assert.equal(checksums(saved.stdout)[0], 1);
     assert.deepEqual(checksums(restored.stdout), checksums(saved.stdout));

@@ -5,7 +5,7 @@ import { after, before, describe, it } from 'node:test';
 import { packageVersion } from '../../src/process/version.ts';
 import { runCli } from '../support/cli.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
-import { OwnMembers } from '../support/programs/own-members.ts';
+import { OwnMembers, until } from '../support/programs/own-members.ts';
 
 // About 15 s.
 describe('the status of a cluster', { skip: missingEtcd() }, () => {
@@ -40,6 +40,10 @@ describe('the status of a cluster', { skip: missingEtcd() }, () => {
     ids.map((id) => `Node ${id}: ${nodes.node(id).url}  ippool ${packageVersion()}`);
 
   it('lists members and API nodes in order', async () => {
+    await until('all are registered and healthy', async () => {
+      const { clients, members } = await nodes.status(2);
+      return clients.length === 3 && members.every(({ healthy }) => healthy);
+    });
     const text = await show(2);
     assert.deepEqual(
       section(text, 'Cluster Nodes:'),
@@ -49,9 +53,11 @@ describe('the status of a cluster', { skip: missingEtcd() }, () => {
   });
 
   it('reports that a killed node does not respond, even if it was the leader', async () => {
-    const killed = Number((await nodes.status(1)).leader_id);
+    let killed = 0;
+    await until('one leads', async () => (killed = Number((await nodes.status(1)).leader_id)) !== 0);
     const [observer = 0, other = 0] = [1, 2, 3].filter((id) => id !== killed);
     await nodes.node(killed).kill('SIGKILL');
+    await until('its etcd is gone', () => nodes.processesOf(killed).length === 0);
     const status = await nodes.status(observer);
     const silent = status.members.filter(({ responds }) => !responds);
     assert.deepEqual(
