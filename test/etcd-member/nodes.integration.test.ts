@@ -1,9 +1,15 @@
 import assert from 'node:assert/strict';
 import { readlinkSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
+import type { ClusterStatus } from '../../src/api/schemas/cluster.ts';
 import { freePorts } from '../support/programs/etcd.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
 import { OwnMembers, until } from '../support/programs/own-members.ts';
+
+/** Whether three nodes are registered, and no election is going on. */
+function isSettled({ clients, has_leader, members }: ClusterStatus): boolean {
+  return clients.length === 3 && has_leader && members.every(({ healthy }) => healthy);
+}
 
 // About 25 s: etcd adds or removes members only after all have been up for 5 s.
 describe('three nodes with their own etcd members', { skip: missingEtcd() }, () => {
@@ -30,8 +36,11 @@ describe('three nodes with their own etcd members', { skip: missingEtcd() }, () 
   });
 
   it('report the same status on every node, in the format of go-ipam', async () => {
-    await until('all are seen', async () => (await nodes.status(2)).clients.length === 3);
-    const status = await nodes.status(2);
+    let [status, other] = [await nodes.status(2), await nodes.status(3)];
+    await until('both see all nodes, in one term', async () => {
+      [status, other] = [await nodes.status(2), await nodes.status(3)];
+      return status.term === other.term && [status, other].every(isSettled);
+    });
     assert.equal(status.cluster_id, 100);
     assert.equal(status.node_id, 2);
     assert.equal(status.has_leader, true);
@@ -51,7 +60,6 @@ describe('three nodes with their own etcd members', { skip: missingEtcd() }, () 
       assert.ok(Number(db_size_bytes) > 0 && Number(raft_index) > 0);
       assert.deepEqual(alarms, []);
     }
-    const other = await nodes.status(3);
     assert.deepEqual([other.leader_id, other.nodes], [status.leader_id, status.nodes]);
     assert.equal(other.config_change_id, status.config_change_id);
   });
@@ -93,13 +101,17 @@ describe('three nodes with their own etcd members', { skip: missingEtcd() }, () 
   });
 
   it('record who was added, who was removed, and who leads, in the audit log and in the events', async () => {
-    const { leader_id } = await nodes.status(1);
+    // A node records a new leader only at its next poll.
     for (const path of ['/audit?limit=1000', '/events?limit=1000']) {
-      const response = await nodes.call(1, 'GET', path);
-      const entries = (await response.json()) as { type?: string; action?: string; resource: string }[];
-      const changes = entries.map(({ type, action, resource }) => `${type ?? action} ${resource}`);
-      for (const change of ['member_added 4', 'member_removed 4', `leader_changed ${leader_id}`])
-        assert.ok(changes.includes(change), `${change} in ${path}: ${String(changes)}`);
+      await until(`${path} has node 4 and the leader`, async () => {
+        const { leader_id } = await nodes.status(1);
+        const response = await nodes.call(1, 'GET', path);
+        if (response.status === 503) return false; // during an election
+        const entries = (await response.json()) as { type?: string; action?: string; resource: string }[];
+        const changes = entries.map(({ type, action, resource }) => `${type ?? action} ${resource}`);
+        const expected = ['member_added 4', 'member_removed 4', `leader_changed ${leader_id}`];
+        return expected.every((change) => changes.includes(change));
+      });
     }
   });
 

@@ -3,6 +3,7 @@ import { after, before, describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClusterStatus } from '../../src/api/schemas/cluster.ts';
 import { runCli } from '../support/cli.ts';
+import { LIMIT_MS } from '../support/limit.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
 import { EtcdGateway } from '../support/programs/etcd-gateway.ts';
 import { type Etcd, startEtcd } from '../support/programs/etcd.ts';
@@ -20,7 +21,7 @@ describe('a database that is nearly full', { skip: missingEtcd() }, () => {
   let node: Server;
   before(async () => {
     etcd = await startEtcd({ flags: [`--quota-backend-bytes=${QUOTA}`] });
-    const gateway = new EtcdGateway(etcd.endpoints[0]!);
+    const gateway = new EtcdGateway(etcd.endpoints[0]!, LIMIT_MS);
     for (let n = 0; (await gateway.status()).dbSize < 0.8 * QUOTA; n++) {
       await gateway.change([{ put: [`junk/${n}`, 'x'.repeat(MIB)] }]);
       await sleep(COMMITTED_MS);
@@ -37,7 +38,12 @@ describe('a database that is nearly full', { skip: missingEtcd() }, () => {
   });
 
   it('is in the status', async () => {
-    const { members } = (await (await fetch(`${node.url}/api/v1/cluster/status`)).json()) as ClusterStatus;
+    // A node waits a second for the quota, and then asks again only after a minute.
+    let members: ClusterStatus['members'] = [];
+    await until('the node knows the quota', async () => {
+      ({ members } = (await (await fetch(`${node.url}/api/v1/cluster/status`)).json()) as ClusterStatus);
+      return members.every(({ db_quota_bytes }) => db_quota_bytes !== null);
+    });
     assert.deepEqual(
       members.map(({ healthy, db_quota_bytes, db_nearly_full }) => [healthy, db_quota_bytes, db_nearly_full]),
       [[true, QUOTA, true]],
