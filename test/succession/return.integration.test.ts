@@ -140,6 +140,8 @@ describe('after a recovery', { skip: missingMachine() || missingEtcd() }, () => 
     }
     await hosts.allocate(1, 'first');
     for (const host of [1, 2]) await hosts.machine.until(`grep -qF ${urlOf(3)} hv${host}/succession.json`);
+    // Two nodes are a majority, so the third may still be starting.
+    await hosts.machine.until(`${hosts.curl(3, '/readyz')} --fail`);
     const backup = await hosts.backUp(3);
 
     for (const host of HOSTS) await hosts.powerOff(host);
