@@ -97,10 +97,13 @@ for (const fixture of sized(DISTINCT, ALL)) {
   describe(`the folder that ${fixture.release} wrote for ${fixture.name}`, () => {
     it('starts with what clients were told, and keeps that through restarts and snapshots', async (t) => {
       const { data } = copyOf(t, fixture);
+      // Without timers, neither start continues a renumbering, which would add records.
+      t.mock.timers.enable({ apis: ['setInterval'] });
       assertKept(fixture, await serving(data, stateOf));
       const once = await succeeds('journal', 'verify', data);
       assertKept(fixture, await serving(data, stateOf));
       assert.equal(await succeeds('journal', 'verify', data), once, 'the second start has nothing to correct');
+      t.mock.timers.reset();
       await compact(data, 2);
       assertKept(fixture, await serving(data, stateOf));
       assert.doesNotMatch(await succeeds('journal', 'verify', data), /\[contradiction\]/);
