@@ -1,6 +1,7 @@
 import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
+import { LIMIT_MS } from './limit.ts';
 import { startServer } from './server.ts';
 
 const run = promisify(execFile);
@@ -39,7 +40,7 @@ export async function readCompose(
   const command = 'docker-compose --file "$0" config | /usr/bin/python3 -c "$1"';
   const { stdout } = await run('bash', ['-o', 'pipefail', '-c', command, file, toJson], {
     env: { PATH: process.env.PATH ?? '', ...env },
-    timeout: 60_000,
+    timeout: LIMIT_MS,
   });
   return (JSON.parse(stdout) as { services: Record<string, ComposeService> }).services;
 }

@@ -15,6 +15,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { Client, type QueryResult } from 'pg';
 import { discard, evidenceFolder, keepOutput } from '../evidence.ts';
+import { LIMIT_MS } from '../limit.ts';
 import { CACHE } from './cache.ts';
 import { reportIfCrashed } from './crash.ts';
 import { freePorts } from './etcd.ts';
@@ -22,7 +23,6 @@ import { postgresPrograms } from './postgres-programs.ts';
 
 /** PostgreSQL refuses to run as root. */
 export const NOBODY = 65_534;
-const START_MS = 30_000;
 const EMPTY_DATABASES = join(CACHE, 'postgres-data');
 /** Signals that a machine gives to all processes of a server. */
 const ALL: ReadonlySet<NodeJS.Signals> = new Set(['SIGKILL', 'SIGSTOP', 'SIGCONT']);
@@ -139,7 +139,7 @@ export class Postgres {
         resolve();
       });
     });
-    for (const end = Date.now() + START_MS; ;) {
+    for (const end = Date.now() + LIMIT_MS; ;) {
       try {
         await this.sql('SELECT 1');
         return;
