@@ -13,6 +13,7 @@ export async function startLan(t: TestContext, options: Pick<AppOptions, 'store'
   const app = await createTestApp({ ...lan, ...options, random: seededRandom() });
   app.clock.now = Date.now();
   const server = createServer((request, response) => void app.handler(request, response)).listen(0, '127.0.0.1');
+  server.keepAliveTimeout = 0; // after a pause, the timer could close a connection with an unread request
   await once(server, 'listening');
   t.after(() => {
     app.feed.close();
