@@ -34,7 +34,7 @@ describe('Type=notify', { skip: missingTools({ 'systemd-notify': 'systemd', perl
 
     assert.equal((await server.stop()).code, 0);
     assert.match(await manager.received('STOPPING=1'), /^STOPPING=1\nALIVE=1$/m);
-    assert.doesNotMatch(server.stdout(), /cannot tell systemd/);
+    assert.doesNotMatch(server.stdout(), /cannot notify systemd/);
   });
 
   it('stops in an orderly way on a signal that comes at the moment when it is ready', async (t) => {
