@@ -5,6 +5,7 @@ import { TokenTable } from '../../../src/access/token-table.ts';
 import type { NewToken } from '../../../src/api/schemas/tokens.ts';
 import { rateLimits } from '../../../src/compose/limits.ts';
 import { PROFILES } from '../../../src/http/limits/profiles.ts';
+import { eventually } from '../../provider/eventually.ts';
 import { LIMIT_MS } from '../../support/limit.ts';
 import { missingRedis, RedisServer } from '../../support/programs/redis.ts';
 import { startSite } from '../../support/site.ts';
@@ -19,6 +20,7 @@ async function start(t: TestContext, { count = 1, timeoutMs = LIMIT_MS }: { coun
   const logged: string[] = [];
   const log = { debug: () => undefined, error: () => undefined, warn: (_: object, text: string) => logged.push(text) };
   const tokens = new TokenTable();
+  const { mock: connects } = t.mock.method(Redis.prototype, 'connect');
   const nodes = await Promise.all(
     Array.from({ length: count }, async () => {
       const settings = { profile: 'dotmac', redis: redis.url, proxies: [] } as const;
@@ -27,6 +29,9 @@ async function start(t: TestContext, { count = 1, timeoutMs = LIMIT_MS }: { coun
       return startSite({ tokens, limits: limited.limits });
     }),
   );
+  // A node waits only a second for its connection, and counts in its own memory until it is ready.
+  const isReady = () => connects.calls.every((call) => (call.this as Redis).status === 'ready');
+  await eventually(() => Promise.resolve(isReady() || undefined));
   const bulk = async (at = 0) => {
     const response = await nodes[at]?.post('/allocations/bulk', { requests: [{ network: 'default', vm_id: 'a' }] });
     return response?.status;
