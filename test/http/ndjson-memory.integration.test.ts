@@ -39,6 +39,8 @@ describe(`a stream of ${ROWS} rows`, () => {
     let most = begun;
     // Each request gives the server turns in which it could write more of the list.
     for (let request = 0; request < 1500; request++) {
+      // The server disconnects a client that neither reads nor sends for 30 s. It ignores empty lines (RFC 9112, section 2.2).
+      answer.socket.write('\r\n');
       await (await fetch(`${server.url}/livez`)).text();
       most = Math.max(most, resident());
     }
