@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { after, before, describe, it } from 'node:test';
 import { Browser, signInAt } from '../../support/browser.ts';
+import { LIMIT_MS } from '../../support/limit.ts';
 import { freePorts } from '../../support/programs/etcd.ts';
 import { type OidcSite, startProvider } from '../../support/oidc.ts';
 import { type Server, startServer } from '../../support/server.ts';
+import { untilLoginWorks } from './until-login.ts';
 
 const SESSION = '__Host-ippool';
 
@@ -22,6 +25,7 @@ describe('attacks on people who sign in', () => {
       return startServer({ port, args, env: { IPPOOL_OIDC_CLIENT_SECRET: clientSecret } });
     };
     server = await start('--debug');
+    await untilLoginWorks(url);
   });
   after(async () => {
     await server.stop();
@@ -72,8 +76,12 @@ describe('attacks on people who sign in', () => {
   it('are not to blame for a wrong secret of the client, which the log names', async () => {
     await server.stop();
     server = await start('--oidc-client-secret', 'wrong');
+    await untilLoginWorks(server.url);
     const { response } = await signInAt(server.url, 'alice');
     assert.deepEqual([response.status, response.headers.get('Retry-After')], [503, '10']);
-    assert.match(server.stdout(), /is unavailable: .*WWW-Authenticate.*--oidc-client-secret/);
+    const reason = /is unavailable: .*WWW-Authenticate.*--oidc-client-secret/;
+    const signal = AbortSignal.timeout(LIMIT_MS);
+    while (!reason.test(server.stdout()))
+      await once(server.child.stdout, 'data', { signal }).catch(() => assert.match(server.stdout(), reason));
   });
 });

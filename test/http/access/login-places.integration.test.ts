@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { csrfTokenOf } from '../../../src/http/session.ts';
+import { eventually } from '../../provider/eventually.ts';
 import { type OidcSite, startProvider } from '../../support/oidc.ts';
 import { missingPostgres } from '../../support/programs/postgres-programs.ts';
 import { Postgres } from '../../support/programs/postgres.ts';
@@ -37,12 +38,16 @@ describe('people who use a service', () => {
   });
   const flags = () => ['--oidc-issuer', provider.issuer, '--oidc-audience', provider.audience];
   const bearer = async (roles: string) => ({ Authorization: `Bearer ${await provider.accessToken({ roles })}` });
+  /** Waits until a server has found the provider. Until then, it responds to the provider's tokens with 503. */
+  const untilFound = (to: object) =>
+    eventually(async () => ((await send(to, await bearer('viewer'))) === 503 ? undefined : true));
 
   it('at a Unix socket need a token too', async (t) => {
     const socketPath = join(folder, 'socket');
     const server = await startServer({ args: ['--memory', '--socket', socketPath, ...flags()] });
     t.after(() => server.stop());
     assert.equal(await send({ socketPath }), 401);
+    await untilFound({ socketPath });
     assert.equal(await send({ socketPath }, await bearer('nobody')), 403);
     assert.equal(await send({ socketPath }, await bearer('viewer')), 200);
   });
@@ -58,6 +63,7 @@ describe('people who use a service', () => {
     t.after(() => reader.kill('SIGKILL'));
     const { port, hostname: host } = new URL(reader.url);
     assert.equal(await send({ host, port }), 401);
+    await untilFound({ host, port });
     assert.equal(await send({ host, port }, await bearer('viewer')), 200);
   });
 
@@ -66,6 +72,7 @@ describe('people who use a service', () => {
     const server = await startServer({ args, env: { IPPOOL_OIDC_CLIENT_SECRET: provider.clientSecret } });
     t.after(() => server.stop());
     const { port, hostname: host } = new URL(server.url);
+    await untilFound({ host, port });
     const session = await provider.sign({ aud: provider.clientId, roles: 'operator' });
     const allocate = (Origin: string, Host = NAME) => {
       const own = { Cookie: `__Host-ippool=${session}`, 'X-CSRF-Token': csrfTokenOf(session) };

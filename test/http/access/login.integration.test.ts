@@ -5,10 +5,12 @@ import { Browser, signInAt } from '../../support/browser.ts';
 import { freePorts } from '../../support/programs/etcd.ts';
 import { type OidcSite, startProvider } from '../../support/oidc.ts';
 import { type Server, startServer } from '../../support/server.ts';
+import { untilLoginWorks } from './until-login.ts';
 
 describe('people who sign in with a browser', () => {
   let provider: OidcSite;
   let server: Server;
+  let began: number;
   before(async () => {
     const [port = 0] = await freePorts(1);
     const url = `http://127.0.0.1:${port}`;
@@ -39,6 +41,8 @@ describe('people who sign in with a browser', () => {
       ),
       env: { IPPOOL_OIDC_CLIENT_SECRET: clientSecret },
     });
+    began = performance.now();
+    await untilLoginWorks(url);
   });
   after(async () => {
     await server.stop();
@@ -130,7 +134,11 @@ describe('people who sign in with a browser', () => {
   it('cannot flood the provider: the pages have a limit', async () => {
     const page = `${server.url}/login/session`;
     assert.equal(((await (await fetch(page)).json()) as { actor: null }).actor, null);
-    const more = Array.from({ length: PROFILES.shared.login.requests }, async () => (await fetch(page)).status);
-    assert.ok((await Promise.all(more)).includes(429));
+    const { requests, seconds } = PROFILES.shared.login;
+    const flood = () => Promise.all(Array.from({ length: requests }, async () => (await fetch(page)).status));
+    const statuses = await flood();
+    // The limit's window began with the first request to this server. If it has ended meanwhile, the count has begun anew.
+    if (!statuses.includes(429) && performance.now() - began >= seconds * 1000) statuses.push(...(await flood()));
+    assert.ok(statuses.includes(429));
   });
 });
