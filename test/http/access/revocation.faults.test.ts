@@ -3,13 +3,15 @@ import { describe, it, type TestContext } from 'node:test';
 import { TokenTable } from '../../../src/access/token-table.ts';
 import type { NewToken } from '../../../src/api/schemas/tokens.ts';
 import { byToken } from '../../../src/http/access.ts';
+import { listen } from '../../../src/http/server/server.ts';
 import { Authenticator } from '../../../src/oidc/authenticator.ts';
 import { OidcProvider } from '../../../src/oidc/provider.ts';
 import type { PoolEvent } from '../../../src/pool/events/events.ts';
+import { eventually } from '../../provider/eventually.ts';
 import { NOW } from '../../support/app.ts';
+import { LIMIT_MS } from '../../support/limit.ts';
 import { startProvider } from '../../support/oidc.ts';
 import { startSite } from '../../support/site.ts';
-import { serve } from '../serve-handler.ts';
 import { settled } from '../../support/manual-store.ts';
 
 /** The caller of an open response is checked every second. */
@@ -27,8 +29,10 @@ async function start(t: TestContext, options: Parameters<typeof startSite>[0] = 
   }
   t.mock.timers.enable({ apis: ['setInterval'] });
   t.after(() => t.mock.timers.reset()); // before the server closes, which needs a real interval
-  const { url } = await serve(t, site.handler);
-  const open = (path: string, headers: Record<string, string> = {}) => fetch(url + path, { headers });
+  // A response waits unread while the others are read. It must not end for that reason.
+  const server = await listen(site.handler, '127.0.0.1', 0, { stalledMs: 2 * LIMIT_MS });
+  t.after(() => server.close());
+  const open = (path: string, headers: Record<string, string> = {}) => fetch(server.url + path, { headers });
   const recheck = async () => {
     t.mock.timers.tick(RECHECK_MS);
     await settled();
@@ -88,6 +92,7 @@ describe('a long response under way', () => {
     let now = Date.now();
     const log = { info: () => undefined, warn: () => undefined };
     const known = new OidcProvider({ issuer: provider.issuer, clientId: provider.clientId }, { log, elapsed: () => 0 });
+    await eventually(() => known.configuration().catch(() => undefined)); // a request waits only 2 s for the provider
     const tokens = new TokenTable();
     const names = { role: 'roles', roles: undefined };
     const authenticator = new Authenticator(known, provider, names, () => now, tokens.signOuts);
