@@ -65,6 +65,7 @@ describe('a client that does not read', () => {
     const cut = new EventEmitter<{ cut: [] }>();
     const answer = (request: IncomingMessage, response: ServerResponse) => {
       if (request.url === STALLED) response.on('close', () => cut.emit('cut'));
+      else request.socket.setTimeout(LIMIT_MS); // the other clients are in this process, and stall whenever it pauses
       return handler(request, response);
     };
     const server = await listen(answer, '127.0.0.1', 0, { stalledMs: 2000 });
