@@ -83,8 +83,11 @@ describe('the metrics of a running service', { skip: missingPrometheus() || miss
       const found = await Promise.all(all.map(prometheus.query));
       return [...all.filter((_, index) => found[index]?.length === 0), ...(await prometheus.openRules())];
     };
-    for (const late = Date.now() + LIMIT_MS; (await missing()).length > 0 && Date.now() < late;) await setTimeout(100);
-    assert.deepEqual(await missing(), []);
+    // One sighting counts: a later scrape that times out ends the alerts until the next one.
+    let open = await missing();
+    for (const late = Date.now() + LIMIT_MS; open.length > 0 && Date.now() < late; open = await missing())
+      await setTimeout(100);
+    assert.deepEqual(open, []);
     assert.deepEqual(await prometheus.query('ALERTS{cidr="10.41.0.0/22"}'), [], 'a network with room');
   });
 });
