@@ -28,7 +28,7 @@ describe('a client that openapi-typescript generates', { skip: missingProgram(()
     it(`compiles, allocates, and releases: ${document}`, async (t) => {
       const cwd = mkdtempSync(join(tmpdir(), 'generated-'));
       t.after(() => rmSync(cwd, { recursive: true }));
-      const server = await startServer({ args: ['--network', '10.0.0.0/24'] });
+      const server = await startServer({ args: ['--memory', '--network', '10.0.0.0/24'] });
       t.after(() => server.stop());
       const node = (...args: string[]) => {
         const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd, encoding: 'utf8' });
