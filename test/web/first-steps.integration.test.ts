@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { promisify } from 'node:util';
 import type { Page } from 'playwright-core';
+import { LIMIT_MS } from '../support/limit.ts';
 import { assertAccessible } from '../support/programs/chromium.ts';
 import { startServer } from '../support/server.ts';
 import { openNewSite } from './new-site.ts';
@@ -82,6 +83,7 @@ describe('a new installation', () => {
       rmSync(folder, { recursive: true });
     });
     const page = await (await consoleSite()).browser.newPage({ ignoreHTTPSErrors: true });
+    page.setDefaultTimeout(LIMIT_MS);
     await page.goto(server.url);
     await loginPage(page).signIn(secret);
     await loginPage(page).shows('First export IPPOOL_TOKEN');
