@@ -1,4 +1,5 @@
 import { connect } from 'node:net';
+import { LIMIT_MS } from './limit.ts';
 
 export interface RawResponse {
   /** 0 when the connection was closed without a response. */
@@ -10,9 +11,6 @@ export interface RawResponse {
 }
 
 export type Bytes = string | Buffer;
-
-/** A server that neither responds nor closes within this time hangs. Node aborts a slow request after 10 s. */
-const TIMEOUT_MS = 20_000;
 
 /**
  * Sends bytes exactly as they are, unlike an HTTP client, and reads until the server closes the connection. A string
@@ -35,10 +33,10 @@ export function sendRaw(url: string, bytes: Bytes, { end = false } = {}): Promis
       socket.destroy();
       reject(
         new Error(
-          `the connection was not closed after ${TIMEOUT_MS} ms of: ${Buffer.concat(received).toString('latin1')}`,
+          `the connection was not closed after ${LIMIT_MS} ms of: ${Buffer.concat(received).toString('latin1')}`,
         ),
       );
-    }, TIMEOUT_MS);
+    }, LIMIT_MS);
     socket.on('end', () => socket.end());
     socket.on('error', () => undefined); // 'close' follows
     socket.on('close', () => {
