@@ -61,7 +61,7 @@ export class LogFollower {
 
   /** Resolves when a position, and everything before it, has been delivered, or when the follower is closed. */
   async reached(position: number): Promise<void> {
-    if (position <= this.#position) return;
+    if (position <= this.#position || !this.#isOpen) return;
     const silence = setInterval(() => this.#moveOn(), SILENCE_MS);
     try {
       await new Promise<void>((resolve) => this.#waiting.push({ position, resolve }));

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { EventEmitter, once } from 'node:events';
 import { describe, it, type TestContext } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { PoolError } from '../../../src/errors.ts';
 import type { Document } from '../../../src/store/replicated/engine.ts';
 import { LogFollower } from '../../../src/store/replicated/follower.ts';
@@ -50,6 +51,14 @@ function place(t: TestContext) {
 }
 
 describe('Follower', () => {
+  it('does not begin to wait after it is closed, because the timer would keep the process alive', async (t) => {
+    const { shelf, follower, put } = place(t);
+    follower.open(shelf.position);
+    follower.close();
+    const reached = follower.reached(put('log/1')).then(() => 'ended');
+    assert.equal(await Promise.race([reached, nextTurn('waiting')]), 'ended');
+  });
+
   it('reads on when what it waits for was compacted, and follows again', async (t) => {
     const { shelf, state, follower, delivered, put } = place(t);
     const first = put('log/0');
