@@ -93,6 +93,16 @@ export class Quotas {
     for (const limited of this.#limitedIn(id, vrf)) if (limited.kind === 'tenant') refuseExcess(scope, limited, added);
   }
 
+  /** @throws PoolError `quota_exceeded` if undoing the releases of a deleted network would put its tenant or the caller over a quota */
+  refuseRestore(scope: Scope, { id, vrf }: NetworkLocation, releases: Iterable<IpReleased>): void {
+    const token = this.#tokenOf(scope);
+    const limits = this.#limitedIn(id, vrf).concat(token ? this.#ofToken(token) : []);
+    if (limits.length === 0) return;
+    const added = new Amount();
+    for (const release of releases) added.add(release, sizeOf(release));
+    for (const limited of limits) refuseExcess(scope, limited, added);
+  }
+
   /**
    * Refuses an allocation if too many addresses are held under a quota. Held addresses do not count as allocated, so repeated replacements
    * or releases could otherwise exhaust a network. Holds are counted separately from allocations, so that a caller at its quota can still

@@ -11,7 +11,7 @@ import { addressSpaceOf, networkAdded } from '../../pool/snapshot/snapshot.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import { ALL } from '../core/inflight.ts';
 import { networkNotFoundError } from '../core/network-errors.ts';
-import { coolingAgain, fitting, type ReleasedEvent } from '../transfer/restore-released.ts';
+import { coolingAgain, fitting, type ReleasedEvent, unexpired } from '../transfer/restore-released.ts';
 import { coolingAtDeletion } from './cooling-history.ts';
 import { releasedBy, requireAllReleased } from './deletion-history.ts';
 import type { Scope } from '../core/scope.ts';
@@ -47,33 +47,20 @@ export class DeletedNetworks {
    * cool-downs. If it already exists, it is returned, so the request is idempotent.
    *
    * @param text ID, name, or CIDR; if several deletions match, the latest is restored
-   * @throws PoolError `network_not_found`, `history_incomplete`; as {@link decideRestoreDeleted}; `forbidden` as for adding a network
+   * @throws PoolError `network_not_found`, `history_incomplete`, `quota_exceeded`; as {@link decideRestoreDeleted}; `forbidden` as for adding a network
    */
   async restore(scope: Scope, text: string, vrf?: string): Promise<Block> {
-    const { pool, transactions, visibility, batch } = this.#core;
+    const { transactions, visibility } = this.#core;
     await transactions.latest();
     const deletion = this.#find(scope, text, vrf);
-    const { network: id } = deletion ?? { network: visibility.resolveBlock(scope, text, vrf).id };
-    if (deletion) {
-      const released = await this.#releasedBy(deletion);
-      await transactions.commitExclusive(
-        scope,
-        () => this.#accessFor(scope, id, deletion.vrf),
-        (origin) => {
-          if (pool.find(id) ?? pool.tree.find(id)) return { events: [], result: undefined };
-          if (this.#find(scope, id) !== deletion) throw networkNotFoundError(text, vrf);
-          visibility.requireVrf(scope, deletion.vrf);
-          const events = decideRestoreDeleted(pool, deletion, origin);
-          const state = addressSpaceOf(events);
-          const more = [...state.networks].flatMap((network) => {
-            return fitting(state, network, released.slice(0, batch), origin);
-          });
-          return { events: [...events, ...more], result: undefined };
-        },
-      );
-    }
-    await this.#complete(scope, id);
-    return visibility.resolveBlock(scope, id);
+    const block = deletion
+      ? await this.#begin(scope, deletion, () => networkNotFoundError(text, vrf))
+      : visibility.resolveBlock(scope, text, vrf);
+    await this.#complete(scope, block.id).catch((error: unknown) => {
+      throw error instanceof PoolError && error.code === 'quota_exceeded' ? incompleteError(block, error) : error;
+    });
+    // The restore has happened even if another request has deleted the network again since.
+    return visibility.findBlock(scope, block.id) ?? block;
   }
 
   /**
@@ -101,6 +88,30 @@ export class DeletedNetworks {
         const { since = deletion.at } = deletion.kept;
         const kept = { since, until: origin.at, events: [] };
         return { events: [{ ...deletion, kept, ...origin }], result: true };
+      },
+    );
+  }
+
+  /** Makes the first commit of a restore, and returns the block as that commit leaves it. */
+  async #begin(scope: Scope, deletion: Deletion, notFound: () => PoolError): Promise<Block> {
+    const { pool, transactions, visibility, quotas, batch } = this.#core;
+    const { network: id, vrf = DEFAULT_VRF } = deletion;
+    const released = await this.#releasedBy(deletion);
+    return transactions.commitExclusive(
+      scope,
+      () => this.#accessFor(scope, id, vrf),
+      (origin) => {
+        if (pool.find(id) ?? pool.tree.find(id)) return { events: [], result: visibility.resolveBlock(scope, id) };
+        if (this.#find(scope, id) !== deletion) throw notFound();
+        visibility.requireVrf(scope, deletion.vrf);
+        const events = decideRestoreDeleted(pool, deletion, origin);
+        // Check the addresses of all commits now, so that a refusal changes nothing.
+        quotas.refuseRestore(scope, { id, vrf }, unexpired(released, origin));
+        const state = addressSpaceOf(events);
+        const more = [...state.networks].flatMap((each) => fitting(state, each, released.slice(0, batch), origin));
+        const [block] = blocksOf(state);
+        if (!block) throw notFound();
+        return { events: [...events, ...more], result: block };
       },
     );
   }
@@ -186,6 +197,12 @@ export class DeletedNetworks {
     const cooling = await coolingAtDeletion(history, deletion, transactions.now(), after);
     return [...cooling, ...released.map(({ event }) => event)];
   }
+}
+
+/** Returns the error for a restore that has begun, but whose quota other allocations have used up since. */
+function incompleteError({ id }: Block, { code, message, details }: PoolError): PoolError {
+  const text = `Network ${id} is restored, but not all of its allocations are. ${message}. Then repeat the restore`;
+  return new PoolError(code, text, { ...details, is_incomplete: true });
 }
 
 /** How many networks an error lists at most. */

@@ -18,6 +18,15 @@ export function coolingAgain(network: Network, event: IpCooling, origin: Origin)
   return restoreReleased(network, { ...event, ...(isSuperseded && { superseded: true }) }, origin);
 }
 
+/** Yields the released allocations whose leases would not have expired yet. */
+export function* unexpired(released: readonly ReleasedEvent[], origin: Origin): Generator<IpReleased, void, void> {
+  for (const event of released) if (event.type === 'ip_released' && !hasExpired(event, origin)) yield event;
+}
+
+function hasExpired({ expires_at = Infinity }: IpReleased, { at }: Origin): boolean {
+  return expires_at <= at;
+}
+
 /** Returns the events that restore the released addresses which still fit into a restored network, and applies them to `state`. */
 export function fitting(
   state: AddressSpace,
@@ -27,7 +36,7 @@ export function fitting(
 ): (IpAllocated | IpCooling)[] {
   return released.flatMap((event) => {
     const isAllocated = event.type === 'ip_released';
-    if (isAllocated && (event.expires_at ?? Infinity) <= origin.at) return [];
+    if (isAllocated && hasExpired(event, origin)) return [];
     try {
       const again = isAllocated
         ? restoreAllocation(network, { ...event, allocated_at: event.allocated_at ?? event.at }, origin)

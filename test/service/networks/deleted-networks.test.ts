@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
-import { describe, it } from 'node:test';
+import { describe, it, type TestContext } from 'node:test';
 import { parseCidr } from '../../../src/net/cidr.ts';
+import { Transactions } from '../../../src/service/core/transactions.ts';
 import { MemoryStore } from '../../../src/store/memory.ts';
 import { createTestApp } from '../../support/app.ts';
 import { requestOf, SCOPE } from '../../support/service.ts';
+import { startSite } from '../../support/site.ts';
 
 describe('deleted.restore', () => {
   it('shares the quota of a tenant with a hook that allocates in another network meanwhile', async (t) => {
@@ -26,5 +28,53 @@ describe('deleted.restore', () => {
     const outcome = await hook;
     assert.equal(pool.amountIn('blue').addresses, 1n);
     assert.equal(outcome, 'quota_exceeded');
+  });
+});
+
+describe('a restore that takes several commits', () => {
+  /** A tenant with a quota of three addresses, all of which were in the deleted network `old`. A commit restores two. */
+  async function start(t: TestContext) {
+    const site = await startSite({ atOnce: 2 });
+    const { networks, allocations, tokens } = site;
+    await tokens.setTenant(SCOPE, { name: 'acme', vrfs: ['blue'], networks: [], addresses: 3 });
+    for (const [id, cidr] of Object.entries({ old: '10.1.0.0/24', other: '10.2.0.0/24' }))
+      await networks.add(SCOPE, { cidr: parseCidr(cidr) ?? assert.fail(), vrf: 'blue' }, id);
+    for (const vm of ['a', 'b', 'c']) await allocations.allocate(SCOPE, requestOf(vm, { network: 'old' }));
+    await networks.update(SCOPE, 'old', { drain: true });
+    await networks.remove(SCOPE, 'old', true);
+    const afterFirstCommit = (change: () => Promise<unknown>) => {
+      const { mock } = t.mock.method(Transactions.prototype, 'commitExclusive');
+      mock.mockImplementationOnce(async function (...args) {
+        mock.restore();
+        const result = await this.commitExclusive(...args);
+        await change();
+        return result;
+      });
+    };
+    const allocateElsewhere = () => allocations.allocate(SCOPE, requestOf('new', { network: 'other' }));
+    return { ...site, afterFirstCommit, allocateElsewhere, restore: () => site.post('/networks/old/restore') };
+  }
+
+  it('changes nothing if its last addresses would exceed a quota', async (t) => {
+    const { pool, allocateElsewhere, restore } = await start(t);
+    await allocateElsewhere();
+    assert.deepEqual([(await restore()).body.code, pool.find('old')?.count], ['quota_exceeded', undefined]);
+  });
+
+  it('says that it is incomplete if the quota fills up meanwhile, and can be continued', async (t) => {
+    const { pool, tokens, afterFirstCommit, allocateElsewhere, restore } = await start(t);
+    afterFirstCommit(allocateElsewhere);
+    const { code, error, details } = (await restore()).body;
+    assert.deepEqual([code, details.is_incomplete, pool.find('old')?.count], ['quota_exceeded', true, 2]);
+    assert.match(error, /^Network old is restored, but .* Then repeat the restore$/);
+    await tokens.setTenant(SCOPE, { name: 'acme', vrfs: ['blue'], networks: [], addresses: 4 });
+    assert.deepEqual([(await restore()).status, pool.find('old')?.count], [200, 3]);
+  });
+
+  it('succeeds if another request deletes the network again meanwhile', async (t) => {
+    const { networks, afterFirstCommit, restore } = await start(t);
+    afterFirstCommit(() => networks.remove(SCOPE, 'old', true));
+    const { status, body } = await restore();
+    assert.deepEqual([status, body.id], [200, 'old']);
   });
 });

@@ -58,8 +58,8 @@ function matches({ ip, vrf, vm_id, expires_at }: Told, { event, ...tenure }: Ten
   );
 }
 
-/** A request released what it reported and nothing of other VMs, and a refused request changed no owner. */
-function checkEffects({ id, status, released, onlyOf }: Exchange, events: readonly Json[]): Failure[] {
+/** A request released what it reported and nothing of other VMs, and a refused request changed no owner unless it says so. */
+function checkEffects({ id, status, body, released, onlyOf }: Exchange, events: readonly Json[]): Failure[] {
   const failures: Failure[] = [];
   const fail = (kind: Failure['kind'], ip: string, problem: string) =>
     failures.push({ kind, problem, requests: [id], ip });
@@ -74,7 +74,7 @@ function checkEffects({ id, status, released, onlyOf }: Exchange, events: readon
       fail('lost', ip, `a request for "${onlyOf}" released ${ip} of "${vm_id}"`);
   }
   const change = events.find(({ type, reason }) => CHANGES_OWNER.includes(type) && reason !== 'expired');
-  if (change && status >= 400 && status < 500)
+  if (change && status >= 400 && status < 500 && !body?.details?.is_incomplete)
     fail('half applied', change.ip, `the request got ${status}, but stored ${change.type} for ${change.ip}`);
   return failures;
 }
