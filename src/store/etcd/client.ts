@@ -24,7 +24,7 @@ export interface EtcdClientOptions {
   readonly now: () => number;
 }
 
-const TIMEOUT_MS = 1000;
+export const ETCD_CALL_MS = 1000;
 
 export type WatchStream = ClientDuplexStream<WatchRequest, WatchResponse>;
 
@@ -37,7 +37,7 @@ export class EtcdClient {
   readonly #timeoutMs: number;
   #current = 0;
 
-  constructor({ endpoints, tls, timeoutMs = TIMEOUT_MS, now }: EtcdClientOptions) {
+  constructor({ endpoints, tls, timeoutMs = ETCD_CALL_MS, now }: EtcdClientOptions) {
     if (endpoints.length === 0) throw new Error('etcd needs an endpoint');
     this.#endpoints = endpoints.map((url) => new EtcdEndpoint(url, tls, now));
     this.#timeoutMs = timeoutMs;

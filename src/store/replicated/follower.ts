@@ -1,5 +1,5 @@
 import type { PoolError } from '../../errors.ts';
-import { restoredError } from '../unavailable.ts';
+import { restoredError, storeUnavailable } from '../unavailable.ts';
 import { type Document, EngineError } from './engine.ts';
 import type { LogStoreOptions } from './options.ts';
 
@@ -22,7 +22,7 @@ const RETRY_MS = 100;
  * If a watch delivers nothing for this long while a written change is awaited, its server is assumed to have stalled, and the follower
  * switches servers. The timeout doubles with each attempt.
  */
-const SILENCE_MS = 700;
+export const WATCH_SILENCE_MS = 700;
 
 /**
  * Follows the log across reconnects, without gaps. It ignores a watch's progress notifications, because some servers announce positions
@@ -37,7 +37,7 @@ export class LogFollower {
   #retry: NodeJS.Timeout | undefined;
   #isOpen = false;
   #since = 0;
-  #silence = SILENCE_MS;
+  #silence = WATCH_SILENCE_MS;
   #running: Promise<void> | undefined;
   #next: Promise<void> | undefined;
   /** When the follower was opened or last finished {@link catchUp}, in milliseconds on the monotonic clock. */
@@ -62,7 +62,7 @@ export class LogFollower {
   /** Resolves when a position, and everything before it, has been delivered, or when the follower is closed. */
   async reached(position: number): Promise<void> {
     if (position <= this.#position || !this.#isOpen) return;
-    const silence = setInterval(() => this.#moveOn(), SILENCE_MS);
+    const silence = setInterval(() => this.#moveOn(), WATCH_SILENCE_MS);
     try {
       await new Promise<void>((resolve) => this.#waiting.push({ position, resolve }));
     } finally {
@@ -104,6 +104,7 @@ export class LogFollower {
       throw error;
     }
     await this.reached(newest);
+    if (!this.#isOpen) throw storeUnavailable('this node has stopped');
     this.#advance(position); // safe, because nothing was put below `log/` after `newest`
     this.heard = this.#options.clock();
   }
@@ -125,7 +126,7 @@ export class LogFollower {
     if (position <= this.#position) return;
     this.#position = position;
     this.#since = this.#options.clock();
-    this.#silence = SILENCE_MS;
+    this.#silence = WATCH_SILENCE_MS;
     const reached = this.#waiting.filter((each) => each.position <= position);
     if (reached.length === 0) return;
     this.#waiting = this.#waiting.filter((each) => each.position > position);

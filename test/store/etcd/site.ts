@@ -43,7 +43,7 @@ export class Site {
     return new EtcdGateway(this.etcd.endpoints[0] ?? '', 30_000);
   }
 
-  /** @param endpoints as for {@link client} */
+  /** @param endpoints if given, the engine gives up as soon as a node does; otherwise it waits for a busy machine */
   engine(
     prefix = this.prefix(),
     endpoints?: readonly string[],

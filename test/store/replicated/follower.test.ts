@@ -51,12 +51,15 @@ function place(t: TestContext) {
 }
 
 describe('Follower', () => {
-  it('does not begin to wait after it is closed, because the timer would keep the process alive', async (t) => {
-    const { shelf, follower, put } = place(t);
+  it('fails to catch up if it is closed during the query, instead of waiting forever', async (t) => {
+    const { shelf, engine, follower, put } = place(t);
     follower.open(shelf.position);
-    follower.close();
-    const reached = follower.reached(put('log/1')).then(() => 'ended');
-    assert.equal(await Promise.race([reached, nextTurn('waiting')]), 'ended');
+    t.mock.method(engine, 'last', () => {
+      follower.close();
+      const position = put('log/1');
+      return Promise.resolve({ position, newest: position });
+    });
+    await assert.rejects(Promise.race([follower.catchUp(), nextTurn()]), { code: 'store_unavailable' });
   });
 
   it('reads on when what it waits for was compacted, and follows again', async (t) => {
