@@ -116,7 +116,7 @@ export function byToken({ tokens, now, authenticator, store }: TokenOptions): Id
 
 /**
  * Whether another node's recent change could matter. It may have created an unknown token. It may also have replaced or revoked a host's
- * join secret, and setup learns how far it got from which secret is accepted.
+ * join secret, and setup learns how far it got from which secret is accepted. A node's join secret has no such stages.
  */
 function mayBeOutdated(token: Token | undefined): boolean {
   return !token || (token.join !== undefined && !token.join.node);
