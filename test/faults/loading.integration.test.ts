@@ -8,13 +8,28 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import request from 'supertest';
 import type { PoolEvent } from '../../src/pool/events/events.ts';
 import { encodeHeader, encodeRecord } from '../../src/store/journal/codec/format.ts';
-import { pathOf } from '../support/programs/tools.ts';
 import { MAIN } from '../support/server.ts';
 import { scratch } from './serving.ts';
 import { LIMIT_MS } from '../support/limit.ts';
 
 /** Enough that reading them takes about a second. */
 const RECORDS = 100_000;
+
+/** Makes a server signal itself once, when it has read some of its journal. A signal from the test might come only after the start. */
+const signalWhileReading = (signal: string) => `
+  import { open } from 'node:fs/promises';
+  const handle = await open(process.execPath);
+  const prototype = Object.getPrototypeOf(handle);
+  await handle.close();
+  const { read } = prototype;
+  prototype.read = function (buffer, offset, length, position) {
+    if (position > 0) {
+      prototype.read = read;
+      process.kill(process.pid, '${signal}');
+    }
+    return read.call(this, buffer, offset, length, position);
+  };
+`;
 
 describe('a server that reads its data folder', () => {
   it('exits at once with 0 on a signal, and changes nothing', async (t) => {
@@ -23,12 +38,8 @@ describe('a server that reads its data folder', () => {
       const data = scratch(t);
       const file = join(data, 'journal-0.jsonl');
       writeFileSync(file, journal);
-      // The folder is locked before it is read. A signal from this process might come only after the start.
-      const bin = scratch(t);
-      const script = `#!/bin/sh\n'${String(pathOf('flock'))}' "$@" && kill -s ${signal.slice('SIG'.length)} $PPID\n`;
-      writeFileSync(join(bin, 'flock'), script, { mode: 0o755 });
-      const child = spawn(process.execPath, [MAIN, '--data', data, '--port', '0'], {
-        env: { PATH: bin },
+      const preload = `--import=data:text/javascript,${encodeURIComponent(signalWhileReading(signal))}`;
+      const child = spawn(process.execPath, [preload, MAIN, '--data', data, '--port', '0'], {
         timeout: LIMIT_MS,
       });
       let output = '';
