@@ -1,6 +1,7 @@
 // The names that `serve --dnsmasq` gives a real dnsmasq, whose upstream server is a second one. The tests build on each other.
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { eventually } from '../agent/site.ts';
 import { cached } from '../support/programs/cache.ts';
 import { quoted } from '../support/programs/machine.ts';
 import { Host, missingHost, withLibrariesOf } from './host.ts';
@@ -12,16 +13,23 @@ const IN_GUEST = 'nsenter --net=/run/netns/guest';
 const UPSTREAM_NAMES = ['printer.vm.test', 'app.web1.vm.test'];
 const macOf = (number: number) => `52:54:00:00:0a:${number}`;
 
+const SLOW = /^Warning.*has not confirmed.*/im;
+
 describe('the names in a network with a domain', { skip: missingHost() }, () => {
   let host: Host;
 
-  /** Resolves with the headers and the body of the response. On a busy machine, it follows the advice to repeat an allocation. */
-  async function api(method: string, path: string, body: object): Promise<string> {
-    const response = await host.run(
+  const send = (method: string, path: string, body: object) =>
+    host.run(
       `curl -isS --fail-with-body -X ${method} --json ${quoted(JSON.stringify(body))} 127.0.0.1:8080/api/v1/${path}`,
     );
-    if (!response.includes('has not confirmed')) return response;
-    return api('POST', 'allocations', { network: 'default', vm_id: 'probe', ip: '10.88.0.99' });
+
+  /** Resolves with the headers and the body of the response, when dnsmasq has the change. A warning that dnsmasq was slow is left out. */
+  async function api(method: string, path: string, body: object): Promise<string> {
+    const response = await send(method, path, body);
+    if (!SLOW.test(response)) return response;
+    const probe = { network: 'default', vm_id: 'probe', ip: '10.88.0.99' };
+    await eventually(async () => assert.doesNotMatch(await send('POST', 'allocations', probe), SLOW));
+    return response.replace(SLOW, '');
   }
 
   /** Declares the VM at 10.88.0.NUMBER. */

@@ -125,8 +125,11 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
       const { servers } = await nodes(t);
       const [a, b] = servers;
       const leases = Array.from({ length: 80 }, async (_, n) => {
-        let response = await allocate(n % 2 ? a : b, `vm${n}`, { ttl: 1 });
-        while (response.status === 503) response = await allocate(n % 2 ? a : b, `vm${n}`, { ttl: 1 }); // a busy machine
+        let response: Response;
+        await eventually(async () => {
+          response = await allocate(n % 2 ? a : b, `vm${n}`, { ttl: 1 });
+          assert.notEqual(response.status, 503); // a busy machine
+        });
         assert.ok(response.ok, await response.text());
       });
       await Promise.all(leases);

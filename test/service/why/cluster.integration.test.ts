@@ -24,10 +24,13 @@ describe('the chain of a VM in a cluster', { skip: missingEtcd() }, () => {
     const [hv1, hv2] = [await start('hv1'), await start('hv2')];
     await eventually(() => hv1.boot(1));
     // A refusal that cannot be stored in time is answered all the same, and then forgotten.
+    const outcomes = new Set<string>();
     await eventually(async () => {
-      await assert.rejects(hv2.boot(1), { code: 'host_mismatch' });
+      outcomes.add(await hv2.boot(1).catch(({ code }) => code));
       assert.ok((await vms.why('vm1')).refused_start);
     });
+    outcomes.delete('store_unavailable');
+    assert.deepEqual([...outcomes], ['host_mismatch']);
     await eventually(async () => {
       const { links, refused_start } = await vms.why('vm1');
       assert.deepEqual([links.find(({ link }) => link === 'start')?.status, refused_start?.host], ['ok', 'hv2']);
