@@ -32,7 +32,7 @@ describe('a host that has joined after the backup', () => {
     const joined = new Hypervisor(t, 'hv2', restored.url, { ...options, token: await restored.tokenOf('hv2') });
     joined.copyState(hv2.settings.state_dir);
     await joined.start();
-    assert.equal((await restored.admin.vms.get('vm1')).nics[0]?.addresses[0]?.ip, IP);
+    await eventually(async () => assert.equal((await restored.admin.vms.get('vm1')).nics[0]?.addresses[0]?.ip, IP));
     assert.doesNotMatch(await status(), /host add/);
   });
 

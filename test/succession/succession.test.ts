@@ -11,6 +11,7 @@ import { readSuccession } from '../../src/succession/file.ts';
 import { CHALLENGE_HEADER, PROOF_HEADER, prove } from '../../src/succession/proof.ts';
 import { followSuccessor } from '../../src/succession/stepped-down.ts';
 import { SuccessorWatch } from '../../src/succession/watch.ts';
+import { eventually } from '../agent/site.ts';
 import { runCli } from '../support/cli.ts';
 import { recover } from './recover.ts';
 import { Site, until } from './site.ts';
@@ -149,7 +150,8 @@ describe('a service that a recovery has replaced', () => {
     const reported = async () => (await site.client(2).health()).replaced_services?.[0];
     assert.equal(await reported(), undefined);
     await site.start(1);
-    await until('it is reported', reported);
+    // The old service listens a moment before it has found its successor.
+    await until('it is reported', async () => (await reported())?.has_stepped_down);
     assert.deepEqual(await reported(), { url: site.url(1), has_stepped_down: true });
     assert.deepEqual((await site.client(2).summary({})).replaced_services, [await reported()]);
     assert.match((await ask('doctor --memory', site, 2)).stdout, /Old service.*has stepped down, but still runs/);
@@ -213,7 +215,8 @@ describe('several recoveries', () => {
     await site.recover(backup, 3, 1000);
     await site.start(2);
     assert.deepEqual([await site.stateOf(2), await site.stateOf(3)], [site.url(3), 'healthy']);
-    await followSuccessor(site.dir(1));
+    // The running service does the same in the background, through the same temporary file.
+    await eventually(() => followSuccessor(site.dir(1)));
     assert.equal(await site.stateOf(1), site.url(3));
   });
 

@@ -34,6 +34,7 @@ import { MemoryStore } from '../../src/store/memory.ts';
 import type { Reducers } from '../../src/store/reducers.ts';
 import type { Store } from '../../src/store/store.ts';
 import { feedOf } from './feed.ts';
+import { LIMIT_MS } from './limit.ts';
 import { reducersOf } from './reducers.ts';
 
 /** The time of everything in a test that does not advance the clock. */
@@ -204,7 +205,12 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
   const deliveries = new Deliveries({
     webhooks: cases.webhooks,
     events: cases.events,
-    sender: new WebhookSender({ targets: new Targets(webhookAllow), now: () => Date.now(), userAgent: 'ippool/1.2.3' }),
+    sender: new WebhookSender({
+      targets: new Targets(webhookAllow),
+      now: () => Date.now(),
+      userAgent: 'ippool/1.2.3',
+      timeoutMs: LIMIT_MS,
+    }),
     isLeader: () => true,
     log: logger,
     now,

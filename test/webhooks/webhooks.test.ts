@@ -88,9 +88,12 @@ describe('webhooks', { concurrency: true }, () => {
   it('get the events of a network in order, also if some are refused at first, and hold up no other network', async (t) => {
     const { give, add, hook } = await start(t);
     const other = await add('10.1.0.0/24');
-    let refusals = 2;
+    let [refusals, others] = [0, 0];
     const { url, received, until } = await startReceiver(t, (event, response) => {
-      const isRefused = event.network_id === 'default' && refusals-- > 0;
+      if (event.network_id === other.id) others++;
+      // At least twice, and until all events of the other network have arrived.
+      const isRefused = event.network_id === 'default' && (refusals < 2 || others < 3);
+      if (isRefused) refusals++;
       response.writeHead(isRefused ? 500 : 200).end();
     });
     await hook(url, { types: ['ip_allocated'] });
@@ -98,11 +101,11 @@ describe('webhooks', { concurrency: true }, () => {
       await give({ network: 'default', vm_id: `vm-${n}` });
       await give({ network: other.id, vm_id: `vm-${n}` });
     }
-    await until(() => received.length >= 8);
+    await until(() => received.length >= refusals + 6);
     const of = (network: string) =>
       received.filter((each) => each.network_id === network).map(({ resource }) => resource);
     const [first, second, third] = ['172.16.0.2', '172.16.0.3', '172.16.0.4'];
-    assert.deepEqual(of('default'), [first, first, first, second, third]);
+    assert.deepEqual(of('default'), [...Array(refusals + 1).fill(first), second, third]);
     assert.deepEqual(of(other.id), ['10.1.0.1', '10.1.0.2', '10.1.0.3']);
     const last = received.findLastIndex((each) => each.network_id === other.id);
     assert.ok(last < received.findLastIndex((each) => each.resource === first), 'the other network did not wait');

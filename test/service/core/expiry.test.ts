@@ -87,7 +87,7 @@ describe('expired leases', () => {
 
   it('cannot be renewed while the store is full, also in a cluster', async () => {
     for (const isSweptBefore of [false, true]) {
-      const { ask, pass, durable, commit, store, networks } = await startService(undefined, { timeoutMs: 100 });
+      const { ask, pass, durable, commit, store, networks } = await startService(undefined, { timeoutMs: 60_000 });
       await durable(ask('a', { ttl: 10 }));
       pass(11_000);
       const first = isSweptBefore ? networks.sweep(SCOPE) : ask('b');

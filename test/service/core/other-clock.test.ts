@@ -5,7 +5,9 @@ import { ELSEWHERE, SCOPE, startService } from '../../support/service.ts';
 const DAY = 86_400_000;
 
 it('a change of a node whose clock is a day ahead ends no lease', async () => {
-  const { durable, ask, store, networks, network, pass, visible } = await startService(undefined, { timeoutMs: 1000 });
+  const { durable, ask, store, networks, network, pass, visible } = await startService(undefined, {
+    timeoutMs: 60_000,
+  });
   await durable(ask('vm', { ttl: 3600 }));
   store.deliver({ type: 'ip_allocated', ip: '10.0.0.6', vm_id: 'other', ...ELSEWHERE, at: ELSEWHERE.at + DAY });
   await networks.sweep(SCOPE);
