@@ -176,7 +176,7 @@ describe('a folder of backups', () => {
     const second = await startServer({ args: ['--data', db], port: Number(new URL(first.url).port) });
     t.after(() => second.kill('SIGKILL'));
     await until(() => backups().length === 2 && !left.some((name) => backups().includes(name)));
-    // Otherwise, it may delete the backup that is being read.
+    // Stop the schedule, which could delete the backup while it is read.
     child.kill('SIGKILL');
     await once(child, 'exit');
     assert.equal((await ippool(['restore', folder, '--dry-run'])).code, 0, 'the newest one');

@@ -43,7 +43,7 @@ const FAILURES: readonly Failure[] = [
 ];
 /** Concurrent requests, so that some wait for the batch that fails. */
 const CLIENTS = 4;
-/** Of each client. A compaction runs in the background, so it is not known how many are answered before its call fails. */
+/** The most requests that each client sends. A compaction runs in the background, so it may fail only after many of them. */
 const MAX_REQUESTS = 5000;
 
 describe('a disk that fails', { skip: missingTools({ strace: 'strace' }) }, () => {

@@ -52,7 +52,7 @@ describe('the reports about guests', () => {
     assert.deepEqual(await sizes(), [1]);
   });
 
-  it('follow a start within 2 s, however many VMs the host has', async (t) => {
+  it('follow a start after a pause of 2 s, also on a host with 5,000 VMs', async (t) => {
     const { records, round } = startReporter(t, 5000);
     await round();
     records.all[7].state = 'running';

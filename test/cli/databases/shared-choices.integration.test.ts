@@ -143,7 +143,7 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
         const metrics = await (await fetchOnce(`${server}/metrics`, {})).text();
         return Number(/^ippool_http_requests_active (\d+)$/m.exec(metrics)?.[1]);
       };
-      // A node gets its second request when it has the first one. The address stays taken until then.
+      // Send each node its second request only after it has received the first. The address stays taken until then.
       const idle = await Promise.all(all.map(activeOn));
       const first = times(3, wait);
       await Promise.all(all.map((client, n) => eventually(async () => assert.ok((await activeOn(client)) > idle[n]!))));

@@ -24,8 +24,8 @@ const TOOLS = {
 };
 
 /**
- * Process 1 of a machine. It reaps orphans such as QEMU, and prints the signal and the name of each. It ends after an hour, which is longer
- * than a test with a machine may take.
+ * Process 1 of a machine. It reaps orphans such as QEMU, and prints the signal and the name of each. It ends after an hour, in case its test
+ * was killed.
  */
 const REAPER = String.raw`
   use Config;
