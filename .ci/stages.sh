@@ -17,7 +17,7 @@ stage() {
   if [ "$limit" -gt 0 ]; then
     # The output goes through a file, because a process that the command leaves behind would keep a pipe open.
     # Linux may divide the CPU among sessions, and each test file has its own. In one shared session, the stages would starve.
-    setsid timeout --kill-after=60 "$limit" "${@:3}" >"$log" 2>&1 </dev/null &
+    setsid --wait timeout --kill-after=60 "$limit" "${@:3}" >"$log" 2>&1 </dev/null &
     local command=$!
     echo "$command" >"$log.pid"
     tail --pid="$command" --sleep-interval=0.2 --lines=+1 --follow "$log" &

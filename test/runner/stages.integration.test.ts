@@ -19,42 +19,48 @@ async function run(lines: string, stopAt?: string) {
   return { status: child.exitCode, stdout, failures: stdout.split('== Failures\n')[1] };
 }
 
-describe('the stages of CI', { skip: missingTools({ bash: 'bash', timeout: 'coreutils' }) }, () => {
-  it('pass if every stage passes', async () => {
-    const { status, stdout, failures } = await run('stage one 1 echo first');
-    assert.deepEqual([status, failures], [0, undefined]);
-    assert.match(stdout, /^== one\nfirst\n +\d+ s {2}one$/m);
-  });
+describe(
+  'the stages of CI',
+  { skip: missingTools({ bash: 'bash', timeout: 'coreutils', setsid: 'util-linux' }) },
+  () => {
+    it('pass if every stage passes', async () => {
+      const { status, stdout, failures } = await run('stage one 1 echo first');
+      assert.deepEqual([status, failures], [0, undefined]);
+      assert.match(stdout, /^== one\nfirst\n +\d+ s {2}one$/m);
+    });
 
-  it('go on after a failure, and list all failures at the end', async () => {
-    const { status, stdout, failures } = await run(String.raw`stage beside 1 false & wait
+    it('go on after a failure, and list all failures at the end', async () => {
+      const { status, stdout, failures } = await run(String.raw`stage beside 1 false & wait
       stage tests 1 sh -c 'printf "noise\nTests failed.\n  a.test.ts: a\n\ntotals\n"; exit 1'
       stage last 1 echo reached`);
-    assert.match(stdout, /^reached$/m);
-    assert.deepEqual([status, failures], [1, 'beside FAILED\ntests FAILED\n  Tests failed.\n    a.test.ts: a\n']);
-  });
+      assert.match(stdout, /^reached$/m);
+      assert.deepEqual([status, failures], [1, 'beside FAILED\ntests FAILED\n  Tests failed.\n    a.test.ts: a\n']);
+    });
 
-  it('repeat at the end which files were flaky or not reached, and pass', async () => {
-    const lists = String.raw`Not reached (1):\n  a.test.ts\n\nFlaky: passed alone:\n  b.test.ts: b\n\ntotals\n`;
-    const { status, stdout } = await run(`stage tests 1 printf '${lists}'`);
-    const warnings = '  Not reached (1):\n    a.test.ts\n  Flaky: passed alone:\n    b.test.ts: b\n';
-    assert.deepEqual([status, stdout.split('== Warnings\n')[1]], [0, warnings]);
-  });
+    it('repeat at the end which files were flaky or not reached, and pass', async () => {
+      const lists = String.raw`Not reached (1):\n  a.test.ts\n\nFlaky: passed alone:\n  b.test.ts: b\n\ntotals\n`;
+      const { status, stdout } = await run(`stage tests 1 printf '${lists}'`);
+      const warnings = '  Not reached (1):\n    a.test.ts\n  Flaky: passed alone:\n    b.test.ts: b\n';
+      assert.deepEqual([status, stdout.split('== Warnings\n')[1]], [0, warnings]);
+    });
 
-  it('end at the hard limit', async () => {
-    const { status, stdout, failures } = await run('hard_limit=1; stage slow 10 sleep 600; stage late 1 echo reached');
-    assert.doesNotMatch(stdout, /reached/);
-    assert.deepEqual([status, failures], [1, 'slow FAILED (out of time)\nlate FAILED (out of time)\n']);
-  });
+    it('end at the hard limit', async () => {
+      const { status, stdout, failures } = await run(
+        'hard_limit=1; stage slow 10 sleep 600; stage late 1 echo reached',
+      );
+      assert.doesNotMatch(stdout, /reached/);
+      assert.deepEqual([status, failures], [1, 'slow FAILED (out of time)\nlate FAILED (out of time)\n']);
+    });
 
-  it('let a stage clean up when they are interrupted', async () => {
-    const waits = `sh -c 'trap "echo cleaned; exit" TERM; echo begun; while :; do sleep 1; done'`;
-    const { status, stdout } = await run(
-      `{ stage waits 10 ${waits}; stage late 1 echo reached; } & wait; stage later 1 echo reached`,
-      'begun',
-    );
-    assert.equal(status, 143);
-    assert.match(stdout, /^cleaned$/m);
-    assert.doesNotMatch(stdout, /reached/);
-  });
-});
+    it('let a stage clean up when they are interrupted', async () => {
+      const waits = `sh -c 'trap "echo cleaned; exit" TERM; echo begun; while :; do sleep 1; done'`;
+      const { status, stdout } = await run(
+        `{ stage waits 10 ${waits}; stage late 1 echo reached; } & wait; stage later 1 echo reached`,
+        'begun',
+      );
+      assert.equal(status, 143);
+      assert.match(stdout, /^cleaned$/m);
+      assert.doesNotMatch(stdout, /reached/);
+    });
+  },
+);
