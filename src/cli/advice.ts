@@ -103,7 +103,7 @@ export function messageOf(error: ApiError, command: Pick<Command, 'words' | 'fla
   const own = WRITERS[code as ErrorCode]?.(details, command.words, (name) =>
     command.flags.some((flag) => flag.name === name),
   );
-  if (own !== undefined) return own;
+  if (own !== undefined) return details.is_incomplete === true ? `Part of the change was made. ${own}` : own;
   const flag = code === 'invalid_request' ? flagFor(details.field, command) : undefined;
   return flag === undefined ? message : `${message}; see --${flag}`;
 }

@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, describe, it } from 'node:test';
+import { messageOf } from '../../src/cli/advice.ts';
+import { ApiError } from '../../src/client/errors.ts';
 import { ippool, startService } from './in-process.ts';
 import { served } from './served.ts';
 
@@ -15,6 +17,15 @@ async function assertAdvice(line: string, advice: RegExp): Promise<void> {
   assert.match(stderr, advice);
   assert.doesNotMatch(stderr, ROUTE_OR_JSON);
 }
+
+it('the advice for a change that stopped halfway says that part of it is done', () => {
+  const details = { network: 'lan', count: 1, is_incomplete: true };
+  const error = new ApiError({ status: 409, code: 'network_in_use', error: 'In use', details });
+  assert.match(
+    messageOf(error, { words: 'network delete', flags: [] }),
+    /^Part of the change was made\. Network lan has 1/,
+  );
+});
 
 describe('an error of the service advises commands and flags:', () => {
   before(async () => {

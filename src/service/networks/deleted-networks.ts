@@ -9,9 +9,10 @@ import { violation } from '../../pool/rules/invariants.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import { addressSpaceOf, networkAdded } from '../../pool/snapshot/snapshot.ts';
 import type { Block } from '../../pool/tree/tree.ts';
+import { asIncomplete } from '../core/incomplete.ts';
 import { ALL } from '../core/inflight.ts';
 import { networkNotFoundError } from '../core/network-errors.ts';
-import { coolingAgain, fitting, type ReleasedEvent, unexpired } from '../transfer/restore-released.ts';
+import { coolingAgain, fitting, type ReleasedEvent, restorableOf } from '../transfer/restore-released.ts';
 import { coolingAtDeletion } from './cooling-history.ts';
 import { releasedBy, requireAllReleased } from './deletion-history.ts';
 import type { Scope } from '../core/scope.ts';
@@ -56,11 +57,14 @@ export class DeletedNetworks {
     const block = deletion
       ? await this.#begin(scope, deletion, () => networkNotFoundError(text, vrf))
       : visibility.resolveBlock(scope, text, vrf);
-    await this.#complete(scope, block.id).catch((error: unknown) => {
-      throw error instanceof PoolError && error.code === 'quota_exceeded' ? incompleteError(block, error) : error;
+    const missing = await this.#missingIn(block.id);
+    await this.#complete(scope, block.id, missing).catch((error: unknown) => {
+      const progress = `Network ${block.id} is restored, but not all of its allocations are: repeat the restore to continue`;
+      throw asIncomplete(error, progress);
     });
     // The restore has happened even if another request has deleted the network again since.
-    return visibility.findBlock(scope, block.id) ?? block;
+    const current = visibility.findBlock(scope, block.id, block.vrf);
+    return current?.id === block.id ? current : block;
   }
 
   /**
@@ -106,7 +110,7 @@ export class DeletedNetworks {
         visibility.requireVrf(scope, deletion.vrf);
         const events = decideRestoreDeleted(pool, deletion, origin);
         // Check the addresses of all commits now, so that a refusal changes nothing.
-        quotas.refuseRestore(scope, { id, vrf }, unexpired(released, origin));
+        quotas.refuseRestore(scope, { id, vrf }, restorableOf(released, origin));
         const state = addressSpaceOf(events);
         const more = [...state.networks].flatMap((each) => fitting(state, each, released.slice(0, batch), origin));
         const [block] = blocksOf(state);
@@ -116,10 +120,9 @@ export class DeletedNetworks {
     );
   }
 
-  /** Continues a restore that takes several commits, even after an interruption. It finds the missing addresses in the history. */
-  async #complete(scope: Scope, id: string): Promise<void> {
+  /** Continues a restore that takes several commits, even after an interruption. */
+  async #complete(scope: Scope, id: string, missing: readonly ReleasedEvent[]): Promise<void> {
     const { pool, transactions, visibility, batch } = this.#core;
-    const missing = await this.#missingIn(id);
     for (let at = 0; at < missing.length; at += batch) {
       await transactions.commitExclusive(
         scope,
@@ -197,12 +200,6 @@ export class DeletedNetworks {
     const cooling = await coolingAtDeletion(history, deletion, transactions.now(), after);
     return [...cooling, ...released.map(({ event }) => event)];
   }
-}
-
-/** Returns the error for a restore that has begun, but whose quota other allocations have used up since. */
-function incompleteError({ id }: Block, { code, message, details }: PoolError): PoolError {
-  const text = `Network ${id} is restored, but not all of its allocations are. ${message}. Then repeat the restore`;
-  return new PoolError(code, text, { ...details, is_incomplete: true });
 }
 
 /** How many networks an error lists at most. */

@@ -50,6 +50,8 @@ import type { Origin } from '../../pool/events/events.ts';
 import type { Decision } from '../core/decision.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import { newId } from '../core/id.ts';
+import { asIncomplete } from '../core/incomplete.ts';
+import { plural } from '../../plural.ts';
 import { type Cidr, contains, sizeOf } from '../../net/cidr.ts';
 import { type NetworkCounts, statsOf } from './network-stats.ts';
 import type { Core } from '../core/core.ts';
@@ -162,9 +164,10 @@ export class Networks {
         return { events, result: events };
       });
       const events = await removing.catch((error: unknown) => {
+        if (released === 0) throw error;
         // Another request has finished what this one began.
-        if (released > 0 && error instanceof PoolError && error.code === 'network_not_found') return [];
-        throw error;
+        if (error instanceof PoolError && error.code === 'network_not_found') return [];
+        throw asIncomplete(error, `The deletion has released ${plural(released, 'allocation')}: repeat it to continue`);
       });
       const last = events.at(-1);
       if (last?.type !== 'ip_released') return;

@@ -12,6 +12,7 @@ import type { Origin, PoolEvent } from '../../pool/events/events.ts';
 import type { Decision, Earmark } from '../core/decision.ts';
 import { ImportDraft, type ImportRow } from './import-draft.ts';
 import type { ImportSummary } from './import-report.ts';
+import { asIncomplete } from '../core/incomplete.ts';
 import { ALL } from '../core/inflight.ts';
 import { InconclusiveRehearsal } from './rehearsal.ts';
 import { RestoreDraft, type RestoreRow } from './restore-draft.ts';
@@ -132,7 +133,9 @@ export class Imports {
           return removal ? { events: [removal], result: first } : { events: draft.events, result: end };
         });
       } catch (error) {
-        throw interrupted(error, first, rows.length);
+        if (first === 0) throw error;
+        const progress = `${first} of ${rows.length} rows were imported: repeat the import to continue`;
+        throw asIncomplete(error, progress, { imported: first });
       }
     }
     return { ...summary, withMac: run.withMac };
@@ -169,11 +172,4 @@ export class Imports {
     const allocation = network?.byOffset(network.offsetOf(event.ip) ?? -1n);
     return network && allocation ? [{ network, allocation }] : [];
   }
-}
-
-/** Adds to the error of one part how many rows were already imported. */
-function interrupted(error: unknown, imported: number, of: number): unknown {
-  if (!(error instanceof PoolError) || imported === 0) return error;
-  const text = `${imported} of ${of} rows were imported: repeat the import to continue. ${error.message}`;
-  return new PoolError(error.code, text, { ...error.details, imported }, error);
 }

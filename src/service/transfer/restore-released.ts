@@ -1,4 +1,5 @@
 import { PoolError } from '../../errors.ts';
+import { ownerKey } from '../../pool/allocation/allocation.ts';
 import { restoreAllocation, restoreReleased } from '../../pool/decide/restore.ts';
 import type { IpAllocated, IpCooling, IpReleased, Origin } from '../../pool/events/events.ts';
 import type { Network } from '../../pool/network/network.ts';
@@ -18,9 +19,20 @@ export function coolingAgain(network: Network, event: IpCooling, origin: Origin)
   return restoreReleased(network, { ...event, ...(isSuperseded && { superseded: true }) }, origin);
 }
 
-/** Yields the released allocations whose leases would not have expired yet. */
-export function* unexpired(released: readonly ReleasedEvent[], origin: Origin): Generator<IpReleased, void, void> {
-  for (const event of released) if (event.type === 'ip_released' && !hasExpired(event, origin)) yield event;
+/**
+ * Yields the allocations that {@link fitting} will restore, at less cost. An address or an owner can occur twice if an earlier deletion was
+ * interrupted, and then only the first occurrence counts.
+ */
+export function* restorableOf(released: readonly ReleasedEvent[], origin: Origin): Generator<IpReleased, void, void> {
+  const [ips, owners] = [new Set<string>(), new Set<string | undefined>()];
+  for (const event of released) {
+    if (event.type !== 'ip_released' || hasExpired(event, origin)) continue;
+    const owner = ownerKey(event);
+    if (ips.has(event.ip) || (owner !== undefined && owners.has(owner))) continue;
+    ips.add(event.ip);
+    owners.add(owner);
+    yield event;
+  }
 }
 
 function hasExpired({ expires_at = Infinity }: IpReleased, { at }: Origin): boolean {

@@ -66,8 +66,19 @@ describe('a restore that takes several commits', () => {
     afterFirstCommit(allocateElsewhere);
     const { code, error, details } = (await restore()).body;
     assert.deepEqual([code, details.is_incomplete, pool.find('old')?.count], ['quota_exceeded', true, 2]);
-    assert.match(error, /^Network old is restored, but .* Then repeat the restore$/);
+    assert.match(error, /^Network old is restored, but .* The tenant acme has 3 of at most 3/);
     await tokens.setTenant(SCOPE, { name: 'acme', vrfs: ['blue'], networks: [], addresses: 4 });
+    assert.deepEqual([(await restore()).status, pool.find('old')?.count], [200, 3]);
+  });
+
+  it('counts a VM once that an earlier, interrupted deletion has released too', async (t) => {
+    const { networks, allocations, pool, afterFirstCommit, restore } = await start(t);
+    await restore();
+    afterFirstCommit(() => networks.update(SCOPE, 'old', { drain: false }));
+    await assert.rejects(networks.remove(SCOPE, 'old', true), { code: 'network_in_use' });
+    for (const vm of ['a', 'b', 'c']) await allocations.allocate(SCOPE, requestOf(vm, { network: 'old' }));
+    await networks.update(SCOPE, 'old', { drain: true });
+    await networks.remove(SCOPE, 'old', true);
     assert.deepEqual([(await restore()).status, pool.find('old')?.count], [200, 3]);
   });
 

@@ -32,6 +32,17 @@ describe('a forced deletion in several commits', () => {
     assert.equal(pool.find('default'), undefined);
   });
 
+  it('says how far it got if another request reactivates the network', async () => {
+    const { drain, remove, networks, durable, network } = await start();
+    await drain();
+    const removing = remove().catch((error) => error);
+    const [{ code, message, details }] = await durable(
+      Promise.all([removing, networks.update(SCOPE, 'default', { drain: false })]),
+    );
+    assert.deepEqual([code, details.is_incomplete, network.count], ['network_in_use', true, 1]);
+    assert.match(message, /^The deletion has released 2 allocations/);
+  });
+
   it('releases nothing if an agent serves one of the addresses', async () => {
     const { drain, remove, durable, hosts, hostVms, network } = await start();
     const report = { bindings: [{ networks: ['default'] }], problems: [], confirmed: [], kept: [], missing: [] };
