@@ -19,7 +19,7 @@ import { VM_CALLS, VM_CALLS_WHEN_FULL } from './vm-calls.ts';
 const allocationIdOf = (ip: string, allocated_at: number) =>
   new AllocationIds().ofDerived({ vrf: 'default', ip, allocated_at });
 
-// A call for every status of every operation. Responses that all operations share are tested in responses.test.ts.
+// A call for every status of every operation. Responses that all operations share are tested in responses.extended.test.ts.
 
 /** Operation, status, where (the path of the operation with {@link NAMES}, and what is added), body, headers. */
 export type Call = readonly [

@@ -64,7 +64,7 @@ export const ESSENTIAL: readonly string[] = [
   'test/webhooks/restore.',
 ];
 
-/** The tests of extended.ts are essential too: only their cost keeps them out of `npm test`. */
+/** The extended tests are essential too: only their cost keeps them out of `npm test`. */
 export function isEssential(file: string): boolean {
   return needsOnlyNode(file) || ESSENTIAL.some((start) => file.startsWith(start));
 }

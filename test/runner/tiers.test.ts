@@ -4,9 +4,8 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { describe, it } from 'node:test';
 import { ESSENTIAL, isEssential } from './essential.ts';
-import { EXTENDED } from './extended.ts';
 import { kindOf, MODULES } from './kinds.ts';
-import { filesOf, needsOnlyNode, type Size, type Tier } from './tiers.ts';
+import { filesOf, needsOnlyNode, type Size, type Tier, tierOf } from './tiers.ts';
 
 describe('the tiers', () => {
   it('select the files of a folder by suffix, and a named file in any case', (t) => {
@@ -26,13 +25,9 @@ describe('the tiers', () => {
     assert.throws(() => names('default', 'quick', join(folder, 'missing')), /missing does not exist/);
   });
 
-  it('leave each extended test out of npm test, and always run it in CI', () => {
-    const quick = filesOf('default', 'quick', ['test']);
-    const always = filesOf('integration', 'quick', ['test']).filter(isEssential);
-    for (const start of EXTENDED) {
-      const isListed = (file: string) => file.startsWith(start);
-      assert.deepEqual([quick.some(isListed), always.some(isListed)], [false, true], start);
-    }
+  it('leave an extended test out of npm test, let it share a process, and always run it in CI', () => {
+    const file = 'test/new/a.extended.test.ts';
+    assert.deepEqual([tierOf(file), needsOnlyNode(file), isEssential(file)], ['integration', true, true]);
   });
 });
 

@@ -1,6 +1,5 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { EXTENDED } from './extended.ts';
 
 export const TIERS = ['default', 'integration', 'faults'] as const;
 export type Tier = (typeof TIERS)[number];
@@ -9,13 +8,13 @@ export type Tier = (typeof TIERS)[number];
 export const SIZES = ['quick', 'full'] as const;
 export type Size = (typeof SIZES)[number];
 
-/** The tier of a test file, which its suffix determines unless extended.ts lists it. */
+/** The tier of a test file, which its suffix determines. An extended test needs only Node, but takes too long for `npm test`. */
 export function tierOf(file: string): Tier {
   if (file.endsWith('.faults.test.ts')) return 'faults';
-  return !needsOnlyNode(file) || EXTENDED.some((start) => file.startsWith(start)) ? 'integration' : 'default';
+  return /\.(integration|extended)\.test\.ts$/.test(file) ? 'integration' : 'default';
 }
 
-/** Whether a test file has no suffix for a tier. Such a file needs no other program, and can share a process. */
+/** Whether a test file needs no other program, and can therefore share a process. */
 export function needsOnlyNode(file: string): boolean {
   return !/\.(integration|faults)\.test\.ts$/.test(file);
 }

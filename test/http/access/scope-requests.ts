@@ -346,7 +346,7 @@ export const SCOPED_REQUESTS: Table = {
       cursor: records,
       after: records, // of everybody's log, so they mean nothing here
     }),
-  'GET /api/v1/activity': one('/activity'), // what it streams is compared in activity.test.ts
+  'GET /api/v1/activity': one('/activity'), // what it streams is compared in activity.extended.test.ts
   'GET /api/v1/history': ({ addresses, vms }) => [
     ...lists('/history', { ip: addresses, vm_id: vms }).filter(({ at: path }) => /ip=|vm_id=/.test(path)),
     ...addresses.flatMap((ip) => VRFS.map((vrf) => at('/history', { ip, at: '2026-01-02T03:04:20Z', ...vrf }))),

@@ -4,7 +4,7 @@ import { seededRandom, startSite } from '../../support/site.ts';
 
 const DAY_MS = 86_400_000;
 
-/** Tenants with VRFs of their own. The tenant of scope.test.ts has none, so it is refused all plans and containers. */
+/** Tenants with VRFs of their own. The tenant of scope.extended.test.ts has none, so it is refused all plans and containers. */
 async function start() {
   let random = seededRandom();
   const site = await startSite({

@@ -1,6 +1,6 @@
 import { call, type Row, send } from '../../support/requests.ts';
 
-// Must be refused. The server has the state of malformed-networks.test.ts: networks `default`, `vms` (10.1.0.0/24), and
+// Must be refused. The server has the state of malformed-networks.extended.test.ts: networks `default`, `vms` (10.1.0.0/24), and
 // `six` (fd00:1::/56), with an allocation and a reservation in `vms`.
 
 const add = (json: string) => send('POST', '/api/v1/networks', json);

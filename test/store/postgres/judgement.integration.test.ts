@@ -12,7 +12,7 @@ import { RandomLog } from '../replicated/random-log.ts';
 import { Reader } from '../replicated/reader.ts';
 import { Site } from './site.ts';
 
-/** A line of the fixture; see {@link ../replicated/fixture.test.ts}. */
+/** A line of the fixture; see {@link ../replicated/fixture.extended.test.ts}. */
 interface Line {
   readonly name: string;
   readonly position: number;

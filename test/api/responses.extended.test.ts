@@ -170,7 +170,7 @@ describe('every response', () => {
     const draining = await start();
     draining.health.phase = 'draining';
     for (const what of await made(document, draining.api, [['get /api/v1/health', 503]])) given.add(what);
-    // A stream has no other end. Its messages are compared with their schema in http/activity.test.ts.
+    // A stream has no other end. Its messages are compared with their schema in http/history/activity.extended.test.ts.
     const watched = await start();
     const endOnceOpen = ({ req }: request.Request) => req.once('response', () => watched.feed.close());
     const stream = await watched.api

@@ -10,7 +10,7 @@ import { type Server, startServer } from '../../support/server.ts';
 import { ALLOCATIONS, HELD } from './malformed.allocations.ts';
 import { NETWORKS } from './malformed.networks.ts';
 
-// As malformed.test.ts, for the routes of networks and allocations.
+// As malformed.extended.test.ts, for the routes of networks and allocations.
 
 const dir = mkdtempSync(join(tmpdir(), 'ippool-malformed-'));
 let server: Server;

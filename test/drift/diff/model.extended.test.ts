@@ -29,7 +29,7 @@ it(`finds the same drift as a naive model, in any order of the observations, see
     for (const { kind, subject } of drifts) seen.add(kind).add(subject.includes(':') ? 'IPv6' : 'IPv4');
   }
   const unseen = [...DRIFT_KINDS, 'IPv4', 'IPv6'].filter((kind) => !seen.has(kind));
-  assert.deepEqual(unseen, ['declined']); // addresses.test.ts has it
+  assert.deepEqual(unseen, ['declined']); // addresses.extended.test.ts has it
 });
 
 /** A site that is as planned, and then disturbed: chance alone would hardly ever make two CIDRs equal. */

@@ -156,7 +156,7 @@ describe('a scope that is limited to one network', () => {
       assert.equal(await hiddenExpiries(site), 0, 'sweeps no hidden network');
       await site.networks.sweep({ actor: 'sweeper', requestId: 'r-3' });
       assert.equal(await hiddenExpiries(site), 1);
-      // What a stream shows is compared in events.test.ts.
+      // What a stream shows is compared in events.extended.test.ts.
       const selects = site.events.selects({ actor: 'reader', requestId: 'r-4', networks: VISIBLE }, {});
       site.events
         .subscribe(selects, undefined, { name: 'test', receive: () => undefined, ended: () => undefined })
@@ -164,7 +164,7 @@ describe('a scope that is limited to one network', () => {
       assert.ok(site.events.newest());
       // Of the page that signs people out, which is no operation of the API.
       await site.tokens.signOut({ actor: 'oidc:reader', requestId: 'r-5' }, 'session', Number.MAX_SAFE_INTEGER);
-      // A limited scope is refused before these: see service/proposals/roles.test.ts.
+      // A limited scope is refused before these: see service/cloud/proposals/roles.extended.test.ts.
       for (const name of ['proposals.propose', 'proposals.drafter', 'reviews.statusOf', 'reviews.findHindrance'])
         called.add(name);
       called.add('reviews.findWait');
@@ -174,7 +174,7 @@ describe('a scope that is limited to one network', () => {
       // Only an admin calls these, and a delivery, for which webhooks.test.ts has the tests.
       for (const name of methodsOf(site.webhooks)) called.add(`webhooks.${name}`);
       called.add('jobs.runDue'); // by the service itself, which sees everything
-      // They need a drift that the scope sees: see service/drift/tenants.test.ts.
+      // They need a drift that the scope sees: see service/cloud/drift/tenants.extended.test.ts.
       for (const name of ['findIgnored', 'lastSeen', 'countLast']) called.add(`drifts.${name}`);
       called.add('usage.forecasts'); // for the metrics, which a limited scope does not see
       for (const name of ['byId', 'isId', 'ofType']) called.add(`events.${name}`);
