@@ -99,8 +99,8 @@ describe('ippool force', { skip: missingUpgrade() }, () => {
     before(() => site.ippool(`network update 10.50.0.0/24 --range ${FIRST}-${SECOND} --keep-allocations`));
 
     for (const [number, agent, hook] of [
-      [4, 'previous', 'new'],
-      [5, 'new', 'previous'],
+      [4, '0.2.0', 'new'],
+      [5, 'new', '0.2.0'],
     ] as const) {
       it(`overrides the refusal with the ${agent} agent and the ${hook} hook`, async () => {
         await switchTo(hv1, { agent, hook });
@@ -115,7 +115,7 @@ describe('ippool force', { skip: missingUpgrade() }, () => {
   it('leaves no report waiting with the previous service', async () => {
     await site.stopService();
     await hv1.run('ippool force vm1; virsh start --paused vm1; grep -r forcedStarts /var/lib/ippool-agent/vms');
-    await site.serve({ release: folderOf('previous'), flags: '--data previous' });
+    await site.serve({ release: folderOf('0.2.0'), flags: '--data previous' });
     await hv1.machine.until('! grep -r forcedStarts /var/lib/ippool-agent/vms');
   });
 });

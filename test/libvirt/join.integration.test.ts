@@ -136,7 +136,7 @@ describe('ippool setup --join', { skip: missingUpgrade() }, () => {
   it('lets the setup of 0.3.0 join a network that another host serves', async () => {
     await admin('host declare-dead hv2 --force');
     await admin('network update lan --range 10.50.0.12-10.50.0.20,10.50.0.30,10.50.0.100-10.50.0.199');
-    await hv2.install(folderOf('latest'));
+    await hv2.install(folderOf('0.3.0'));
     await hv2.define(domainOf(7));
     hv2.write('leases', `0 ${macOf(7)} 10.50.0.70 * *\n`);
     assert.match(

@@ -4,7 +4,7 @@ import { describeMixes, RANGE } from './mixes.ts';
 import { Site } from './site.ts';
 import { assertLifeCycle, folderOf, missingUpgrade, switchTo } from './upgrade.ts';
 
-describeMixes('old');
+describeMixes('0.1.0');
 
 // The log keeps the old format, so the current node works without epochs, unlike a single service of either release.
 describe('a cluster with a current node for hv1, and an old one for hv2', { skip: missingUpgrade() }, () => {
@@ -15,7 +15,7 @@ describe('a cluster with a current node for hv1, and an old one for hv2', { skip
     await site.hv1.machine.start('etcd --data-dir /var/lib/etcd', 'etcd.log');
     const etcd = '--etcd http://127.0.0.1:2379';
     // As in an upgrade, the old node is there first.
-    await site.serve({ release: folderOf('old'), port: 8081, flags: `${etcd} --node-id old` });
+    await site.serve({ release: folderOf('0.1.0'), port: 8081, flags: `${etcd} --node-id old` });
     await site.serve({ flags: `${etcd} --node-id new` });
     await site.setUp(RANGE, 'http://10.50.0.11:8081');
   });
@@ -24,7 +24,7 @@ describe('a cluster with a current node for hv1, and an old one for hv2', { skip
   it('works with current agents and hooks', () => assertLifeCycle(site, 1));
 
   it('works with old agents and hooks', async () => {
-    for (const host of site.hosts) await switchTo(host, { agent: 'old', hook: 'old' });
+    for (const host of site.hosts) await switchTo(host, { agent: '0.1.0', hook: '0.1.0' });
     await assertLifeCycle(site, 2);
   });
 });

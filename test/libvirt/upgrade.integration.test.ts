@@ -16,8 +16,8 @@ describe('an upgrade in place', { skip: missingUpgrade() }, () => {
   before(async () => {
     site = await Site.makeForEarlierAgents();
     ({ hv1 } = site);
-    for (const host of site.hosts) await host.install(folderOf('old'));
-    await site.serve({ release: folderOf('old') });
+    for (const host of site.hosts) await host.install(folderOf('0.1.0'));
+    await site.serve({ release: folderOf('0.1.0') });
     await site.setUp('10.50.0.100-10.50.0.199');
     for (const number of [RUNNING, SAVED, STOPPED, DELETED]) {
       await hv1.define(domainOf(number));

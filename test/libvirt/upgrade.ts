@@ -4,8 +4,8 @@ import { type Hypervisor, missingHypervisor, PACKAGE } from '../support/programs
 import { missingProgram } from '../support/programs/tools.ts';
 import { compared, domainOf, macOf, refusal, type Site, uuidOf } from './site.ts';
 
-/** The releases 0.1.0, 0.2.0, and 0.3.0. */
-export const EARLIER = { old: '568267cc', previous: '8ca1b2e1', latest: '82748a21' };
+/** The commits of the releases that have an agent. */
+export const EARLIER = { '0.1.0': '568267cc', '0.2.0': '8ca1b2e1', '0.3.0': '82748a21' };
 
 export type Earlier = keyof typeof EARLIER;
 export type Release = Earlier | 'new';
@@ -23,8 +23,8 @@ export function folderOf(release: Release): string {
 /** Gives a host another agent and hook. It goes back as docs/operate/upgrade.md says; an agent that has a port filter uses it. */
 export async function switchTo(host: Hypervisor, { agent, hook }: { agent: Release; hook: Release }): Promise<void> {
   await host.install();
-  await host.run(`ippool setup libvirt --filter ${agent === 'old' || agent === 'previous' ? 'off' : 'report'}`);
-  if (agent === 'old')
+  await host.run(`ippool setup libvirt --filter ${agent === '0.1.0' || agent === '0.2.0' ? 'off' : 'report'}`);
+  if (agent === '0.1.0')
     await host.run(
       `jq 'del(.bindings[].observe)' /etc/ippool/agent.json > edited.json; cat edited.json > /etc/ippool/agent.json`,
     );
