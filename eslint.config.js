@@ -1,8 +1,14 @@
+// The rules that need types are in .oxlintrc.json. Those here read one file at a time, so their results can be cached.
+import { hash } from 'node:crypto';
+import { readFileSync } from 'node:fs';
 import { defineConfig } from 'eslint/config';
 import tseslint from 'typescript-eslint';
 import { rules } from './scripts/lint/rules.js';
 
 const SOURCE = 'src/**/*.{ts,tsx}';
+
+/** ESLint discards its cached results when the version of a plugin changes. */
+const version = hash('sha256', readFileSync(new URL('scripts/lint/rules.js', import.meta.url)));
 
 /** Turns a rule of scripts/lint/rules.js on for src/, except in these paths below it. */
 const except = (rule, ...paths) => ({
@@ -32,17 +38,7 @@ export default defineConfig(
   {
     files: ['**/*.{ts,tsx,js,mjs,cjs}'],
     extends: [tseslint.configs.strict],
-    plugins: { ippool: { rules } },
-  },
-  {
-    // Tests need no types, so only the source is linted with them.
-    files: [SOURCE, 'scripts/**/*.ts'],
-    extends: [tseslint.configs.strictTypeChecked],
-    languageOptions: { parserOptions: { project: ['./tsconfig.json', './src/web/tsconfig.json'] } },
-    rules: {
-      '@typescript-eslint/restrict-template-expressions': ['error', { allowNumber: true }],
-      '@typescript-eslint/no-confusing-void-expression': ['error', { ignoreArrowShorthand: true }],
-    },
+    plugins: { ippool: { meta: { name: 'ippool', version }, rules } },
   },
   {
     rules: {

@@ -37,6 +37,7 @@ export async function readWorkbook(bytes: Uint8Array, file: string, count: Headi
     const entries = entriesOf(parts);
     const sheets = await readXlsxFile<string>(repack(parts), { parseNumber: numberAsShown });
     // A sheet that is a chart, a dialog, or a macro has no data.
+    // oxlint-disable-next-line typescript/no-useless-default-assignment -- the library's types omit that case
     return sheets.flatMap(({ sheet, data = [] }, at) => {
       const all = data.flatMap((values, index) => inputRowOf(index + 1, values.map(formatCellValue)) ?? []);
       if (all.length === 0) return [];

@@ -181,7 +181,7 @@ export class OidcProvider {
     const { clientId, clientSecret } = this.#client;
     const options: DiscoveryRequestOptions = {
       // The settings permit http for a provider on this machine only.
-      // eslint-disable-next-line @typescript-eslint/no-deprecated -- marked so only to stand out
+      // oxlint-disable-next-line typescript/no-deprecated -- marked so only to stand out
       execute: issuer.protocol === 'http:' ? [allowInsecureRequests] : [],
       timeout: TIMEOUT_S,
       [customFetch]: (url, init) => boundedFetch(url, init as RequestInit),

@@ -27,7 +27,7 @@ export function proxyAgent(environment: ProviderContext['environment'], options:
   const url = text.includes('://') ? text : `http://${text}`;
   if (!/^https?:/i.test(url) || !URL.canParse(url))
     throw new ProviderError('denied', 'HTTPS_PROXY must be a URL such as http://proxy.example:3128');
-  // eslint-disable-next-line @typescript-eslint/no-unsafe-class-instance-assignment -- it extends http.Agent, and makes TLS connections
+  // oxlint-disable-next-line typescript/no-unsafe-class-instance-assignment -- it extends http.Agent, and makes TLS connections
   return new TunnelAgent(url, environment.no_proxy || environment.NO_PROXY || '', options);
 }
 

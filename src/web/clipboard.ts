@@ -6,7 +6,7 @@ export async function copyText(text: string): Promise<void> {
     event.preventDefault();
   };
   addEventListener('copy', fill);
-  // eslint-disable-next-line @typescript-eslint/no-deprecated -- a page that came over plain HTTP has no other way
+  // oxlint-disable-next-line typescript/no-deprecated -- a page that came over plain HTTP has no other way
   const isCopied = document.execCommand('copy');
   removeEventListener('copy', fill);
   if (!isCopied) throw new Error('The browser refused to copy');

@@ -6,7 +6,6 @@ import { dirname, join } from 'node:path';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { ESLint } from 'eslint';
-import tseslint from 'typescript-eslint';
 import { LAYERS, ROOMS } from '../../scripts/lint/layers.js';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
@@ -14,7 +13,6 @@ const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 describe('the ESLint rules of src/', () => {
   const eslint = new ESLint({
     cwd: ROOT,
-    overrideConfig: tseslint.configs.disableTypeChecked,
     ruleFilter: ({ ruleId }) => ruleId.startsWith('ippool/'),
   });
   const broken = async (path: string, code: string) => {

@@ -74,7 +74,7 @@ function azureProvider(settings: AzureSettings, context: ProviderContext): Provi
       }
       return (await credentials.access(signal)).who;
     },
-    // eslint-disable-next-line @typescript-eslint/require-await -- the port asks for an asynchronous list
+    // oxlint-disable-next-line typescript/require-await -- the port asks for an asynchronous list
     async *accounts() {
       for (const id of subscriptions) yield { key: `azure:${id}`, regions };
     },

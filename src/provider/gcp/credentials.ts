@@ -70,6 +70,7 @@ export class GcpCredentials {
       // The client signs its own tokens, so it need not request one. https://google.aip.dev/auth/4111
       authClient.useJWTAccessWithScope = true;
       const credentials = { client_email: email };
+      // oxlint-disable-next-line typescript/no-deprecated -- the risk is an unchecked key file, and this is only an email address
       this.#current = { secret, auth: new GoogleAuth({ ...options, authClient, credentials }) };
     }
     return this.#current.auth;
