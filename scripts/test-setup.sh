@@ -3,7 +3,12 @@
 #
 # Command-line tools and libraries are installed with apt. Servers are only unpacked into a cache folder, so that no service
 # starts. Whatever is already there is skipped. A program that cannot be installed does not stop the others: the failures are listed at
-# the end. --cache prints the folder.
+# the end.
+#
+#   scripts/test-setup.sh                  everything
+#   scripts/test-setup.sh test/FOLDER...   what the tests in these folders or files need
+#   scripts/test-setup.sh .ci              what CI's checks need: ShellCheck, actionlint, and Node 24
+#   scripts/test-setup.sh --cache          prints the cache folder
 set -euo pipefail
 cd "$(dirname "$0")/.."
 export DEBIAN_FRONTEND=noninteractive
@@ -19,9 +24,17 @@ fi
 libpq=(libpq5 libldap-2.5-0 libsasl2-2 libgssapi-krb5-2 libkrb5-3 libk5crypto3 libkrb5support0 libkeyutils1)
 
 install_all() {
-  install_packages bsdutils buildah busybox-static chromium-headless-shell curl docker-compose e2fsprogs fdisk fish fonts-dejavu-core \
-    gcc golang-go iproute2 iptables jq libc6-dev lintian make man-db mandoc mount openssl perl-base procps python3 redis-tools shellcheck \
-    slowhttptest spin strace systemd util-linux valgrind zsh
+  local packages=()
+  # Shell lines use these tools without naming their packages, so every long test gets them.
+  if is_needed base; then
+    packages=(bsdutils busybox-static curl e2fsprogs fdisk iproute2 iptables jq make mount openssl perl-base procps python3 redis-tools
+      strace systemd util-linux)
+  fi
+  for package in buildah chromium-headless-shell docker-compose fish fonts-dejavu-core gcc golang-go libc6-dev lintian man-db mandoc \
+    shellcheck slowhttptest spin valgrind zsh; do
+    if is_needed "$package"; then packages+=("$package"); fi
+  done
+  install_packages "${packages[@]}"
   has etcd || cached etcd unpack etcd-server
   has redis-server || cached redis unpack redis-server redis-tools
   has /usr/lib/postgresql/*/bin/pgbench || cached postgresql unpack postgresql-15 postgresql-client-15 libicu72 libxml2 "${libpq[@]}"
@@ -94,6 +107,59 @@ install_all() {
   cached release-8af07f0 build_release 8af07f0
 }
 
+# Whether the arguments ask for a program. A test needs it if its code has the program's name in quotes, as in cached('etcd'). The
+# cases are for names that the tests compute, and for packages that accompany another.
+is_needed() {
+  [ "${#paths[@]}" -gt 0 ] || return 0
+  if [[ " ${paths[*]} " = *' .ci '* && $1 =~ ^(shellcheck|actionlint|nodejs-org-24)$ ]]; then return 0; fi
+  local pattern="'$1'"
+  case $1 in
+    base) pattern=. ;;
+    azure-clients | google-clients) pattern+='|\}-clients`' ;;
+    chroot-*) pattern+="|(Chroot\(|name: )'${1#*-}'" ;;
+    fonts-dejavu-core) pattern+="|'chromium-headless-shell'" ;;
+    libc6-dev) pattern+="|'gcc'|'golang-go'" ;;
+    man-db) pattern+="|'mandoc'" ;;
+    nodejs-*) pattern+="|${1%-*}-[$]" ;;
+    postgresql-*) pattern+='|POSTGRES_VERSION: ' ;;
+    release-*) pattern="('|release-)${1#*-}'| ${1#*-}: " ;;
+  esac
+  grep -qE "$pattern" /dev/null "${sources[@]}"
+}
+
+# Lists the integration and fault tests below some paths, and all test code that they import or start. Other tests need only Node.
+sources_of() {
+  local -A seen=()
+  local files=() file
+  # This script's own test names programs that it does not run.
+  mapfile -t files < <(find "$@" -regextype egrep -regex '.*\.(integration|faults)\.test\.ts' ! -name 'test-setup.*')
+  while [ "${#files[@]}" -gt 0 ]; do
+    printf '%s\n' "${files[@]}"
+    for file in "${files[@]}"; do seen[$file]=1; done
+    mapfile -t files < <(modules_named_in "${files[@]}" | while read -r file; do [ -n "${seen[$file]-}" ] || echo "$file"; done)
+  done
+}
+
+modules_named_in() {
+  grep -HoP "^import type .*(*SKIP)(*FAIL)|'\K[\w./-]+\.ts(?=')" "$@" | sed 's|[^/]*:||' | sort -u |
+    xargs -r realpath --quiet --canonicalize-existing --relative-to=. | grep '^test/' | sort -u
+}
+
+# Sets `paths` and `sources` from the arguments.
+choose() {
+  local argument path usage='Usage: scripts/test-setup.sh [--cache | PATH...]'
+  paths=() sources=()
+  for argument; do
+    [[ $argument != -* ]] || fail "unexpected option \"$argument\". $usage" 2
+    [ -e "$argument" ] || fail "\"$argument\" does not exist in $PWD. Name test folders or files, such as test/web." 2
+    path=$(realpath --relative-to=. "$argument")
+    [[ $path = .ci || $path = test/*.test.ts || ($path/ = test/* && -d $path) ]] ||
+      fail "\"$argument\" is not a test folder or a test file. Name one, such as test/web, or nothing to install everything." 2
+    paths+=("$path")
+  done
+  [ $# -eq 0 ] || mapfile -t sources < <(sources_of "${paths[@]}")
+}
+
 fail() {
   echo "test-setup: $1" >&2
   exit "${2:-1}"
@@ -129,10 +195,11 @@ install_packages() {
 }
 
 # cached NAME FUNCTION ARGUMENT...
-# Calls FUNCTION with the folder to fill and the arguments, unless the same call has completed before. Adds NAME to `failures` if
-# it fails.
+# Calls FUNCTION with the folder to fill and the arguments, unless NAME is not needed or the same call has completed before. Adds
+# NAME to `failures` if it fails.
 cached() {
   local folder=$cache/$1 recipe="${*:2}"
+  is_needed "$1" || return 0
   [ "$(cat "$folder/.complete" 2>/dev/null)" != "$recipe" ] || return 0
   echo "Installing $1 in $folder"
   rm -rf "$folder"
@@ -269,11 +336,8 @@ install_release() {
 }
 
 main() {
-  case "$*" in
-    '') ;;
-    --cache) echo "$cache" && exit ;;
-    *) fail "unknown arguments \"$*\". Usage: scripts/test-setup.sh [--cache]" 2 ;;
-  esac
+  if [ "$*" = --cache ]; then echo "$cache" && exit; fi
+  choose "$@"
   has apt-get dpkg || fail 'apt was not found. This script supports Debian 12; on another system, install the programs that it lists.'
 
   # All checkouts share the cache, so only one may fill it at a time.
@@ -286,7 +350,7 @@ main() {
   install_all
   [ "${#failures[@]}" -eq 0 ] ||
     fail "could not install: ${failures[*]}. Everything else is installed. Correct the errors above, and run this script again."
-  echo "The programs for the tests are installed. Their cache is $cache."
+  echo "The programs for ${paths[*]:-the tests} are installed. Their cache is $cache."
 }
 
 if [ "${BASH_SOURCE[0]}" = "$0" ]; then main "$@"; fi

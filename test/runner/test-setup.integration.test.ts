@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { hash } from 'node:crypto';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
@@ -9,6 +9,8 @@ import { fileURLToPath } from 'node:url';
 import { missingTools } from '../support/programs/tools.ts';
 
 const SCRIPT = fileURLToPath(new URL('../../scripts/test-setup.sh', import.meta.url));
+/** The `$0` of a shell that sources the script, which finds the checkout by it. */
+const NAME = `${SCRIPT}.sourced`;
 const CONTROL = 'Package: old\nVersion: 1\nArchitecture: all\nMaintainer: ippool\nDescription: old\n';
 
 /** A cache, an empty mirror, and an archive with one package, all in a temporary folder. */
@@ -20,15 +22,15 @@ function site(t: TestContext) {
   writeFileSync(join(folder, 'old/program'), '');
   const deb = join(folder, 'archive/pool/main/old.deb');
   execFileSync('dpkg-deb', ['--build', join(folder, 'old'), deb]);
-  const install = (steps: string, archive = '') => {
+  const install = (steps: string, archive = '', ...args: string[]) => {
     const lines = `source "$SCRIPT"
       cache=$FOLDER/cache
       update_package_lists() { :; }
       debian_mirror() { echo "copy:$FOLDER/mirror/"; }
       install_all() { ${steps}; }
-      main`;
+      main "$@"`;
     const env = { PATH: process.env.PATH, SCRIPT, FOLDER: folder, IPPOOL_DEBIAN_ARCHIVE: archive };
-    return spawnSync('bash', ['-c', lines], { env, encoding: 'utf8' });
+    return spawnSync('bash', ['-c', lines, NAME, ...args], { env, encoding: 'utf8' });
   };
   return {
     install,
@@ -52,9 +54,86 @@ describe('scripts/test-setup.sh', { skip: missingTools({ 'apt-get': 'apt', 'dpkg
     assert.deepEqual([install(oldPackage, archive).status, has('old/program')], [0, true]);
   });
 
+  it('installs only what the named tests need', (t) => {
+    const { install, has } = site(t);
+    const { status } = install(
+      'cached generators mkdir; cached moto mkdir',
+      '',
+      'test/api/generated-clients.integration.test.ts',
+    );
+    assert.deepEqual([status, has('generators'), has('moto')], [0, true, false]);
+  });
+
+  it('installs nothing if an argument is invalid', (t) => {
+    const { install, has } = site(t);
+    for (const argument of ['test/nowhere', '', 'src', 'test/..', 'test/run.mjs', '--all', '--cache']) {
+      const { status, stderr } = install('cached generators mkdir', '', 'test/api', argument);
+      assert.deepEqual([status, stderr.includes(`"${argument}"`), has('')], [2, true, false], stderr);
+    }
+  });
+
   it('does not take a half-finished installation for a complete one', (t) => {
     const { install, has } = site(t);
     const { status } = install('half() { mkdir "$1"; false; true; }; has no-such-program || cached half half');
     assert.deepEqual([status, has('half/.complete')], [1, false]);
   });
+});
+
+/** The words that some lines print, with the script's functions and these arguments. */
+function wordsOf(lines: string, args: readonly string[]): string[] {
+  const options = { env: { PATH: process.env.PATH, SCRIPT }, encoding: 'utf8' } as const;
+  return execFileSync('bash', ['-c', `source "$SCRIPT"; ${lines}`, NAME, ...args], options).match(/\S+/g) ?? [];
+}
+
+/** The packages and programs that root would install on an empty machine. */
+function programsFor(...paths: string[]): string[] {
+  const lines = `has() { false; }; id() { echo 0; }
+    install_packages() { echo "$@"; }
+    cached() { if is_needed "$1"; then echo "$1"; fi; }
+    choose "$@"; install_all`;
+  return wordsOf(lines, paths);
+}
+
+/** Each name that tests compute, with a test and a program that it needs. A new one also needs a case in the script's `is_needed`. */
+const COMPUTED = {
+  '*-clients': ['test/provider/gcp', 'google-clients'],
+  'chroot-*': ['test/provider/neighbor', 'chroot-neighbor'],
+  'nodejs-conda-*': ['test/package/refusals.integration.test.ts', 'nodejs-conda-22'],
+  'nodejs-org-*': ['test/container', 'nodejs-org-24'],
+  'postgresql-*': ['test/store/postgres/versions.faults.test.ts', 'postgresql-18'],
+  'release-*': ['test/compatibility/previous-programs.integration.test.ts', 'release-82748a21'],
+} as const;
+
+describe('the programs that scripts/test-setup.sh chooses', () => {
+  it('gives CI its three programs, and nothing to tests that need only Node', () => {
+    assert.deepEqual(programsFor('.ci', 'test/net').sort(), ['actionlint', 'nodejs-org-24', 'shellcheck']);
+  });
+
+  it('combines folders and files, and leaves out what their neighbors need', () => {
+    const programs = programsFor('./test/provider/neighbor/', 'test/site-dns/powerdns.integration.test.ts');
+    const some = ['iproute2', 'chroot-neighbor', 'powerdns', 'bind', 'chroot-openstack', 'moto', 'valgrind'];
+    assert.deepEqual(
+      some.filter((name) => programs.includes(name)),
+      ['iproute2', 'chroot-neighbor', 'powerdns', 'bind'],
+    );
+  });
+
+  it('finds a test for every program', () => assert.deepEqual(programsFor('test', '.ci'), programsFor()));
+
+  it('knows every program that test code takes from the cache', () => {
+    const [known, reached] = [[...programsFor(), ...Object.keys(COMPUTED)], wordsOf('sources_of test', [])];
+    const files = readdirSync('test', { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.ts'));
+    for (const file of files.map((name) => join('test', name))) {
+      for (const [, name = ''] of readFileSync(file, 'utf8').matchAll(/\bcached\(['`](.+?)['`]\)/g)) {
+        assert.ok(reached.includes(file), `The script finds no integration or fault test that loads ${file}`);
+        assert.ok(
+          known.includes(name.replace(/\$\{.*\}/, '*')),
+          `${file} needs ${name}, which the script does not know`,
+        );
+      }
+    }
+  });
+
+  for (const [path, program] of Object.values(COMPUTED))
+    it(`finds ${program} for ${path}`, () => assert.ok(programsFor(path).includes(program)));
 });
