@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
+import { eventually } from '../support/until.ts';
 import { startLan } from './service.ts';
-import { eventually, Hypervisor, macOf } from './site.ts';
+import { Hypervisor, macOf } from './site.ts';
 
 const line = (vm: number, ip: string) => `${macOf(vm)},id:*,${ip}`;
 

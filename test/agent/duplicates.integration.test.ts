@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict';
 import { text } from 'node:stream/consumers';
 import { describe, it, type TestContext } from 'node:test';
+import { eventually } from '../support/until.ts';
 import { startLan } from './service.ts';
-import { eventually, Hypervisor, macOf } from './site.ts';
+import { Hypervisor, macOf } from './site.ts';
 
 const IP = '10.9.0.2';
 const ETH0 = [{ name: 'eth0', networks: ['lan'] }];

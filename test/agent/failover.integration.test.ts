@@ -9,9 +9,10 @@ import { missingEtcd } from '../support/programs/etcd-binary.ts';
 import { EtcdGateway } from '../support/programs/etcd-gateway.ts';
 import { freePorts, startEtcd } from '../support/programs/etcd.ts';
 import { type Server, startServer } from '../support/server.ts';
+import { eventually } from '../support/until.ts';
 import { LibvirtHost, xmlOf } from './libvirt/stand-in.ts';
 import { startLan } from './service.ts';
-import { eventually, Hypervisor, withoutProcess } from './site.ts';
+import { Hypervisor, withoutProcess } from './site.ts';
 
 const RETURN_MS = 240_000;
 const urlOf = (port: number) => `http://127.0.0.1:${port}`;

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import { eventually } from '../support/until.ts';
 import { startLan } from './service.ts';
-import { eventually, Hypervisor, macOf, withoutProcess } from './site.ts';
+import { Hypervisor, macOf, withoutProcess } from './site.ts';
 
 const IP = '10.9.0.2';
 const errorOf = (code: string, details = {}) => JSON.stringify({ error: 'No', code, details, request_id: 'r1' });

@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { UUID } from '../service/hosts/entered.ts';
+import { eventually } from '../support/until.ts';
 import { startLan } from './service.ts';
-import { eventually, Hypervisor, macOf, withoutProcess } from './site.ts';
+import { Hypervisor, macOf, withoutProcess } from './site.ts';
 
 const IP = '10.9.0.2';
 const servedBy = (hv: Hypervisor) => hv.lines('dhcp').map((line) => line.split(',')[2]);

@@ -5,8 +5,9 @@ import { dirname } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { newRecord, ranHereLast } from '../../src/agent/record.ts';
 import { asOutdated } from '../../src/agent/transitions.ts';
+import { eventually } from '../support/until.ts';
 import { awaitHosts, startLan } from './service.ts';
-import { eventually, Hypervisor, macOf, withoutProcess } from './site.ts';
+import { Hypervisor, macOf, withoutProcess } from './site.ts';
 
 const IP = '10.9.0.2';
 const servedBy = (hv: Hypervisor) => hv.lines('dhcp').map((line) => line.split(',')[2]);

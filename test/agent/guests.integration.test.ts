@@ -3,8 +3,9 @@ import assert from 'node:assert/strict';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
+import { eventually } from '../support/until.ts';
 import { startLan } from './service.ts';
-import { eventually, Hypervisor, macOf } from './site.ts';
+import { Hypervisor, macOf } from './site.ts';
 
 const IP = '10.9.0.2';
 const SERVED = `${macOf(1)},id:*,${IP}`;

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { describe, it } from 'node:test';
+import { eventually } from '../support/until.ts';
 import { startLan } from './service.ts';
-import { eventually, Hypervisor } from './site.ts';
+import { Hypervisor } from './site.ts';
 
 const serves = (host: Hypervisor, ...lines: string[]) => eventually(() => assert.deepEqual(host.lines('hosts'), lines));
 

@@ -4,8 +4,9 @@ import { describe, it } from 'node:test';
 import { PoolError } from '../../src/errors.ts';
 import { RefusedAgents } from '../../src/http/refused-agents.ts';
 import { ippool } from '../cli/in-process.ts';
+import { eventually } from '../support/until.ts';
 import { startLan } from './service.ts';
-import { eventually, Hypervisor, withoutProcess } from './site.ts';
+import { Hypervisor, withoutProcess } from './site.ts';
 
 const IP = '10.9.0.2';
 const [OLD, NEW] = ['dmi:00000001', 'dmi:00000002'];

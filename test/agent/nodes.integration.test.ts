@@ -17,7 +17,7 @@ import { nodeFetch } from '../../src/client/node-fetch.ts';
 import { ippool } from '../cli/in-process.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
 import { OwnMembers } from '../support/programs/own-members.ts';
-import { eventually } from './site.ts';
+import { eventually } from '../support/until.ts';
 
 describe('an agent and a login with the URL of one node', { skip: missingEtcd() }, () => {
   const folder = mkdtempSync(join(tmpdir(), 'ippool-nodes-'));
@@ -67,12 +67,15 @@ describe('an agent and a login with the URL of one node', { skip: missingEtcd() 
   it('learn the other nodes', async () => {
     saveLogin({ server: urls[0], token: adminToken, ca }, env);
     // Both give up on a node that is slow or not ready, and try again the next time.
-    await eventually(async () => {
-      warnings.length = 0;
-      await agentOf('hv1').nodes.refresh();
-      await succeeds('network list');
-      assert.deepEqual([knownServers(settingsOf('hv1')), loginUrls(), warnings], [urls, urls, []]);
-    }, 500);
+    await eventually(
+      async () => {
+        warnings.length = 0;
+        await agentOf('hv1').nodes.refresh();
+        await succeeds('network list');
+        assert.deepEqual([knownServers(settingsOf('hv1')), loginUrls(), warnings], [urls, urls, []]);
+      },
+      { everyMs: 500 },
+    );
     assert.match(await succeeds(`status --server ${urls[2]}`), /node 3 of 3/);
   });
 
@@ -96,11 +99,14 @@ describe('an agent and a login with the URL of one node', { skip: missingEtcd() 
     await members.node(3).stop();
     await members.start(3, ['--tls-auto', '--tls-dir', join(folder, 'other')]);
     const stranger = members.node(3).url;
-    await eventually(async () => {
-      await agentOf('hv3').nodes.refresh();
-      assert.match(warnings.join(), /Cannot reach the node 3/);
-      assert.deepEqual(knownServers(settingsOf('hv3')), urls.slice(0, 2));
-    }, 500);
+    await eventually(
+      async () => {
+        await agentOf('hv3').nodes.refresh();
+        assert.match(warnings.join(), /Cannot reach the node 3/);
+        assert.deepEqual(knownServers(settingsOf('hv3')), urls.slice(0, 2));
+      },
+      { everyMs: 500 },
+    );
     await succeeds('network list');
     assert.match((await ippool(['status', '--server', stranger], { env })).stderr, /cannot be verified/);
   });
@@ -109,12 +115,15 @@ describe('an agent and a login with the URL of one node', { skip: missingEtcd() 
     await members.node(3).stop();
     urls[2] = (await members.start(3)).url;
     const { client, nodes } = agentOf('hv1');
-    await eventually(async () => {
-      await client.networks.list();
-      await nodes.refresh();
-      await succeeds('network list');
-      assert.deepEqual([knownServers(settingsOf('hv1')), loginUrls()], [urls, urls]);
-    }, 500);
+    await eventually(
+      async () => {
+        await client.networks.list();
+        await nodes.refresh();
+        await succeeds('network list');
+        assert.deepEqual([knownServers(settingsOf('hv1')), loginUrls()], [urls, urls]);
+      },
+      { everyMs: 500 },
+    );
   });
 
   it('work after a restart while that node is down, and keep it', async () => {
@@ -130,11 +139,14 @@ describe('an agent and a login with the URL of one node', { skip: missingEtcd() 
   it('forget that node when it is removed', async () => {
     await succeeds('cluster remove-node 1');
     const { client, nodes } = agentOf('hv1');
-    await eventually(async () => {
-      await client.networks.list();
-      await nodes.refresh();
-      await succeeds('network list');
-      assert.deepEqual([knownServers(settingsOf('hv1')), loginUrls()], [urls.slice(1), urls.slice(1)]);
-    }, 500);
+    await eventually(
+      async () => {
+        await client.networks.list();
+        await nodes.refresh();
+        await succeeds('network list');
+        assert.deepEqual([knownServers(settingsOf('hv1')), loginUrls()], [urls.slice(1), urls.slice(1)]);
+      },
+      { everyMs: 500 },
+    );
   });
 });

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import { eventually } from '../support/until.ts';
 import { startLan } from './service.ts';
-import { eventually, Hypervisor } from './site.ts';
+import { Hypervisor } from './site.ts';
 
 /** The networks `lan` and `next`, and a way to add a host whose token is limited, as those of setup are. */
 async function start(t: TestContext) {

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import { eventually } from '../support/until.ts';
 import { startLan } from './service.ts';
-import { eventually, Hypervisor } from './site.ts';
+import { Hypervisor } from './site.ts';
 
 const IN_USE = { code: 'network_in_use', message: /hv1/ } as const;
 

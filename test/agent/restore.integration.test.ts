@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
+import { eventually } from '../support/until.ts';
 import { awaitHosts, startLan } from './service.ts';
-import { eventually, Hypervisor, macOf } from './site.ts';
+import { Hypervisor, macOf } from './site.ts';
 
 const SERVED = [`${macOf(1)},id:*,10.9.0.2`] as const;
 

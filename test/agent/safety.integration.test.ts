@@ -12,7 +12,8 @@ import { freePorts, startEtcd } from '../support/programs/etcd.ts';
 import { missingPostgres } from '../support/programs/postgres-programs.ts';
 import { Postgres } from '../support/programs/postgres.ts';
 import { MAIN, type Server, startServer } from '../support/server.ts';
-import { eventually, Hypervisor, macOf } from './site.ts';
+import { eventually } from '../support/until.ts';
+import { Hypervisor, macOf } from './site.ts';
 
 /** Makes an empty store, and resolves with the flags that name it. */
 type MakeStore = (t: TestContext, dir: string) => Promise<[flag: string, value: string]>;

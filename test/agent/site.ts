@@ -1,7 +1,6 @@
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Agent, type LocalVm } from '../../src/agent/agent.ts';
 import { clientOf } from '../../src/agent/connect.ts';
 import type { FilterTable } from '../../src/agent/filter/nftables.ts';
@@ -10,21 +9,8 @@ import type { SegmentDnsmasq } from '../../src/agent/segment.ts';
 import { type AgentSettings, type Binding, withDefaults } from '../../src/agent/settings.ts';
 import { Dnsmasq } from '../../src/dnsmasq/dnsmasq.ts';
 import { discard, evidenceFolder } from '../support/evidence.ts';
-import { LIMIT_MS } from '../support/limit.ts';
 
 export const macOf = (number: number) => `52:54:00:00:00:${number.toString(16).padStart(2, '0')}`;
-
-/** Repeats an assertion until it holds. */
-export async function eventually(check: () => unknown, pauseMs = 20): Promise<void> {
-  for (const end = Date.now() + LIMIT_MS; ; await sleep(pauseMs)) {
-    try {
-      await check();
-      return;
-    } catch (error) {
-      if (Date.now() > end) throw error;
-    }
-  }
-}
 
 /** Writes the real files, and does not mind that no dnsmasq reads them. A hook would otherwise refuse each start. */
 export async function withoutProcess({ dnsmasq: dir }: Binding): Promise<Dnsmasq> {

@@ -4,7 +4,6 @@ import { copyFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync,
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { openAuthority } from '../../src/auto-tls/authority.ts';
 import { RenewingCertificate } from '../../src/auto-tls/renewing-certificate.ts';
 import { nodeFetch } from '../../src/client/node-fetch.ts';
@@ -16,6 +15,7 @@ import { machineNames } from '../../src/config/machine-names.ts';
 import { ServerTls } from '../../src/config/server-tls.ts';
 import { noteApiUrl, notedApiUrl } from '../../src/etcd-member/api-url.ts';
 import { LIMIT_MS } from '../support/limit.ts';
+import { until } from '../support/until.ts';
 
 const DAY = 86_400_000;
 
@@ -66,7 +66,7 @@ describe('serve --tls-auto', () => {
       const first = await expiry();
       offset = 731 * DAY;
       assert.ok(first > Date.now() + offset);
-      while ((await expiry()) < first + offset) await sleep(100);
+      await until(async () => (await expiry()) >= first + offset, { everyMs: 100 });
       assert.equal(await statusOf(url, dir), 200);
     },
   );

@@ -3,7 +3,7 @@ import { mkdtemp, readdir, readFile, rm, stat, unlink, writeFile } from 'node:fs
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, beforeEach, describe, it } from 'node:test';
-import { eventually } from '../agent/site.ts';
+import { eventually } from '../support/until.ts';
 import { ippool, startService } from './in-process.ts';
 
 interface Exported {

@@ -3,21 +3,11 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it } from 'node:test';
-import { setTimeout as delay } from 'node:timers/promises';
 import { Client, type Policy, type Proposal } from '../../src/client/client.ts';
 import { runCli } from '../support/cli.ts';
-import { LIMIT_MS } from '../support/limit.ts';
 import { startProvider } from '../support/oidc.ts';
 import { startServer } from '../support/server.ts';
-
-async function until<T>(read: () => Promise<T | undefined>): Promise<T> {
-  for (const end = Date.now() + LIMIT_MS; Date.now() < end;) {
-    const value = await read().catch(() => undefined);
-    if (value !== undefined) return value;
-    await delay(50);
-  }
-  assert.fail(`it has not happened: ${read.toString()}`);
-}
+import { eventually, until } from '../support/until.ts';
 
 it('two people approve a proposal on the command line, and a backup keeps it with its policy', async (t) => {
   const dir = mkdtempSync(join(tmpdir(), 'ippool-proposal-'));
@@ -39,7 +29,7 @@ it('two people approve a proposal on the command line, and a backup keeps it wit
     return stdout + stderr;
   };
   const { providers, proposals, discovery } = new Client({ server: server.url, token: ada });
-  await until(() => providers.set({ name: 'lab', type: 'fake' })); // the server may not have the keys of the issuer yet
+  await eventually(() => providers.set({ name: 'lab', type: 'fake' })); // the server may not have the keys of the issuer yet
   const key = await until(async () => (await discovery.page({ kind: 'subnet' })).rows[0]?.key);
 
   await run(ada, 'policy set careful --provider lab --max-size /24 --approvals two --expires 1d');

@@ -4,11 +4,10 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, wr
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import request from 'supertest';
 import { type Running, start } from '../../src/compose/compose.ts';
 import { loadConfig, type Raw } from '../../src/config/load.ts';
-import { LIMIT_MS } from '../support/limit.ts';
+import { EVERY_TURN, until } from '../support/until.ts';
 
 const [A, B] = ['52:54:00:00:00:0a', '52:54:00:00:00:0b'];
 
@@ -43,11 +42,13 @@ async function serve(t: TestContext, flags: Raw = {}) {
     dhcp: () => lines('dhcp').map((line) => line.replace(',id:*,', ' ')),
     hosts: () => lines('hosts'),
     /** Runs the background work until a condition holds. */
-    until: async (condition: () => boolean) => {
-      for (const end = Date.now() + LIMIT_MS; !condition(); await nextTurn()) {
-        assert.ok(Date.now() < end);
+    tickUntil: (condition: () => boolean) => {
+      const isMet = () => {
+        if (condition()) return true;
         t.mock.timers.tick(1000);
-      }
+        return false;
+      };
+      return until(String(condition), isMet, EVERY_TURN);
     },
   };
 }
@@ -176,19 +177,19 @@ describe('serve --dnsmasq', () => {
   });
 
   it('removes an allocation that has expired', async (t) => {
-    const { allocate, dhcp, dir, until } = await serve(t);
+    const { allocate, dhcp, dir, tickUntil } = await serve(t);
     await allocate({ vm_id: 'a', mac: A, ttl: 60 }).expect(201);
     assert.deepEqual(dhcp(), [`${A} 10.0.0.2,2m`]);
     const later = Date.now() + 61_000;
     const clock = t.mock.method(Date, 'now', () => later + performance.now());
-    await until(() => readdirSync(join(dir, 'dhcp')).length === 0);
+    await tickUntil(() => readdirSync(join(dir, 'dhcp')).length === 0);
     clock.mock.restore();
   });
 
   it('repairs its files at the start and periodically, readable under any umask, and leaves other files alone', async (t) => {
     const umask = process.umask(0o077);
     t.after(() => process.umask(umask));
-    const { allocate, dhcp, dir, restart, until } = await serve(t);
+    const { allocate, dhcp, dir, restart, tickUntil } = await serve(t);
     await allocate({ vm_id: 'a', mac: A }).expect(201);
     const damage = () => {
       for (const name of ['ippool-10.0.0.2', 'ippool-10.0.0.9', 'ippool-notes', 'printer'])
@@ -197,7 +198,7 @@ describe('serve --dnsmasq', () => {
     await restart(damage);
     assert.deepEqual(dhcp(), [`${A} 10.0.0.2`, 'text', 'text']);
     damage();
-    await until(() => dhcp().join() === `${A} 10.0.0.2,text,text`);
+    await tickUntil(() => dhcp().join() === `${A} 10.0.0.2,text,text`);
     const modes = ['', 'dhcp', 'dhcp/ippool-10.0.0.2'].map((name) => statSync(join(dir, name)).mode & 0o777);
     assert.deepEqual(modes, [0o755, 0o755, 0o644]);
   });

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import type { ClusterStatus } from '../../src/api/schemas/cluster.ts';
-import { eventually } from '../agent/site.ts';
 import { readCompose } from '../support/compose-file.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
 import { Machine, missingMachine, quoted } from '../support/programs/machine.ts';
+import { eventually } from '../support/until.ts';
 import { ComposeProject } from './compose-project.ts';
 
 const FILE = fileURLToPath(new URL('../../config/compose.cluster.yaml', import.meta.url));
@@ -51,10 +51,13 @@ describe(
       const [status, ip] = await allocate('ippool-1', 'vm-new');
       assert.ok(status === '201' && ![...before.values()].includes(ip), `${status}: ${ip}`);
       // The status leaves out a node that has not registered yet, or is slow to answer a probe.
-      await eventually(async () => {
-        const { stdout } = await machine.run(`curl --silent ${url('ippool-1')}/api/v1/cluster/status`);
-        assert.deepEqual((JSON.parse(stdout) as ClusterStatus).clients.map(({ node_id }) => node_id).sort(), NODES);
-      }, 250);
+      await eventually(
+        async () => {
+          const { stdout } = await machine.run(`curl --silent ${url('ippool-1')}/api/v1/cluster/status`);
+          assert.deepEqual((JSON.parse(stdout) as ClusterStatus).clients.map(({ node_id }) => node_id).sort(), NODES);
+        },
+        { everyMs: 250 },
+      );
     });
   },
 );

@@ -5,13 +5,13 @@ import { join } from 'node:path';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { Spec, Validation } from '@cyclonedx/cyclonedx-library';
 import { nodeFetch } from '../../src/client/node-fetch.ts';
-import { eventually } from '../agent/site.ts';
 import { freePort } from '../config-files/hook-run.ts';
 import { makeCertificates } from '../support/programs/certificates.ts';
 import { readCompose } from '../support/compose-file.ts';
 import { LIMIT_MS } from '../support/limit.ts';
 import { type Exit, type Server, startServer } from '../support/server.ts';
 import { missingTools } from '../support/programs/tools.ts';
+import { eventually } from '../support/until.ts';
 import { boxed, environmentOf, inBox, type Restrictions } from './box.ts';
 import { type Buildah, createBuildah, type ImageConfig } from './buildah.ts';
 import { buildImage, SOURCE } from './build.ts';
@@ -283,7 +283,9 @@ describe('the image of the Dockerfile', { skip }, () => {
 
   /** Repeats the check, as a container runtime does: it gives up after a second or two, which a busy machine may exceed. */
   function untilHealthy(server: Server, prefix: readonly string[] = [], message?: string): Promise<void> {
-    return eventually(async () => assert.equal((await exec(server, [...prefix, 'healthcheck'])).code, 0, message), 250);
+    return eventually(async () => assert.equal((await exec(server, [...prefix, 'healthcheck'])).code, 0, message), {
+      everyMs: 250,
+    });
   }
 
   /** Runs a command as `docker exec` does. */

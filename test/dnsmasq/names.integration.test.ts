@@ -1,9 +1,9 @@
 // The names that `serve --dnsmasq` gives a real dnsmasq, whose upstream server is a second one. The tests build on each other.
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { eventually } from '../agent/site.ts';
 import { cached } from '../support/programs/cache.ts';
 import { quoted } from '../support/programs/machine.ts';
+import { eventually } from '../support/until.ts';
 import { Host, missingHost, withLibrariesOf } from './host.ts';
 
 const DIR = '/var/lib/dnsmasq';

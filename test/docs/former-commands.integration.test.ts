@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import type { ClusterStatus } from '../../src/api/schemas/cluster.ts';
-import { eventually } from '../agent/site.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
 import { Machine, missingMachine, quoted } from '../support/programs/machine.ts';
 import { pageText, tableRows } from '../support/page.ts';
+import { eventually } from '../support/until.ts';
 import { GuideCommands } from './guide-commands.ts';
 
 // The commands in test/docs/guides, word for word, on machines that have only ippool.
@@ -55,7 +55,7 @@ describe('the guides of other products', { skip: missingEtcd() || missingMachine
     await start(await inClone('--config ipam-cluster-data'), 8080);
     // The node waits only a second for its member.
     const status = guides.find(`curl ${API}/cluster/status`);
-    await eventually(async () => assert.match(await run(status), /"responds":true/), 250);
+    await eventually(async () => assert.match(await run(status), /"responds":true/), { everyMs: 250 });
   });
 
   it('start three nodes on one machine, by a script', async (t) => {

@@ -4,11 +4,11 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { TestContext } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { LIMIT_MS } from '../support/limit.ts';
 import type { Machine } from '../support/programs/machine.ts';
 import { MAIN, startServer } from '../support/server.ts';
+import { until } from '../support/until.ts';
 import type { Command, scriptOf } from './guide-script.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
@@ -19,16 +19,17 @@ interface Result {
 }
 
 async function check(command: Command, run: (text: string) => Result | Promise<Result>) {
-  const deadline = Date.now() + (command.eventually ? LIMIT_MS : 0);
-  for (;;) {
+  let failure = '';
+  const printsAll = async () => {
     const { status, output } = await run(command.text);
     assert.equal(status !== 0, command.fails, `${command.text}\nexited with ${status}:\n${output}`);
     const printed = output.replaceAll(/\s+/g, ' ');
     const missing = command.output.flatMap((line) => line.split('…')).find((part) => !printed.includes(part));
-    if (missing === undefined) return;
-    assert.ok(Date.now() < deadline, `${command.text}\ndid not print ${missing}:\n${output}`);
-    await sleep(250);
-  }
+    failure = `did not print ${missing}:\n${output}`;
+    return missing === undefined;
+  };
+  if (command.eventually) await until(command.text, printsAll, { everyMs: 250, details: () => failure });
+  else assert.ok(await printsAll(), `${command.text}\n${failure}`);
 }
 
 interface TerminalOptions {

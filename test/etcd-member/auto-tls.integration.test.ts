@@ -16,7 +16,7 @@ import { EtcdClient } from '../../src/store/etcd/client.ts';
 import { LIMIT_MS } from '../support/limit.ts';
 import { etcdBinary, missingEtcd } from '../support/programs/etcd-binary.ts';
 import { freePorts } from '../support/programs/etcd.ts';
-import { until } from '../support/programs/own-members.ts';
+import { until } from '../support/until.ts';
 
 const DAY_MS = 86_400_000;
 

@@ -21,7 +21,7 @@ import { ippool, type Service } from '../cli/in-process.ts';
 import { discard, evidenceFolder } from '../support/evidence.ts';
 import { etcdBinary, missingEtcd } from '../support/programs/etcd-binary.ts';
 import { freePorts } from '../support/programs/etcd.ts';
-import { until } from '../support/programs/own-members.ts';
+import { until } from '../support/until.ts';
 
 const CLUSTER_ID = 7;
 

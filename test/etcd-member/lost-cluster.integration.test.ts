@@ -5,7 +5,8 @@ import { describe, it } from 'node:test';
 import { Client } from '../../src/client/client.ts';
 import { runCli } from '../support/cli.ts';
 import { etcdBinary, missingEtcd } from '../support/programs/etcd-binary.ts';
-import { OwnMembers, until } from '../support/programs/own-members.ts';
+import { OwnMembers } from '../support/programs/own-members.ts';
+import { until } from '../support/until.ts';
 
 /** What a backup and a restore report about the state. */
 function checksums(json: string): unknown[] {

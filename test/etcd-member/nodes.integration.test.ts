@@ -4,7 +4,8 @@ import { after, before, describe, it } from 'node:test';
 import type { ClusterStatus } from '../../src/api/schemas/cluster.ts';
 import { freePorts } from '../support/programs/etcd.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
-import { OwnMembers, until } from '../support/programs/own-members.ts';
+import { OwnMembers } from '../support/programs/own-members.ts';
+import { until } from '../support/until.ts';
 
 /** Whether three nodes are registered, and no election is going on. */
 function isSettled({ clients, has_leader, members }: ClusterStatus): boolean {

@@ -7,8 +7,8 @@ import { LIMIT_MS } from '../support/limit.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
 import { EtcdGateway } from '../support/programs/etcd-gateway.ts';
 import { type Etcd, startEtcd } from '../support/programs/etcd.ts';
-import { until } from '../support/programs/own-members.ts';
 import { type Server, startServer } from '../support/server.ts';
+import { until } from '../support/until.ts';
 
 const MIB = 2 ** 20;
 const QUOTA = 20 * MIB;

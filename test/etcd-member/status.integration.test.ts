@@ -5,7 +5,8 @@ import { after, before, describe, it } from 'node:test';
 import { packageVersion } from '../../src/process/version.ts';
 import { runCli } from '../support/cli.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
-import { OwnMembers, until } from '../support/programs/own-members.ts';
+import { OwnMembers } from '../support/programs/own-members.ts';
+import { until } from '../support/until.ts';
 
 // About 15 s.
 describe('the status of a cluster', { skip: missingEtcd() }, () => {

@@ -10,8 +10,9 @@ import { runCli } from '../support/cli.ts';
 import { LIMIT_MS } from '../support/limit.ts';
 import { freePorts } from '../support/programs/etcd.ts';
 import { etcdBinary, missingEtcd } from '../support/programs/etcd-binary.ts';
-import { OwnMembers, until } from '../support/programs/own-members.ts';
+import { OwnMembers } from '../support/programs/own-members.ts';
 import { missingTools } from '../support/programs/tools.ts';
+import { until } from '../support/until.ts';
 
 // About 12 s.
 describe('nodes with certificates', { skip: missingEtcd() || missingTools({ openssl: 'openssl' }) }, () => {

@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Event } from '../../src/api/schemas/events.ts';
 import { Client } from '../../src/client/client.ts';
+import { until } from '../support/until.ts';
 import { SECRET, startReceiver } from '../webhooks/receiver.ts';
 import { startServer } from '../support/server.ts';
 import { scratch } from './serving.ts';
@@ -41,7 +42,7 @@ describe('a server that is killed with SIGKILL', () => {
     const loads = [load(), load(), load()];
     for (let kill = 0; kill < KILLS; kill++) {
       const [streamed, sent] = [seen.length, receiver.received.length];
-      while (seen.length < streamed + 30 || receiver.received.length < sent + 5) await sleep(5);
+      await until(() => seen.length >= streamed + 30 && receiver.received.length >= sent + 5, { everyMs: 5 });
       await server.kill('SIGKILL');
       server = await startServer({ args, port: Number(new URL(url).port) });
     }

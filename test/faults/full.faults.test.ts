@@ -3,15 +3,14 @@ import { execFileSync } from 'node:child_process';
 import { appendFileSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Server } from '../support/server.ts';
 import { missingTools } from '../support/programs/tools.ts';
+import { until } from '../support/until.ts';
 import { type Answer, Caller } from './caller.ts';
 import { History } from './history.ts';
 import { contentsOf, fileLike } from './folder.ts';
 import { logged, refusal, scratch, serve } from './serving.ts';
 import { smallDisk } from './small-disk.ts';
-import { LIMIT_MS } from '../support/limit.ts';
 
 /** Longer than the names of others: when another record does not fit, this one does not either. */
 const LONG = `vm-${'x'.repeat(120)}`;
@@ -60,7 +59,7 @@ describe(
       assert.equal((await history.note('vm-more', 'allocate', () => caller.allocate('vm-more')))?.status, 201);
       assert.equal((await caller.get('/readyz')).status, 200);
       const isGivenUp = () => !readdirSync(join(disk.seen, 'data')).some((name) => /tmp$|^snapshot/.test(name));
-      await until(isGivenUp, 'the partial snapshot is deleted');
+      await until('the partial snapshot is deleted', isGivenUp);
       await server.kill('SIGKILL');
       caller.close();
 
@@ -154,7 +153,7 @@ async function fillAndRecover(t: TestContext, { data, under, args, errno, makeRo
   assert.equal((await second.caller.release(LONG)).status, 507);
   makeRoom(second.server);
   const isReady = async () => (await second.caller.get('/readyz')).status === 200;
-  await until(isReady, 'it detects the free space without help');
+  await until('it detects the free space without help', isReady);
   const allocate = () => second.caller.allocate('vm-after');
   assert.equal((await history.note('vm-after', 'allocate', allocate))?.status, 201);
   const release = () => second.caller.release(LONG);
@@ -190,12 +189,4 @@ async function fill(caller: Caller, history: History): Promise<Answer> {
     if (response.status !== 201) return response;
   }
   throw new Error(`${MANY} allocations fit on the small disk`);
-}
-
-async function until(condition: () => boolean | Promise<boolean>, what: string): Promise<void> {
-  const deadline = performance.now() + LIMIT_MS;
-  while (!(await condition())) {
-    assert.ok(performance.now() < deadline, what);
-    await sleep(50);
-  }
 }

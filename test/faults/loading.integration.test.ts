@@ -4,11 +4,11 @@ import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import request from 'supertest';
 import type { PoolEvent } from '../../src/pool/events/events.ts';
 import { encodeHeader, encodeRecord } from '../../src/store/journal/codec/format.ts';
 import { MAIN } from '../support/server.ts';
+import { until } from '../support/until.ts';
 import { scratch } from './serving.ts';
 import { LIMIT_MS } from '../support/limit.ts';
 
@@ -58,7 +58,7 @@ describe('a server that reads its data folder', () => {
     const child = spawn(process.execPath, [MAIN, '--data', data, '--socket', socketPath], { timeout: LIMIT_MS });
     const closed = once(child, 'close');
     const api = request(`http+unix://${encodeURIComponent(socketPath)}`);
-    while (child.exitCode === null && !(await api.get('/api/v1/health').catch(() => undefined))) await sleep(2);
+    await until(() => child.exitCode !== null || api.get('/api/v1/health').catch(() => undefined), { everyMs: 2 });
     const { status } = await api.post('/api/v1/ip/allocate').send({ vm_id: 'first' });
     child.kill();
     await closed;

@@ -4,8 +4,8 @@ import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NetworkAllocation } from '../../src/api/schemas/allocations.ts';
 import type { Network } from '../../src/api/schemas/networks.ts';
+import { until } from '../support/until.ts';
 import { logged, scratch, serve } from './serving.ts';
-import { LIMIT_MS } from '../support/limit.ts';
 
 /** All reads of a state that every type of event has contributed to. */
 const QUESTIONS = [
@@ -101,21 +101,11 @@ async function build(url: string): Promise<NetworkAllocation> {
   await done('POST', 'reconcile', { live: [...live, 'low'], grace_seconds: 0, dry_run: true }); // it is back
   await done('POST', 'reconcile', { live: live.filter((vm) => vm !== 'web'), grace_seconds: 0, dry_run: true });
   const short = await give({ network: 'ten', vm_id: 'short', ip: '10.1.0.80', ttl: 1 });
-  await until(
-    async () => (await client(url).call('GET', 'allocations?status=expired')).body,
-    (found) => {
-      return (found as unknown[]).length > 0;
-    },
-  );
+  await until(async () => {
+    const found = (await client(url).call('GET', 'allocations?status=expired')).body;
+    return (found as unknown[]).length > 0;
+  });
   return short;
-}
-
-async function until<T>(ask: () => Promise<T>, isSo: (response: T) => boolean): Promise<void> {
-  const deadline = performance.now() + LIMIT_MS;
-  while (!isSo(await ask())) {
-    assert.ok(performance.now() < deadline);
-    await sleep(50);
-  }
 }
 
 /** Holds only if cooling and sticky addresses, keys, reservations, and cursors survived. */

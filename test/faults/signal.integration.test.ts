@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { eventually } from '../support/until.ts';
 import { Caller } from './caller.ts';
 import { logged, scratch, serve } from './serving.ts';
 import { SlowCaller } from './slow.ts';
-import { LIMIT_MS } from '../support/limit.ts';
 
 const IN_FLIGHT = 20;
 
@@ -99,13 +98,6 @@ describe('a server that receives a signal to stop', () => {
 
 /** Resolves when connections are refused, shortly after the log says so. */
 async function refused(url: string): Promise<void> {
-  for (const end = Date.now() + LIMIT_MS; Date.now() < end;) {
-    try {
-      (await SlowCaller.connect(url)).close();
-    } catch {
-      return;
-    }
-    await sleep(10);
-  }
-  assert.fail('the server still listens');
+  const connect = async () => (await SlowCaller.connect(url)).close();
+  await eventually(() => assert.rejects(connect, 'the server still listens'), { everyMs: 10 });
 }

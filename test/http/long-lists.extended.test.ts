@@ -8,6 +8,7 @@ import { sendRaw } from '../support/raw.ts';
 import { call } from '../support/requests.ts';
 import { startSite, V1 } from '../support/site.ts';
 import { sized } from '../support/size.ts';
+import { EVERY_TURN, until } from '../support/until.ts';
 import { LongStore, MANY } from './long-store.ts';
 import { serve } from './serve-handler.ts';
 
@@ -58,7 +59,7 @@ describe('a client that reads a list', () => {
       assert.equal(store.isOpen, true);
       reading.destroy();
       const isOpen = () => store.isOpen;
-      while (isOpen()) await new Promise(setImmediate);
+      await until(() => !isOpen(), EVERY_TURN);
       assert.ok(store.read < MANY, `${store.read} were read`);
       assert.deepEqual(
         log.filter(({ level }) => level === 'error'),

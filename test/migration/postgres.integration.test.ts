@@ -4,7 +4,6 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Client } from '../../src/client/client.ts';
 import type { StateSummary } from '../../src/migration/checksum.ts';
 import type { PoolEvent } from '../../src/pool/events/events.ts';
@@ -16,6 +15,7 @@ import { missingPostgres } from '../support/programs/postgres-programs.ts';
 import { MAIN, startServer } from '../support/server.ts';
 import { added, allocated } from '../store/replicated/events.ts';
 import { Site } from '../store/postgres/site.ts';
+import { until } from '../support/until.ts';
 import { COUNTS, exported, fill } from './full-folder.ts';
 
 // About 10 s.
@@ -98,14 +98,14 @@ describe('ippool migrate with PostgreSQL', { skip: missingPostgres() || missingE
     const words = ['migrate', '--from', large, '--to-postgres', site.postgres.url, '--postgres-schema', 'half'];
     const child = spawn(process.execPath, [MAIN, ...words], { stdio: 'ignore' });
     const ended = new Promise((resolve) => child.on('close', (_, signal) => resolve(signal)));
-    for (let count = 0; count < 2;) {
-      await sleep(20);
+    const hasTwoParts = async () => {
       assert.equal(child.exitCode, null);
       const found = await site.postgres
         .sql(`SELECT count(*)::int FROM half.document WHERE name LIKE 'state/%'`)
         .catch(() => []);
-      count = Number(found[0]?.count ?? 0);
-    }
+      return Number(found[0]?.count ?? 0) >= 2;
+    };
+    await until(hasTwoParts, { everyMs: 20 });
     child.kill('SIGKILL');
     assert.equal(await ended, 'SIGKILL');
     const [{ allocations } = {}] = await rows('half');

@@ -2,12 +2,11 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { setTimeout } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
-import { LIMIT_MS } from '../support/limit.ts';
 import { tableRows } from '../support/page.ts';
 import { missingPrometheus, promtool, startPrometheus } from '../support/programs/prometheus.ts';
+import { until } from '../support/until.ts';
 import { startSample } from '../web/sample-server.ts';
 import { type Monitored, startMonitored } from './site.ts';
 
@@ -58,12 +57,13 @@ describe('the metrics of a running service', { skip: missingPrometheus() || miss
     const queries = panels.flatMap(({ title, targets = [] }) => targets.map(({ expr }) => [title, expr] as const));
     assert.ok(queries.length > 30);
     let open = queries;
-    for (const late = Date.now() + LIMIT_MS; open.length > 0 && Date.now() < late;) {
+    const allHaveData = async () => {
       await site.use();
       const found = await Promise.all(open.map(([, expr]) => prometheus.query(asked(expr))));
       open = open.filter((_, index) => !found[index]?.some((value) => Number.isFinite(value)));
-    }
-    assert.deepEqual(open, [], 'queries without data');
+      return open.length === 0;
+    };
+    await until('all queries have data', allHaveData, { everyMs: 20, details: () => open.join('\n') });
   });
 
   it('make a live Prometheus alert for a network that is full, and for one that will be', async (context) => {
@@ -84,10 +84,8 @@ describe('the metrics of a running service', { skip: missingPrometheus() || miss
       return [...all.filter((_, index) => found[index]?.length === 0), ...(await prometheus.openRules())];
     };
     // One sighting counts: a later scrape that times out ends the alerts until the next one.
-    let open = await missing();
-    for (const late = Date.now() + LIMIT_MS; open.length > 0 && Date.now() < late; open = await missing())
-      await setTimeout(100);
-    assert.deepEqual(open, []);
+    let open: unknown[] = [];
+    await until(async () => (open = await missing()).length === 0, { everyMs: 100, details: () => open.join('\n') });
     assert.deepEqual(await prometheus.query('ALERTS{cidr="10.41.0.0/22"}'), [], 'a network with room');
   });
 });

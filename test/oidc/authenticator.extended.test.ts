@@ -7,6 +7,7 @@ import { type Audiences, Authenticator } from '../../src/oidc/authenticator.ts';
 import { IdentityWatch } from '../../src/oidc/identity-watch.ts';
 import { OidcProvider } from '../../src/oidc/provider.ts';
 import { type OidcSite, startProvider } from '../support/oidc.ts';
+import { until } from '../support/until.ts';
 
 const names = { role: 'roles', roles: undefined };
 
@@ -27,7 +28,11 @@ describe('people who sign in with OpenID Connect', () => {
         () => false,
       );
     // Each attempt waits 2 s for the provider, and a busy machine may need more.
-    while (!(await isFound())) assert.deepEqual(warnings, []);
+    await until('the provider is found', async () => {
+      if (await isFound()) return true;
+      assert.deepEqual(warnings, []);
+      return false;
+    });
     return new Authenticator(provider, audiences, names, () => now, signOuts);
   };
   const refused = { code: 'unauthorized' };

@@ -5,10 +5,10 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { MAIN, startServer } from '../support/server.ts';
 import { missingTools } from '../support/programs/tools.ts';
 import { LIMIT_MS } from '../support/limit.ts';
+import { until } from '../support/until.ts';
 
 /** A path that makes a line of the log long: no VM has such an id, so nothing is done for it. */
 const LONG = `/api/v1/ip/${'x'.repeat(4000)}`;
@@ -63,11 +63,9 @@ describe('the log', () => {
   });
 });
 
-async function urlIn(file: string): Promise<string> {
-  for (const end = Date.now() + LIMIT_MS; Date.now() < end;) {
-    const url = existsSync(file) ? /"url":"([^"]+)"/.exec(readFileSync(file, 'utf8'))?.[1] : undefined;
-    if (url !== undefined) return url;
-    await sleep(20);
-  }
-  assert.fail('the server is not ready');
+function urlIn(file: string): Promise<string> {
+  return until(
+    'the server is ready',
+    () => existsSync(file) && /"url":"([^"]+)"/.exec(readFileSync(file, 'utf8'))?.[1],
+  );
 }

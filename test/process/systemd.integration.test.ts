@@ -5,10 +5,9 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { setTimeout as pause } from 'node:timers/promises';
 import { MAIN, startServer } from '../support/server.ts';
 import { missingTools } from '../support/programs/tools.ts';
-import { LIMIT_MS } from '../support/limit.ts';
+import { until } from '../support/until.ts';
 
 /** Makes the process send itself SIGTERM when it reports that it is ready. */
 const SIGNAL_WHEN_READY = `
@@ -93,19 +92,12 @@ async function listen(t: TestContext): Promise<Manager> {
   });
   let text = '';
   receiver.stdout.setEncoding('utf8').on('data', (chunk: string) => (text += chunk));
-  const until = async (condition: () => boolean, what: string) => {
-    const signal = AbortSignal.timeout(LIMIT_MS);
-    while (!condition()) {
-      if (signal.aborted) throw new Error(`${what} did not come: ${text}`);
-      await pause(10);
-    }
-  };
-  await until(() => existsSync(path), 'the socket');
+  await until(() => existsSync(path), { details: () => text });
   return {
     path,
     text: () => text,
     received: async (word) => {
-      await until(() => text.includes(word), word);
+      await until(word, () => text.includes(word), { everyMs: 10, details: () => text });
       return text;
     },
   };

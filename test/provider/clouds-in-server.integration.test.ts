@@ -8,7 +8,7 @@ import { startServer } from '../support/server.ts';
 import { changeableAws } from './aws/changeable.ts';
 import { awsEnvironment, HOME, KEY, QUEUE } from './aws/fake.ts';
 import { defined } from './environment.ts';
-import { eventually } from './eventually.ts';
+import { untilAvailable } from './until-available.ts';
 import { serve } from './fake-server.ts';
 import { changeableGoogle } from './gcp/changeable.ts';
 import { gcpEnvironment, SUBSCRIPTION, TOKEN } from './gcp/fake.ts';
@@ -39,7 +39,7 @@ const CLOUDS = [
 ];
 
 async function assertSucceeds({ providers }: Client, number: number): Promise<void> {
-  const { status, problems } = await eventually(async () =>
+  const { status, problems } = await untilAvailable(async () =>
     (await providers.syncs('cloud')).find(({ sync, status }) => sync === number && status !== 'running'),
   );
   assert.deepEqual({ status, problems }, { status: 'succeeded', problems: [] });

@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import type { Client } from '../../src/client/client.ts';
 import { ETCD, POSTGRES } from '../cli/databases/shared-databases.ts';
-import { eventually } from './eventually.ts';
+import { eventually, until } from '../support/until.ts';
+import { untilAvailable } from './until-available.ts';
 import { collect } from './reading.ts';
 import { succeed, tools } from './servers.ts';
 
@@ -31,36 +32,36 @@ function push({ discovery }: Client, addresses: readonly string[] = []) {
     { kind: 'subnet', complete: true, resources: subnets },
     { kind: 'address', complete: true, resources: inUse },
   ] as const;
-  return eventually(() => discovery.push({ provider: 'lab', listings }));
+  return untilAvailable(() => discovery.push({ provider: 'lab', listings }));
 }
 
 /** Maps the site to a VRF, and sets a rule. */
 async function prepare(client: Client): Promise<void> {
   await push(client);
-  const [{ observation } = assert.fail()] = await eventually(() => client.drift.mappings());
-  await eventually(() => client.drift.map({ observation, vrf: 'lab' }));
-  await eventually(() => client.drift.setRule({ name: 'loud', kind: 'declined', severity: 'critical' }));
+  const [{ observation } = assert.fail()] = await untilAvailable(() => client.drift.mappings());
+  await untilAvailable(() => client.drift.map({ observation, vrf: 'lab' }));
+  await untilAvailable(() => client.drift.setRule({ name: 'loud', kind: 'declined', severity: 'critical' }));
 }
 
 /** Corrects the plan, declines one address, ignores another, and waits until the first is announced. */
 async function decide(client: Client): Promise<void> {
   const { drift } = client;
   await push(client, ['10.1.0.8', '10.1.0.9']);
-  await eventually(() => drift.remedy({ remedy: 'correct', dry_run: false }));
-  const [{ id } = assert.fail()] = await eventually(() => collect(drift.list()));
-  await eventually(() => drift.ignore(id, { reason: 'a printer', until: '2999-01-01' }));
-  await eventually(() => drift.remedy({ remedy: 'decline', dry_run: false }));
+  await untilAvailable(() => drift.remedy({ remedy: 'correct', dry_run: false }));
+  const [{ id } = assert.fail()] = await untilAvailable(() => collect(drift.list()));
+  await untilAvailable(() => drift.ignore(id, { reason: 'a printer', until: '2999-01-01' }));
+  await untilAvailable(() => drift.remedy({ remedy: 'decline', dry_run: false }));
   await push(client, ['10.1.0.8', '10.1.0.9']);
-  await eventually(async () => (await announced(client)).find(({ kind }) => kind === 'declined'));
+  await untilAvailable(async () => (await announced(client)).find(({ kind }) => kind === 'declined'));
 }
 
 async function announced(client: Client) {
-  return (await eventually(() => collect(client.audit({ action: 'drift_found' })))).map(({ details }) => details);
+  return (await untilAvailable(() => collect(client.audit({ action: 'drift_found' })))).map(({ details }) => details);
 }
 
 async function stateOf({ drift }: Client) {
-  const drifts = await eventually(() => collect(drift.list({}, 'all')));
-  const [links, rules] = [await eventually(() => drift.links()), await eventually(() => drift.rules())];
+  const drifts = await untilAvailable(() => collect(drift.list({}, 'all')));
+  const [links, rules] = [await untilAvailable(() => drift.links()), await eventually(() => drift.rules())];
   assert.deepEqual(
     drifts.map(({ kind, severity, vrf, ignored }) => [kind, severity, vrf, ignored?.reason]),
     [
@@ -79,7 +80,7 @@ describe('drift in a real server', { timeout: 600_000 }, () => {
     const first = await start('--data', data, '--compact-bytes', '65536');
     await prepare(first.client);
     const interrupted = first.client.drift.remedy(IMPORT).catch(() => undefined);
-    await eventually(async () => (await first.client.drift.links())[0]);
+    await untilAvailable(async () => (await first.client.drift.links())[0]);
     await first.kill();
     await interrupted;
     const second = await start('--data', data, '--compact-bytes', '65536');
@@ -87,7 +88,7 @@ describe('drift in a real server', { timeout: 600_000 }, () => {
     await decide(second.client);
     const state = await stateOf(second.client);
     assert.match(await (await fetch(`${second.url}/metrics`)).text(), /^ippool_drift\{kind="declined"\} 1$/m);
-    await eventually(() => Promise.resolve(readdirSync(data).find((name) => /^snapshot-\d+\.json$/.test(name))));
+    await until(() => readdirSync(data).find((name) => /^snapshot-\d+\.json$/.test(name)));
     await succeed('backup', backup, '--server', second.url);
     await second.stop();
     await succeed('journal', 'verify', data);
@@ -106,8 +107,8 @@ describe('drift in a real server', { timeout: 600_000 }, () => {
         const a = await start(...database.flags(1), '--node-id', 'a');
         const b = await start(...database.flags(1), '--node-id', 'b');
         await prepare(a.client);
-        await Promise.all([a, b].map(({ client }) => eventually(() => client.drift.remedy(IMPORT))));
-        await eventually(() => a.client.drift.remedy(IMPORT)); // both may have given up on one, after many conflicts
+        await Promise.all([a, b].map(({ client }) => untilAvailable(() => client.drift.remedy(IMPORT))));
+        await untilAvailable(() => a.client.drift.remedy(IMPORT)); // both may have given up on one, after many conflicts
         await decide(b.client);
         const state = await stateOf(b.client);
         assert.deepEqual(await stateOf(a.client), state);

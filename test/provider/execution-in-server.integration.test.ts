@@ -3,10 +3,11 @@ import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { ApiError, type Client, type Proposal } from '../../src/client/client.ts';
 import { ETCD } from '../cli/databases/shared-databases.ts';
+import { eventually } from '../support/until.ts';
 import { awsEnvironment, FakeAws, HOME } from './aws/fake.ts';
 import { isChange } from './aws/writable.ts';
 import { defined } from './environment.ts';
-import { eventually } from './eventually.ts';
+import { untilAvailable } from './until-available.ts';
 import { serve } from './fake-server.ts';
 import { collect } from './reading.ts';
 import { succeed, tools } from './servers.ts';
@@ -40,14 +41,14 @@ async function startCloud(t: TestContext) {
 }
 
 async function setUp({ providers, proposals }: Client): Promise<void> {
-  await eventually(() =>
+  await untilAvailable(() =>
     providers.set({ name: 'aws', type: 'aws', settings: { regions: region }, interval_seconds: 0 }),
   );
-  await eventually(() => providers.sync('aws'));
-  await eventually(async () => (await providers.syncs('aws')).find(({ status }) => status === 'succeeded'));
-  await eventually(() => proposals.setPolicy({ name: 'all', approvals: 'none' }));
+  await untilAvailable(() => providers.sync('aws'));
+  await untilAvailable(async () => (await providers.syncs('aws')).find(({ status }) => status === 'succeeded'));
+  await untilAvailable(() => proposals.setPolicy({ name: 'all', approvals: 'none' }));
   // The tests say when the first call may be sent.
-  await eventually(() => providers.freeze({ provider: 'aws' }));
+  await untilAvailable(() => providers.freeze({ provider: 'aws' }));
 }
 
 async function realize({ networks }: Client, cidr: string): Promise<void> {
@@ -62,7 +63,7 @@ async function realize({ networks }: Client, cidr: string): Promise<void> {
 }
 
 const untilEnded = ({ proposals }: Client): Promise<Proposal> =>
-  eventually(async () => (await proposals.page()).rows.slice(0, 1).find(({ ended }) => ended));
+  untilAvailable(async () => (await proposals.page()).rows.slice(0, 1).find(({ ended }) => ended));
 
 describe('a proposal in a real server', { concurrency: true, timeout: 600_000 }, () => {
   it('creates its subnet once in spite of kill -9 and stale reads, and is not replayed by a restore', async (t) => {
@@ -94,19 +95,19 @@ describe('a proposal in a real server', { concurrency: true, timeout: 600_000 },
     const database = await ETCD.start();
     t.after(() => database.stop());
     const a = await start(...database.flags(1), '--node-id', 'a');
-    await eventually(async () => (await a.client.audit({ action: 'node_joined' }).next()).value ?? undefined);
+    await untilAvailable(async () => (await a.client.audit({ action: 'node_joined' }).next()).value ?? undefined);
     const { client } = await start(...database.flags(1), '--node-id', 'b');
     await setUp(client);
     await realize(client, '10.0.1.0/24');
-    assert.match((await eventually(() => client.proposals.page())).rows[0]?.waiting ?? '', /frozen/);
+    assert.match((await untilAvailable(() => client.proposals.page())).rows[0]?.waiting ?? '', /frozen/);
     const killed = killAtNextChange(a);
-    await eventually(() => client.providers.unfreeze('aws'));
+    await untilAvailable(() => client.providers.unfreeze('aws'));
     await killed;
     assert.equal((await untilEnded(client)).status, 'done');
 
     await realize(client, '10.0.2.0/24');
     const { status, sent } = await untilEnded(client);
-    const audited = await eventually(() => collect(client.audit({ action: 'call_ended' })));
+    const audited = await untilAvailable(() => collect(client.audit({ action: 'call_ended' })));
     assert.deepEqual([status, changes], ['done', ['ec2:CreateSubnet', 'ec2:CreateSubnet']]);
     assert.match(sent.at(-1)?.provider_request_id ?? '', /^request-\d+$/);
     assert.ok(JSON.stringify(audited).includes(`"${sent.at(-1)?.provider_request_id}"`));

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { CreateSubnet, ProviderAction } from '../../src/drift/action.ts';
 import type { ObservedSubnet } from '../../src/drift/resource.ts';
 import type { ProviderSettings, ProviderType } from '../../src/provider/provider.ts';
 import type { ProviderWriter } from '../../src/provider/writer.ts';
+import { until } from '../support/until.ts';
 import { testContext, type TestContextOptions } from './context.ts';
 import { never, pagesOf, resourcesOf } from './reading.ts';
 
@@ -51,17 +51,14 @@ export function targetOf({ provider, account, region, cidr, mark }: CreateSubnet
 export async function carryOut(writer: ProviderWriter, action: ProviderAction) {
   const sent: { readonly operation: string; readonly requestId: string | undefined }[] = [];
   for (;;) {
-    const { subnet, isPending, next } = await writer.inspect(action, never());
-    if (isPending) await sleep(10);
-    else if (!next) return { subnet, sent };
-    else {
-      const { operation } = next;
-      assert.ok(
-        !sent.some((each) => each.operation === operation),
-        `${operation} is named again after it has succeeded`,
-      );
-      sent.push({ operation, requestId: (await next.send(randomUUID(), never())).requestId });
-    }
+    const { subnet, next } = await until('no operation is pending', async () => {
+      const inspection = await writer.inspect(action, never());
+      return !inspection.isPending && inspection;
+    });
+    if (!next) return { subnet, sent };
+    const { operation } = next;
+    assert.ok(!sent.some((each) => each.operation === operation), `${operation} is named again after it has succeeded`);
+    sent.push({ operation, requestId: (await next.send(randomUUID(), never())).requestId });
   }
 }
 

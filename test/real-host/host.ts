@@ -4,7 +4,6 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { machine } from 'node:os';
 import { basename, join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Cgroup } from '../support/cgroup.ts';
 import type { Finished } from '../support/cli.ts';
 import { discard, evidenceFolder, keepOutput } from '../support/evidence.ts';
@@ -12,6 +11,7 @@ import { LIMIT_MS } from '../support/limit.ts';
 import { cached } from '../support/programs/cache.ts';
 import { missingMachine, quoted } from '../support/programs/machine.ts';
 import { missingProgram } from '../support/programs/tools.ts';
+import { eventually } from '../support/until.ts';
 
 const ENVIRONMENT = ['HOME=/root', 'USER=root', 'LANG=C.UTF-8', 'PATH=/usr/local/bin:/usr/sbin:/usr/bin'];
 
@@ -82,21 +82,25 @@ export class RealHost {
   }
 
   /** Runs lines of shell, which must succeed, and resolves with their output. */
-  run(lines: string): Promise<string> {
-    return this.until(lines, 0);
+  async run(lines: string): Promise<string> {
+    const { code, stdout, stderr } = await this.attempt(lines);
+    if (code !== 0) assert.fail(`${stderr}${lines}\n${stdout}\n${await this.#log()}`);
+    return stdout;
   }
 
   /** Repeats lines of shell until they succeed. */
-  async until(lines: string, limitMs = LIMIT_MS): Promise<string> {
-    for (const end = Date.now() + limitMs; ; await sleep(500)) {
+  until(lines: string, limitMs = LIMIT_MS): Promise<string> {
+    const succeed = async () => {
       const { code, stdout, stderr } = await this.attempt(lines);
-      if (code === 0) return stdout;
-      if (Date.now() < end) continue;
-      const log = await this.attempt('journalctl --lines 25');
-      assert.fail(
-        `${stderr}${lines}\n${stdout}\n${log.stdout || readFileSync(join(this.#folder, 'console.log'), 'utf8')}`,
-      );
-    }
+      if (code !== 0) throw new Error(`${stderr}${lines}\n${stdout}`);
+      return stdout;
+    };
+    return eventually(succeed, { everyMs: 500, limitMs, details: () => this.#log() });
+  }
+
+  async #log(): Promise<string> {
+    const { stdout } = await this.attempt('journalctl --lines 25');
+    return stdout || readFileSync(join(this.#folder, 'console.log'), 'utf8');
   }
 
   async write(path: string, text: string): Promise<void> {

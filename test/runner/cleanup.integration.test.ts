@@ -3,9 +3,8 @@ import { spawn } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { LIMIT_MS } from '../support/limit.ts';
 import { missingTools } from '../support/programs/tools.ts';
+import { until } from '../support/until.ts';
 import { Fixture, INTEGRATION } from './fixture.ts';
 
 /** Leaves folders and processes behind. Each process can be traced to the test in one way only. */
@@ -23,10 +22,6 @@ const LITTERS = `import { execSync, spawn } from 'node:child_process';
     fs.renameSync(path('pids.new'), path('pids'));
   };`;
 const HANGS = `${LITTERS} it('hangs', () => { detach(); publish(); for (;;) execSync('sleep 600'); });`;
-
-async function until(condition: () => boolean): Promise<void> {
-  for (const end = Date.now() + LIMIT_MS; !condition(); await sleep(20)) assert.ok(Date.now() < end, String(condition));
-}
 
 function isRunning(pid: number): boolean {
   return existsSync(`/proc/${pid}`) && !readFileSync(`/proc/${pid}/stat`, 'utf8').includes(') Z ');

@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync } from 'node:fs';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '../support/until.ts';
 
 /** A killed process can stay for a while in a system call, such as the sync of a busy disk. */
 const EXIT_MS = 30_000;
@@ -34,7 +34,7 @@ export async function killAll(leader: number, folder: string): Promise<void> {
   }
   for (const pid of stopped) signal(pid, 'SIGKILL');
   const isAlive = (pid: number) => processOf(pid)?.isZombie === false;
-  for (const end = Date.now() + EXIT_MS; [...stopped].some(isAlive) && Date.now() < end;) await sleep(10);
+  await until(() => ![...stopped].some(isAlive), { everyMs: 10, limitMs: EXIT_MS }).catch(() => undefined);
 }
 
 /** The CPU time of this process and, on Linux, of its children that have exited. */

@@ -5,9 +5,9 @@ import { describe, it, type TestContext } from 'node:test';
 import { promisify } from 'node:util';
 import { Redis } from 'ioredis';
 import { Client } from '../../src/client/client.ts';
-import { eventually } from '../agent/site.ts';
 import { missingRedis, RedisServer } from '../support/programs/redis.ts';
 import { MAIN, type Server, startServer } from '../support/server.ts';
+import { eventually } from '../support/until.ts';
 import { SOURCE } from './checkout.ts';
 
 async function serve(t: TestContext, ...args: string[]): Promise<Server> {

@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { unwrappedText } from '../support/page.ts';
 import { quoted } from '../support/programs/machine.ts';
-import { eventually, marked, missingSite, OPEN, Site } from './site.ts';
+import { eventually } from '../support/until.ts';
+import { marked, missingSite, OPEN, Site } from './site.ts';
 
 const [FORWARD, REVERSE, REVERSE6] = ['vm.test', '10.in-addr.arpa', '8.8.d.f.ip6.arpa'];
 const DOMAIN = { domain: FORWARD };

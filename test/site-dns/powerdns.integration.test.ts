@@ -8,7 +8,8 @@ import { pageText } from '../support/page.ts';
 import { cached } from '../support/programs/cache.ts';
 import { quoted } from '../support/programs/machine.ts';
 import { missingProgram } from '../support/programs/tools.ts';
-import { eventually, marked, missingSite, Site } from './site.ts';
+import { eventually } from '../support/until.ts';
+import { marked, missingSite, Site } from './site.ts';
 
 const ZONE = 'vm.test';
 

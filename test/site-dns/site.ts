@@ -2,13 +2,12 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { DnsStatus } from '../../src/api/schemas/dns.ts';
 import { Host, missingHost, withLibrariesOf } from '../dnsmasq/host.ts';
-import { LIMIT_MS } from '../support/limit.ts';
 import { cached } from '../support/programs/cache.ts';
 import { quoted } from '../support/programs/machine.ts';
 import { missingProgram } from '../support/programs/tools.ts';
+import { eventually } from '../support/until.ts';
 
 /** For `skip`. */
 export function missingSite(): string | false {
@@ -142,15 +141,4 @@ export class Site {
 /** A record with its marker. */
 export function marked(name: string, type: string, data: string, owner = 'site1'): string[] {
   return [`${name} ${type} ${data}${type === 'PTR' ? '.' : ''}`, `${name} TXT "ippool-owner=${owner}" "${data}"`];
-}
-
-/** Repeats some assertions until they hold. */
-export async function eventually(check: () => Promise<void>): Promise<void> {
-  for (const end = Date.now() + LIMIT_MS; ; await sleep(200)) {
-    try {
-      return await check();
-    } catch (error) {
-      if (Date.now() > end) throw error;
-    }
-  }
 }

@@ -5,14 +5,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import type { TestContext } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { openAuthority } from '../../src/auto-tls/authority.ts';
 import { Client } from '../../src/client/client.ts';
 import { nodeFetch } from '../../src/client/node-fetch.ts';
 import { type Running, start } from '../../src/compose/compose.ts';
 import { loadConfig } from '../../src/config/load.ts';
 import type { PoolError } from '../../src/errors.ts';
-import { LIMIT_MS } from '../support/limit.ts';
 import { recover, restore } from './recover.ts';
 
 /** Hosts that are numbered from 1, each with a loopback address and a data folder. Their services run in this process, on one port. */
@@ -127,13 +125,5 @@ export class Site {
   async #remove(): Promise<void> {
     await Promise.all([...this.#running.keys()].map((host) => this.stop(host)));
     rmSync(this.folder, { recursive: true });
-  }
-}
-
-export async function until(what: string, isMet: () => unknown): Promise<void> {
-  const end = Date.now() + LIMIT_MS;
-  while (!(await isMet())) {
-    if (Date.now() > end) assert.fail(`${what}: not after ${LIMIT_MS} ms`);
-    await sleep(100);
   }
 }

@@ -11,10 +11,10 @@ import { readSuccession } from '../../src/succession/file.ts';
 import { CHALLENGE_HEADER, PROOF_HEADER, prove } from '../../src/succession/proof.ts';
 import { followSuccessor } from '../../src/succession/stepped-down.ts';
 import { SuccessorWatch } from '../../src/succession/watch.ts';
-import { eventually } from '../agent/site.ts';
 import { runCli } from '../support/cli.ts';
+import { eventually, until } from '../support/until.ts';
 import { recover } from './recover.ts';
-import { Site, until } from './site.ts';
+import { Site } from './site.ts';
 
 const HOUR = 3_600_000;
 

@@ -4,6 +4,7 @@ import { Backlog } from '../../src/store/backlog.ts';
 import { MemoryStore } from '../../src/store/memory.ts';
 import { Delivery, type Deliver, type DeliverySource } from '../../src/store/delivered.ts';
 import type { Store, StoreHealth } from '../../src/store/store.ts';
+import { EVERY_TURN, until } from './until.ts';
 
 /** A commit whose outcome the test decides. */
 export interface ManualCommit {
@@ -73,6 +74,11 @@ export class ManualStore implements Store {
 
   close(): Promise<void> {
     return Promise.resolve();
+  }
+
+  /** Resolves in the first turn of the event loop in which a commit is waiting. */
+  async untilCommit(): Promise<void> {
+    await until(() => this.commits.length > 0, EVERY_TURN);
   }
 }
 

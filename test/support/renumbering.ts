@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { setTimeout } from 'node:timers/promises';
 import type { Renumbering } from '../../src/api/schemas/renumberings.ts';
 import type { Client } from '../../src/client/client.ts';
 import type { AppOptions } from './app.ts';
 import { startSite } from './site.ts';
+import { until } from './until.ts';
 
 export const PATH = '/networks/default/renumbering';
 
@@ -42,11 +42,11 @@ export async function fillForRenumbering(client: Client, count: number): Promise
 }
 
 /** Polls the renumbering of `default` until it has got far enough. */
-export async function untilRenumbering(client: Client, isReached: (progress: Renumbering) => boolean) {
-  for (const deadline = Date.now() + 120_000; ;) {
-    const progress = await client.renumberings.get('default');
-    if (isReached(progress)) return progress;
-    assert.ok(Date.now() < deadline, JSON.stringify(progress));
-    await setTimeout(20);
-  }
+export function untilRenumbering(client: Client, isReached: (progress: Renumbering) => boolean) {
+  let progress: Renumbering;
+  const reached = async () => {
+    progress = await client.renumberings.get('default');
+    return isReached(progress) && progress;
+  };
+  return until(String(isReached), reached, { everyMs: 20, details: () => JSON.stringify(progress) });
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { eventually } from '../agent/site.ts';
 import { assertAccessible } from '../support/programs/chromium.ts';
+import { eventually } from '../support/until.ts';
 import { networkPage } from './pages/network.ts';
 import { consoleSite } from './site.ts';
 

@@ -1,6 +1,6 @@
 import type { TestContext } from 'node:test';
 import { Client } from '../../src/client/client.ts';
-import { eventually } from '../provider/eventually.ts';
+import { untilLoginWorks } from '../http/access/until-login.ts';
 import { freePorts } from '../support/programs/etcd.ts';
 import { startProvider } from '../support/oidc.ts';
 import { startServer } from '../support/server.ts';
@@ -34,10 +34,7 @@ export async function startWithPeople(
   const server = await startServer({ port, args: ['--memory', ...args], env });
   t.after(() => server.stop());
   // On a busy machine, the server's first look-up of the provider may time out. Nobody can sign in until the next one.
-  await eventually(async () => {
-    const { status } = await fetch(`${url}/login`, { redirect: 'manual' });
-    return status === 503 ? undefined : status;
-  });
+  await untilLoginWorks(url);
   const token = await provider.sign({ sub: 'root', aud: provider.audience, groups: ['admins'] });
   return { url, issuer: provider.issuer, admin: new Client({ server: url, token }) };
 }

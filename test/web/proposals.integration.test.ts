@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { assertAccessible, openPage } from '../support/programs/chromium.ts';
-import { until } from '../support/programs/own-members.ts';
+import { until } from '../support/until.ts';
 import { addCloud, proposeTags, startWithCloud, SUBNET } from './cloud.ts';
 import { discoveryPage } from './pages/discovery.ts';
 import { driftPage } from './pages/drift.ts';

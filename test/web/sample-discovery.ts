@@ -1,12 +1,12 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import type { Client, Resource } from '../../src/client/client.ts';
+import { until } from '../support/until.ts';
 
 const AWS = { account: 'aws:123456789012', region: 'eu-west-1' } as const;
 
 /** Syncs a provider, and resolves when that has ended. */
 export async function sync(client: Client, name: string): Promise<void> {
   await client.providers.sync(name);
-  while ((await client.providers.get(name)).sync_state.last?.status === 'running') await delay(20);
+  await until(async () => (await client.providers.get(name)).sync_state.last?.status !== 'running');
 }
 
 /** Pushes all subnets and some addresses of one account. */

@@ -8,17 +8,18 @@ import { cached } from '../../support/programs/cache.ts';
 import { Machine, missingMachine } from '../../support/programs/machine.ts';
 import { pathWithNftOf } from '../../support/programs/nft.ts';
 import { missingProgram } from '../../support/programs/tools.ts';
+import { eventually } from '../../support/until.ts';
 import { LibvirtHost } from '../libvirt/stand-in.ts';
 import { domainXml, macOf, uuidOf } from '../libvirt/xml.ts';
 import { startLan } from '../service.ts';
-import { type Hypervisor, eventually as repeat } from '../site.ts';
+import type { Hypervisor } from '../site.ts';
 
 export const missingLab = () =>
   missingMachine({ python3: 'python3', busybox: 'busybox-static' }) ||
   missingProgram(() => ['nftables', 'chroot-keepalived'].map(cached));
 
 /** An attempt starts several programs, so it is repeated less often than usual. */
-export const eventually = (check: () => unknown) => repeat(check, 500);
+export const eventuallyInLab = (check: () => unknown) => eventually(check, { everyMs: 500 });
 
 /** Prints whether each frame reaches the bridge. A marker from an unfiltered port follows it on the same CPU, so nothing is timed. */
 const SEND = `

@@ -12,7 +12,7 @@ import { Root } from '../proxmox/root.ts';
 import { startLan } from '../service.ts';
 import { Hypervisor, macOf, withoutProcess } from '../site.ts';
 import { arp } from './frames.ts';
-import { eventually, missingLab, Wire } from './lab.ts';
+import { eventuallyInLab, missingLab, Wire } from './lab.ts';
 
 const HOOK = fileURLToPath(new URL('../../../config/proxmox/hookscript.sh', import.meta.url));
 const VM = `hookscript: ${HOOKSCRIPT}\nnet0: virtio=${macOf(1)},bridge=br0,firewall=1\nsmbios1: uuid=${uuidOf(1)}\n`;
@@ -49,7 +49,7 @@ it(
 
     root.defineContainer(101, CONTAINER);
     root.setContainerRunning(101, true);
-    await eventually(() => reconciler.pass().then(() => wire.drops(container, arp('10.9.0.2'))));
+    await eventuallyInLab(() => reconciler.pass().then(() => wire.drops(container, arp('10.9.0.2'))));
     await wire.passes(container, arp('10.9.0.5'));
 
     // A clone keeps the static address, so it gets no allocation, and no hook keeps it from starting.
@@ -61,7 +61,7 @@ it(
     await wire.drops(clone, arp('10.9.0.5'));
     await wire.passes(container, arp('10.9.0.5'));
     const isNamed = (vmid: number, sender: readonly [port: string, mac: string]) =>
-      eventually(async () => {
+      eventuallyInLab(async () => {
         // The agent misses a packet that arrives between its reading and its flushing of earlier violations.
         await wire.drops(sender, arp('10.9.0.5'));
         await agent.reporter.report();
@@ -102,7 +102,7 @@ it(
     await changeTo('10.9.0.3');
     t.mock.method(app, 'handler', (request) => request.socket.destroy());
     app.feed.close();
-    await eventually(async () => assert.equal(agent.isConnected, false));
+    await eventuallyInLab(async () => assert.equal(agent.isConnected, false));
     for (const ip of ['10.9.0.3', '10.9.0.2']) {
       await changeTo(ip);
       await wire.drops(container, arp(ip));

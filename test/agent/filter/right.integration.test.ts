@@ -19,7 +19,7 @@ import {
   rarp,
   routerAdvertisement,
 } from './frames.ts';
-import { eventually, guestXml, missingLab, nicXml, startLab } from './lab.ts';
+import { eventuallyInLab, guestXml, missingLab, nicXml, startLab } from './lab.ts';
 
 const HOOK = fileURLToPath(new URL('../../../config/libvirt/hook.sh', import.meta.url));
 /** Nobody has this address, so only a port that is not filtered can use it. */
@@ -70,7 +70,7 @@ describe('the port filter and a guest that is right', { skip: missingLab(), conc
     const tagged = [arp('10.9.0.2'), ipv4('10.9.0.2', 67, 68)].map((frame) => inVlan(20, frame));
     await wire.passes(2, ...own, ...dhcp, ...probes, ...chosen, ...fragments, ...foreign, ...tagged);
     await wire.drops(1, FREE);
-    await eventually(async () =>
+    await eventuallyInLab(async () =>
       assert.deepEqual(
         (await findings()).map(({ ip }) => ip),
         ['10.9.0.6'],
@@ -126,7 +126,7 @@ describe('the port filter and a guest that is right', { skip: missingLab(), conc
     const { host, wire, admin } = lab;
     const [ip, mac] = ['10.9.0.5', '00:00:5e:00:01:07'];
     await admin.allocations.create({ network: 'lan', vm_id: uuidOf(1), nic: 'vip', ip, mac, floating: true });
-    await eventually(() => assert.ok(host.hv.lines('dhcp').join().includes(mac)));
+    await eventuallyInLab(() => assert.ok(host.hv.lines('dhcp').join().includes(mac)));
     await untilListed(lab, '10.9.0.0-10.9.0.4');
     await host.hv.agent.filter!.refresh();
     await wire.passes(['vnet2', mac], arp(ip));
@@ -146,7 +146,7 @@ describe('the port filter and a guest that is right', { skip: missingLab(), conc
     const target = await migrate(lab, 2);
     await target.passes(2, ...frames);
     await admin.filterExemptions.remove(uuidOf(2));
-    await eventually(() => target.drops(2, ...frames));
+    await eventuallyInLab(() => target.drops(2, ...frames));
   });
 
   it('passes further addresses, ranges, exclusions, and reservations, also after the first address is released', async (t) => {
@@ -165,7 +165,7 @@ describe('the port filter and a guest that is right', { skip: missingLab(), conc
     ];
     await wire.passes(2, ...frames);
     for await (const { id, mac } of admin.allocations.list({ vm_id })) if (mac) await admin.allocations.release(id);
-    await eventually(() => assert.equal(lab.host.hv.agent.records.find(vm_id)!.view.held.length, 2));
+    await eventuallyInLab(() => assert.equal(lab.host.hv.agent.records.find(vm_id)!.view.held.length, 2));
     await wire.passes(2, ...frames);
     await wire.drops(2, FREE);
   });
@@ -191,13 +191,13 @@ describe('the port filter and a guest that is right', { skip: missingLab(), conc
     const { host, wire, admin, boot } = lab;
     await admin.vms.replaceAddresses(uuidOf(1), { ips: ['10.9.0.4'] });
     await admin.vms.replaceAddresses(uuidOf(2), { ips: ['10.9.0.5'] });
-    await eventually(() => assert.match(host.hv.lines('dhcp').join(), /10\.9\.0\.5/));
+    await eventuallyInLab(() => assert.match(host.hv.lines('dhcp').join(), /10\.9\.0\.5/));
     for (const each of [wire, await migrate(lab, 2)]) {
       await each.passes(2, arp('10.9.0.3'), arp('10.9.0.5'));
       await each.drops(2, FREE);
     }
     await host.destroy(1);
-    await eventually(async () => assert.equal((await admin.hosts.get('hv1')).held_addresses, 1));
+    await eventuallyInLab(async () => assert.equal((await admin.hosts.get('hv1')).held_addresses, 1));
     await boot(1);
     await wire.drops(1, arp('10.9.0.2'));
   });
@@ -209,7 +209,7 @@ describe('the port filter and a guest that is right', { skip: missingLab(), conc
     await host.startAgent('unreachable');
     await wire.passes(2, arp('10.9.0.3'), FREE);
     await host.startAgent();
-    await eventually(() => wire.drops(2, FREE));
+    await eventuallyInLab(() => wire.drops(2, FREE));
     await wire.passes(2, arp('10.9.0.3'));
 
     const report = app.hosts.report.bind(app.hosts);
@@ -217,7 +217,7 @@ describe('the port filter and a guest that is right', { skip: missingLab(), conc
       report(scope, agent, { ...body, filter: undefined }),
     );
     await host.startAgent();
-    await eventually(() => wire.passes(2, arp('10.9.0.3'), FREE, routerAdvertisement()));
+    await eventuallyInLab(() => wire.passes(2, arp('10.9.0.3'), FREE, routerAdvertisement()));
     older.mock.restore();
 
     const origin = { at: app.clock.now, actor: 'test', request_id: 'restore' };
@@ -230,7 +230,9 @@ describe('the port filter and a guest that is right', { skip: missingLab(), conc
       ...origin,
     });
     await host.startAgent();
-    await eventually(() => assert.match(host.hv.agent.status().bindings[0]!.filter!.unfiltered[0]!.reason, /backup/));
+    await eventuallyInLab(() =>
+      assert.match(host.hv.agent.status().bindings[0]!.filter!.unfiltered[0]!.reason, /backup/),
+    );
     await wire.passes(2, arp('10.9.0.3'), FREE);
   });
 
@@ -253,7 +255,7 @@ describe('the port filter and a guest that is right', { skip: missingLab(), conc
 
     await host.reconciled();
     host.domain(2).xml = guestXml(2, [nicXml(2, 2, 'unbound')]);
-    await eventually(() => wire.passes(2, FREE));
+    await eventuallyInLab(() => wire.passes(2, FREE));
 
     await host.reconciled();
     host.stopLibvirtd();
@@ -273,7 +275,7 @@ describe('the port filter and a guest that is right', { skip: missingLab(), conc
     await (await host.startAgent('unreachable')).reconciled();
     await wire.passes(2, FREE);
     await host.startAgent();
-    await eventually(() => wire.drops(2, FREE));
+    await eventuallyInLab(() => wire.drops(2, FREE));
 
     await host.stopAgent();
     await runHook(lab, 'vm4 start begin -', guestXml(4, [nicXml(1, 4, 'unbound')]));
@@ -287,11 +289,11 @@ describe('the port filter and a guest that is right', { skip: missingLab(), conc
       `sed -i '1a case "$*" in *own4*) echo Error: No buffer space available >\\&2; exit 1 ;; esac' outside/nft`,
     );
     await boot(3);
-    await eventually(() =>
+    await eventuallyInLab(() =>
       assert.match(host.hv.agent.status().bindings[0]!.filter!.problem!, /No buffer space.*All traffic passes/),
     );
     for (const number of [1, 3]) await wire.passes(number, FREE);
     await wire.run('sed -i 2d outside/nft');
-    await eventually(() => wire.drops(3, FREE));
+    await eventuallyInLab(() => wire.drops(3, FREE));
   });
 });

@@ -6,7 +6,7 @@ import { Programs } from '../../../src/cli/setup/programs.ts';
 import { hostMetrics } from '../../../src/compose/host-metrics.ts';
 import { macOf, uuidOf } from '../libvirt/xml.ts';
 import { advertisement, arp, inVlan, ipv4, ipv6, routerAdvertisement } from './frames.ts';
-import { eventually, guestXml, missingLab, nicXml, startLab } from './lab.ts';
+import { eventuallyInLab, guestXml, missingLab, nicXml, startLab } from './lab.ts';
 
 describe('the port filter and a guest that is wrong', { skip: missingLab(), concurrency: 3 }, () => {
   for (const mode of ['report', 'enforce'] as const) {
@@ -21,7 +21,7 @@ describe('the port filter and a guest that is wrong', { skip: missingLab(), conc
         advertisement('fd00:9::6'),
       ];
       await wire[outcome](2, ...frames, ...frames.map((frame) => inVlan(0, frame)));
-      await eventually(async () => {
+      await eventuallyInLab(async () => {
         await wire[outcome](2, ...frames);
         assert.equal((await findings()).length, 7);
       });
@@ -51,7 +51,7 @@ describe('the port filter and a guest that is wrong', { skip: missingLab(), conc
 
       host.domain(2).xml = guestXml(2, [nicXml(2), nicXml(3, 1)]);
       host.event(2, 'device-added');
-      await eventually(async () => {
+      await eventuallyInLab(async () => {
         await wire[outcome](2, ipv4('10.9.0.3', 67, 68), ipv6('fe80::2', 547, 546), routerAdvertisement());
         await wire[outcome](['vnet3', macOf(1)], ipv4('0.0.0.0', 68, 67));
         const found = (await findings()).map((each) => [each.kind, each.owner, each.blocked]).sort();
@@ -63,7 +63,7 @@ describe('the port filter and a guest that is wrong', { skip: missingLab(), conc
       await wire.passes(1, arp('10.9.0.2'));
       await wire.passes(2, arp('10.9.0.3'));
       await host.destroy(2);
-      await eventually(async () => assert.deepEqual(await findings(), []));
+      await eventuallyInLab(async () => assert.deepEqual(await findings(), []));
     });
   }
 
@@ -71,7 +71,7 @@ describe('the port filter and a guest that is wrong', { skip: missingLab(), conc
     const { host, wire, app } = await startLab(t, 'report');
     host.hv.settings.bindings[0]!.observe = true;
     await wire.passes(2, arp('10.9.0.5'));
-    await eventually(() =>
+    await eventuallyInLab(() =>
       assert.deepEqual(
         app.sightings.contradictions().map(({ observation }) => observation.resource.id),
         [`10.9.0.5/${macOf(2)}`],
@@ -83,7 +83,7 @@ describe('the port filter and a guest that is wrong', { skip: missingLab(), conc
     const { host, wire, boot, admin } = await startLab(t);
     await host.destroy(1);
     await admin.vms.replaceAddresses(uuidOf(1), { ips: ['10.9.0.5'] });
-    await eventually(async () => assert.equal((await admin.hosts.get('hv1')).held_addresses, 0));
+    await eventuallyInLab(async () => assert.equal((await admin.hosts.get('hv1')).held_addresses, 0));
     await boot(3);
     await boot(1);
     await host.reconciled();
@@ -137,7 +137,7 @@ describe('the port filter and a guest that is wrong', { skip: missingLab(), conc
       'nft flush table bridge ippool',
     ]) {
       await wire.run(damage);
-      await eventually(() => wire.drops(3, arp('10.9.0.2')));
+      await eventuallyInLab(() => wire.drops(3, arp('10.9.0.2')));
     }
     await wire.run('nft add table bridge other');
     await host.stopAgent();

@@ -4,9 +4,10 @@ import { restartDnsmasqCommand } from '../../../src/agent/commands.ts';
 import { checkPorts } from '../../../src/agent/guests/ports.ts';
 import { ProxmoxHookCalls } from '../../../src/agent/proxmox/hook-calls.ts';
 import { ProxmoxReconciler } from '../../../src/agent/proxmox/reconciler.ts';
+import { eventually } from '../../support/until.ts';
 import { Root } from '../proxmox/root.ts';
 import { startLan } from '../service.ts';
-import { eventually, Hypervisor, macOf, withoutProcess } from '../site.ts';
+import { Hypervisor, macOf, withoutProcess } from '../site.ts';
 
 const dhcp = [{ vrf: 'default', ip: '10.9.0.2', mac: '52:54:00:00:00:01' }];
 const segment = { vrf: 'default', binding: { bridge: 'br0' }, includes: () => true };

@@ -8,8 +8,9 @@ import { promisify } from 'node:util';
 import { serveSocket } from '../../../src/agent/hooks/socket.ts';
 import { findLocalVms } from '../../../src/agent/vm-facts.ts';
 import { auditText } from '../../../src/api/audit-text.ts';
+import { eventually } from '../../support/until.ts';
 import { awaitHosts, startLan } from '../service.ts';
-import { eventually, Hypervisor } from '../site.ts';
+import { Hypervisor } from '../site.ts';
 import { LibvirtHost, xmlOf } from './stand-in.ts';
 import { macOf, portXml, uuidOf } from './xml.ts';
 

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
+import { eventually } from '../../support/until.ts';
 import { startLan } from '../service.ts';
-import { eventually } from '../site.ts';
 import { LibvirtHost, xmlOf } from './stand-in.ts';
 import { macOf, uuidOf } from './xml.ts';
 

@@ -4,8 +4,8 @@ import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
+import { eventually } from '../../support/until.ts';
 import { startLan } from '../service.ts';
-import { eventually } from '../site.ts';
 import { LibvirtHost, xmlOf } from './stand-in.ts';
 import { macOf, uuidOf } from './xml.ts';
 

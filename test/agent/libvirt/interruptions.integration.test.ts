@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
 import { UnansweredStarts } from '../../../src/agent/attempts.ts';
+import { eventually } from '../../support/until.ts';
 import { startLan } from '../service.ts';
-import { eventually } from '../site.ts';
 import { LibvirtHost, xmlOf } from './stand-in.ts';
 import { uuidOf } from './xml.ts';
 

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { type Hypervisor, missingHypervisor, nicXml } from '../../support/programs/hypervisor.ts';
 import { quoted } from '../../support/programs/machine.ts';
+import { until } from '../../support/until.ts';
 import { crash, definitionOf, eject, HOOK, libvirtStatus, reconciled, Site, startAgent, startDnsmasq } from './site.ts';
 import { macOf, uuidOf } from './xml.ts';
 
@@ -248,7 +249,7 @@ describe('libvirt with the hook', { skip: missingHypervisor() }, () => {
 
     await crash(hv1, '/run/libvirtd.pid');
     await startAgent(hv1);
-    while (!(await libvirtStatus(hv1)).error);
+    await until(async () => (await libvirtStatus(hv1)).error);
     assert.ok(await site.vm(31), 'nothing is released while libvirt cannot be asked');
     await hv1.startLibvirtd();
     await assertKept(31, missed); // nobody has seen its deletion

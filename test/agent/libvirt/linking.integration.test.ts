@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import { eventually } from '../../support/until.ts';
 import { startLan } from '../service.ts';
-import { eventually } from '../site.ts';
 import { LibvirtHost, xmlOf } from './stand-in.ts';
 import { macOf, uuidOf } from './xml.ts';
 

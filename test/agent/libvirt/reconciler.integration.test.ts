@@ -15,7 +15,7 @@ import { LibvirtReconciler } from '../../../src/agent/libvirt/reconciler.ts';
 import { withDefaults } from '../../../src/agent/settings.ts';
 import { parseDomain, parsePort } from '../../../src/provider/libvirt/definition.ts';
 import { createTestApp } from '../../support/app.ts';
-import { eventually } from '../site.ts';
+import { eventually, until } from '../../support/until.ts';
 import { domainXml, interfaceXml, macOf, portXml, uuidOf } from './xml.ts';
 
 const ignore = () => undefined;
@@ -169,7 +169,7 @@ describe('reconciling with libvirt', () => {
 
   it('leaves a VM alone that libvirt has never had', async () => {
     await client.vms.set(uuidOf(5), { host: 'hv1', nics: [{ name: 'eth0', networks: ['default'], mac: macOf(5) }] });
-    while (!agent.vms.get(uuidOf(5))) await client.vms.get(uuidOf(5));
+    await until(() => agent.vms.get(uuidOf(5)));
     await pass(libvirtWith());
     assert.deepEqual(await macsOf(5), [macOf(5)]);
   });

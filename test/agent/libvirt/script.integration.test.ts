@@ -21,6 +21,7 @@ import { hookSettings } from '../../../src/agent/hooks/hook-settings.ts';
 import { type Handler, serveSocket } from '../../../src/agent/hooks/socket.ts';
 import { missedStopsIn } from '../../../src/agent/libvirt/missed-stops.ts';
 import { missingTools } from '../../support/programs/tools.ts';
+import { until } from '../../support/until.ts';
 import { domainXml, interfaceXml, macOf, portXml, uuidOf } from './xml.ts';
 
 const HOOK = fileURLToPath(new URL('../../../config/libvirt/hook.sh', import.meta.url));
@@ -169,7 +170,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
     // The first pause of the hook tells the test to start the agent.
     appendFileSync(join(folder, 'hook.conf'), 'IPPOOL_HOOK_WAIT=600\nsleep() { : > waiting; command sleep 0.1; }\n');
     const result = call('prepare', BOUND);
-    while (!statSync(join(folder, 'waiting'), { throwIfNoEntry: false })) await new Promise((go) => setTimeout(go, 20));
+    await until(() => statSync(join(folder, 'waiting'), { throwIfNoEntry: false }));
     await serve(() => 'ready');
     assert.equal((await result).stdout, 'ready');
   });

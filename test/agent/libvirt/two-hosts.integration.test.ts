@@ -1,8 +1,8 @@
 // A VM that runs on two hosts. The agents and the service are real; see stand-in.ts for libvirt.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { eventually } from '../../support/until.ts';
 import { startLan } from '../service.ts';
-import { eventually } from '../site.ts';
 import { LibvirtHost } from './stand-in.ts';
 import { uuidOf } from './xml.ts';
 

@@ -8,8 +8,9 @@ import { ProxmoxHookCalls } from '../../../src/agent/proxmox/hook-calls.ts';
 import { ProxmoxReconciler } from '../../../src/agent/proxmox/reconciler.ts';
 import { ApiError } from '../../../src/client/client.ts';
 import { HostsClient } from '../../../src/client/hosts.ts';
+import { eventually } from '../../support/until.ts';
 import { startLan } from '../service.ts';
-import { eventually, Hypervisor, macOf, withoutProcess } from '../site.ts';
+import { Hypervisor, macOf, withoutProcess } from '../site.ts';
 import { Root } from './root.ts';
 
 const HOOK = `hookscript: ${HOOKSCRIPT}\n`;

@@ -4,8 +4,9 @@ import { describe, it, type TestContext } from 'node:test';
 import { HOOKSCRIPT } from '../../../src/agent/proxmox/config.ts';
 import { ProxmoxHookCalls } from '../../../src/agent/proxmox/hook-calls.ts';
 import { ProxmoxReconciler } from '../../../src/agent/proxmox/reconciler.ts';
+import { eventually } from '../../support/until.ts';
 import { startLan } from '../service.ts';
-import { eventually, Hypervisor, macOf, withoutProcess } from '../site.ts';
+import { Hypervisor, macOf, withoutProcess } from '../site.ts';
 import { Root } from './root.ts';
 
 const IP = '10.9.0.2';

@@ -7,7 +7,8 @@ import { HOOKSCRIPT } from '../../../src/agent/proxmox/config.ts';
 import { ProxmoxHookCalls } from '../../../src/agent/proxmox/hook-calls.ts';
 import { ProxmoxReconciler } from '../../../src/agent/proxmox/reconciler.ts';
 import { startSite } from '../../service/hosts/site.ts';
-import { eventually, Hypervisor, macOf, withoutProcess } from '../site.ts';
+import { eventually } from '../../support/until.ts';
+import { Hypervisor, macOf, withoutProcess } from '../site.ts';
 import { Root } from './root.ts';
 
 const IP = '10.9.0.2';

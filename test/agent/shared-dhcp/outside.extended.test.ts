@@ -5,8 +5,9 @@ import { Segment } from '../../../src/agent/segment.ts';
 import type { Binding } from '../../../src/agent/settings.ts';
 import { ReplyFilter } from '../../../src/agent/shared-dhcp/reply-filter.ts';
 import { checkKeepDhcp } from '../../../src/cli/doctor/keep-dhcp.ts';
+import { eventually } from '../../support/until.ts';
 import { startLan } from '../service.ts';
-import { eventually, Hypervisor, macOf, withoutProcess } from '../site.ts';
+import { Hypervisor, macOf, withoutProcess } from '../site.ts';
 
 const OFFICE = { name: 'office', cidr: '10.1.0.0/24', gateway: '10.1.0.1', ranges: ['10.1.0.100-10.1.0.199'] };
 const NO_KERNEL = {
@@ -45,12 +46,13 @@ describe('an address outside the range', () => {
       [...hv.agent.filter!.rules.zones.values()].some((zone) =>
         [...zone.ranges, ...zone.routerIps].includes('10.1.0.37'),
       );
-    const until = (...expected: boolean[]) => eventually(() => assert.deepEqual(hosts.map(isGuardedOn), expected), 100);
+    const untilGuarded = (...expected: boolean[]) =>
+      eventually(() => assert.deepEqual(hosts.map(isGuardedOn), expected), { everyMs: 100 });
 
     await hosts[0]!.boot(1);
-    await until(true, true, true);
+    await untilGuarded(true, true, true);
     await hosts[0]!.agent.vms.stopped('vm1');
-    await until(false, false, true);
+    await untilGuarded(false, false, true);
   });
 
   it('keeps dnsmasq from offering a second address of its NIC, until it is released', async (t) => {

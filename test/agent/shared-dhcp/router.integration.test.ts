@@ -4,9 +4,9 @@ import { after, before, describe, it } from 'node:test';
 import { missingHost } from '../../dnsmasq/host.ts';
 import { pageText } from '../../support/page.ts';
 import { missingHypervisor } from '../../support/programs/hypervisor.ts';
+import { eventually } from '../../support/until.ts';
 import { arp, dhcpReply, inVlan, ipv4 } from '../filter/frames.ts';
 import { macOf, uuidOf } from '../libvirt/xml.ts';
-import { eventually } from '../site.ts';
 import { Site } from './site.ts';
 
 const ROUTER = ['router', '74:83:c2:00:00:01'] as const;
@@ -19,9 +19,12 @@ describe('an agent beside the DHCP server of a router', { skip: missingHyperviso
   let site: Site;
   const offerTo = (number: number) => dhcpReply(macOf(number), '10.1.0.90', OFFER);
   const untilOffers = (outcome: 'pass' | 'are dropped', number: number) =>
-    eventually(async () => {
-      assert.equal(await site.send(ROUTER, `vm${number}`, offerTo(number)), outcome === 'pass' ? '1' : '0');
-    }, 1000);
+    eventually(
+      async () => {
+        assert.equal(await site.send(ROUTER, `vm${number}`, offerTo(number)), outcome === 'pass' ? '1' : '0');
+      },
+      { everyMs: 1000 },
+    );
 
   before(async () => {
     site = await Site.make({ [macOf(ADOPTED)]: '10.1.0.37', [macOf(SKIPPED)]: '10.1.0.38' });
@@ -109,12 +112,16 @@ describe('an agent beside the DHCP server of a router', { skip: missingHyperviso
     for (const number of [1, ADOPTED]) await site.hook(number, 'start');
     assert.equal(await site.renew(ADOPTED), 'renew 10.1.0.37 10.1.0.1');
     const frames = ['10.1.0.37', '10.1.0.1', '10.1.0.56'].flatMap((ip) => [arp(ip), ipv4(ip)]);
-    await eventually(async () => assert.equal(await site.send(['vm1', macOf(1)], 'laptop', ...frames), '000011'), 1000);
+    await eventually(async () => assert.equal(await site.send(['vm1', macOf(1)], 'laptop', ...frames), '000011'), {
+      everyMs: 1000,
+    });
     assert.equal(await site.send([`vm${ADOPTED}`, macOf(ADOPTED)], 'laptop', ...frames), '110011');
 
     await site.stopClient(ADOPTED);
     await site.hook(ADOPTED, 'release');
-    await eventually(async () => assert.equal(await site.send(['vm1', macOf(1)], 'laptop', ...frames), '110011'), 1000);
+    await eventually(async () => assert.equal(await site.send(['vm1', macOf(1)], 'laptop', ...frames), '110011'), {
+      everyMs: 1000,
+    });
   });
 
   it('does not give that address back to a guest that was off until a laptop got it', async () => {
@@ -140,7 +147,9 @@ describe('an agent beside the DHCP server of a router', { skip: missingHyperviso
     await site.record(9, '10.1.0.39', 'fd00:1::39');
     await site.start(9);
     const frames = [arp('10.1.0.39'), ipv4('10.1.0.39'), ipv4('10.1.0.100')];
-    await eventually(async () => assert.equal(await site.send(['vm1', macOf(1)], 'laptop', ...frames), '001'), 1000);
+    await eventually(async () => assert.equal(await site.send(['vm1', macOf(1)], 'laptop', ...frames), '001'), {
+      everyMs: 1000,
+    });
     assert.equal(await site.send([`vm${ADOPTED}`, macOf(ADOPTED)], 'laptop', ...frames), '110');
   });
 

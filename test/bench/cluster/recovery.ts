@@ -1,9 +1,9 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { EtcdClient } from '../../../src/store/etcd/client.ts';
 import { MemberCalls } from '../../../src/etcd-member/member-calls.ts';
-import { LIMIT_MS } from '../../support/limit.ts';
 import type { Etcd } from '../../support/programs/etcd.ts';
 import type { EtcdMember } from '../../support/programs/etcd-member.ts';
+import { eventually, until } from '../../support/until.ts';
 import type { Options } from '../options.ts';
 import type { Plot } from '../plot/plot.ts';
 import { formatNumber, formatSpread, type Spread, spreadOf } from '../spread.ts';
@@ -56,10 +56,10 @@ export async function measureRecovery(etcd: Etcd, options: Options, progress: Pr
       const callers = new Callers(urls, CALLERS, `kill-${n}`, responses);
       const began = performance.now();
       await delay(beforeMs);
-      const leader = await patiently(() => leaderOf(etcd));
+      const leader = await eventually(() => leaderOf(etcd));
       const killedAt = performance.now();
       await leader.kill('SIGKILL');
-      await flowing(callers, killedAt, afterMs);
+      await flowing(callers, afterMs);
       const endedAt = performance.now();
       await callers.stop();
       await leader.start();
@@ -71,7 +71,7 @@ export async function measureRecovery(etcd: Etcd, options: Options, progress: Pr
         ...{ acknowledged: acknowledged.length, failed },
         duplicates: responses.duplicates - reported.duplicates,
         moved: responses.moved - reported.moved,
-        lost: responses.lostIn(await patiently(() => heldAt(urls[0] ?? ''))),
+        lost: responses.lostIn(await eventually(() => heldAt(urls[0] ?? ''))),
         rates: ratesOf(acknowledged, killedAt - beforeMs, killedAt + afterMs),
       });
     }
@@ -79,17 +79,6 @@ export async function measureRecovery(etcd: Etcd, options: Options, progress: Pr
     await stopNodes(servers);
   }
   return { beforeMs, kills };
-}
-
-/** Repeats a call that fails during an election, which a busy machine can cause at any time. */
-async function patiently<T>(call: () => Promise<T>): Promise<T> {
-  for (const end = performance.now() + LIMIT_MS; ; await delay(STEP_MS)) {
-    try {
-      return await call();
-    } catch (error) {
-      if (performance.now() > end) throw error;
-    }
-  }
 }
 
 async function leaderOf({ members }: Etcd): Promise<EtcdMember> {
@@ -101,13 +90,10 @@ async function leaderOf({ members }: Etcd): Promise<EtcdMember> {
   throw new Error('etcd has no leader');
 }
 
-async function flowing({ acknowledged }: Callers, killedAt: number, afterMs: number): Promise<void> {
+async function flowing({ acknowledged }: Callers, afterMs: number): Promise<void> {
   const isFlowing = () => performance.now() - (acknowledged.at(-1) ?? 0) < FLOWING_MS;
   await delay(afterMs);
-  while (!isFlowing()) {
-    if (performance.now() - killedAt > LIMIT_MS) throw new Error(`nothing was acknowledged for ${LIMIT_MS} ms`);
-    await delay(10);
-  }
+  await until('allocations are acknowledged again', isFlowing, { everyMs: 10 });
 }
 
 /** Milliseconds; the beginning and the end count as acknowledgements. */

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Client } from '../../../src/client/client.ts';
+import { until } from '../../support/until.ts';
 import { cpuMicroseconds } from '../machine.ts';
 import type { Options } from '../options.ts';
 import { MAX_REQUESTS, measureLoad, NETWORK, type Sample } from '../sample.ts';
@@ -47,11 +47,12 @@ export async function syncTwice(servers: Servers, accounts: number): Promise<rea
     const [before, cpuBefore] = [written(), cpuMicroseconds(server.pid)];
     await server.longestHold();
     let last = await providers.sync('bench');
-    while (last.status === 'running') {
-      await sleep(100);
+    const hasEnded = async () => {
       written();
       last = (await providers.syncs('bench'))[0] ?? last;
-    }
+      return last.status !== 'running';
+    };
+    await until(hasEnded, { everyMs: 100, limitMs: Infinity });
     if (last.status !== 'succeeded' || last.counts.created !== expected) throw new Error(JSON.stringify(last));
     const peak = /^VmHWM:\s+(\d+)/m.exec(readFileSync(`/proc/${server.pid}/status`, 'utf8'))?.[1];
     return {

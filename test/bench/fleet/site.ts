@@ -4,7 +4,7 @@ import { Worker } from 'node:worker_threads';
 import { ServedNames } from '../../../src/agent/names.ts';
 import { Client } from '../../../src/client/client.ts';
 import { nodeFetch } from '../../../src/client/node-fetch.ts';
-import { sleep } from '../../../src/retry.ts';
+import { until } from '../../support/until.ts';
 import type { OwnServer, Servers } from '../servers.ts';
 import { RealAgent } from './real-agent.ts';
 import { type Host, reportOf, StandIn } from './stand-in.ts';
@@ -13,7 +13,7 @@ const CIDR = '10.0.0.0/8';
 /** Its name changes whenever the real agents are to show that they are in step. */
 const MARKER_IP = '10.254.0.0';
 const BATCH = 500;
-const LIMIT_MS = 600_000;
+const POLLING = { everyMs: 50, limitMs: 600_000 };
 const NOTHING_KNOWN = Buffer.from('{"known":[]}');
 
 export interface SiteOptions {
@@ -94,20 +94,20 @@ export class Site {
   /** Resolves when each of these stand-ins has read one more feed up to its first complete message, and has reported. */
   reconnected(standIns = this.standIns): Promise<void> {
     const before = standIns.map(({ completions }) => completions);
-    return until(() => standIns.every(({ completions }, index) => completions > before[index]!));
+    return until(() => standIns.every(({ completions }, index) => completions > before[index]!), POLLING);
   }
 
   /** Changes a name, and waits until the real agents have written it. */
   async realAgentsInStep(): Promise<void> {
     const hostname = `mark${++this.#marks}`;
     await this.admin.vms.set('marker', { hostname, nics: [{ name: 'eth0', networks: ['default'], ips: [MARKER_IP] }] });
-    await until(() => this.agents.every((agent) => agent.serves(MARKER_IP, hostname)));
+    await until(() => this.agents.every((agent) => agent.serves(MARKER_IP, hostname)), POLLING);
   }
 
   /** Waits until each real agent has written as many names as the network has VMs. */
   async realAgentsComplete(): Promise<void> {
     const { allocated_ips } = await this.admin.networks.stats('default');
-    await until(() => this.agents.every((agent) => agent.countNames() === allocated_ips));
+    await until(() => this.agents.every((agent) => agent.countNames() === allocated_ips), POLLING);
   }
 
   /** Gives the stand-ins the digests of the current names. @returns the bytes of the last host's own VMs */
@@ -147,9 +147,4 @@ export class Site {
     const options = { build: this.#options.build, data: this.#data, port, pin: false };
     this.server = await this.#servers.start('ippool', { ...options, args: ['--network', CIDR, '--limits', limits] });
   }
-}
-
-async function until(isTrue: () => boolean): Promise<void> {
-  for (const end = performance.now() + LIMIT_MS; !isTrue(); await sleep(50))
-    if (performance.now() > end) throw new Error(`The agents are not in step after ${LIMIT_MS / 1000} s`);
 }

@@ -5,6 +5,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
+import { until } from '../../support/until.ts';
 import { cpuMicroseconds, peakMiB, residentMiB } from '../machine.ts';
 import { NETWORK } from '../sample.ts';
 import type { Kind, OwnServer, Servers } from '../servers.ts';
@@ -55,10 +56,10 @@ export async function idle(site: Site): Promise<Reading[]> {
   const kill = (): boolean => agent.kill('SIGKILL');
   process.once('exit', kill);
   try {
-    while (!existsSync(join(folder, 'hosts'))) {
+    await until('the agent has written its files', () => {
       if (agent.exitCode !== null) throw new Error(`The agent exited with ${agent.exitCode}`);
-      await delay(100);
-    }
+      return existsSync(join(folder, 'hosts'));
+    });
     if (!quick) await delay(IDLE_MS);
     const bare = residentMiB(baseline.pid);
     return [

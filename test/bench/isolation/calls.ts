@@ -1,4 +1,4 @@
-import { setTimeout as delay } from 'node:timers/promises';
+import { until } from '../../support/until.ts';
 import type { Door } from '../connection.ts';
 
 // What the preparations of samples share.
@@ -15,6 +15,6 @@ export async function call<T = { id: string }>(door: Door, method: string, path:
 }
 
 /** Repeats a read until the text of its response shows that some background work has ended. */
-export async function until(door: Door, path: string, isDone: (text: string) => boolean): Promise<void> {
-  while (!isDone(String(await door.call('GET', path)))) await delay(50);
+export async function untilResponse(door: Door, path: string, isDone: (text: string) => boolean): Promise<void> {
+  await until(async () => isDone(String(await door.call('GET', path))), { everyMs: 50, limitMs: Infinity });
 }

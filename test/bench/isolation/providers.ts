@@ -1,6 +1,6 @@
 import { PROPOSAL_LIMIT } from '../../../src/api/drift-words.ts';
 import type { Door } from '../connection.ts';
-import { call, list, type Part, until } from './calls.ts';
+import { call, list, type Part, untilResponse } from './calls.ts';
 import type { Fixture, Sample, Samples } from './sample.ts';
 
 const MAX_OPEN = 1000;
@@ -20,7 +20,7 @@ function addFake(door: Door, name: string, counts: Readonly<Record<string, numbe
 }
 
 async function untilSynced(door: Door, provider: string): Promise<void> {
-  await until(door, `/providers/${provider}/syncs`, (text) => !text.includes('"running"'));
+  await untilResponse(door, `/providers/${provider}/syncs`, (text) => !text.includes('"running"'));
   const [last] = await call<{ status: string }[]>(door, 'GET', `/providers/${provider}/syncs`);
   if (last?.status !== 'succeeded') throw new Error(`the sync did not succeed: ${JSON.stringify(last)}`);
 }
@@ -33,7 +33,11 @@ async function sync(door: Door, provider: string): Promise<void> {
 /** Also waits until the proposals of the provider have ended. */
 async function remove(door: Door, provider: string): Promise<void> {
   await door.call('DELETE', `/providers/${provider}`);
-  await until(door, `/proposals?provider=${provider}&status=pending,approved,running&limit=1`, (text) => text === '[]');
+  await untilResponse(
+    door,
+    `/proposals?provider=${provider}&status=pending,approved,running&limit=1`,
+    (text) => text === '[]',
+  );
 }
 
 function syncSamples(part: Part): Samples {
@@ -98,7 +102,7 @@ function proposalSamples(part: Part): Samples {
     await sync(door, 'retried');
     const { proposal } = await propose(door, (await subnetsOf(door, 'retried'))[0]);
     await addFake(door, 'retried', { accounts: 3 });
-    await until(door, `/proposals/${proposal}`, (text) => text.includes('"status":"failed"'));
+    await untilResponse(door, `/proposals/${proposal}`, (text) => text.includes('"status":"failed"'));
     return { proposal };
   };
   const path = '/api/v1/proposals/{proposal}';
@@ -132,7 +136,7 @@ function realizationSamples(part: Part): Samples {
     await door.post('/policies', { name: 'realized', provider: 'realized', approvals: 'none' });
     const body = { cidr: '10.1.1.0/24', vrf: 'realized', realize: true, provider: 'realized', dry_run: false };
     const { id: network } = await call(door, 'POST', '/networks', body);
-    await until(door, `/networks/${network}`, (text) => text.includes('"state":"realized"'));
+    await untilResponse(door, `/networks/${network}`, (text) => text.includes('"state":"realized"'));
     return { network };
   };
   const missing = async (door: Door) => {

@@ -2,7 +2,7 @@ import { MAX_KNOWN } from '../../../src/api/schemas/hosts.ts';
 import { formatAddress } from '../../../src/net/address.ts';
 import { JOB_NAMES } from '../../../src/service/reports/jobs.ts';
 import type { Door } from '../connection.ts';
-import { type Part, until } from './calls.ts';
+import { type Part, untilResponse } from './calls.ts';
 import { CLUSTER_ONLY, type Fixture, type PathValues, type Sample, type Samples } from './sample.ts';
 
 const LINES = 'application/x-ndjson';
@@ -81,7 +81,7 @@ export function readsOf(part: Part): Samples {
     },
     async tearDown(door) {
       await door.call('POST', '/networks/large/renumbering/abort');
-      await until(door, '/networks/large/renumbering', (text) => text.includes('"aborted"'));
+      await untilResponse(door, '/networks/large/renumbering', (text) => text.includes('"aborted"'));
       await door.call('DELETE', '/networks/large/renumbering');
       await door.call('DELETE', '/networks/renumbered?force=true&purge=true');
     },

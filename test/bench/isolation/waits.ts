@@ -1,5 +1,6 @@
 import { readdirSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
+import { until } from '../../support/until.ts';
 import { Door } from '../connection.ts';
 import { cpuMicroseconds } from '../machine.ts';
 import { type Fixture, type NamedSample, type PathValues, send } from './sample.ts';
@@ -60,7 +61,11 @@ export class Meter {
     const has = (pattern: RegExp) => readdirSync(this.#server.data).some((name) => pattern.test(name));
     return this.#attempt((signal) =>
       this.#measure(async () => {
-        while (!has(/^snapshot-.*(?<!\.tmp)$/) || has(/\.tmp$/)) await delay(BASELINE_MS, undefined, { signal });
+        const isCompacted = () => {
+          signal.throwIfAborted();
+          return has(/^snapshot-.*(?<!\.tmp)$/) && !has(/\.tmp$/);
+        };
+        await until(isCompacted, { everyMs: BASELINE_MS, limitMs: Infinity });
       }),
     );
   }

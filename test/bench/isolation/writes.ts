@@ -5,7 +5,7 @@ import { formatAddress } from '../../../src/net/address.ts';
 import { parseCidr } from '../../../src/net/cidr.ts';
 import { deriveMac } from '../../../src/net/mac.ts';
 import type { Door } from '../connection.ts';
-import { call, list, type Part, until } from './calls.ts';
+import { call, list, type Part, untilResponse } from './calls.ts';
 import { startReceiver } from './loopback.ts';
 import { CLUSTER_ONLY, type Samples } from './sample.ts';
 
@@ -159,13 +159,13 @@ function renumberingSamples(part: Part, makeNetwork: MakeNetwork): Samples {
   const running = async (door: Door) => {
     await pair(door, 100);
     await call(door, 'POST', `/networks/${source}/renumbering`, { to });
-    await until(door, `/networks/${source}/renumbering/addresses`, (text) => !text.includes('"waiting"'));
+    await untilResponse(door, `/networks/${source}/renumbering/addresses`, (text) => !text.includes('"waiting"'));
     return { network: source };
   };
   const aborted = async (door: Door) => {
     await running(door);
     await call(door, 'POST', `/networks/${source}/renumbering/abort`);
-    await until(door, `/networks/${source}/renumbering`, (text) => text.includes('"aborted"'));
+    await untilResponse(door, `/networks/${source}/renumbering`, (text) => text.includes('"aborted"'));
     return { network: source };
   };
   return {

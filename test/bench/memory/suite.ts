@@ -5,6 +5,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { Client } from '../../../src/client/client.ts';
+import { until } from '../../support/until.ts';
 import { programsOf, shippedNode } from '../footprint/programs.ts';
 import { postEach } from '../footprint/single-requests.ts';
 import { peakMiB, residentMiB } from '../machine.ts';
@@ -90,10 +91,11 @@ async function measureAgent(
     const agent = spawn(program, args, { stdio: ['ignore', 'ignore', 'inherit'] });
     const exit = once(agent, 'exit');
     try {
-      while (!mentions(folder, `vm${vms - 1}.vm.test`)) {
+      const hasLastName = () => {
         if (agent.exitCode !== null) throw new Error(`The agent exited with ${agent.exitCode}`);
-        await delay(SETTLE_MS);
-      }
+        return mentions(folder, `vm${vms - 1}.vm.test`);
+      };
+      await until(hasLastName, { everyMs: SETTLE_MS, limitMs: Infinity });
       rows.push(await figuresOf('agent', vms, agent.pid ?? 0));
     } finally {
       agent.kill();

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { cached } from '../../support/programs/cache.ts';
 import { pathOf } from '../../support/programs/tools.ts';
+import { until } from '../../support/until.ts';
 import { cpuMicroseconds } from '../machine.ts';
 import { libraries } from '../../support/programs/libraries.ts';
 import type { Peer, PeerOptions, Sample } from './peer.ts';
@@ -12,7 +13,6 @@ import { collected, ended, type Place, unshared, type Ways, within } from './pla
 import { callsOf, kept } from './syncs.ts';
 
 const PORT = '10067';
-const START_MS = 20_000;
 /** The first rate that is tried, leases a second, and the factor to the next. */
 const FIRST_RATE = 1000;
 const FACTOR = 1.25;
@@ -111,13 +111,10 @@ function programs(): { server: string; load: string; env: NodeJS.ProcessEnv } {
 
 /** Kea creates the lease file after it has read its settings, and then opens its socket. */
 async function ready(server: ChildProcess, leases: string, log: { stderr: string; stdout: string }): Promise<void> {
-  const end = Date.now() + START_MS;
-  while (!existsSync(leases)) {
-    if (server.exitCode !== null || server.signalCode !== null || Date.now() > end) {
-      throw new Error(`Kea did not start: ${log.stderr}${log.stdout}`.trim());
-    }
-    await sleep(50);
-  }
+  const details = () => `${log.stderr}${log.stdout}`.trim();
+  const hasEnded = () => server.exitCode !== null || server.signalCode !== null;
+  await until('Kea has started', () => existsSync(leases) || hasEnded(), { details });
+  if (!existsSync(leases)) throw new Error(`Kea did not start: ${details()}`);
   await sleep(1000);
 }
 

@@ -1,8 +1,8 @@
 import { constants, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { RUN_SETUP } from '../../support/programs/cache.ts';
 import { pathOf } from '../../support/programs/tools.ts';
+import { until } from '../../support/until.ts';
 import { collected, ended, type Place } from './place.ts';
 
 const CALLS = 'trace=openat,write,writev,pwrite64,fsync,fdatasync,msync,sync_file_range,sync,syncfs';
@@ -19,14 +19,9 @@ export async function callsOf(place: Place, pid: number, meanwhile: () => Promis
   const file = join(place.folder, `strace-${pid}`);
   const child = place.spawn([...strace(), '-f', '-e', CALLS, '-o', file, '-p', String(pid)]);
   const output = collected(child);
-  const end = Date.now() + ATTACH_MS;
-  while (!output.stderr.includes(' attached')) {
-    if (child.exitCode !== null || Date.now() > end) {
-      child.kill('SIGKILL');
-      throw new Error(`strace: ${output.stderr.trim()}`);
-    }
-    await sleep(20);
-  }
+  const isAttached = () => output.stderr.includes(' attached');
+  await until(() => isAttached() || child.exitCode !== null, { limitMs: ATTACH_MS }).catch(() => child.kill('SIGKILL'));
+  if (!isAttached()) throw new Error(`strace: ${output.stderr.trim()}`);
   await meanwhile();
   await ended(child, 'SIGINT');
   const { writes, syncs } = countCalls(readFileSync(file, 'latin1'));

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { deriveMac } from '../../../src/net/mac.ts';
 import { makeNode, reconciled } from '../../proxmox/node.ts';
 import { type Hypervisor, missingHypervisor } from '../../support/programs/hypervisor.ts';
+import { until } from '../../support/until.ts';
 import { formatNumber } from '../spread.ts';
 import type { Suite } from '../suite.ts';
 
@@ -87,10 +88,8 @@ async function startGuests(node: Hypervisor, existing: number, total: number): P
   node.write('cluster/.vmlist', JSON.stringify({ version: total, ids }));
   node.write('pve/.version', JSON.stringify({ starttime: 1, vmlist: total }));
   const served = async () => Number(await node.run(`grep -rh . ${DNSMASQ}/dhcp | wc -l`));
-  for (let polls = 0; (await served()) < total; polls++) {
-    assert.ok(polls < 300, 'the agent has not served all guests');
-    await sleep(Math.max(200, 2 * (total - existing)));
-  }
+  const everyMs = Math.max(200, 2 * (total - existing));
+  await until(async () => (await served()) >= total, { everyMs, limitMs: 600 * everyMs });
 }
 
 /** Gives each guest a lease. Without one, the agent would keep probing its address. */

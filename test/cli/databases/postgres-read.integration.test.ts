@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { eventually } from '../../agent/site.ts';
 import { missingPostgres } from '../../support/programs/postgres-programs.ts';
 import { Postgres } from '../../support/programs/postgres.ts';
 import { type Server, startServer } from '../../support/server.ts';
+import { eventually } from '../../support/until.ts';
 
 const REVISION = 'X-Ippool-Revision';
 

@@ -6,16 +6,9 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { LIMIT_MS } from '../../support/limit.ts';
 import { type OidcSite, startProvider } from '../../support/oidc.ts';
 import { type Server, startServer } from '../../support/server.ts';
+import { until } from '../../support/until.ts';
 import { ETCD, POSTGRES } from './shared-databases.ts';
 import { exposedNode } from './shared-exposure.ts';
-
-/** Repeats something until it is true: a busy machine takes its time. */
-async function until(isTrue: () => Promise<boolean>): Promise<void> {
-  for (const end = Date.now() + LIMIT_MS; !(await isTrue());) {
-    assert.ok(Date.now() < end, 'it never happens');
-    await delay(50);
-  }
-}
 
 type Node = 'a' | 'b';
 type Body = Readonly<Record<string, string>>;

@@ -3,9 +3,9 @@ import { after, before, describe, it, type TestContext } from 'node:test';
 import type { AllocationRequest, NetworkAllocation } from '../../../src/api/schemas/allocations.ts';
 import { Client } from '../../../src/client/client.ts';
 import { ApiError } from '../../../src/client/errors.ts';
-import { eventually } from '../../agent/site.ts';
 import { fillForRenumbering, untilRenumbering } from '../../support/renumbering.ts';
 import { startServer } from '../../support/server.ts';
+import { eventually } from '../../support/until.ts';
 import { ETCD, POSTGRES } from './shared-databases.ts';
 import { fetchOnce } from './shared-nodes.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { EventEmitter, once } from 'node:events';
 import { after, before, describe, it, type TestContext } from 'node:test';
-import { eventually } from '../../agent/site.ts';
+import { eventually } from '../../support/until.ts';
 import { SECRET, startReceiver } from '../../webhooks/receiver.ts';
 import { Client } from '../../../src/client/client.ts';
 import { ApiError } from '../../../src/client/errors.ts';
@@ -74,14 +74,17 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
       const taken = await allocate(b, 'vm2', { ip: (await body(await ask(b, '/api/v1/ip/vm1'))).ip });
       assert.equal(taken.status, 409);
       // A node registers in the background, and a scrape omits what the database does not tell it in time.
-      await eventually(async () => {
-        const metrics = await (await ask(a, '/metrics')).text();
-        const valueOf = (metric: string) =>
-          Number(new RegExp(`^ippool_${metric}(?:{.*})? (\\S+)$`, 'm').exec(metrics)?.[1] ?? Number.NaN);
-        assert.deepEqual(['store_writable', 'cluster_nodes', 'cluster_member_up'].map(valueOf), [1, 2, 1], metrics);
-        assert.ok(valueOf('cluster_revision') > 0 && valueOf('cluster_database_bytes') > 10_000, metrics);
-        assert.ok(valueOf('cluster_lag_seconds') >= 0 && valueOf('cluster_conflicts_total') >= 0, metrics);
-      }, 200);
+      await eventually(
+        async () => {
+          const metrics = await (await ask(a, '/metrics')).text();
+          const valueOf = (metric: string) =>
+            Number(new RegExp(`^ippool_${metric}(?:{.*})? (\\S+)$`, 'm').exec(metrics)?.[1] ?? Number.NaN);
+          assert.deepEqual(['store_writable', 'cluster_nodes', 'cluster_member_up'].map(valueOf), [1, 2, 1], metrics);
+          assert.ok(valueOf('cluster_revision') > 0 && valueOf('cluster_database_bytes') > 10_000, metrics);
+          assert.ok(valueOf('cluster_lag_seconds') >= 0 && valueOf('cluster_conflicts_total') >= 0, metrics);
+        },
+        { everyMs: 200 },
+      );
     });
 
     it('gives no address twice, whichever node is asked, and keeps all over kill -9', async (t) => {
@@ -145,7 +148,7 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
         assert.ok(given.length >= 80, String(given));
         assert.deepEqual(ended.sort(), given.sort());
       };
-      await eventually(assertEachEndedOnce, 100);
+      await eventually(assertEachEndedOnce, { everyMs: 100 });
       await new Promise((resolve) => setTimeout(resolve, 1500)); // the next sweep of each
       await assertEachEndedOnce();
     });

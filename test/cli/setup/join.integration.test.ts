@@ -14,7 +14,6 @@ import { readJoinSecret } from '../../../src/cli/setup/join/flags.ts';
 import { HostJoin } from '../../../src/cli/setup/join/join.ts';
 import { Cluster } from '../../../src/service/cluster/cluster.ts';
 import { startLan } from '../../agent/service.ts';
-import { eventually } from '../../agent/site.ts';
 import { freePort } from '../../config-files/hook-run.ts';
 import { FakeMembership, UNPROBED } from '../../support/fake-membership.ts';
 import { cached } from '../../support/programs/cache.ts';
@@ -25,6 +24,7 @@ import { missingPostgres } from '../../support/programs/postgres-programs.ts';
 import { Postgres } from '../../support/programs/postgres.ts';
 import { missingProgram } from '../../support/programs/tools.ts';
 import { startServer } from '../../support/server.ts';
+import { eventually } from '../../support/until.ts';
 import { ippool, startService } from '../in-process.ts';
 
 const earlier = () => cached('release-82748a21');

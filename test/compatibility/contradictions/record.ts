@@ -2,8 +2,8 @@
 import { cpSync, existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { startServer } from '../../support/server.ts';
+import { until } from '../../support/until.ts';
 import { call } from '../data/scenario.ts';
 import { releaseOf } from '../fixtures.ts';
 import { Client } from './client.ts';
@@ -43,7 +43,7 @@ async function compact(client: Client, data: string): Promise<void> {
   const has = (pattern: RegExp) => readdirSync(data).some((name) => pattern.test(name));
   const allocate = (vm_id: string) => client.must('POST', '/ip/allocate', { vm_id, hostname: 'h'.repeat(60) });
   for (let count = 1; !has(/^journal-[1-9]/); count++) await allocate(`vm-${count}`);
-  while (!has(/^snapshot-\d+\.json$/)) await delay(10);
+  await until(() => has(/^snapshot-\d+\.json$/));
   await allocate('last');
 }
 

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '../../support/until.ts';
 import type { Random } from '../random.ts';
 import { Caller, type Tally } from './caller.ts';
 import type { Node } from './node.ts';
@@ -64,7 +65,7 @@ export class Load {
   async pausedFor<T>(meanwhile: () => Promise<T>): Promise<T> {
     this.#isPaused = true;
     try {
-      while (this.#asking > 0) await sleep(10);
+      await until('all requests have ended', () => this.#asking === 0);
       return await meanwhile();
     } finally {
       this.#isPaused = false;

@@ -1,5 +1,5 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { type Server, startServer } from '../../support/server.ts';
+import { eventually } from '../../support/until.ts';
 import type { Machine } from './network.ts';
 
 /** The program of a node: a command prefix and arguments, the same at each start. */
@@ -61,16 +61,7 @@ export class Node {
 
   /** Starts it until that succeeds: a node may exit when it finds no database. */
   async startWithRetry(env: Readonly<Record<string, string>> = {}): Promise<void> {
-    const end = Date.now() + 20_000;
-    for (;;) {
-      try {
-        await this.start(env);
-        return;
-      } catch (error) {
-        if (Date.now() > end) throw error;
-        await sleep(200);
-      }
-    }
+    await eventually(() => this.start(env), { everyMs: 200, limitMs: 20_000 });
   }
 
   /** Sends a signal. Waits for the exit if the signal terminates. */

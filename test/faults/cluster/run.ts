@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LIMIT_MS } from '../../support/limit.ts';
+import { until } from '../../support/until.ts';
 import { Random } from '../random.ts';
 import { Caller } from './caller.ts';
 import { check, type Violation, type Wrong } from './checker.ts';
@@ -145,18 +145,16 @@ async function listed({ nodes }: Cluster, caller: Caller, grants: GrantLoad): Pr
 async function runCalmly(load: Load, ms: number): Promise<void> {
   await sleep(ms);
   const count = () => [...load.tally.values()].reduce((sum, each) => sum + each, 0);
-  for (const end = Date.now() + LIMIT_MS; count() < CALM_REQUESTS && Date.now() < end;) await sleep(100);
+  await until(`the clients have sent ${CALM_REQUESTS} requests`, () => count() >= CALM_REQUESTS);
 }
 
 /** Resolves when every node accepts changes. @throws Error when one does not within the timeout */
 async function recovered({ nodes }: Cluster, caller: Caller): Promise<void> {
   const end = Date.now() + RECOVERY_MS;
   for (const node of nodes) {
-    for (;;) {
-      const allocated = await caller.allocate(node, 'probe');
-      if (allocated.outcome === 'done' && (await caller.release(node, 'probe')).outcome === 'done') break;
-      if (Date.now() > end) throw new Error(`${node.name} does not accept changes`);
-      await sleep(100);
-    }
+    const acceptsChanges = async () =>
+      (await caller.allocate(node, 'probe')).outcome === 'done' &&
+      (await caller.release(node, 'probe')).outcome === 'done';
+    await until(`${node.name} accepts changes`, acceptsChanges, { everyMs: 100, limitMs: end - Date.now() });
   }
 }

@@ -5,11 +5,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { csrfTokenOf } from '../../../src/http/session.ts';
-import { eventually } from '../../provider/eventually.ts';
 import { type OidcSite, startProvider } from '../../support/oidc.ts';
 import { missingPostgres } from '../../support/programs/postgres-programs.ts';
 import { Postgres } from '../../support/programs/postgres.ts';
 import { startServer } from '../../support/server.ts';
+import { until } from '../../support/until.ts';
 
 const NAME = 'ippool.example.com';
 
@@ -39,8 +39,7 @@ describe('people who use a service', () => {
   const flags = () => ['--oidc-issuer', provider.issuer, '--oidc-audience', provider.audience];
   const bearer = async (roles: string) => ({ Authorization: `Bearer ${await provider.accessToken({ roles })}` });
   /** Waits until a server has found the provider. Until then, it responds to the provider's tokens with 503. */
-  const untilFound = (to: object) =>
-    eventually(async () => ((await send(to, await bearer('viewer'))) === 503 ? undefined : true));
+  const untilFound = (to: object) => until(async () => (await send(to, await bearer('viewer'))) !== 503);
 
   it('at a Unix socket need a token too', async (t) => {
     const socketPath = join(folder, 'socket');

@@ -7,12 +7,12 @@ import { listen } from '../../../src/http/server/server.ts';
 import { Authenticator } from '../../../src/oidc/authenticator.ts';
 import { OidcProvider } from '../../../src/oidc/provider.ts';
 import type { PoolEvent } from '../../../src/pool/events/events.ts';
-import { eventually } from '../../provider/eventually.ts';
 import { NOW } from '../../support/app.ts';
 import { LIMIT_MS } from '../../support/limit.ts';
 import { startProvider } from '../../support/oidc.ts';
 import { startSite } from '../../support/site.ts';
 import { settled } from '../../support/manual-store.ts';
+import { eventually } from '../../support/until.ts';
 
 /** The caller of an open response is checked every second. */
 const RECHECK_MS = 1000;
@@ -92,7 +92,7 @@ describe('a long response under way', () => {
     let now = Date.now();
     const log = { info: () => undefined, warn: () => undefined };
     const known = new OidcProvider({ issuer: provider.issuer, clientId: provider.clientId }, { log, elapsed: () => 0 });
-    await eventually(() => known.configuration().catch(() => undefined)); // a request waits only 2 s for the provider
+    await eventually(() => known.configuration()); // a request waits only 2 s for the provider
     const tokens = new TokenTable();
     const names = { role: 'roles', roles: undefined };
     const authenticator = new Authenticator(known, provider, names, () => now, tokens.signOuts);

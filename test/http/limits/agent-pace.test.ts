@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { MAX_WAITING, paceAgents } from '../../../src/http/limits/agent-pace.ts';
+import { EVERY_TURN, until } from '../../support/until.ts';
 
 function start() {
   const served = [];
@@ -25,7 +26,7 @@ describe('paceAgents', () => {
     for (const name of [...paced, ...urgent]) send(name);
     assert.deepEqual(served.splice(0), urgent);
     for (const name of paced) {
-      while (served.length === 0) await turn();
+      await until(() => served.length > 0, EVERY_TURN);
       assert.deepEqual(served.splice(0), [name]);
     }
   });

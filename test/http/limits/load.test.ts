@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
-import { setImmediate as turn } from 'node:timers/promises';
 import { bounded, type LoadBounds } from '../../../src/http/limits/load.ts';
 import { RequestIds } from '../../../src/http/request-id.ts';
 import { createRefuser } from '../../../src/http/send.ts';
+import { EVERY_TURN, until } from '../../support/until.ts';
 import { serve } from '../serve-handler.ts';
 
 type Call = readonly [method: string, path: string];
@@ -33,9 +33,6 @@ async function start(t: TestContext, bounds: LoadBounds) {
     arrived++;
     return handler(request, response);
   });
-  const until = async (isTrue: () => boolean) => {
-    while (!isTrue()) await turn();
-  };
   return {
     active,
     outcomes,
@@ -47,15 +44,15 @@ async function start(t: TestContext, bounds: LoadBounds) {
         ({ status, headers }) => outcomes.push(`${name} ${status} ${headers.get('retry-after') ?? ''}`.trim()),
         () => outcomes.push(`${name} ended`),
       );
-      await until(() => arrived === expected);
+      await until(() => arrived === expected, EVERY_TURN);
     },
     /** Responds to the only request that is served. */
     finish: async () => {
-      await until(() => active.length > 0);
+      await until(() => active.length > 0, EVERY_TURN);
       assert.equal(active.length, 1);
       const count = outcomes.length;
       active.pop()?.end();
-      await until(() => outcomes.length > count);
+      await until(() => outcomes.length > count, EVERY_TURN);
     },
   };
 }
@@ -80,7 +77,7 @@ describe('bounds on the load', () => {
     });
 
   it('refuse what does not fit with 503: reads first, allocations next, and releases last', async (t) => {
-    const { send, outcomes, until } = await start(t, { active: 1, queued: 2, waitMs: 60_000 });
+    const { send, outcomes } = await start(t, { active: 1, queued: 2, waitMs: 60_000 });
     const steps: readonly [name: string, call: Call, outcome: string | undefined][] = [
       ['served', READ, undefined],
       ['read', READ, undefined],
@@ -97,7 +94,7 @@ describe('bounds on the load', () => {
       await send(name, call);
       if (outcome === undefined) continue;
       expected.push(outcome);
-      await until(() => outcomes.length === expected.length);
+      await until(() => outcomes.length === expected.length, EVERY_TURN);
       assert.deepEqual(outcomes, expected);
     }
   });
@@ -113,13 +110,13 @@ describe('bounds on the load', () => {
   });
 
   it('refuse a request that has waited too long, and forget one whose client has gone', async (t) => {
-    const { send, outcomes, until, finish } = await start(t, { active: 1, queued: 9, waitMs: 200 });
+    const { send, outcomes, finish } = await start(t, { active: 1, queued: 9, waitMs: 200 });
     await send('served', READ);
     const client = new AbortController();
     await send('gone', RELEASE, { signal: client.signal });
     client.abort();
     await send('waiting', ALLOCATE);
-    await until(() => outcomes.length === 2);
+    await until(() => outcomes.length === 2, EVERY_TURN);
     assert.deepEqual(outcomes, ['gone ended', 'waiting 503 1']);
     await finish();
     assert.equal(outcomes.at(-1), 'served 200');

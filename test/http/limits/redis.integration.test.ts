@@ -5,10 +5,10 @@ import { TokenTable } from '../../../src/access/token-table.ts';
 import type { NewToken } from '../../../src/api/schemas/tokens.ts';
 import { rateLimits } from '../../../src/compose/limits.ts';
 import { PROFILES } from '../../../src/http/limits/profiles.ts';
-import { eventually } from '../../provider/eventually.ts';
 import { LIMIT_MS } from '../../support/limit.ts';
 import { missingRedis, RedisServer } from '../../support/programs/redis.ts';
 import { startSite } from '../../support/site.ts';
+import { until } from '../../support/until.ts';
 
 /** Bulk requests that the profile permits within an hour. */
 const MOST = PROFILES.dotmac.bulk.requests;
@@ -31,7 +31,7 @@ async function start(t: TestContext, { count = 1, timeoutMs = LIMIT_MS }: { coun
   );
   // A node waits only a second for its connection, and counts in its own memory until it is ready.
   const isReady = () => connects.calls.every((call) => (call.this as Redis).status === 'ready');
-  await eventually(() => Promise.resolve(isReady() || undefined));
+  await until(isReady);
   const bulk = async (at = 0) => {
     const response = await nodes[at]?.post('/allocations/bulk', { requests: [{ network: 'default', vm_id: 'a' }] });
     return response?.status;

@@ -76,7 +76,7 @@ describe('reconciliation.run', () => {
     const { run, missing, store, visible } = await startSliced();
     await missing(run(['a', 'b']));
     const running = run(['a', 'b']);
-    while (store.commits.length === 0) await settled(); // the first five hundred; c comes after them
+    await store.untilCommit(); // the first five hundred; c comes after them
     // Another writer releases the address of c and allocates it to d.
     const ip = '10.0.1.248';
     store.deliver({ type: 'ip_released', ...ELSEWHERE, vm_id: 'c', ip });
@@ -91,7 +91,7 @@ describe('reconciliation.run', () => {
     await add('10.9.0.0/24', 'nine');
     const allocated = await durable(allocations.allocate(SCOPE, requestOf('z', { network: 'nine' })));
     const running = run(['a', 'b', 'c']);
-    while (store.commits.length === 0) await settled();
+    await store.untilCommit();
     const event = { type: 'ip_released', ...ELSEWHERE, network: 'nine', vm_id: 'z', ip: ipOf(allocated) } as const;
     store.deliver(event, { ...ELSEWHERE, type: 'network_removed', network: 'nine', cidr: '10.9.0.0/24' });
     assert.equal(pool.find('nine'), undefined);

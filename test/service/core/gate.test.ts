@@ -91,7 +91,7 @@ describe('the gate', () => {
     it(`${method} notes a full store until a commit succeeds`, async () => {
       const { gate, store, commit, durable } = await startService();
       const failed = rejects(gate[method]([allocated('10.0.0.2', 'a')]), 'storage_full');
-      while (store.commits.length === 0) await settled();
+      await store.untilCommit();
       commit().fail();
       await failed;
       assert.equal(gate.isFull, true);

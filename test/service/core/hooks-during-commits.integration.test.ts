@@ -6,6 +6,7 @@ import { MemoryStore } from '../../../src/store/memory.ts';
 import { createTestApp } from '../../support/app.ts';
 import { settled } from '../../support/manual-store.ts';
 import { ipOf, isPending, requestOf, SCOPE } from '../../support/service.ts';
+import { EVERY_TURN, until } from '../../support/until.ts';
 
 const MANY = 600;
 const MAC = '52:54:00:00:00:01';
@@ -39,7 +40,7 @@ async function start(t: TestContext) {
     store.backlog.add = (steps) => add(stopping(steps));
     const requests = Array.from({ length: MANY }, (_, n) => requestOf(`vm-${n}`, { network: 'large' }));
     const allocated = app.allocations.allocateAll(SCOPE, requests);
-    while (large.count < MANY / 2) await settled();
+    await until(() => large.count >= MANY / 2, EVERY_TURN);
     return () => {
       isStopped = false;
       return allocated;

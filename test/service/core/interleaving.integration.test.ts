@@ -9,6 +9,7 @@ import { createTestApp } from '../../support/app.ts';
 import { ManualStore, settled } from '../../support/manual-store.ts';
 import { reducersOf } from '../../support/reducers.ts';
 import { requestOf, SCOPE } from '../../support/service.ts';
+import { EVERY_TURN, until } from '../../support/until.ts';
 
 const RUNS = 3;
 const TURNS = 1500;
@@ -162,7 +163,7 @@ async function run(random: Random): Promise<void> {
     await service.turn(true);
   }
   await service.finish(Promise.all(requests));
-  while (service.published.at(-1)?.position !== feed.position) await settled();
+  await until(() => service.published.at(-1)?.position === feed.position, EVERY_TURN);
 
   assert.deepEqual(unexpected, []);
   assert.ok(overlapping > 20, `only ${overlapping} requests have met a large commit`);

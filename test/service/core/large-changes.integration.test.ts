@@ -6,6 +6,7 @@ import { AllocationRecords } from '../../../src/pool/table/allocation-records.ts
 import { NOW } from '../../support/app.ts';
 import { settled } from '../../support/manual-store.ts';
 import { ELSEWHERE, isPending, rejects, requestOf, SCOPE, startService } from '../../support/service.ts';
+import { EVERY_TURN, until } from '../../support/until.ts';
 
 const COUNT = 2000;
 const COMMIT = { isDryRun: false };
@@ -43,10 +44,6 @@ async function mostReads(t: TestContext, { store }: Service, change: () => Promi
   return most;
 }
 
-async function untilCommit({ store }: Service): Promise<void> {
-  while (store.commits.length === 0) await settled();
-}
-
 describe('a change of a network with many allocations', () => {
   const changes = {
     split: ({ reshaping }: Service) => reshaping.split(SCOPE, 'large', { prefixLength: 21 }, COMMIT),
@@ -74,7 +71,7 @@ describe('a change of a network with many allocations', () => {
     );
     commit().succeed();
     await outside;
-    await untilCommit(service);
+    await service.store.untilCommit();
     assert.equal(commit().events[0]?.type, 'networks_reshaped');
     const where = () => [pool.ofVm('large-7').map(({ network }) => network.vrf), pool.amountIn('blue').addresses];
     assert.deepEqual(where(), [['default'], 0n]);
@@ -90,7 +87,7 @@ describe('a change of a network with many allocations', () => {
     await settled();
     await settled();
     service.store.deliver({ type: 'ip_allocated', ...ELSEWHERE, network: 'large', ip: '10.1.0.251', vm_id: 'late' });
-    await untilCommit(service);
+    await service.store.untilCommit();
     await service.durable(split);
     assert.deepEqual([service.pool.network('large').count, service.pool.ofVm('late').length], [COUNT + 1, 1]);
   });
@@ -98,10 +95,10 @@ describe('a change of a network with many allocations', () => {
   it('frees what it has prepared if the commit fails', async () => {
     const service = await start();
     const moved = rejects(changes.move(service), 'storage_full');
-    await untilCommit(service);
+    await service.store.untilCommit();
     service.commit().fail();
     await moved;
-    for (let turn = 0; turn < COUNT && service.pool.hasStoredIds; turn++) await settled();
+    await until(() => !service.pool.hasStoredIds, EVERY_TURN);
     assert.deepEqual([service.pool.hasStoredIds, service.pool.network('large').count], [false, COUNT]);
   });
 
@@ -123,7 +120,7 @@ describe('a change with many parts', () => {
     const all = askAll(...many((n) => requestOf(`vm-${n}`)));
     await settled();
     const [other, own] = [allocate('other'), allocate(`vm-${MANY - 1}`)];
-    await untilCommit(service);
+    await service.store.untilCommit();
     assert.deepEqual([vmsOf(service).length, network.count], [MANY, 0]);
     const [results, repeated] = await durable(Promise.all([all, own, other]));
     assert.deepEqual([repeated.created, repeated.allocation], [false, results.at(-1)?.allocation]);
@@ -135,7 +132,7 @@ describe('a change with many parts', () => {
     const all = service.askAll(...many((n) => requestOf(`vm-${n}`)));
     await settled();
     const refused = rejects(service.allocate('other'), 'quota_exceeded');
-    await untilCommit(service);
+    await service.store.untilCommit();
     assert.equal(vmsOf(service).length, MANY);
     await service.durable(Promise.all([all, refused]));
   });
@@ -158,7 +155,7 @@ describe('a change with many parts', () => {
   it('restores an export with an ID that a new allocation could get', async () => {
     const service = await startService();
     const restored = restore(service, `0a000002-${NOW.toString(36)}`);
-    await untilCommit(service);
+    await service.store.untilCommit();
     const other = service.allocate('other');
     assert.equal(service.store.commits.length, 1);
     const [, { allocation }] = await service.durable(Promise.all([restored, other]));
@@ -180,7 +177,7 @@ describe('a change with many parts', () => {
       });
     // Those after the first share a batch, which pauses while blocks of its earlier requests are pending.
     const first = carve(1);
-    await untilCommit({ store });
+    await store.untilCommit();
     const carved = Promise.all([first, carve(2), carve(90), carve(MANY), carve(1)]);
     await settled();
     store.commits[0]?.succeed();

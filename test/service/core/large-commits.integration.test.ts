@@ -10,6 +10,7 @@ import { createTestApp } from '../../support/app.ts';
 import { settled } from '../../support/manual-store.ts';
 import { reducersOf } from '../../support/reducers.ts';
 import { ipOf, isPending, rejects, requestOf, SCOPE, startService } from '../../support/service.ts';
+import { EVERY_TURN, until } from '../../support/until.ts';
 
 /** More than the journal indexes at once. */
 const MANY = 1200;
@@ -18,10 +19,6 @@ const requests = () => many((n) => requestOf(`vm-${n}`, { network: 'large' }));
 const ipAt = (n: number) => `10.1.${n >> 7}.${2 + (n % 128)}`;
 const importRows = () => many((index) => ({ list: 'allocations', index, row: { ...requests()[0], ...rowOf(index) } }));
 const rowOf = (n: number) => ({ owner: { vm_id: `vm-${n}`, nic: '' }, ip: ipAt(n) });
-
-async function until(isTrue: () => boolean): Promise<void> {
-  while (!isTrue()) await settled();
-}
 
 async function all<T>(items: AsyncIterable<T>): Promise<T[]> {
   const list: T[] = [];
@@ -96,7 +93,7 @@ describe('while a large commit is being applied', () => {
     assert.equal(await isPending(hook), true);
     assert.deepEqual([published, feed.position], [[], before]);
     await Promise.all([resume(), hook]);
-    await until(() => published.length === 2);
+    await until(() => published.length === 2, EVERY_TURN);
     assert.deepEqual(published, [MANY, 1]);
     assert.equal((await all(store.history.search({ network: 'large', types: ['ip_allocated'] }))).length, MANY);
     await assertStored(service);
@@ -147,7 +144,7 @@ describe('while a large commit is being applied', () => {
     const hooks = [allocate('first'), allocate('second')];
     for (let turn = 0; turn < 100; turn++) await settled();
     await Promise.all([resume(), ...hooks]);
-    await until(() => logs.includes('journal compacted'));
+    await until(() => logs.includes('journal compacted'), EVERY_TURN);
     await assertStored(service);
   });
 
@@ -199,14 +196,14 @@ describe('a large commit in a store that the test controls', () => {
   it('is applied before a later commit of other state is written', async () => {
     const { askAll, commit, store, tokens, pool } = await start();
     const allocated = askAll(...requests());
-    await until(() => store.commits.length === 1);
+    await until(() => store.commits.length === 1, EVERY_TURN);
     const counted = tokens
       .setTenant(SCOPE, { name: 'acme', vrfs: ['blue'], networks: [] })
       .then(() => pool.network('large').count);
     await settled();
     assert.equal(store.commits.length, 1);
     commit().succeed();
-    await until(() => store.commits.length === 1);
+    await until(() => store.commits.length === 1, EVERY_TURN);
     assert.equal(pool.network('large').count, MANY);
     commit().succeed();
     assert.equal(await counted, MANY);
@@ -216,7 +213,7 @@ describe('a large commit in a store that the test controls', () => {
   it('shows nothing if it fails, and frees its addresses before its network allocates again', async () => {
     const { ask, askAll, commit, durable, store, pool } = await start();
     const failed = rejects(askAll(...requests()), 'storage_full');
-    await until(() => store.commits.length === 1);
+    await until(() => store.commits.length === 1, EVERY_TURN);
     const { ip } = commit().events.at(-1) as { ip: string };
     commit().fail();
     await settled();
@@ -232,7 +229,7 @@ describe('a large commit in a store that the test controls', () => {
     const rows = importRows();
     const [total, refused] = [free.count, imports.import(SCOPE, [...rows, rows[0]], false)];
     let least = total;
-    await until(() => free.count > (least = free.count < least ? free.count : least));
+    await until(() => free.count > (least = free.count < least ? free.count : least), EVERY_TURN);
     assert.notEqual(free.count, total);
     assert.equal(pool.network('large').available, total);
     await refused;

@@ -12,10 +12,6 @@ const MANY = 600;
 const COMMIT = { isDryRun: false };
 const many = <T>(item: (n: number) => T) => Array.from({ length: MANY }, (_, n) => item(n));
 
-async function untilCommit({ store }: Service): Promise<void> {
-  while (store.commits.length === 0) await settled();
-}
-
 /** Commits everything until a change has ended, however many turns it takes. */
 async function finished<T>({ store }: Service, change: Promise<T>): Promise<T> {
   while (await isPending(change)) store.commits[0]?.succeed();
@@ -33,7 +29,7 @@ describe('a list of allocations that is decided in slices', () => {
     await settled();
     commit().succeed();
     await first;
-    await untilCommit(service);
+    await service.store.untilCommit();
     const released = allocations.release(SCOPE, { network: 'default', owner: { vm_id: 'first', nic: 'vip' } });
     const refused = assert.rejects(released, { code: 'allocation_not_found' });
     assert.equal(store.commits.length, 1);
@@ -47,7 +43,7 @@ describe('a list of allocations that is decided in slices', () => {
     await durable(ask('old'));
     await durable(renumberings.start(SCOPE, { network: 'default' }, 'new'));
     const all = askAll(requestOf('a', { network: 'new' }), ...many(() => requestOf('a')));
-    await untilCommit(service);
+    await service.store.untilCommit();
     const [[a], b] = await finished(service, Promise.all([all, ask('b', { network: 'new' })]));
     assert.notEqual(ipOf(a!), ipOf(b));
   });
@@ -136,7 +132,7 @@ describe('a read of networks that are replaced meanwhile', () => {
     t.mock.method(store.history, 'search', async function* ({ ip }) {
       if (ip !== ips[late]) return;
       void move(service);
-      await untilCommit(service);
+      await service.store.untilCommit();
       service.commit().succeed();
       const event = { ...released, ip, vm_id: `vm-${late + 1}` };
       store.deliver(event);

@@ -6,14 +6,11 @@ import { HostVmViews } from '../../../src/http/views/host-view.ts';
 import { Transactions } from '../../../src/service/core/transactions.ts';
 import { MAX_FEEDS, MAX_FEEDS_PER_HOST } from '../../../src/service/hosts/feed/host-feeds.ts';
 import { MAX_BACKLOG, Reader } from '../../../src/service/hosts/feed/reader.ts';
+import { EVERY_TURN, until } from '../../support/until.ts';
 import { startSite } from './site.ts';
 
 const SCOPE = { actor: 'test', requestId: 'r' };
 const CIDR = '10.20.0.0/24';
-
-async function until(isTrue) {
-  for (const end = Date.now() + 60_000; !isTrue(); await turn()) assert.ok(Date.now() < end, `never true: ${isTrue}`);
-}
 
 async function turns(count) {
   for (let n = 0; n < count; n++) await turn();
@@ -46,7 +43,7 @@ async function start(t) {
   /** As `open`, once everything has been sent. It forgets those messages. */
   const follow = async (host) => {
     const feed = await open(host);
-    await until(() => feed.messages.at(-1)?.isComplete);
+    await until(() => feed.messages.at(-1)?.isComplete, EVERY_TURN);
     feed.first = feed.messages.splice(0);
     return feed;
   };
@@ -117,7 +114,7 @@ describe('the feeds of hosts', () => {
     const [one, two] = [await follow('hv1'), await follow('hv2')];
     assert.equal(one.first.filter((message) => message.names.length > 0 && two.first.includes(message)).length, 3);
     await declare('d', 3, { host: 'hv1' });
-    await until(() => one.messages.length === 2 && two.messages.length > 0);
+    await until(() => one.messages.length === 2 && two.messages.length > 0, EVERY_TURN);
     assert.deepEqual([one.messages.flatMap(({ vms }) => vms).length, two.messages.length], [1, 1]);
     assert.ok(one.messages.includes(two.messages[0]));
     assert.deepEqual(new HostVmViews().message(two.messages[0]), {
@@ -132,12 +129,12 @@ describe('the feeds of hosts', () => {
     const feed = await follow('hv2');
     await admin.networks.update('big', { description: 'new', tags: ['x'], labels: { a: 'b' } });
     await declare('d', 3);
-    await until(() => feed.hasEnded || feed.messages.length > 0);
+    await until(() => feed.hasEnded || feed.messages.length > 0, EVERY_TURN);
     assert.deepEqual([feed.hasEnded, namesIn(feed.messages)], [false, ['10.20.0.3 d']]);
     for (const edit of [{ gateway: '10.20.0.254' }, { cidr: '10.20.0.0/23' }, { domain: 'test' }, { name: 'other' }]) {
       const next = await follow('hv2');
       await admin.networks.update((await admin.hosts.get('hv2')).networks[0].id, edit);
-      await until(() => next.hasEnded);
+      await until(() => next.hasEnded, EVERY_TURN);
     }
   });
 
@@ -152,14 +149,14 @@ describe('the feeds of hosts', () => {
     const feed = await follow('hv1');
     assert.equal(namesIn(feed.first).length, 4);
     await admin.renumberings.confirm('big', ['a']);
-    await until(() => namesIn(feed.messages).length === 2);
+    await until(() => namesIn(feed.messages).length === 2, EVERY_TURN);
     feed.messages.length = 0;
     // Unlike a confirmation, this release does not touch the new address.
     await admin.allocations.release(old.id);
-    await until(() => namesIn(feed.messages).length === 2);
+    await until(() => namesIn(feed.messages).length === 2, EVERY_TURN);
     assert.match(namesIn(feed.messages).sort().join(), /^10\.20\.0\.140 null,10\.21\.0\.\d+ c$/);
     await admin.renumberings.abort('big');
-    await until(() => feed.hasEnded);
+    await until(() => feed.hasEnded, EVERY_TURN);
   });
 
   it('send a lagging agent nothing until it reads again, and do not keep the others waiting', async (t) => {
@@ -169,11 +166,11 @@ describe('the feeds of hosts', () => {
     slow.lag = new Promise((resolve) => (read = resolve));
     for (const n of [1, 2, 3]) {
       await declare(`d${n}`, 10 + n);
-      await until(() => quick.messages.length === n);
+      await until(() => quick.messages.length === n, EVERY_TURN);
     }
     assert.equal(slow.messages.length, 1);
     read();
-    await until(() => slow.messages.length === 3);
+    await until(() => slow.messages.length === 3, EVERY_TURN);
     assert.deepEqual(slow.messages, quick.messages);
   });
 
@@ -194,7 +191,7 @@ describe('the feeds of hosts', () => {
     assert.deepEqual(namesIn(feed.messages), []);
     await declare('e', 4);
     finish();
-    await until(() => namesIn(feed.messages).length > 0);
+    await until(() => namesIn(feed.messages).length > 0, EVERY_TURN);
     assert.deepEqual(namesIn(feed.messages.slice(-1)), ['10.20.0.3 d', '10.20.0.4 e']);
   });
 
@@ -203,13 +200,13 @@ describe('the feeds of hosts', () => {
     const feed = await open('hv1');
     let read;
     feed.lag = new Promise((resolve) => (read = resolve));
-    await until(() => namesIn(feed.messages).length > 0);
+    await until(() => namesIn(feed.messages).length > 0, EVERY_TURN);
     await declare('d', 3, { host: 'hv1' });
     await declare('e', 200);
     await admin.vms.delete('c');
     read();
     const names = () => new Map(feed.messages.flatMap((message) => message.names.map(({ ip, name }) => [ip, name])));
-    await until(() => [...names().values()].filter(Boolean).sort().join() === 'a,b,d,e,own');
+    await until(() => [...names().values()].filter(Boolean).sort().join() === 'a,b,d,e,own', EVERY_TURN);
     assert.deepEqual(
       feed.messages.find(({ isComplete }) => isComplete).vms.map(({ vm }) => vm.id),
       ['own', 'd'],
@@ -222,7 +219,7 @@ describe('the feeds of hosts', () => {
     t.mock.timers.enable({ apis: ['setTimeout'] });
     await admin.networks.update('big', { mtu: 1400 });
     await declare('d', 3, { host: 'hv2' });
-    await until(() => feeds[1].messages.some(({ vms }) => vms.length > 0));
+    await until(() => feeds[1].messages.some(({ vms }) => vms.length > 0), EVERY_TURN);
     for (const expected of [
       [true, false],
       [true, true],
@@ -247,12 +244,12 @@ describe('the feeds of hosts', () => {
     const slow = await follow('hv2');
     slow.lag = new Promise(() => undefined);
     await declare('d', 3);
-    await until(() => slow.messages.length > 0);
+    await until(() => slow.messages.length > 0, EVERY_TURN);
     const reader = noted.mock.calls[0].this;
     reader.noteNames({ ...slow.messages[0], names: Array(MAX_BACKLOG) });
     assert.equal(slow.hasEnded, false);
     await declare('e', 4);
-    await until(() => noted.mock.callCount() === 3);
+    await until(() => noted.mock.callCount() === 3, EVERY_TURN);
     assert.deepEqual([slow.hasEnded, slow.messages.length], [true, 1]);
   });
 
@@ -281,7 +278,7 @@ describe('the feeds of hosts', () => {
     await turns(100);
     assert.deepEqual(namesIn(feeds[0].messages), []);
     t.mock.timers.tick(1);
-    await until(() => namesIn(feeds.at(-1).messages).length > 0);
+    await until(() => namesIn(feeds.at(-1).messages).length > 0, EVERY_TURN);
     assert.deepEqual(namesIn(feeds.at(-1).messages.slice(-1)), ['10.20.0.3 d', '10.20.0.4 e']);
   });
 
@@ -290,7 +287,7 @@ describe('the feeds of hosts', () => {
     t.mock.timers.enable({ apis: ['setInterval'] });
     const feed = await follow('hv1');
     t.mock.timers.tick(15_000);
-    await until(() => feed.messages.length > 0);
+    await until(() => feed.messages.length > 0, EVERY_TURN);
     assert.deepEqual(feed.messages, [{ names: [], vms: [], isComplete: true }]);
   });
 

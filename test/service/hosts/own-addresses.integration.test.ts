@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { text } from 'node:stream/consumers';
 import { describe, it } from 'node:test';
 import { MemoryStore } from '../../../src/store/memory.ts';
-import { eventually, Hypervisor } from '../../agent/site.ts';
+import { Hypervisor } from '../../agent/site.ts';
+import { eventually } from '../../support/until.ts';
 import { machineOf, nicOf, startSite } from './site.ts';
 
 const RESERVED = { code: 'address_reserved' };

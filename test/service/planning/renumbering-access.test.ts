@@ -14,7 +14,7 @@ describe('while a step of a renumbering is committed', () => {
     const steps = { job: () => renumberingJob.run(), confirm: () => renumberings.confirm(SCOPE, source, ['vm']) };
     for (const [name, step] of Object.entries(steps)) {
       const ended = step();
-      while (store.commits.length === 0) await settled();
+      await store.untilCommit();
       const hooks = ['default', 'new', 'other'].map((network) => ask(`${name}-${network}`, { network }));
       await settled();
       assert.equal(store.commits.length, 1, name);

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { setImmediate } from 'node:timers/promises';
 import type { Summary } from '../../../src/api/schemas/summary.ts';
 import { COUNTED_AT_ONCE } from '../../../src/service/reports/vm-counts.ts';
 import { ELSEWHERE, SCOPE } from '../../support/service.ts';
 import { startSite, V1 } from '../../support/site.ts';
+import { EVERY_TURN, until } from '../../support/until.ts';
 
 describe('the count of VMs', () => {
   it('has each VM once, in the networks that are selected and visible', async () => {
@@ -59,12 +59,8 @@ describe('the count of VMs', () => {
       });
     await give({ network: 'default', vm_id: 'last', host: 'hv1' });
     const scans = t.mock.method(network, 'allocations').mock;
-    const reaches = async (total: number, scope: Parameters<typeof vmCounts.of>[0] = SCOPE) => {
-      for (let turn = 0; (await vmCounts.of(scope, {}))?.total !== total; turn++) {
-        assert.ok(turn < 10_000, `the count never reached ${total}`);
-        await setImmediate();
-      }
-    };
+    const reaches = (total: number, scope: Parameters<typeof vmCounts.of>[0] = SCOPE) =>
+      until(`the count is ${total}`, async () => (await vmCounts.of(scope, {}))?.total === total, EVERY_TURN);
     assert.equal(await vmCounts.of(SCOPE, {}), undefined);
     await reaches(size + 1);
     await remove('/vms/last').expect(200);

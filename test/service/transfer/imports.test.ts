@@ -4,6 +4,7 @@ import { parseCidr } from '../../../src/net/cidr.ts';
 import type { ImportedAllocation, ImportedNetwork } from '../../../src/service/transfer/imports.ts';
 import { settled } from '../../support/manual-store.ts';
 import { ipOf, isPending, rejects, SCOPE, startService } from '../../support/service.ts';
+import { EVERY_TURN, until } from '../../support/until.ts';
 
 async function start() {
   const service = await startService('10.0.0.0/29');
@@ -94,10 +95,10 @@ describe('imports.import', () => {
       return { list: 'allocations' as const, index, row: row(`vm-${index}`, network.ipAt(BigInt(index + 2))) };
     });
     const imported = imports.import(SCOPE, rows, false);
-    while (!network.freeSpace.isEarmarked({ first: 2n, last: 2n })) await settled(); // the first rows are decided
+    await until('the first rows are decided', () => network.freeSpace.isEarmarked({ first: 2n, last: 2n }), EVERY_TURN);
     const [known, taken] = [ask('vm-0'), ask('late', { ip: '10.0.0.2' })];
     const other = ask('other', { ip: '10.0.200.1' });
-    while (store.commits.length === 0) await settled();
+    await store.untilCommit();
     assert.deepEqual([store.commits.length, commit().events.length], [1, 1000]);
     assert.deepEqual([await isPending(known), await isPending(taken)], [true, true]);
     taken.catch(() => undefined); // It fails before the test awaits it.

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Client } from '../../../src/client/client.ts';
-import { eventually, Hypervisor, withoutProcess } from '../../agent/site.ts';
+import { Hypervisor, withoutProcess } from '../../agent/site.ts';
 import { missingEtcd } from '../../support/programs/etcd-binary.ts';
 import { startEtcd } from '../../support/programs/etcd.ts';
 import { type Server, startServer } from '../../support/server.ts';
+import { eventually } from '../../support/until.ts';
 
 describe('the chain of a VM in a cluster', { skip: missingEtcd() }, () => {
   it('is known to a node that no agent talks to', async (t) => {

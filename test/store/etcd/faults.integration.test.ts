@@ -9,12 +9,12 @@ import { WATCH_SILENCE_MS } from '../../../src/store/replicated/follower.ts';
 import { COMMIT_TIMEOUT_MS } from '../../../src/store/replicated/writer.ts';
 import type { Store } from '../../../src/store/store.ts';
 import { missingEtcd } from '../../support/programs/etcd-binary.ts';
+import { until } from '../../support/until.ts';
 import { allocated } from '../replicated/events.ts';
 import { logStore, slowClock } from '../replicated/node.ts';
 import { Proxy } from './proxy.ts';
 import { Site } from './site.ts';
 import { poolEvents } from '../../support/reducers.ts';
-import { LIMIT_MS } from '../../support/limit.ts';
 
 const VM1 = allocated('vm1', '10.0.0.1');
 const VM2 = allocated('vm2', '10.0.0.2');
@@ -176,11 +176,12 @@ describe('a store on an etcd that is full', { skip: missingEtcd() }, () => {
     await gateway.defragment();
     // Every refusal raises the alarm, and one that was on its way may do so again. Nobody has to ask for a change: whoever
     // goes by readiness sends none.
-    for (const end = Date.now() + LIMIT_MS; !store.health().writable;) {
-      assert.ok(Date.now() < end, `there is no room again: ${store.health().reason}`);
+    const hasRoom = async () => {
+      if (store.health().writable) return true;
       await gateway.disarm();
-      await new Promise((resolve) => setTimeout(resolve, 100));
-    }
+      return false;
+    };
+    await until('there is room again', hasRoom, { everyMs: 100, details: () => String(store.health().reason) });
     await store.commit([{ ...VM1, vm_id: 'late', ip: '10.1.0.1' }]);
     assert.equal(delivered.length, kept + 1);
   });
@@ -191,11 +192,4 @@ function catchesUp(store: Store): Promise<boolean> {
     () => true,
     () => false,
   );
-}
-
-async function until(holds: () => boolean | Promise<boolean>): Promise<void> {
-  for (const end = Date.now() + LIMIT_MS; !(await holds());) {
-    assert.ok(Date.now() < end, 'waited in vain');
-    await new Promise((resolve) => setTimeout(resolve, 20));
-  }
 }

@@ -6,9 +6,9 @@ import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { ClusterState } from '../../../src/migration/cluster-state.ts';
 import { RECORD } from '../../../src/store/replicated/names.ts';
 import { createTestApp } from '../../support/app.ts';
-import { LIMIT_MS } from '../../support/limit.ts';
 import { missingEtcd } from '../../support/programs/etcd-binary.ts';
 import { ipOf, rejects, SCOPE, requestOf } from '../../support/service.ts';
+import { until } from '../../support/until.ts';
 import { added } from '../replicated/events.ts';
 import { Proxy } from './proxy.ts';
 import { Site } from './site.ts';
@@ -54,7 +54,7 @@ describe('a commit that nobody waits for any more', { skip: missingEtcd() }, () 
       proxy.hold();
       const asked = ask(here, vm_id, count);
       asked.catch(() => undefined);
-      for (const end = Date.now() + 2000; proxy.kept === 0 && Date.now() < end;) await sleep(10);
+      await until('the proxy holds the request', () => proxy.kept > 0, { everyMs: 10 });
       await sleep(100); // the rest of its bytes
       proxy.seal();
       await rejects(asked, 'store_unavailable');
@@ -62,8 +62,7 @@ describe('a commit that nobody waits for any more', { skip: missingEtcd() }, () 
         arrive: async () => {
           const before = await records();
           proxy.release();
-          for (const end = Date.now() + LIMIT_MS; (await records()) === before; await sleep(20))
-            assert.ok(Date.now() < end, 'the record has not arrived');
+          await until('the record has arrived', async () => (await records()) !== before);
           await other.barrier();
         },
         reconnect: () => {
@@ -73,16 +72,13 @@ describe('a commit that nobody waits for any more', { skip: missingEtcd() }, () 
       };
     };
     /** Asks again, as a client does, for as long as it is told to. */
-    const again = async (vm_id: string, count?: number): Promise<string> => {
-      for (const end = Date.now() + LIMIT_MS; ;) {
-        try {
-          return await ask(here, vm_id, count);
-        } catch (error) {
-          if ((error as { code?: string }).code !== 'store_unavailable' || Date.now() > end) throw error;
-          await sleep(50);
-        }
-      }
-    };
+    const again = (vm_id: string, count?: number): Promise<string> =>
+      until('the store is available', () =>
+        ask(here, vm_id, count).catch((error: unknown) => {
+          if ((error as { code?: string }).code === 'store_unavailable') return undefined;
+          throw error;
+        }),
+      );
     /** Both nodes hold the same, and so does one that starts now. */
     const agree = async () => {
       await Promise.all([own.barrier(), other.barrier()]);

@@ -1,14 +1,13 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { MemberCalls } from '../../../src/etcd-member/member-calls.ts';
-import { retry } from '../../../src/retry.ts';
 import { EtcdClient } from '../../../src/store/etcd/client.ts';
 import { EtcdEngine } from '../../../src/store/etcd/engine.ts';
 import { EtcdMembership } from '../../../src/etcd-member/membership.ts';
 import { REMOVED } from '../../../src/store/replicated/fence.ts';
 import { escapedName, FENCE, JOIN, NODE } from '../../../src/store/replicated/names.ts';
-import { LIMIT_MS } from '../../support/limit.ts';
 import { missingEtcd } from '../../support/programs/etcd-binary.ts';
+import { eventually } from '../../support/until.ts';
 import { Site } from './site.ts';
 
 /** The members as a node of an unused prefix sees them. */
@@ -91,11 +90,7 @@ describe('the members of an etcd', { skip: missingEtcd() }, () => {
     t.after(() => hasty.close());
     const calls = new MemberCalls(hasty);
     // The first call also opens the connection, which may take longer than this client waits.
-    const end = Date.now() + LIMIT_MS;
-    await retry(
-      () => calls.list(),
-      () => (Date.now() < end ? 20 : undefined),
-    );
+    await eventually(() => calls.list());
     const [member] = site.etcd.members;
     await member!.kill('SIGSTOP');
     const removed = calls.remove(BigInt(`0x${id}`).toString());

@@ -4,7 +4,7 @@ import { after, before, describe, it, type TestContext } from 'node:test';
 import type { PoolError } from '../../../src/errors.ts';
 import { thisProcess } from '../../../src/process/process-identity.ts';
 import { missingEtcd } from '../../support/programs/etcd-binary.ts';
-import { until } from '../../support/programs/own-members.ts';
+import { until } from '../../support/until.ts';
 import { Site } from './site.ts';
 
 /** A number that no process has any more. */

@@ -4,6 +4,7 @@ import { closeSync, openSync } from 'node:fs';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { snapshotOf } from '../../../src/pool/snapshot/snapshot.ts';
 import { missingTools } from '../../support/programs/tools.ts';
+import { EVERY_TURN, until } from '../../support/until.ts';
 import { added, allocated, allocatedAll } from './history.ts';
 import { Place, type Session } from './place.ts';
 
@@ -84,7 +85,7 @@ describe('journal: out of file descriptors', { skip: missingTools({ prlimit: 'ut
       t.mock.timers.enable({ apis: ['setTimeout'] });
       await session.commit(added, allocated(2));
       // It is written while commits continue.
-      while (!session.logs.includes(POSTPONED) && session.fatal.length === 0) await new Promise(setImmediate);
+      await until(() => session.logs.includes(POSTPONED) || session.fatal.length > 0, EVERY_TURN);
       await recovers(t, place, hog, session);
     });
   }

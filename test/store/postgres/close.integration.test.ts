@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { LIMIT_MS } from '../../support/limit.ts';
 import { missingPostgres } from '../../support/programs/postgres-programs.ts';
+import { until } from '../../support/until.ts';
 import { Site } from './site.ts';
 
 describe('a closed engine of PostgreSQL', { skip: missingPostgres() }, () => {
@@ -28,7 +28,6 @@ describe('a closed engine of PostgreSQL', { skip: missingPostgres() }, () => {
     await assert.rejects(late);
     await assert.rejects(engine.last());
     await assert.rejects(engine.view());
-    for (const end = Date.now() + LIMIT_MS; (await connections()) !== 0;)
-      assert.ok(Date.now() < end, 'it is connected');
+    await until(async () => (await connections()) === 0);
   });
 });

@@ -5,6 +5,7 @@ import { Client } from 'pg';
 import { encodeLogRecord } from '../../../src/store/replicated/record.ts';
 import { LIMIT_MS } from '../../support/limit.ts';
 import { missingPostgres } from '../../support/programs/postgres-programs.ts';
+import { until } from '../../support/until.ts';
 import { Site } from './site.ts';
 
 describe('the lock that orders all changes', { skip: missingPostgres() }, () => {
@@ -78,9 +79,6 @@ describe('the lock that orders all changes', { skip: missingPostgres() }, () => 
     await client.query(`SET LOCAL idle_in_transaction_session_timeout = 0`); // such as one that waits for its standby
     await assert.rejects(engine.change({ put: [['a', '1']] }), { failure: 'unknown' });
     const waiting = `SELECT FROM pg_stat_activity WHERE wait_event = 'advisory'`;
-    for (const end = Date.now() + LIMIT_MS; (await site.postgres.sql(waiting)).length > 0;) {
-      assert.ok(Date.now() < end, 'the server still has its session');
-      await sleep(50);
-    }
+    await until('the server has ended the session', async () => (await site.postgres.sql(waiting)).length === 0);
   });
 });

@@ -5,6 +5,7 @@ import { PostgresEngine } from '../../../src/store/postgres/engine.ts';
 import { encodeLogRecord } from '../../../src/store/replicated/record.ts';
 import { LIMIT_MS } from '../../support/limit.ts';
 import { missingPostgres } from '../../support/programs/postgres-programs.ts';
+import { until } from '../../support/until.ts';
 import { Site } from './site.ts';
 
 // About 4 s.
@@ -58,11 +59,9 @@ describe('a PostgreSQL with settings of its own', { skip: missingPostgres() }, (
       return hasWaited;
     };
     // Commits wait only after the server's checkpointer has read the new setting.
-    for (
-      const end = Date.now() + LIMIT_MS;
-      !(await cancelWait(site.postgres.sql('CREATE TABLE probe (); DROP TABLE probe')));
-    )
-      assert.ok(Date.now() < end, 'no commit waits for the standby');
+    await until('a commit waits for the standby', () =>
+      cancelWait(site.postgres.sql('CREATE TABLE probe (); DROP TABLE probe')),
+    );
     const change = engine.change({ put: [['a', '']] }); // prettier-ignore
     await cancelWait(change);
     await assert.rejects(change, { failure: 'unknown', message: /repli[ck]ation/i });

@@ -3,7 +3,7 @@ import { describe, it, type TestContext } from 'node:test';
 import type { PoolError } from '../../../src/errors.ts';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { reducersOf } from '../../support/reducers.ts';
-import { until } from '../../support/programs/own-members.ts';
+import { until } from '../../support/until.ts';
 import { added, allocated } from './events.ts';
 import { MemoryEngine, Shelf } from './memory-engine.ts';
 import { logStore } from './node.ts';
@@ -37,10 +37,14 @@ async function nodes(t: TestContext, names: readonly string[]) {
   );
   /** Lets the nodes publish and compare their digests until a condition is met. */
   const compareUntil = (what: string, isMet: () => boolean) =>
-    until(what, () => {
-      t.mock.timers.tick(PUBLISH_MS);
-      return isMet();
-    });
+    until(
+      what,
+      () => {
+        t.mock.timers.tick(PUBLISH_MS);
+        return isMet();
+      },
+      { everyMs: 100 },
+    );
   return { first, wrong, others, compareUntil };
 }
 

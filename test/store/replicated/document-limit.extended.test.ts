@@ -10,7 +10,7 @@ import type { ArchiveFilter } from '../../../src/store/replicated/history.ts';
 import { admittedIn } from '../../../src/store/replicated/load.ts';
 import { ARCHIVE, FILTER, INDEX, numbered } from '../../../src/store/replicated/names.ts';
 import type { LogStoreOptions } from '../../../src/store/replicated/options.ts';
-import { until } from '../../support/programs/own-members.ts';
+import { until } from '../../support/until.ts';
 import { added, allocated } from './events.ts';
 import { MemoryEngine, Shelf } from './memory-engine.ts';
 import { logStore } from './node.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import type { Document, Engine, EngineError } from '../../../src/store/replicated/engine.ts';
-import { LIMIT_MS } from '../../support/limit.ts';
 import { encodeLogRecord } from '../../../src/store/replicated/record.ts';
+import { until } from '../../support/until.ts';
 
 /** Makes an engine on an empty place, and a function that makes further ones on the same place. */
 export interface EnginePlace {
@@ -156,11 +156,4 @@ export function engineConformance({ name, place }: EnginePlace): void {
 async function opened(engine: Engine): Promise<Engine> {
   await engine.open();
   return engine;
-}
-
-async function until(isMet: () => boolean): Promise<void> {
-  for (const end = Date.now() + LIMIT_MS; !isMet();) {
-    assert.ok(Date.now() < end, 'waited in vain');
-    await new Promise((resolve) => setTimeout(resolve, 10));
-  }
 }

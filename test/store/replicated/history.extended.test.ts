@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import type { HistorySearch } from '../../../src/store/history.ts';
 import { ARCHIVE, FILTER, INDEX, numbered, numberAfterPrefix } from '../../../src/store/replicated/names.ts';
-import { until } from '../../support/programs/own-members.ts';
+import { until } from '../../support/until.ts';
 import { earlierIndex, PARTS, SEARCHES } from '../history-index/earlier-index.ts';
 import { MemoryEngine, Shelf } from './memory-engine.ts';
 import { logStore } from './node.ts';

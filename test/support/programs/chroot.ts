@@ -2,8 +2,8 @@ import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
+import { eventually } from '../until.ts';
 import { cached } from './cache.ts';
 import { discard, evidenceFolder } from '../evidence.ts';
 import { LIMIT_MS } from '../limit.ts';
@@ -87,16 +87,8 @@ export class Chroot {
 
   /** Repeats a line of shell, or a function, until it succeeds. @throws Error with the end of all logs */
   async until(attempt: string | (() => Promise<unknown>)): Promise<void> {
-    const end = Date.now() + LIMIT_MS;
-    for (;;) {
-      try {
-        await (typeof attempt === 'string' ? this.run(attempt) : attempt());
-        return;
-      } catch (cause) {
-        if (Date.now() > end) throw new Error(await this.logs(), { cause });
-        await sleep(100);
-      }
-    }
+    const succeed = typeof attempt === 'string' ? () => this.run(attempt) : attempt;
+    await eventually(succeed, { everyMs: 100, details: () => this.logs() });
   }
 
   /** The last lines of each program that has been spawned. */

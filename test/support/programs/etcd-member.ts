@@ -1,10 +1,9 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '../until.ts';
 import { reportIfCrashed } from './crash.ts';
 import { etcdBinary } from './etcd-binary.ts';
 import { keepOutput } from '../evidence.ts';
-import { LIMIT_MS } from '../limit.ts';
 
 /** Generous, for a busy machine: a member usually starts within a second or two, including the election. */
 
@@ -135,11 +134,11 @@ export class EtcdMember {
   }
 
   async #healthy(child: ChildProcess): Promise<void> {
-    const end = Date.now() + LIMIT_MS;
-    while (!(await this.isHealthy())) {
+    const isHealthy = async () => {
+      if (await this.isHealthy()) return true;
       if (this.#child !== child) throw new Error(`etcd ended: ${this.#output}`);
-      if (Date.now() > end) throw new Error(`etcd was not healthy after ${LIMIT_MS} ms: ${this.#output}`);
-      await sleep(20);
-    }
+      return false;
+    };
+    await until('etcd is healthy', isHealthy, { details: () => this.#output });
   }
 }

@@ -2,9 +2,9 @@ import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Finished } from '../cli.ts';
 import { discard, evidenceFolder } from '../evidence.ts';
+import { until } from '../until.ts';
 import { cached } from './cache.ts';
 import { reportIfCrashed } from './crash.ts';
 import { etcdBinary } from './etcd-binary.ts';
@@ -129,14 +129,14 @@ export class Machine {
 
   /** Repeats a line of shell until it succeeds. */
   async until(line: string): Promise<void> {
-    const end = Date.now() + LIMIT_MS;
-    for (;;) {
+    let output = '';
+    const succeeds = async () => {
       const { code, stdout, stderr } = await this.run(line);
-      if (code === 0) return;
-      if (Date.now() > end)
-        throw new Error(`${line}: ${stdout}${stderr}\n${(await this.run('tail -n 20 *.log')).stdout}`);
-      await sleep(200);
-    }
+      output = stdout + stderr;
+      return code === 0;
+    };
+    const details = async () => `${output}\n${(await this.run('tail -n 20 *.log')).stdout}`;
+    await until(line, succeeds, { everyMs: 200, details });
   }
 
   async stop(): Promise<void> {
@@ -162,11 +162,7 @@ export class Machine {
   async pid(): Promise<string> {
     const { readFile } = await import('node:fs/promises');
     const own = String(this.#init.pid);
-    for (;;) {
-      const children = await readFile(`/proc/${own}/task/${own}/children`, 'utf8');
-      if (children.trim() !== '') return children.trim();
-      await sleep(10);
-    }
+    return until(async () => (await readFile(`/proc/${own}/task/${own}/children`, 'utf8')).trim());
   }
 }
 

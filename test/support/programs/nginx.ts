@@ -1,11 +1,10 @@
 import { spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { discard, evidenceFolder, keepOutput } from '../evidence.ts';
+import { until } from '../until.ts';
 import { cached } from './cache.ts';
 import { missingProgram, pathOf } from './tools.ts';
-import { LIMIT_MS } from '../limit.ts';
 
 /** The path of nginx: from the PATH, otherwise from the cache. @throws Error when it is missing */
 export function nginxBinary(): string {
@@ -44,16 +43,14 @@ export async function startNginx(site: string, url: string): Promise<{ stop(): P
     await ended;
     discard(folder);
   };
-  for (const end = Date.now() + LIMIT_MS; ;) {
-    const isUp = await fetch(url).then(
-      () => true,
-      () => false,
-    );
-    if (isUp) return { stop };
-    if (child.exitCode !== null || Date.now() > end) {
-      await stop();
-      throw new Error(`nginx does not respond: ${output}`);
-    }
-    await sleep(20);
+  try {
+    await until('nginx responds', () => {
+      if (child.exitCode !== null) throw new Error(`nginx exited with ${child.exitCode}`);
+      return fetch(url).catch(() => undefined);
+    });
+    return { stop };
+  } catch (cause) {
+    await stop();
+    throw new Error(`nginx does not respond: ${output}`, { cause });
   }
 }

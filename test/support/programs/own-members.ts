@@ -1,14 +1,13 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClusterStatus } from '../../../src/api/schemas/cluster.ts';
 import { runCli } from '../cli.ts';
 import { discard, evidenceFolder } from '../evidence.ts';
+import { until } from '../until.ts';
 import { etcdBinary } from './etcd-binary.ts';
 import { freePorts } from './etcd.ts';
 import { MAIN, type Server, startServer } from '../server.ts';
-import { LIMIT_MS } from '../limit.ts';
 
 /** Nodes with their own etcd, made by the commands of the guide. {@link remove} deletes all of them. */
 export class OwnMembers {
@@ -90,15 +89,6 @@ export class OwnMembers {
     await Promise.all([...this.#nodes.values()].map((node) => node.kill('SIGKILL')));
     await until('no etcd of ours runs', () => pidsWith(`--data-dir=${this.folder}/`).length === 0);
     discard(this.folder);
-  }
-}
-
-/** Waits for a condition. */
-export async function until(what: string, isMet: () => boolean | Promise<boolean>): Promise<void> {
-  const end = Date.now() + LIMIT_MS;
-  while (!(await isMet())) {
-    if (Date.now() > end) assert.fail(`${what}: not after ${LIMIT_MS} ms`);
-    await sleep(100);
   }
 }
 

@@ -11,11 +11,10 @@ import {
 } from 'node:fs';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { Client, type QueryResult } from 'pg';
 import { discard, evidenceFolder, keepOutput } from '../evidence.ts';
-import { LIMIT_MS } from '../limit.ts';
+import { until } from '../until.ts';
 import { CACHE } from './cache.ts';
 import { reportIfCrashed } from './crash.ts';
 import { freePorts } from './etcd.ts';
@@ -139,15 +138,12 @@ export class Postgres {
         resolve();
       });
     });
-    for (const end = Date.now() + LIMIT_MS; ;) {
-      try {
-        await this.sql('SELECT 1');
-        return;
-      } catch (error) {
-        if (this.#child !== child || Date.now() > end) throw new Error(this.#output, { cause: error });
-      }
-      await sleep(30);
-    }
+    const responds = () =>
+      this.sql('SELECT 1').catch((cause: unknown) => {
+        if (this.#child !== child) throw new Error(this.#output, { cause });
+        return undefined;
+      });
+    await until('PostgreSQL responds', responds, { details: () => this.#output });
   }
 
   /** Runs statements as the superuser. @returns the rows of the last one */

@@ -2,9 +2,9 @@ import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { until } from '../until.ts';
 import { cached } from './cache.ts';
 import { freePorts } from './etcd.ts';
-import { LIMIT_MS } from '../limit.ts';
 import { missingProgram, pathOf } from './tools.ts';
 
 /** The path of Prometheus or promtool: from the PATH, otherwise from the cache. @throws Error when it is missing */
@@ -33,16 +33,10 @@ export async function startPrometheus({ folder, targets, rules }: PrometheusOpti
   const program = [prometheusProgram('prometheus'), `--config.file=${config}`, ...flags, '--log.level=error'];
   const child = spawn('setpriv', ['--pdeathsig', 'KILL', ...program], { stdio: ['ignore', 'inherit', 'inherit'] });
   const url = `http://127.0.0.1:${port}`;
-  for (const late = Date.now() + LIMIT_MS; ; await new Promise((resolve) => setTimeout(resolve, 50))) {
-    if (child.exitCode !== null || Date.now() > late) throw new Error('Prometheus does not start');
-    if (
-      await fetch(`${url}/-/ready`).then(
-        ({ ok }) => ok,
-        () => false,
-      )
-    )
-      break;
-  }
+  await until('Prometheus is ready', async () => {
+    if (child.exitCode !== null) throw new Error(`Prometheus exited with ${child.exitCode}`);
+    return (await fetch(`${url}/-/ready`).catch(() => undefined))?.ok;
+  });
   const ask = async <T>(path: string): Promise<T> => {
     const response = await fetch(`${url}/api/v1/${path}`);
     const { data, error } = (await response.json()) as { data: T; error?: string };

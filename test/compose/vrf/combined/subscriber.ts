@@ -4,6 +4,7 @@ import { EventViews } from '../../../../src/http/views/event-view.ts';
 import type { Recorded } from '../../../../src/store/history.ts';
 import type { TestApp } from '../../../support/app.ts';
 import { SCOPE } from '../../../support/service.ts';
+import { EVERY_TURN, until } from '../../../support/until.ts';
 import { type Holding, meet } from './model.ts';
 import type { Space } from './space.ts';
 
@@ -36,7 +37,7 @@ export class Subscriber {
     const newest = events.newest();
     if (newest === this.#newest) return [];
     this.#newest = newest;
-    while (this.#arrived.at(-1)?.id !== newest) await new Promise(setImmediate);
+    await until(() => this.#arrived.at(-1)?.id === newest, EVERY_TURN);
     const arrived = this.#arrived.splice(0);
     for (const recorded of arrived) this.#receive(this.#views.view(recorded));
     return arrived.map(({ event }) => event.type);

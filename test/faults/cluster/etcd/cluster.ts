@@ -1,7 +1,7 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { EtcdGateway } from '../../../support/programs/etcd-gateway.ts';
 import type { EtcdMember } from '../../../support/programs/etcd-member.ts';
 import { type Etcd, startEtcd } from '../../../support/programs/etcd.ts';
+import { until } from '../../../support/until.ts';
 import type { Cluster } from '../cluster.ts';
 import { type Delay, delays } from '../delay.ts';
 import { HERE, type Machine, machines } from '../network.ts';
@@ -65,8 +65,8 @@ export class EtcdCluster implements Cluster {
   }
 
   /** The leader according to the majority: a leader that was cut off may believe for a while that it still leads. */
-  async leader(): Promise<EtcdMember> {
-    for (;;) {
+  leader(): Promise<EtcdMember> {
+    return until('a majority follows one leader', async () => {
       const said = await Promise.all(
         this.members.map((member) =>
           this.gateway(member)
@@ -77,10 +77,8 @@ export class EtcdCluster implements Cluster {
       const leads = said.findIndex(
         (one) => one !== undefined && said.filter((other) => other?.leader === one.memberId).length >= 2,
       );
-      const leader = this.members[leads];
-      if (leader) return leader;
-      await sleep(50);
-    }
+      return this.members[leads];
+    });
   }
 
   async follower(): Promise<EtcdMember> {
@@ -89,14 +87,11 @@ export class EtcdCluster implements Cluster {
   }
 
   /** Resolves with the new leader when a majority follows a member other than this one. */
-  async otherLeader(than: EtcdMember): Promise<EtcdMember> {
-    const end = Date.now() + 20_000;
-    for (;;) {
+  otherLeader(than: EtcdMember): Promise<EtcdMember> {
+    return until(`${than.name} no longer leads`, async () => {
       const leader = await this.leader();
-      if (leader !== than) return leader;
-      if (Date.now() > end) throw new Error(`${than.name} still leads`);
-      await sleep(50);
-    }
+      return leader !== than && leader;
+    });
   }
 
   async stop(): Promise<void> {

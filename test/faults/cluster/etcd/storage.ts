@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { until } from '../../../support/until.ts';
 import { type Fault, fired } from '../faults/fault.ts';
 import { exitCodesOf, makeDoomedChanges, restartExited } from '../faults/lost-changes.ts';
 import type { EtcdCluster } from './cluster.ts';
@@ -44,7 +45,8 @@ export const STORAGE: readonly Fault<EtcdCluster>[] = [
       const revision = await compact(cluster);
       node.machine.mend();
       // The watch cannot go on where it ended.
-      const caughtUp = await appears(() => node.output.includes('the log was compacted: caught up'));
+      const hasCaughtUp = () => node.output.includes('the log was compacted: caught up');
+      const caughtUp = await until(hasCaughtUp, { limitMs: PATIENCE_MS }).catch(() => false);
       return fired(caughtUp, `up to revision ${revision}, ${node.name} has read what the watch could not deliver`);
     },
   },
@@ -84,16 +86,6 @@ export const STORAGE: readonly Fault<EtcdCluster>[] = [
     },
   },
 ];
-
-/** Whether something becomes true in time. */
-async function appears(what: () => boolean | Promise<boolean>): Promise<boolean> {
-  const end = Date.now() + PATIENCE_MS;
-  while (!(await what())) {
-    if (Date.now() > end) return false;
-    await sleep(100);
-  }
-  return true;
-}
 
 async function compact(cluster: EtcdCluster): Promise<number> {
   const etcd = cluster.gateway(await cluster.leader());

@@ -1,5 +1,6 @@
 // For the faults in which a database loses changes that the nodes have applied. Each node must notice that, and exit.
 import { setTimeout as sleep } from 'node:timers/promises';
+import { eventually } from '../../../support/until.ts';
 import type { Caller } from '../caller.ts';
 import type { Node } from '../node.ts';
 import { fired } from './fault.ts';
@@ -14,16 +15,12 @@ const EXITS = [1, 75];
  * has never seen them has nothing to notice, and rightly keeps running.
  */
 export async function makeDoomedChanges(caller: Caller, nodes: readonly Node[]): Promise<void> {
-  for (const end = Date.now() + PATIENCE_MS; ; await sleep(200)) {
-    try {
-      await caller.choose(nodes[0]!, 'random');
-      await caller.choose(nodes[0]!, 'round-robin');
-      for (const node of nodes) await caller.catchUp(node);
-      return;
-    } catch (error) {
-      if (Date.now() > end) throw error;
-    }
-  }
+  const change = async () => {
+    await caller.choose(nodes[0]!, 'random');
+    await caller.choose(nodes[0]!, 'round-robin');
+    for (const node of nodes) await caller.catchUp(node);
+  };
+  await eventually(change, { everyMs: 200, limitMs: PATIENCE_MS });
 }
 
 /** Call it before the loss. @returns the exit codes of the nodes; null for one that keeps running */

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LIMIT_MS } from '../../../support/limit.ts';
+import { until } from '../../../support/until.ts';
 import { type Fault, fired } from './fault.ts';
 import { apart, CUT_MS } from './partition.ts';
 import { pause } from './pause.ts';
@@ -48,8 +48,7 @@ export const NODES: readonly Fault[] = [
       // The node must refuse while it is still cut off. How soon it does is tested in store/replicated/cut-off.extended.test.ts.
       const dropped = await apart(machine, cluster.servers, async () => {
         await sleep(CUT_MS);
-        for (const end = Date.now() + LIMIT_MS; refusals() === 0; await sleep(100))
-          if (Date.now() > end) throw new Error('the node refuses no request');
+        await until('the node refuses a request', () => refusals() !== 0);
       });
       return fired(dropped > 0, `${dropped} packets lost, ${refusals()} times 503`);
     },

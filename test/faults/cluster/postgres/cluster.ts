@@ -1,6 +1,6 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { PgBouncer } from '../../../support/programs/pgbouncer.ts';
 import { type Place, Postgres } from '../../../support/programs/postgres.ts';
+import { until } from '../../../support/until.ts';
 import type { Cluster } from '../cluster.ts';
 import { type Delay, delays } from '../delay.ts';
 import { HERE, type Machine, machines } from '../network.ts';
@@ -9,7 +9,6 @@ import type { ProgramOf } from '../service.ts';
 
 const PORT = 5432;
 const ACCESS = ['local all all trust', 'host all all samenet trust', 'host replication all samenet trust'];
-const WAIT_MS = 30_000;
 
 interface Parts {
   readonly nodes: readonly Node[];
@@ -99,10 +98,7 @@ export class PostgresCluster implements Cluster {
 
   /** Waits until the server finds a row. */
   async until(query: string): Promise<void> {
-    for (const end = Date.now() + WAIT_MS; (await this.#primary.sql(query)).length === 0;) {
-      if (Date.now() > end) throw new Error(`nothing found: ${query}`);
-      await sleep(50);
-    }
+    await until(query, async () => (await this.#primary.sql(query)).length > 0, { everyMs: 50 });
   }
 
   /** Kills the server, and lets a standby take its place. */

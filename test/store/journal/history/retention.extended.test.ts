@@ -6,6 +6,7 @@ import { seal } from '../../../../src/store/journal/codec/format.ts';
 import { Indexer } from '../../../../src/store/history-index/history-index.ts';
 import { BlockIndex } from '../../../../src/store/history-index/block-index.ts';
 import { HistoryRetention } from '../../../../src/store/journal/history/retention.ts';
+import { until } from '../../../support/until.ts';
 import { event, found } from '../../history.conformance.ts';
 import { copiesOf, Place } from '../place.ts';
 import { allocated, history, names, openedBy, segments, spoil, tidied } from '../segments.ts';
@@ -23,16 +24,16 @@ const written = copiesOf(async (place) => {
 const absent = { vm_id: 'nobody' };
 
 /** Numbers of the journal before and of the newest one, as soon as the first has its index. */
-async function ended(place: Place): Promise<number[]> {
-  for (;;) {
+function ended(place: Place): Promise<number[]> {
+  return until('the previous journal has its index', async () => {
     const names = [...(await place.files()).keys()];
     const bases = names.map((name) => Number(/^journal-(\d+)/.exec(name)?.[1] ?? NaN));
     const [before, newest] = bases
       .filter((base) => base >= 0)
       .sort((a, b) => a - b)
       .slice(-2);
-    if (names.includes(`history-${before}.index.json`)) return [before!, newest!];
-  }
+    return names.includes(`history-${before}.index.json`) && [before!, newest!];
+  });
 }
 
 describe('history: a segment', () => {

@@ -13,6 +13,7 @@ import { verifyHistory } from '../../../../src/store/journal/history/verify.ts';
 import { formatPosition } from '../../../../src/store/position.ts';
 import type { DomainEvent } from '../../../../src/store/reducers.ts';
 import { reducersOf } from '../../../support/reducers.ts';
+import { EVERY_TURN, until } from '../../../support/until.ts';
 import { found } from '../../history.conformance.ts';
 import { added, allocated, released } from '../history.ts';
 import { copiesOf, Place } from '../place.ts';
@@ -203,7 +204,7 @@ describe('history: thinning', () => {
     const second = await place.open({ compactBytes: 1, compactRatio: 0, log });
     const latest = report('hv2');
     await second.journal.commit([latest]);
-    while (!isThinned) await place.files();
+    await until(() => isThinned, EVERY_TURN);
     await second.close();
 
     const reducers = reducersOf();
