@@ -14,6 +14,7 @@ export const LAYERS = {
   'plural.ts': { imports: [] },
   'retry.ts': { imports: [] },
   'shell-quote.ts': { imports: [] },
+  'time-limits.ts': { imports: [] },
   'time-units.ts': { imports: [] },
   'collections/': { imports: [], packages: ['flatqueue'] },
   // layer 1
@@ -30,7 +31,7 @@ export const LAYERS = {
   // the machine and its settings
   'process/': { imports: ['../package.json', 'shell-quote.ts'], packages: ['pino', 'pino-pretty'], node: true },
   'config/': {
-    imports: ['errors.ts', 'net/', 'pool/', 'access/', 'input/', 'process/version.ts'],
+    imports: ['errors.ts', 'net/', 'pool/', 'access/', 'input/', 'process/version.ts', 'time-limits.ts'],
     packages: ['croner'],
     node: true,
   },
@@ -56,6 +57,7 @@ export const LAYERS = {
       'errors.ts',
       'claim.ts',
       'retry.ts',
+      'time-limits.ts',
       'time-slicer.ts',
       'process/flock.ts',
       'process/folder.ts',
@@ -104,6 +106,7 @@ export const LAYERS = {
       'api/warning-limits.ts',
       'store/formats.ts',
       'shell-quote.ts',
+      'time-limits.ts',
       'marks.ts',
     ],
     packages: ['async-mutex'],
@@ -199,7 +202,7 @@ export const LAYERS = {
     packages: ['typebox', 'async-mutex', 'pino'],
     node: true,
   },
-  'etcd-member/': { imports: ['errors.ts', 'retry.ts', 'config/', 'store/'], node: true },
+  'etcd-member/': { imports: ['errors.ts', 'retry.ts', 'time-limits.ts', 'config/', 'store/'], node: true },
   'succession/': {
     imports: [
       'errors.ts',

@@ -3,8 +3,6 @@ import { within } from '../retry.ts';
 import type { Cluster, ClusterOverview } from '../service/cluster/cluster.ts';
 import type { ReplicatedStore } from '../store/replicated-store.ts';
 
-/** How long a scrape waits for the cluster's database, in milliseconds, so that the scrape finishes even if the database hangs. */
-const WAIT_MS = 2000;
 const SCOPE = { actor: 'ippool', requestId: 'metrics' } as const;
 
 interface ClusterParts {
@@ -12,12 +10,17 @@ interface ClusterParts {
   readonly cluster: Cluster;
   /** Returns the number of changes that had no effect because another node committed first. */
   readonly conflicts: () => number;
+  /** How long a scrape waits for the database, in milliseconds, so that the scrape finishes even if the database hangs. */
+  readonly waitMs: number;
   /** A monotonic clock, in milliseconds. */
   readonly clock: () => number;
 }
 
 /** Returns the metrics of a cluster node. If the database does not respond, the samples that depend on it are omitted. */
-export function clusterMetrics({ store, cluster, conflicts, clock }: ClusterParts): Metric[] {
+export function clusterMetrics({ store, cluster, conflicts, waitMs, clock }: ClusterParts): Metric[] {
+  const nothing = () => undefined;
+  /** Resolves with the response, or with undefined if the request fails or times out. */
+  const inTime = <T>(response: Promise<T>) => within(waitMs, () => response.catch(nothing), nothing);
   let pending: Promise<ClusterOverview | undefined> | undefined;
   /** Reads the cluster's status. All metrics of a scrape share one request. */
   const state = () => {
@@ -91,10 +94,4 @@ export function clusterMetrics({ store, cluster, conflicts, clock }: ClusterPart
       read: () => ofMembers((member) => member.state?.quota),
     },
   ];
-}
-
-/** Resolves with the response, or with undefined if the request fails or times out. */
-function inTime<T>(response: Promise<T>): Promise<T | undefined> {
-  const nothing = () => undefined;
-  return within(WAIT_MS, () => response.catch(nothing), nothing);
 }

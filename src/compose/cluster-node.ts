@@ -95,8 +95,9 @@ export async function withEtcdMembership<T>(
 ): Promise<T> {
   const { etcd: endpoints = [], etcdPrefix } = config;
   const tls = await etcdTlsOf(config);
-  const client = new EtcdClient({ endpoints, tls, now });
-  const membership = new EtcdMembership({ client, engine: new EtcdEngine(client, etcdPrefix), tls, now });
+  const { etcdCallMs: timeoutMs, probeMs } = config.timeLimits;
+  const client = new EtcdClient({ endpoints, tls, timeoutMs, now });
+  const membership = new EtcdMembership({ client, engine: new EtcdEngine(client, etcdPrefix), tls, probeMs, now });
   try {
     return await work(membership);
   } finally {
@@ -113,7 +114,8 @@ export async function clusterParts(given: EtcdNodeOptions): Promise<{ cluster: R
   };
   const options = { ...given, fatal, config: { ...given.config, etcdTls: await etcdTlsOf(given.config) } };
   const { endpoints, config, now } = options;
-  const engine = new EtcdEngine(new EtcdClient({ endpoints, tls: config.etcdTls, now }), config.etcdPrefix);
+  const client = new EtcdClient({ endpoints, tls: config.etcdTls, timeoutMs: config.timeLimits.etcdCallMs, now });
+  const engine = new EtcdEngine(client, config.etcdPrefix);
   return { cluster: sharedLog(engine, options), node: new EtcdNode(options) };
 }
 
@@ -134,11 +136,11 @@ export class EtcdNode {
 
   constructor(options: EtcdNodeOptions) {
     const { endpoints, config, fatal, log, now, clock } = options;
-    const { member: settings, etcdTls: tls } = config;
+    const { member: settings, etcdTls: tls, timeLimits } = config;
     this.#options = options;
-    this.#client = new EtcdClient({ endpoints, tls, now });
+    this.#client = new EtcdClient({ endpoints, tls, timeoutMs: timeLimits.etcdCallMs, now });
     const engine = new EtcdEngine(this.#client, config.etcdPrefix);
-    this.#membership = new EtcdMembership({ client: this.#client, engine, tls, now });
+    this.#membership = new EtcdMembership({ client: this.#client, engine, tls, probeMs: timeLimits.probeMs, now });
     this.#member = settings && new MemberProcess({ ...settings, fatal, log, clock });
     this.#endpoint = settings && memberEndpointOf(settings);
     this.#space = new SpaceWatch(this.#membership, log);

@@ -59,6 +59,7 @@ export function metricsOf(parts: Parts): Metrics | undefined {
             store: cluster,
             cluster: node.cluster,
             conflicts: () => searchOrigin?.conflicts ?? 0,
+            waitMs: config.timeLimits.scrapeMs,
             clock: () => performance.now(),
           })
         : []),

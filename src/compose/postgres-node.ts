@@ -96,12 +96,13 @@ export async function withSchema<T>(
 /** Creates the engine for the configured schema. @param changeMs a longer timeout for writes, in milliseconds */
 export function postgresEngine(
   url: string,
-  { postgresSchema: schema, readsOnly, auditRetention }: Config,
+  { postgresSchema: schema, readsOnly, auditRetention, timeLimits }: Config,
   changeMs?: number,
 ): PostgresEngine {
   return new PostgresEngine({
     servers: new Servers(url, readsOnly),
     schema,
+    queryMs: timeLimits.postgresQueryMs,
     ...(changeMs === undefined ? {} : { changeMs }),
     readsOnly,
     retentionMs: auditRetention * DAY_MS,

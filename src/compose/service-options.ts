@@ -10,21 +10,20 @@ import type { ReplicatedStore } from '../store/replicated-store.ts';
  * long texts, the events that end this many leases fit into one etcd request.
  */
 const CLUSTER_COMMIT = 250;
-/** The time limit of a transaction in a cluster. It is chosen so that a change gets its response within 3 s. */
-const CLUSTER_TIMEOUT_MS = 2800;
 
 /** Returns the options of the use cases that come from the settings. @param cluster undefined on a single node */
 export function serviceOptions(
-  { defaultGateway, deletedRetention, checks, networkNames, schedules, oidc, thresholds }: Config,
+  { defaultGateway, deletedRetention, checks, networkNames, schedules, oidc, thresholds, timeLimits }: Config,
   cluster: ReplicatedStore | undefined,
 ) {
   return {
     defaultGateway: defaultGateway === 'none' ? undefined : defaultGateway,
     ...(cluster && {
       atOnce: CLUSTER_COMMIT,
-      timeoutMs: CLUSTER_TIMEOUT_MS,
+      timeoutMs: timeLimits.transactionMs,
       replicas: () => cluster.replicas,
     }),
+    takeoverMs: timeLimits.takeoverMs,
     thresholds,
     hasSignIn: oidc !== undefined,
     keepDeletedMs: deletedRetention * 1000,

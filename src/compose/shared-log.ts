@@ -41,6 +41,7 @@ export function sharedLog(engine: Engine, options: SharedLogOptions): LogStore {
     onBatch,
     log,
     readsOnly: config.readsOnly,
+    timeLimits: config.timeLimits,
     retentionMs: config.auditRetention * DAY_MS,
     now,
     clock,

@@ -9,6 +9,7 @@ import type { Address } from '../net/address.ts';
 import type { Cidr } from '../net/cidr.ts';
 import type { Range } from '../net/range.ts';
 import type { StrategyName } from '../pool/space/strategy.ts';
+import { TIME_LIMITS, type TimeLimits } from '../time-limits.ts';
 import { DAY_SECONDS } from '../time-units.ts';
 import { type CallerSettings, LOCAL_CALLERS } from './callers.ts';
 import type { DnsmasqSettings } from './dnsmasq-settings.ts';
@@ -56,6 +57,8 @@ export interface Config extends SharedSettings, CallerSettings, MonitoringSettin
   readonly requireExisting: boolean;
   /** How long to wait while another process uses the data folder. Users cannot set it: a CLI command waits, and a server does not. */
   readonly lockWaitMs: number;
+  /** Not a setting: only tests change them. */
+  readonly timeLimits: TimeLimits;
   /** The sizes at which the service works in slices and batches. Not a setting: only tests change them. */
   readonly thresholds?: { readonly largeCommit: number; readonly batch: number };
   /** Whether browsers get a page at `/`. */
@@ -129,6 +132,7 @@ export const OFFLINE: Config = {
   memory: false,
   requireExisting: false,
   lockWaitMs: 10_000,
+  timeLimits: TIME_LIMITS,
   hasConsole: false,
   hasNetbox: false,
   hasOvn: false,

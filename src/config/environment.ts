@@ -18,6 +18,11 @@ export function isRustDebug({ RUST_LOG = '' }: NodeJS.ProcessEnv): boolean {
   return /(?:^|[,=])(?:debug|trace)(?:,|$)/i.test(RUST_LOG);
 }
 
+/** The factor by which tests raise the store's time limits. It is not a setting, so its name lacks their prefix. */
+export function timeScaleIn({ TEST_IPPOOL_TIME_SCALE: text = '' }: NodeJS.ProcessEnv): number {
+  return /^[1-9]\d?$/.test(text) ? Number(text) : 1;
+}
+
 /** Variables of DotMac that ippool does not need, and the reason. docs/migrate/dotmac.md lists them too. */
 export const NEEDLESS: Readonly<Record<string, string>> = {
   IPAM_BATCH_SCANNING_ENABLED: 'free addresses are found in memory, not by scanning a database',

@@ -1,5 +1,6 @@
 import { hostname } from 'node:os';
 import { basename, join } from 'node:path';
+import { scaledTimeLimits } from '../time-limits.ts';
 import { DAY_SECONDS } from '../time-units.ts';
 import { CA_FOLDER, isCertifiable, parseTlsNames, TLS_NAMES_RULE } from './auto-tls.ts';
 import { machineNames } from './machine-names.ts';
@@ -9,7 +10,7 @@ import { dnsmasqSettings } from './dnsmasq-settings.ts';
 import { siteDnsSettings } from './site-dns-settings.ts';
 import { checkedTls } from './tls.ts';
 import { ServerTls, certificateFiles } from './server-tls.ts';
-import { environment, setIn, withoutEffect } from './environment.ts';
+import { environment, setIn, timeScaleIn, withoutEffect } from './environment.ts';
 import { parseAddress } from '../net/address.ts';
 import { readClusterFile } from './cluster-file.ts';
 import { apiUrlOf, hostsOf, memberEndpointOf, memberOf, settingsOfFile } from './cluster-settings.ts';
@@ -145,6 +146,7 @@ export function loadConfig(
     memory: place === 'memory',
     requireExisting: flag('require-existing'),
     lockWaitMs: 0,
+    timeLimits: scaledTimeLimits(timeScaleIn(env)),
     hasConsole: values.valueOf('console') === undefined || flag('console'),
     hasNetbox: flag('netbox'),
     hasOvn: flag('ovn'),

@@ -5,6 +5,7 @@ import type { EtcdTls } from '../store/etcd/endpoint.ts';
 import { EngineError, type Engine, type DocumentView } from '../store/replicated/engine.ts';
 import { escapedName, JOIN, textIn } from '../store/replicated/names.ts';
 import { fenceOff, type PublishedNode, publishedNodes } from '../store/replicated/nodes.ts';
+import { TIME_LIMITS } from '../time-limits.ts';
 import { MemberCalls, type EtcdMember } from './member-calls.ts';
 import { MemberQuotas } from './quota.ts';
 import { decimalOf, hexMemberId, memberStateOf } from './member-state.ts';
@@ -15,11 +16,12 @@ export interface EtcdMembershipOptions {
   /** The engine for the same etcd cluster, which stores the registrations of nodes. */
   readonly engine: Engine;
   readonly tls: EtcdTls | undefined;
+  /** How long a member may take to report its state, in milliseconds. */
+  readonly probeMs?: number;
   /** Milliseconds since 1970. */
   readonly now: () => number;
 }
 
-const TIMEOUT_MS = 1000;
 const AGAIN_MS = 100;
 const SAY_AGAIN = 50;
 
@@ -36,14 +38,16 @@ interface Response {
  */
 export class EtcdMembership implements Membership {
   readonly #options: EtcdMembershipOptions;
+  readonly #probeMs: number;
   readonly #calls: MemberCalls;
   readonly #clients = new Map<string, EtcdClient>();
   readonly #quotas: MemberQuotas;
 
   constructor(options: EtcdMembershipOptions) {
     this.#options = options;
+    this.#probeMs = options.probeMs ?? TIME_LIMITS.probeMs;
     this.#calls = new MemberCalls(options.client);
-    this.#quotas = new MemberQuotas(options.tls, options.now);
+    this.#quotas = new MemberQuotas(options.tls, options.now, this.#probeMs);
   }
 
   async cluster(): Promise<{ id: string; members: Member[] }> {
@@ -175,7 +179,7 @@ export class EtcdMembership implements Membership {
     const { tls, now } = this.#options;
     const known = this.#clients.get(url);
     if (known) return known;
-    const made = new EtcdClient({ endpoints: [url], tls, timeoutMs: TIMEOUT_MS, now });
+    const made = new EtcdClient({ endpoints: [url], tls, timeoutMs: this.#probeMs, now });
     this.#clients.set(url, made);
     return made;
   }

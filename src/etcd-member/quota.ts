@@ -5,7 +5,6 @@ import type { IncomingMessage } from 'node:http';
 import type { EtcdTls } from '../store/etcd/endpoint.ts';
 
 const METRIC = /^etcd_server_quota_backend_bytes (\S+)$/m;
-const TIMEOUT_MS = 1000;
 /** How long a quota is cached. It must expire, because an operator may restart a member with another quota. */
 const KEEP_MS = 60_000;
 
@@ -18,12 +17,14 @@ interface Known {
 export class MemberQuotas {
   readonly #tls: EtcdTls | undefined;
   readonly #now: () => number;
+  readonly #timeoutMs: number;
   readonly #known = new Map<string, Known>();
 
   /** @param now milliseconds since 1970 */
-  constructor(tls: EtcdTls | undefined, now: () => number) {
+  constructor(tls: EtcdTls | undefined, now: () => number, timeoutMs: number) {
     this.#tls = tls;
     this.#now = now;
+    this.#timeoutMs = timeoutMs;
   }
 
   /** Returns the quota in bytes of the member at a client URL, or undefined if it cannot be read. The result is cached for a minute. */
@@ -37,7 +38,7 @@ export class MemberQuotas {
 
   async #read(url: string): Promise<number | undefined> {
     const place = new URL('/metrics', url.includes('://') ? url : `http://${url}`);
-    const signal = AbortSignal.timeout(TIMEOUT_MS);
+    const signal = AbortSignal.timeout(this.#timeoutMs);
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       const call =
         place.protocol === 'https:'

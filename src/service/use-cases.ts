@@ -17,6 +17,7 @@ import { PlanTable } from '../plan/plan-table.ts';
 import type { AddressSpace } from '../pool/address-space.ts';
 import type { Reducers } from '../store/reducers.ts';
 import type { Store } from '../store/store.ts';
+import { TIME_LIMITS } from '../time-limits.ts';
 import { Accounts } from './access/accounts.ts';
 import { AddressCounts } from './reports/address-counts.ts';
 import { Allocations } from './allocations/allocations.ts';
@@ -169,6 +170,7 @@ export interface UseCasesOptions {
   readonly applier?: GateOptions['applier'];
   readonly log?: GateOptions['log'];
   readonly warn?: HostOptions['warn'];
+  readonly takeoverMs?: HostOptions['takeoverMs'] | undefined;
   readonly siteDns?: Sources['siteDns'];
   readonly onCommit?: TransactionsOptions['onCommit'];
   readonly localDhcp?: LocalDhcp | undefined;
@@ -283,7 +285,18 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const vms = vmUseCases({ ...core, hosts, finder, agents, forwarding, listing, counters });
   const { vmChanges, vmDirectory } = vms;
   const { lastHostOf } = sightings;
-  const serving = hostUseCases({ ...core, hosts, renumberings, finder, vmChanges, agents, growth, lastHostOf, warn });
+  const serving = hostUseCases({
+    ...core,
+    hosts,
+    renumberings,
+    finder,
+    vmChanges,
+    agents,
+    growth,
+    lastHostOf,
+    warn,
+    takeoverMs: options.takeoverMs ?? TIME_LIMITS.takeoverMs,
+  });
   const planning: PlanningOptions = {
     ...core,
     plans,

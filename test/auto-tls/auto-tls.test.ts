@@ -14,7 +14,7 @@ import { loadConfig } from '../../src/config/load.ts';
 import { machineNames } from '../../src/config/machine-names.ts';
 import { ServerTls } from '../../src/config/server-tls.ts';
 import { noteApiUrl, notedApiUrl } from '../../src/etcd-member/api-url.ts';
-import { LIMIT_MS } from '../support/limit.ts';
+import { LIMIT_MS, RAISED_LIMITS } from '../support/limit.ts';
 import { until } from '../support/until.ts';
 
 const DAY = 86_400_000;
@@ -82,7 +82,7 @@ describe('serve --tls-auto', () => {
     t.mock.method(AbortSignal, 'timeout', () => t.signal);
     // The probe skips the usual spellings of loopback.
     const url = (await serve(t, folder(t))).replace('127.0.0.1', '[::ffff:127.0.0.1]');
-    assert.equal(await clusterProbe({}, { hasEnded: () => false }).node({ url }), true);
+    assert.equal(await clusterProbe({ timeLimits: RAISED_LIMITS }, { hasEnded: () => false }).node({ url }), true);
   });
 
   it('is found by cluster status if it listens on all addresses', async (t) => {

@@ -15,6 +15,8 @@ export interface HostOptions extends Core {
   readonly vmChanges: VmChanges;
   readonly agents: AgentGuard;
   readonly growth: GrowthGuard;
+  /** How long a takeover waits for a report of the former host, in milliseconds. */
+  readonly takeoverMs: number;
   /** Returns the host on which a MAC was last seen as a local guest, if that is known. */
   readonly lastHostOf?: ((network: Network, mac: string) => string | undefined) | undefined;
   readonly warn?: ((facts: object, message: string) => void) | undefined;

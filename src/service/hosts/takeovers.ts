@@ -12,7 +12,7 @@ import { isOnHost } from '../../pool/decide/host.ts';
 import type { Origin } from '../../pool/events/events.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import { foldVm } from '../../pool/owner/uuid.ts';
-import { sleep } from '../../retry.ts';
+import { waitWhile } from '../../retry.ts';
 import type { Scope } from '../core/scope.ts';
 import { decideAddedHold } from '../holds/added-hold.ts';
 import { decideHold, type HeldAddress, heldAt, heldOfVm } from '../holds/held-addresses.ts';
@@ -24,8 +24,6 @@ import { declarationFor } from './local-declaration.ts';
 import { situationOf, type VmSituation } from './situation.ts';
 import type { HostOptions } from './options.ts';
 
-/** An agent reports its holds and its guests every 2 s. This is how long to wait for either; milliseconds. */
-const REPORT_MS = 3000;
 const POLL_MS = 100;
 
 type Address = Pick<HeldAddress, 'network' | 'offset'>;
@@ -99,16 +97,22 @@ export class HostTakeovers {
       const held = holdFor(host, address);
       return !held || keptBy(hosts, host, held) !== undefined;
     };
-    if (!(await soon(hasAnswered))) return true;
+    if (!(await this.#soon(hasAnswered))) return true;
     if (!hosts.all.get(host)?.report.reports_guests) return false;
     // Wait for a report if the guest may be running but not reported yet: if it has just started (its epoch is the time of its last start),
     // or if this is a claim, because a guest may have started from the agent's cache during the same outage.
-    const isRecent = transactions.now() - (situation.stored ?? 0) < REPORT_MS;
-    if (isRecent || situation.request.runningFor !== undefined) await soon(() => this.#runsOn(host, address));
-    if (await soon(() => !this.#runsOn(host, address))) return true;
+    const isRecent = transactions.now() - (situation.stored ?? 0) < this.#options.takeoverMs;
+    if (isRecent || situation.request.runningFor !== undefined) await this.#soon(() => this.#runsOn(host, address));
+    if (await this.#soon(() => !this.#runsOn(host, address))) return true;
     const vm_id = situation.request.vmId;
     const text = `${vm_id} is still running on host ${host}, according to its agent: stop it there first`;
     throw new PoolError('host_mismatch', text, { field: 'host', vm_id, host, is_running: true });
+  }
+
+  /** Whether a condition becomes true within the time that a report takes. */
+  async #soon(isTrue: () => boolean): Promise<boolean> {
+    await waitWhile(() => !isTrue(), this.#options.takeoverMs, POLL_MS);
+    return isTrue();
   }
 
   /** Finds an address that a host serves to the VM, or that is held for the VM on that host. */
@@ -173,10 +177,4 @@ function holdFor(host: string, { network, offset }: Address): HeldAddress | unde
 function allocatedOn(host: string, { network, offset }: Address): LocatedAllocation | undefined {
   const allocation = network.byOffset(offset);
   return allocation && isOnHost(allocation.attributes, host) ? { network, allocation } : undefined;
-}
-
-/** Whether a condition becomes true within the time that a report takes. */
-async function soon(isTrue: () => boolean): Promise<boolean> {
-  for (let waited = 0; waited < REPORT_MS && !isTrue(); waited += POLL_MS) await sleep(POLL_MS);
-  return isTrue();
 }

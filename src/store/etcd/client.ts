@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import type { ClientDuplexStream } from '@grpc/grpc-js';
+import { TIME_LIMITS } from '../../time-limits.ts';
 import { EngineError } from '../replicated/engine.ts';
 import { EtcdEndpoint, type EtcdTls } from './endpoint.ts';
 import { etcdFailureOf } from './failure.ts';
@@ -24,8 +25,6 @@ export interface EtcdClientOptions {
   readonly now: () => number;
 }
 
-export const ETCD_CALL_MS = 1000;
-
 export type WatchStream = ClientDuplexStream<WatchRequest, WatchResponse>;
 
 /**
@@ -37,9 +36,9 @@ export class EtcdClient {
   readonly #timeoutMs: number;
   #current = 0;
 
-  constructor({ endpoints, tls, timeoutMs = ETCD_CALL_MS, now }: EtcdClientOptions) {
+  constructor({ endpoints, tls, timeoutMs = TIME_LIMITS.etcdCallMs, now }: EtcdClientOptions) {
     if (endpoints.length === 0) throw new Error('etcd needs an endpoint');
-    this.#endpoints = endpoints.map((url) => new EtcdEndpoint(url, tls, now));
+    this.#endpoints = endpoints.map((url) => new EtcdEndpoint(url, tls, now, 2 * timeoutMs));
     this.#timeoutMs = timeoutMs;
   }
 

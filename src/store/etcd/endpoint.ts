@@ -17,7 +17,6 @@ const PACKAGE = definition();
 const KEEPALIVE_MS = 6000;
 const OPTIONS = {
   'grpc.keepalive_time_ms': KEEPALIVE_MS,
-  'grpc.keepalive_timeout_ms': 2000,
   'grpc.keepalive_permit_without_calls': 0,
   'grpc.initial_reconnect_backoff_ms': 100,
   'grpc.min_reconnect_backoff_ms': 100,
@@ -47,12 +46,14 @@ export class EtcdEndpoint {
   /**
    * @param url http://host:port, https://host:port or host:port
    * @param now milliseconds since 1970
+   * @param pingMs how long the server may take to answer a keepalive ping before the connection counts as broken
    */
-  constructor(url: string, tls: EtcdTls | undefined, now: () => number) {
+  constructor(url: string, tls: EtcdTls | undefined, now: () => number, pingMs: number) {
     this.url = url;
     this.#now = now;
     const { protocol, host } = new URL(url.includes('://') ? url : `http://${url}`);
-    this.#client = new Client(host, credentialsFor(protocol === 'https:', tls), OPTIONS);
+    const options = { ...OPTIONS, 'grpc.keepalive_timeout_ms': pingMs };
+    this.#client = new Client(host, credentialsFor(protocol === 'https:', tls), options);
   }
 
   /** Makes a call without retries. @param timeoutMs the deadline, after which it is unknown whether the call took effect */

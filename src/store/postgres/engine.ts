@@ -1,3 +1,4 @@
+import { TIME_LIMITS } from '../../time-limits.ts';
 import type {
   Changed,
   Document,
@@ -24,10 +25,8 @@ import { NotificationSubscription } from './subscription.ts';
  * tree.sql.ts, history.sql.ts). migration.ts installs and upgrades the schema.
  */
 
-/** The timeout for queries that a client is waiting for; it is shorter than the commit timeout in replicated/writer.ts. */
-const TIMEOUT_MS = 2000;
-/** The timeout for reading a page of documents, each of which may have 0.5 MiB or more. */
-const PAGE_TIMEOUT_MS = 10_000;
+/** Reading a page of documents may take this many times as long as a query, because each may have 0.5 MiB or more. */
+const PAGE_TIME_FACTOR = 5;
 const PAGE = 32;
 /** How often the log is polled. Polling is needed because a notification may be lost. */
 const POLL_MS = 1000;
@@ -39,6 +38,8 @@ const PAST = `'5 min'`;
 export interface PostgresOptions {
   readonly servers: Servers;
   readonly schema: string;
+  /** The timeout for queries that a client is waiting for, in milliseconds. */
+  readonly queryMs?: number;
   /** A longer timeout for changes, in milliseconds, for uses where no client is waiting. */
   readonly changeMs?: number;
   /** If true, the engine only reads, so the server may be a standby. */
@@ -69,6 +70,7 @@ interface Known {
 export class PostgresEngine implements Engine {
   readonly #options: PostgresOptions;
   readonly #place: string;
+  readonly #queryMs: number;
   readonly #writes: SessionLane;
   readonly #follows: SessionLane;
   readonly #pages: SessionLane;
@@ -81,12 +83,13 @@ export class PostgresEngine implements Engine {
   #isAppending = false;
 
   constructor(options: PostgresOptions) {
-    const { servers, schema } = options;
+    const { servers, schema, queryMs = TIME_LIMITS.postgresQueryMs } = options;
     this.#options = options;
+    this.#queryMs = queryMs;
     this.#place = identifier(schema);
-    this.#writes = new SessionLane(servers, options.changeMs ?? TIMEOUT_MS);
-    this.#follows = new SessionLane(servers, TIMEOUT_MS, (session) => this.#listen(session));
-    this.#pages = new SessionLane(servers, PAGE_TIMEOUT_MS);
+    this.#writes = new SessionLane(servers, options.changeMs ?? queryMs);
+    this.#follows = new SessionLane(servers, queryMs, (session) => this.#listen(session));
+    this.#pages = new SessionLane(servers, PAGE_TIME_FACTOR * queryMs);
     this.#subscription = new NotificationSubscription({
       lane: this.#follows,
       channel: this.#place,
@@ -98,7 +101,7 @@ export class PostgresEngine implements Engine {
 
   async open(isReadOnly = false): Promise<void> {
     const { servers, schema, application } = this.#options;
-    const session = await servers.connect(TIMEOUT_MS);
+    const session = await servers.connect(this.#queryMs);
     try {
       if (isReadOnly) refuseOther(await readSchemaState(session, schema), schema);
       else await migrateSchema(session, schema, application);
@@ -238,7 +241,7 @@ export class PostgresEngine implements Engine {
       if (this.#isAppending && this.#watch) this.#watch.isBehind = true;
       else void this.#read();
     };
-    if (!this.#options.readsOnly) await session.query(`LISTEN ${this.#place}`, TIMEOUT_MS); // a standby does not support LISTEN
+    if (!this.#options.readsOnly) await session.query(`LISTEN ${this.#place}`, this.#queryMs); // a standby does not support LISTEN
   }
 
   /** Reads and delivers the documents that were put after the watch's position. */

@@ -1,9 +1,11 @@
 import type { PoolError } from '../../errors.ts';
+import type { TimeLimits } from '../../time-limits.ts';
 import { restoredError, storeUnavailable } from '../unavailable.ts';
 import { type Document, EngineError } from './engine.ts';
 import type { LogStoreOptions } from './options.ts';
 
 export interface FollowerOptions extends Pick<LogStoreOptions, 'engine' | 'fatal' | 'clock' | 'log'> {
+  readonly timeLimits: TimeLimits;
   /** Called for every document below {@link WATCHED}, once and in order. */
   readonly deliver: (document: Document) => void;
   /** Returns the newest delivered record, or the segment's start document if it has no records. Neither is ever overwritten. */
@@ -18,11 +20,6 @@ interface Waiting {
 }
 
 const RETRY_MS = 100;
-/**
- * If a watch delivers nothing for this long while a written change is awaited, its server is assumed to have stalled, and the follower
- * switches servers. The timeout doubles with each attempt.
- */
-export const WATCH_SILENCE_MS = 700;
 
 /**
  * Follows the log across reconnects, without gaps. It ignores a watch's progress notifications, because some servers announce positions
@@ -37,7 +34,7 @@ export class LogFollower {
   #retry: NodeJS.Timeout | undefined;
   #isOpen = false;
   #since = 0;
-  #silence = WATCH_SILENCE_MS;
+  #silence: number;
   #running: Promise<void> | undefined;
   #next: Promise<void> | undefined;
   /** When the follower was opened or last finished {@link catchUp}, in milliseconds on the monotonic clock. */
@@ -45,6 +42,7 @@ export class LogFollower {
 
   constructor(options: FollowerOptions) {
     this.#options = options;
+    this.#silence = options.timeLimits.watchSilenceMs;
   }
 
   /** The position up to which everything has been delivered. */
@@ -62,7 +60,7 @@ export class LogFollower {
   /** Resolves when a position, and everything before it, has been delivered, or when the follower is closed. */
   async reached(position: number): Promise<void> {
     if (position <= this.#position || !this.#isOpen) return;
-    const silence = setInterval(() => this.#moveOn(), WATCH_SILENCE_MS);
+    const silence = setInterval(() => this.#moveOn(), this.#options.timeLimits.watchSilenceMs);
     try {
       await new Promise<void>((resolve) => this.#waiting.push({ position, resolve }));
     } finally {
@@ -126,7 +124,7 @@ export class LogFollower {
     if (position <= this.#position) return;
     this.#position = position;
     this.#since = this.#options.clock();
-    this.#silence = WATCH_SILENCE_MS;
+    this.#silence = this.#options.timeLimits.watchSilenceMs;
     const reached = this.#waiting.filter((each) => each.position <= position);
     if (reached.length === 0) return;
     this.#waiting = this.#waiting.filter((each) => each.position > position);

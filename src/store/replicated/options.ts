@@ -1,4 +1,5 @@
 import type { PoolError } from '../../errors.ts';
+import type { TimeLimits } from '../../time-limits.ts';
 import type { OnBatch } from '../batches.ts';
 import type { DomainEvent, Reducers } from '../reducers.ts';
 import type { Engine } from './engine.ts';
@@ -24,6 +25,7 @@ export interface LogStoreOptions {
   readonly onBatch?: OnBatch | undefined;
   /** Follows the log and never writes. */
   readonly readsOnly?: boolean;
+  readonly timeLimits?: TimeLimits;
   /** How long history is kept; milliseconds. */
   readonly retentionMs: number;
   /** Returns the wall-clock time, in milliseconds since 1970. */

@@ -1,4 +1,5 @@
 import { PoolError } from '../../errors.ts';
+import { TIME_LIMITS } from '../../time-limits.ts';
 import type { Deliver } from '../delivered.ts';
 import type { DomainEvent } from '../reducers.ts';
 import type { History } from '../history.ts';
@@ -19,7 +20,7 @@ import { unitOf } from './record.ts';
 import { retryAtStart } from './retry.ts';
 import { Registration } from './registration.ts';
 import { Replica } from './replica.ts';
-import { COMMIT_TIMEOUT_MS, LogWriter } from './writer.ts';
+import { LogWriter } from './writer.ts';
 import { sleep } from '../../retry.ts';
 
 /*
@@ -51,6 +52,7 @@ const DISPUTED = "two nodes have different states: restart the node whose state 
  */
 export class LogStore implements ReplicatedStore {
   readonly #options: LogStoreOptions;
+  readonly #timeoutMs: number;
   readonly #fence: Fence;
   readonly #replica: Replica;
   readonly #follower: LogFollower;
@@ -67,9 +69,10 @@ export class LogStore implements ReplicatedStore {
   #closing: Promise<void> | undefined;
 
   constructor(options: LogStoreOptions) {
-    const { engine, node, reducers, word, format = FORMAT } = options;
+    const { engine, node, reducers, word, format = FORMAT, timeLimits = TIME_LIMITS } = options;
     this.#options = options;
-    const common = { ...options, fatal: (error: PoolError): void => this.#die(error) };
+    this.#timeoutMs = timeLimits.commitMs;
+    const common = { ...options, timeLimits, fatal: (error: PoolError): void => this.#die(error) };
     this.#consistency = new ConsistencyChecker(() => this.#registration.endings);
     this.#fence = new Fence(engine, node, word);
     this.#replica = new Replica({
@@ -159,7 +162,7 @@ export class LogStore implements ReplicatedStore {
     if (this.#state !== 'open') throw storeUnavailable('this node is starting or has stopped');
     let timer: NodeJS.Timeout | undefined;
     const late = new Promise<never>((_, reject) => {
-      timer = setTimeout(() => reject(storeUnavailable('no response in time')), COMMIT_TIMEOUT_MS);
+      timer = setTimeout(() => reject(storeUnavailable('no response in time')), this.#timeoutMs);
     });
     try {
       await Promise.race([this.#follower.catchUp(), late]);
@@ -173,7 +176,7 @@ export class LogStore implements ReplicatedStore {
     for (const began = clock(); revision > this.#follower.position;) {
       await this.barrier();
       if (!readsOnly) return; // one barrier is enough: a client can only know a revision that was already written
-      if (clock() - began > COMMIT_TIMEOUT_MS)
+      if (clock() - began > this.#timeoutMs)
         throw storeUnavailable('the standby has not yet caught up to the requested revision');
       await sleep(BEHIND_MS);
     }
@@ -183,7 +186,7 @@ export class LogStore implements ReplicatedStore {
     if (this.#state === 'closed') return { writable: false, reason: 'not open' };
     const reason = this.#options.readsOnly ? READS_ONLY : this.#isDisputed ? DISPUTED : this.#writer.trouble;
     if (reason !== undefined) return { writable: false, reason };
-    const isSilent = this.#options.clock() - this.#follower.heard > COMMIT_TIMEOUT_MS;
+    const isSilent = this.#options.clock() - this.#follower.heard > this.#timeoutMs;
     return isSilent ? { writable: false, reason: 'the store does not respond' } : { writable: true, reason: 'ok' };
   }
 

@@ -1,4 +1,5 @@
 import { PoolError } from '../../errors.ts';
+import type { TimeLimits } from '../../time-limits.ts';
 import { storeUnavailable } from '../unavailable.ts';
 import { Commit } from './commit.ts';
 import { EngineError } from './engine.ts';
@@ -9,8 +10,6 @@ import { type CommitUnit, encodeLogRecord, MAX_UNITS, RECORD_BYTES } from './rec
 import type { Replica } from './replica.ts';
 import { sleep } from '../../retry.ts';
 
-/** How long a commit may wait for its outcome, chosen so that a client gets its response within 3 s. */
-export const COMMIT_TIMEOUT_MS = 2500;
 const EXPIRE_MS = 250;
 const RETRY_MS = 200;
 /** After a record with fewer commits than this, the writer does not wait to gather the next batch. */
@@ -18,6 +17,7 @@ const FEW = 4;
 const GATHER_MS = 3;
 
 export interface WriterOptions extends Pick<LogStoreOptions, 'engine' | 'fatal' | 'clock' | 'log' | 'onBatch'> {
+  readonly timeLimits: TimeLimits;
   readonly fence: Fence;
   readonly replica: Pick<Replica, 'number' | 'accepts'>;
   /** Waits until a position, and everything before it, has been delivered. */
@@ -220,12 +220,10 @@ export class LogWriter {
     return [...this.#queue, ...[...this.#sent.values()].flat()].filter(({ isSettled }) => !isSettled);
   }
 
-  /**
-   * Rejects commits that have waited for {@link COMMIT_TIMEOUT_MS}. A commit that was already sent may still take effect and be delivered.
-   */
+  /** Rejects commits that have reached their time limit. A commit that was already sent may still take effect and be delivered. */
   #expire(): void {
     const open = this.#open();
-    const before = this.#options.clock() - COMMIT_TIMEOUT_MS;
+    const before = this.#options.clock() - this.#options.timeLimits.commitMs;
     for (const commit of open)
       if (commit.since <= before) commit.reject(storeUnavailable(this.#trouble ?? 'no response in time'));
     if (open.length > 0) return;

@@ -3,11 +3,10 @@ import { randomBytes } from 'node:crypto';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import type { PoolError } from '../../../src/errors.ts';
 import type { PoolEvent } from '../../../src/pool/events/events.ts';
-import { ETCD_CALL_MS, EtcdClient } from '../../../src/store/etcd/client.ts';
+import { EtcdClient } from '../../../src/store/etcd/client.ts';
 import { EtcdEngine } from '../../../src/store/etcd/engine.ts';
-import { WATCH_SILENCE_MS } from '../../../src/store/replicated/follower.ts';
-import { COMMIT_TIMEOUT_MS } from '../../../src/store/replicated/writer.ts';
 import type { Store } from '../../../src/store/store.ts';
+import { TIME_LIMITS } from '../../../src/time-limits.ts';
 import { missingEtcd } from '../../support/programs/etcd-binary.ts';
 import { until } from '../../support/until.ts';
 import { allocated } from '../replicated/events.ts';
@@ -52,7 +51,7 @@ describe('a store on an etcd that fails', { skip: missingEtcd() }, () => {
 
   it('has the time to give up a call and then a watch within one commit', () => {
     const reconnectMs = 500;
-    assert.ok(ETCD_CALL_MS + WATCH_SILENCE_MS + reconnectMs < COMMIT_TIMEOUT_MS);
+    assert.ok(TIME_LIMITS.etcdCallMs + TIME_LIMITS.watchSilenceMs + reconnectMs < TIME_LIMITS.commitMs);
   });
 
   it('finds out that a commit counts whose answer was lost', async (t) => {
