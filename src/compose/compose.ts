@@ -391,7 +391,8 @@ async function build(
     health.phase = 'ready';
     await node?.serve(url);
     const advertised = config.advertiseUrl ?? url;
-    if (node) cluster?.register(() => ({ ...node.facts(advertised), ...joinFacts(config, advertised) }));
+    // If this attempt fails, the start ends all the same, and only the probes wait for a later one.
+    if (node) await cluster?.register(() => ({ ...node.facts(advertised), ...joinFacts(config, advertised) }));
     if (!config.readsOnly) tell.start();
     siteDns?.start();
   };

@@ -8,8 +8,14 @@ export interface ReplicatedStore extends Store {
   readonly time: number;
   /** How many other nodes have the same state as this node, and how many differ, by the digest of their last finished segment. */
   readonly replicas: { readonly same: number; readonly different: number };
+  /** Whether {@link register} has succeeded since the start. */
+  readonly isRegistered: boolean;
   /** Resolves when a revision, and everything before it, has been delivered here. @throws PoolError `store_unavailable` */
   reached(revision: number): Promise<void>;
-  /** Publishes facts about this node to the others. @param facts called anew for each publication */
-  register(facts: () => object): void;
+  /**
+   * Publishes facts about this node to the others, now and periodically. Resolves when the first attempt has ended or timed out.
+   *
+   * @param facts called anew for each publication
+   */
+  register(facts: () => object): Promise<void>;
 }

@@ -56,6 +56,7 @@ export class Registration {
    * once `RAISE_MS` have passed since then.
    */
   #limited: number;
+  #isListed = false;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(options: RegistrationOptions) {
@@ -79,6 +80,11 @@ export class Registration {
   /** The newest format that all nodes support. It rises only after a delay, because after an outage other nodes need time to register. */
   get commonFormat(): number {
     return this.#commonFormat;
+  }
+
+  /** Whether a poll has ever found this process among the nodes. */
+  get isListed(): boolean {
+    return this.#isListed;
   }
 
   /** The last finished segment, with its digest, that each other node has published. */
@@ -108,10 +114,13 @@ export class Registration {
 
   /** Reads what the other nodes publish. */
   async poll(): Promise<void> {
-    const { engine, node, now, clock, log } = this.#options;
+    const { engine, node, self, now, clock, log } = this.#options;
     const others = new Map<string, Seen>();
     for (const document of await (await engine.view()).list(NODE)) {
-      if (document.name === escapedName(NODE, node)) continue;
+      if (document.name === escapedName(NODE, node)) {
+        this.#isListed ||= factsIn(document).process === self.name;
+        continue;
+      }
       const before = this.#others.get(document.name);
       const isNew = before?.position !== document.position;
       others.set(document.name, isNew ? { ...factsIn(document), position: document.position, at: clock() } : before);
@@ -136,11 +145,11 @@ export class Registration {
     this.#looked = { at, most: clocks.length === 1 ? slowest : own + skew, slowest };
   }
 
-  /** @param facts called anew for each publication */
-  open(facts: () => object): void {
-    const renew = () => void this.#renew(facts).catch(() => undefined);
-    renew();
-    this.#timer = setInterval(renew, RENEW_MS).unref();
+  /** Resolves when the first publication has succeeded or failed. @param facts called anew for each publication */
+  open(facts: () => object): Promise<void> {
+    const renew = () => this.#renew(facts).catch(() => undefined);
+    this.#timer = setInterval(() => void renew(), RENEW_MS).unref();
+    return renew();
   }
 
   async close(): Promise<void> {

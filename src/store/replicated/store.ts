@@ -21,7 +21,7 @@ import { retryAtStart } from './retry.ts';
 import { Registration } from './registration.ts';
 import { Replica } from './replica.ts';
 import { LogWriter } from './writer.ts';
-import { sleep } from '../../retry.ts';
+import { sleep, within } from '../../retry.ts';
 
 /*
  * This folder is the store for a cluster. It keeps a shared log in any database that implements `Engine` (engine.ts), a small key-value
@@ -121,6 +121,10 @@ export class LogStore implements ReplicatedStore {
     return this.#consistency.replicas;
   }
 
+  get isRegistered(): boolean {
+    return this.#registration.isListed;
+  }
+
   get time(): number {
     return this.#registration.time;
   }
@@ -190,8 +194,12 @@ export class LogStore implements ReplicatedStore {
     return isSilent ? { writable: false, reason: 'the store does not respond' } : { writable: true, reason: 'ok' };
   }
 
-  register(facts: () => object): void {
-    this.#registration.open(facts);
+  register(facts: () => object): Promise<void> {
+    return within(
+      this.#timeoutMs,
+      () => this.#registration.open(facts),
+      () => undefined,
+    );
   }
 
   async close(): Promise<void> {
