@@ -15,8 +15,9 @@ import { acceptsVrfInBody, takeVrf } from './requests/body-vrf.ts';
 import type { AddNames, RequestedNames } from './dotmac-names.ts';
 import { handlingOf, type IgnoredNames } from './ignored-names.ts';
 import { pathParser, queryParser } from './requests/parameters.ts';
-import { awaitRevision, type Revisions } from './revision.ts';
+import { awaitRevision } from './revision.ts';
 import { RouteGroups } from './route-groups.ts';
+import { acceptsStream } from './streams/event-stream.ts';
 import { WAITS } from './wait.ts';
 import { addWarnings } from './warning.ts';
 
@@ -33,7 +34,6 @@ export type Handlers<Table> = { readonly [Id in EndpointId<Table>]: Handler<Inpu
 
 interface RouterOptions extends AccessRules {
   readonly ignoredNames: IgnoredNames;
-  readonly revisions?: Revisions | undefined;
   readonly published?: Published | undefined;
   /** Returns a function that adds the field names of another product to the response, if the client expects them. */
   readonly addNames?: (operation: OperationId, input: RequestedNames, ctx: Context) => AddNames | undefined;
@@ -43,7 +43,7 @@ interface RouterOptions extends AccessRules {
 export function createRouter<Table extends Operations>(
   table: Table,
   handlers: Handlers<Table>,
-  { ignoredNames, revisions, published, addNames, ...rules }: RouterOptions,
+  { ignoredNames, published, addNames, ...rules }: RouterOptions,
 ): RouteGroups {
   const router = new RouteGroups();
   for (const { id, method, path, operation } of listEndpoints(table)) {
@@ -65,9 +65,10 @@ export function createRouter<Table extends Operations>(
       if (!hasIfMatch) refuseIfMatch(ctx);
       const caller = new Caller(rules, ctx.req, ctx.state.requestId as string, operationId);
       if (needsCaller) {
-        const scope = await caller.admit((headers) => ctx.set(headers));
+        const isStream = operation.isStream === true && acceptsStream(ctx);
+        const scope = await caller.admit((headers) => ctx.set(headers), !isStream);
         ctx.state.scope = untilAbandoned(ctx, scope);
-        if (revisions) await awaitRevision(ctx, scope, revisions);
+        if (rules.revisions) await awaitRevision(ctx, scope, rules.revisions);
       }
       const { parsePath, parseQuery, readBody } = (parsers ??= parsersOf(id, method, operation));
       const unknown: string[] = [];

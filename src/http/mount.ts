@@ -25,16 +25,16 @@ export function mounted({ prefix, errorHandler, routes }: MountedApi, admit: Mid
 }
 
 /** Returns the services that a mounted API shares with ours: access checks, rate limits, body parsing, and the logging of failures. */
-export function sharedServicesOf({ health, identify = anonymous, limits }: AppOptions, bodyLimit?: number) {
+export function sharedServicesOf({ health, identify = anonymous, limits, revisions }: AppOptions, bodyLimit?: number) {
   const [read, readStray] = [bodyReader(bodyLimit), strayReader()];
   const callerOf = ({ req, state }: Context) =>
-    new Caller({ identify, limits }, req, state.requestId as string, state.operation as OperationId);
+    new Caller({ identify, limits, revisions }, req, state.requestId as string, state.operation as OperationId);
   return {
     health,
     prefixOf: pathPrefixOf,
-    admit: async (ctx: Context, operation: OperationId): Promise<Scope> => {
+    admit: async (ctx: Context, operation: OperationId, { isProbe = false } = {}): Promise<Scope> => {
       ctx.state.operation = operation;
-      const scope = await callerOf(ctx).admit((headers) => ctx.set(headers));
+      const scope = await callerOf(ctx).admit((headers) => ctx.set(headers), !isProbe);
       ctx.state.scope = scope;
       refuseDryRuns(new URLSearchParams(ctx.querystring));
       if (ctx.method !== 'DELETE' || !hasBody(ctx)) return untilAbandoned(ctx, scope);

@@ -1,10 +1,14 @@
 import type { Context, Middleware } from 'koa';
 import { PoolError } from '../errors.ts';
-import { isLimited, type Scope } from '../service/core/scope.ts';
+import { type CatchUp, isLimited, type Scope } from '../service/core/scope.ts';
 
 /** The progress of this node's replica. */
 export interface Revisions {
   readonly revision: number;
+  /** Whether the replica is known to be unable to catch up. */
+  readonly isCutOff: boolean;
+  /** Resolves when the replica has everything that was committed before the call. @throws PoolError `store_unavailable` */
+  barrier(): Promise<void>;
   /** Whether the store is reachable. */
   health(): { readonly writable: boolean };
   /** Resolves when the replica has caught up to a revision. @throws PoolError `store_unavailable` */
@@ -31,6 +35,16 @@ export function revisionHeader(revisions: Revisions): Middleware {
   };
 }
 
+/** Waits until the replica has every acknowledged write, or has failed to get them. During a known outage, it does not wait. */
+export async function tryToCatchUp(revisions: Revisions): Promise<CatchUp> {
+  const barrier = revisions.barrier();
+  const hasFailed = barrier.then(
+    () => false,
+    () => true,
+  );
+  return { barrier, isStale: revisions.isCutOff || (await hasFailed) };
+}
+
 /** Waits until the replica is as new as the caller demands. @throws PoolError `invalid_request`, `store_unavailable` */
 export async function awaitRevision(ctx: Context, scope: Scope, revisions: Revisions): Promise<void> {
   const minimum = isLimited(scope) ? undefined : minimumOf(ctx);
@@ -38,7 +52,7 @@ export async function awaitRevision(ctx: Context, scope: Scope, revisions: Revis
 }
 
 /**
- * Returns the revision header, and a warning for a GET if the store is unreachable. Call it after computing the response, which may reflect
+ * Returns the revision header, and a warning for a read that may be stale. Call it after computing the response, which may reflect
  * events that arrived during the request.
  *
  * @param scope undefined if the caller has not been identified
@@ -50,7 +64,7 @@ export function revisionHeaders(
 ): Record<string, string> {
   const headers: Record<string, string> = {};
   if (scope && !isLimited(scope)) headers[REVISION_HEADER] = String(revisions.revision);
-  if (method === 'GET' && !revisions.health().writable) headers.Warning = STALE;
+  if (scope?.catchUp?.isStale || (method === 'GET' && !revisions.health().writable)) headers.Warning = STALE;
   return headers;
 }
 

@@ -14,8 +14,11 @@ import type { Scope } from '../service/core/scope.ts';
 /** The functions that an API needs from the server that it is mounted on. */
 export interface Server {
   readonly health: { readonly ready: boolean };
-  /** Identifies the caller, and applies the access rule and the rate limit of one of our own operations. */
-  admit(ctx: Context, operation: OperationId): Promise<Scope>;
+  /**
+   * Identifies the caller, and applies the access rule and the rate limit of one of our own operations. If that is a read, a node also
+   * catches up with its cluster, except for a probe.
+   */
+  admit(ctx: Context, operation: OperationId, options?: { readonly isProbe: boolean }): Promise<Scope>;
   readBody<T>(ctx: Context, check: (value: unknown) => Validated<T>): Promise<T>;
   /** Returns the path below which a reverse proxy serves us, or an empty string without a proxy. */
   prefixOf(ctx: Context): string;

@@ -10,6 +10,8 @@ export interface ReplicatedStore extends Store {
   readonly replicas: { readonly same: number; readonly different: number };
   /** Whether {@link register} has succeeded since the start. */
   readonly isRegistered: boolean;
+  /** Whether this node has been failing to catch up for longer than a barrier waits. */
+  readonly isCutOff: boolean;
   /** Resolves when a revision, and everything before it, has been delivered here. @throws PoolError `store_unavailable` */
   reached(revision: number): Promise<void>;
   /**

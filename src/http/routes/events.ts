@@ -8,7 +8,7 @@ import { scopeOf } from '../access.ts';
 import { ActivityStreams } from '../streams/activity-streams.ts';
 import type { CallerIds } from '../caller-ids.ts';
 import type { Handlers } from '../endpoints.ts';
-import type { EventStream } from '../streams/event-stream.ts';
+import { acceptsStream, type EventStream, STREAM_TYPE } from '../streams/event-stream.ts';
 import { EventStreams, published } from '../streams/event-streams.ts';
 import { EventViews } from '../views/event-view.ts';
 import { ENDLESS } from '../limits/load.ts';
@@ -21,7 +21,6 @@ interface Services {
 }
 
 const DEFAULT_LIMIT = 100;
-const STREAM_TYPE = 'text/event-stream';
 const LAST_ID = 'Last-Event-ID';
 
 /**
@@ -73,10 +72,6 @@ export function eventHandlers(
       respondStream(ctx, activity.open(scope, limits?.callerOf(ctx.req, scope)));
     },
   };
-}
-
-function acceptsStream(ctx: Context): boolean {
-  return ctx.accepts('application/json', 'application/x-ndjson', STREAM_TYPE) === STREAM_TYPE;
 }
 
 function respondStream(ctx: Context, stream: EventStream): void {

@@ -17,7 +17,7 @@ interface Services {
 export function tokenHandlers({ tokens }: Services): Handlers<typeof TOKEN_OPERATIONS> {
   return {
     'GET /api/v1/tokens': async (ctx) => {
-      await respondAll(ctx, (await tokens.list()).map(viewToken));
+      await respondAll(ctx, (await tokens.list(scopeOf(ctx))).map(viewToken));
     },
 
     'POST /api/v1/tokens': async (ctx, { body }) => {
@@ -40,7 +40,7 @@ export function tokenHandlers({ tokens }: Services): Handlers<typeof TOKEN_OPERA
     },
 
     'GET /api/v1/tenants': async (ctx) => {
-      await respondAll(ctx, (await tokens.tenants()).map(viewTenant));
+      await respondAll(ctx, (await tokens.tenants(scopeOf(ctx))).map(viewTenant));
     },
 
     'POST /api/v1/tenants': async (ctx, { body }) => {

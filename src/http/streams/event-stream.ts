@@ -1,4 +1,7 @@
 import { Readable } from 'node:stream';
+import type { Context } from 'koa';
+
+export const STREAM_TYPE = 'text/event-stream';
 
 /** How many bytes a client may lag behind before it is disconnected. It then reconnects and resumes at its own pace. */
 const MAX_WAITING = 1024 * 1024;
@@ -38,4 +41,8 @@ export class EventStream extends Readable {
   end(): void {
     if (!this.destroyed) this.push(null);
   }
+}
+
+export function acceptsStream(ctx: Context): boolean {
+  return ctx.accepts('application/json', 'application/x-ndjson', STREAM_TYPE) === STREAM_TYPE;
 }

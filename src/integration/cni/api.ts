@@ -37,7 +37,7 @@ export function cniApi(attachments: Attachments, server: Server) {
     run: (scope: Scope, call: CniCall, ctx: Context) => Promise<unknown>,
   ) =>
     router.post(`${PREFIX}/${name}`, async (ctx) => {
-      const scope = await server.admit(ctx, operation);
+      const scope = await server.admit(ctx, operation, { isProbe: name === 'STATUS' });
       if (scope.host !== undefined)
         throw new PoolError('forbidden', 'CNI needs a token that was created without --own');
       const config = await server.readBody<CniConfig>(ctx, name === 'DEL' ? checkConfigOfDel : checkConfig);

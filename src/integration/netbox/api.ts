@@ -101,7 +101,8 @@ export function netboxApi({ cases, tenants, store }: NetboxOptions, server: Serv
       if (!isList) refuseFilters(url.searchParams);
       const id = wholeField('id', ctx.params.id ?? '0');
       const select = selectionOf(method, url.searchParams);
-      await store.barrier(); // a client forgets an address that is not found, even if another node has only just added it
+      // No answer may be stale, because a client forgets an address that is not found.
+      await (scope.catchUp?.barrier ?? store.barrier());
       const body = await run({ ctx, scope, url, id, root, select, slicer: new TimeSlicer(scope.isAbandoned) });
       ctx.status = body === undefined ? 204 : method === 'POST' ? 201 : 200;
       ctx.type = 'json';

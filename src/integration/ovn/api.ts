@@ -72,7 +72,7 @@ export function ovnApi({ registrations, workloads }: OvnUseCases, server: Server
     ctx.status = 204;
   });
   router.get(OVN_STATUS_PATH, async (ctx) => {
-    const scope = await server.admit(ctx, 'GET /api/v1/summary');
+    const scope = await server.admit(ctx, 'GET /api/v1/summary', { isProbe: true });
     setJson(ctx, statusView(server.health.ready, registrations.list(scope)));
   });
   router.all(`${PREFIX}/{*rest}`, ({ method, path }) => {

@@ -20,8 +20,8 @@ export class Tokens {
     this.#core = core;
   }
 
-  async list(): Promise<Token[]> {
-    await this.#core.store.barrier();
+  async list(scope?: Scope): Promise<Token[]> {
+    await this.#core.transactions.latest(scope);
     return [...this.#core.tokens];
   }
 
@@ -61,8 +61,8 @@ export class Tokens {
     return this.#core.tokens.idKeyOf(actor, tenant);
   }
 
-  async tenants(): Promise<TenantSet[]> {
-    await this.#core.store.barrier();
+  async tenants(scope?: Scope): Promise<TenantSet[]> {
+    await this.#core.transactions.latest(scope);
     return [...this.#core.tokens.tenants];
   }
 

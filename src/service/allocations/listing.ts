@@ -73,7 +73,7 @@ export class AllocationListing {
     scope: Scope,
     { network: text, vrf, owner }: NetworkReference & { owner: Owner },
   ): Promise<LocatedAllocation> {
-    await this.#transactions.latest();
+    await this.#transactions.latest(scope);
     const { network } = this.#forwarding.resolve(scope, { network: text, vrf, owner });
     const allocation = this.#visibility.ofOwner(scope, network, ownerForHook(network, owner));
     if (!allocation || this.#isOver(allocation)) throw notFoundError({ network: network.id, vm_id: owner.vm_id });
@@ -87,7 +87,7 @@ export class AllocationListing {
 
   /** Returns the allocation with an ID. @throws PoolError `allocation_not_found` */
   async byId(scope: Scope, id: string): Promise<LocatedAllocation> {
-    await this.#transactions.latest();
+    await this.#transactions.latest(scope);
     const found = this.#visibility.findAllocation(scope, id);
     if (!found || this.#isOver(found.allocation)) throw notFoundError({ id: id.slice(0, 64) });
     return found;

@@ -50,7 +50,7 @@ export class Reservations {
 
   /** The reservations of a network, in the order in which they were made. @throws PoolError `network_not_found`, `ambiguous_vrf` */
   async list(scope: Scope, text: string, vrf?: string): Promise<LocatedReservation[]> {
-    await this.#transactions.latest();
+    await this.#transactions.latest(scope);
     const network = this.#visibility.resolveNetwork(scope, text, vrf);
     return [...network.reservations.values()].map((each) => ({
       network,
@@ -70,7 +70,7 @@ export class Reservations {
 
   /** @throws PoolError `reservation_not_found`, and as {@link list} */
   async get(scope: Scope, text: string, id: string, vrf?: string): Promise<LocatedReservation> {
-    await this.#transactions.latest();
+    await this.#transactions.latest(scope);
     return this.#resolve(scope, text, id, vrf);
   }
 

@@ -28,6 +28,16 @@ export interface Scope {
   readonly join?: (JoinState & { readonly token: string }) | undefined;
   /** Tells whether the client has left. It is set only for requests that change nothing, so a change is never stopped halfway. */
   readonly isAbandoned?: IsAbandoned | undefined;
+  /** Set for a read in a cluster. */
+  readonly catchUp?: CatchUp | undefined;
+}
+
+/** A node's attempt to catch up with the cluster before it answers a read. */
+export interface CatchUp {
+  /** The barrier that began when the request arrived. */
+  readonly barrier: Promise<void>;
+  /** Whether the read went ahead although the barrier had not succeeded. */
+  readonly isStale: boolean;
 }
 
 /** Returns the signed-in user, or else the people who have had the secret of the caller's token. Undefined if none are known. */

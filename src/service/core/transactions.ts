@@ -102,9 +102,14 @@ export class Transactions {
     return this.local();
   }
 
-  /** As {@link applied}, with everything that any node had committed before this call. */
-  async latest(): Promise<AddressSpace> {
-    await this.#state.store.barrier();
+  /**
+   * As {@link applied}, with everything that any node had committed before this call. A read calls it if it must fail rather than be stale.
+   *
+   * @param scope lets a read reuse the barrier of its request, instead of asking the database again
+   * @throws PoolError `store_unavailable`
+   */
+  async latest(scope?: Scope): Promise<AddressSpace> {
+    await (scope?.catchUp?.barrier ?? this.#state.store.barrier());
     return this.applied();
   }
 
@@ -114,7 +119,7 @@ export class Transactions {
     this.local();
     const [known, another] = visibility.named(scope, text, vrf);
     if (known && !another) return known;
-    await this.latest();
+    await this.latest(scope);
     return visibility.resolveNetwork(scope, text, vrf);
   }
 

@@ -32,7 +32,7 @@ export class FencedGroups {
   /** @throws PoolError `fenced_group_not_found` */
   async get(scope: Scope, name: string): Promise<FencedGroup> {
     requireWholeSite(scope, 'fenced groups');
-    await this.#options.transactions.latest();
+    await this.#options.transactions.latest(scope);
     return groupOf(this.#require(name));
   }
 

@@ -63,7 +63,7 @@ export class HostVms {
 
   get(scope: Scope, agent: CallingAgent, vmId: string): Promise<VmOnHost> {
     return this.#respond(scope, agent, vmId, async () => {
-      await this.#options.transactions.latest();
+      await this.#options.transactions.latest(scope);
       requireRegistered(this.#options.hosts, scope, agent);
     });
   }

@@ -44,7 +44,7 @@ export class Hosts {
 
   /** @throws PoolError `host_not_found` */
   async get(scope: Scope, name: string): Promise<HostStatus> {
-    await this.#options.transactions.latest();
+    await this.#options.transactions.latest(scope);
     return this.statusOf(scope, requireHost(this.#options.hosts, scope, name));
   }
 

@@ -70,7 +70,7 @@ export class Joins {
    */
   async otherHosts(scope: Scope, host: string): Promise<OtherHost[]> {
     const { hosts, transactions, visibility } = this.#options;
-    await transactions.latest();
+    await transactions.latest(scope);
     this.#requireAccess(scope, host);
     return [...hosts.all.values()]
       .filter(({ report, death }) => report.name !== host && !death)

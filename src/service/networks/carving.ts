@@ -158,7 +158,7 @@ export class Carving {
   async *blocks(scope: Scope, text: string, filter: BlockQuery): AsyncGenerator<BlockState[]> {
     const { pool, transactions, visibility } = this.#core;
     const { occupancy } = this.#options;
-    await transactions.latest();
+    await transactions.latest(scope);
     const findOccupied = await occupancy.load();
     const container = visibility.resolveContainer(scope, text, filter.vrf);
     if (filter.prefixLength !== undefined) refuseLength(container, filter.prefixLength);
@@ -196,7 +196,7 @@ export class Carving {
     const { prefixLength, status, vrf, from } = query;
     // These lists are short: they have only a few rows for each child of the container.
     if (prefixLength === undefined || status === 'partial') return false;
-    await this.#core.transactions.latest();
+    await this.#core.transactions.latest(scope);
     const container = this.#core.visibility.resolveContainer(scope, text, vrf);
     refuseLength(container, prefixLength);
     if (countBlocks(container.cidr, prefixLength, query) <= most) return false;

@@ -57,7 +57,7 @@ export class Containers {
    */
   async resolve(scope: Scope, text: string, vrf?: string): Promise<Block> {
     const { transactions, visibility } = this.#core;
-    await transactions.latest();
+    await transactions.latest(scope);
     return visibility.resolveBlock(scope, text, vrf);
   }
 
@@ -146,7 +146,7 @@ export class Containers {
   /** Lists the direct children of a container. @throws PoolError `network_not_found`, `ambiguous_vrf`, `invalid_request` for a network */
   async *children(scope: Scope, text: string, vrf?: string): AsyncGenerator<TreeEntry[]> {
     const { transactions, visibility } = this.#core;
-    await transactions.latest();
+    await transactions.latest(scope);
     yield* this.#entries(scope, singly(this.#childrenOf(scope, visibility.resolveContainer(scope, text, vrf))));
   }
 

@@ -97,7 +97,7 @@ export class Networks {
    * @throws PoolError `network_not_found`, `ambiguous_vrf`
    */
   async get(scope: Scope, text: string, vrf?: string): Promise<Network> {
-    await this.#transactions.latest();
+    await this.#transactions.latest(scope);
     return this.#visibility.resolveNetwork(scope, text, vrf);
   }
 

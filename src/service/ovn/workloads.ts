@@ -78,7 +78,7 @@ export class Workloads {
 
   /** The addresses of each workload of a cluster. @throws PoolError `network_not_found` */
   async list(scope: Scope, membership: OvnMembership): Promise<Map<string, LocatedAllocation[]>> {
-    await this.#core.transactions.latest();
+    await this.#core.transactions.latest(scope);
     const all = new Map<string, LocatedAllocation[]>();
     for (const network of this.#resolve(scope, membership)) {
       for (const { workload, allocation } of referencesIn(network, membership.cluster)) {

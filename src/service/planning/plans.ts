@@ -92,7 +92,7 @@ export class Plans {
 
   /** @throws PoolError `plan_not_found` */
   async get(scope: Scope, id: string): Promise<StoredPlan> {
-    await this.#options.transactions.latest();
+    await this.#options.transactions.latest(scope);
     return this.#require(scope, id);
   }
 

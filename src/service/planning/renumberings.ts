@@ -75,13 +75,13 @@ export class Renumberings {
 
   /** Returns the renumbering of a network, with its progress. */
   async get(scope: Scope, where: NetworkReference): Promise<RenumberingProgress> {
-    await this.#options.transactions.latest();
+    await this.#options.transactions.latest(scope);
     return progressOf(this.#resolve(scope, where));
   }
 
   /** Returns the remaining old addresses, each with its new address, in slices. */
   async addresses(scope: Scope, where: NetworkReference): Promise<AsyncGenerator<AddressPair[]>> {
-    await this.#options.transactions.latest();
+    await this.#options.transactions.latest(scope);
     return pairsOf(this.#resolve(scope, where));
   }
 

@@ -92,7 +92,7 @@ export class SearchService {
    * Reports the state of an address, and why it is unavailable. @throws PoolError `network_not_found`, `ambiguous_vrf`, `invalid_address`
    */
   async address(scope: Scope, text: string, ip: string, vrf?: string): Promise<AddressDetails> {
-    await this.#transactions.latest();
+    await this.#transactions.latest(scope);
     const known = this.#visibility.resolveNetwork(scope, text, vrf);
     await this.#transactions.settle(known);
     const network = this.#visibility.resolveNetwork(scope, text, vrf);

@@ -32,7 +32,7 @@ export class Backups {
       throw new PoolError('forbidden', text);
     }
     const { store, position, transactions } = this.#core;
-    await transactions.latest();
+    await transactions.latest(scope);
     return backupLines({
       application,
       created: new Date(transactions.now()).toISOString(),

@@ -24,7 +24,7 @@ export class Exports {
    * @throws PoolError `network_not_found`, `ambiguous_vrf`, `store_unavailable`
    */
   async export(scope: Scope, network?: string, vrf?: string): Promise<Iterable<string>> {
-    await this.#transactions.latest();
+    await this.#transactions.latest(scope);
     const only = network === undefined ? undefined : this.#visibility.resolveNetwork(scope, network, vrf).id;
     for (const each of this.#visibility.expiring(scope, this.#transactions.now(), vrf))
       await this.#transactions.settle(each);

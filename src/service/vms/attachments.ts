@@ -115,7 +115,7 @@ export class Attachments {
    */
   async #vmIdsOf(scope: Scope, { vmId, key }: AttachmentReference): Promise<string[]> {
     const { listing, transactions } = this.#options;
-    await transactions.latest();
+    await transactions.latest(scope);
     if (this.#addressesOf(scope, vmId, key).length > 0) return [vmId];
     const vmIds = new Set<string>();
     for await (const slice of listing.list(scope, attachmentFilter(key))) {

@@ -88,7 +88,7 @@ export class VmDirectory {
 
   /** @throws PoolError `allocation_not_found` */
   async get(scope: Scope, reference: VmReference): Promise<Vm> {
-    await this.#transactions.latest();
+    await this.#transactions.latest(scope);
     const allocations = this.#current(scope, reference);
     if (allocations.length === 0) throw vmNotFoundError(reference.vmId);
     return this.#finder.assemble(reference.vmId, allocations);
@@ -96,7 +96,7 @@ export class VmDirectory {
 
   /** Finds a guest of Proxmox by its VMID. @throws PoolError `allocation_not_found`, and as {@link onlyGuest} */
   async getByVmid(scope: Scope, { vmId: number, vrf }: VmReference): Promise<Vm> {
-    await this.#transactions.latest();
+    await this.#transactions.latest(scope);
     const allocationsOf = (vmId: string) => this.#current(scope, { vmId, vrf });
     const guest = onlyGuest(
       findGuests(this.#hosts, ({ vmid, vm_id }) => vmid === number && allocationsOf(vm_id).length > 0),

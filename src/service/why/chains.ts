@@ -67,7 +67,7 @@ export class Chains {
   /** Checks the links of the chain for a VM. A VM that the scope may not see is reported as if it did not exist. */
   async follow(scope: Scope, reference: VmReference): Promise<Chain> {
     const { finder, hosts, transactions } = this.#options;
-    await transactions.latest();
+    await transactions.latest(scope);
     const now = transactions.now();
     const allocations = finder
       .visible(scope, reference)

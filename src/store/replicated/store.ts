@@ -66,6 +66,7 @@ export class LogStore implements ReplicatedStore {
   #deliver: Deliver = () => undefined;
   #heartbeat: NodeJS.Timeout | undefined;
   #isDisputed = false;
+  #hasMissedBarrier = false;
   #closing: Promise<void> | undefined;
 
   constructor(options: LogStoreOptions) {
@@ -125,6 +126,15 @@ export class LogStore implements ReplicatedStore {
     return this.#registration.isListed;
   }
 
+  /** Silence alone proves nothing, because this process may have been paused. */
+  get isCutOff(): boolean {
+    return this.#hasMissedBarrier && this.#isSilent;
+  }
+
+  get #isSilent(): boolean {
+    return this.#options.clock() - this.#follower.heard > this.#timeoutMs;
+  }
+
   get time(): number {
     return this.#registration.time;
   }
@@ -164,14 +174,15 @@ export class LogStore implements ReplicatedStore {
 
   async barrier(): Promise<void> {
     if (this.#state !== 'open') throw storeUnavailable('this node is starting or has stopped');
-    let timer: NodeJS.Timeout | undefined;
-    const late = new Promise<never>((_, reject) => {
-      timer = setTimeout(() => reject(storeUnavailable('no response in time')), this.#timeoutMs);
-    });
+    const late = (): never => {
+      throw storeUnavailable('no response in time');
+    };
     try {
-      await Promise.race([this.#follower.catchUp(), late]);
-    } finally {
-      clearTimeout(timer);
+      await within(this.#timeoutMs, () => this.#follower.catchUp(), late);
+      this.#hasMissedBarrier = false;
+    } catch (error) {
+      this.#hasMissedBarrier = true;
+      throw error;
     }
   }
 
@@ -190,8 +201,9 @@ export class LogStore implements ReplicatedStore {
     if (this.#state === 'closed') return { writable: false, reason: 'not open' };
     const reason = this.#options.readsOnly ? READS_ONLY : this.#isDisputed ? DISPUTED : this.#writer.trouble;
     if (reason !== undefined) return { writable: false, reason };
-    const isSilent = this.#options.clock() - this.#follower.heard > this.#timeoutMs;
-    return isSilent ? { writable: false, reason: 'the store does not respond' } : { writable: true, reason: 'ok' };
+    return this.#isSilent
+      ? { writable: false, reason: 'the store does not respond' }
+      : { writable: true, reason: 'ok' };
   }
 
   register(facts: () => object): Promise<void> {

@@ -90,7 +90,9 @@ describe('a response', () => {
   it('has no number from which a limited caller could tell what others do, and waits for none', async () => {
     const waited: number[] = [];
     const reached = (revision: number) => Promise.resolve(void waited.push(revision));
-    const { api, send } = await start({ revisions: { revision: 7, health: () => ({ writable: true }), reached } });
+    const { api, send } = await start({
+      revisions: { revision: 7, health: () => ({ writable: true }), reached, barrier: () => Promise.resolve() },
+    });
     const shown = [];
     for (const path of ['/networks', '/ip/a', '/nowhere'])
       for (const name of ['root', 'acme', 'guest', 'nobody'])

@@ -129,7 +129,12 @@ async function start(t: TestContext, options: Parameters<typeof createTestApp>[0
   return server.url;
 }
 
-const revisions = { revision: 7, health: () => ({ writable: false }), reached: () => Promise.resolve() };
+const revisions = {
+  revision: 7,
+  health: () => ({ writable: false }),
+  reached: () => Promise.resolve(),
+  barrier: () => Promise.resolve(),
+};
 
 const FIRST_CHUNKED =
   'POST /api/v1/ip/allocate HTTP/1.1\r\nHost: a\r\nConnection: close\r\nTransfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n0\r\n\r\n';

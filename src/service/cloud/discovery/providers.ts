@@ -56,7 +56,7 @@ export class Providers {
 
   async get(scope: Scope, name: string): Promise<ProviderSource> {
     requireWholeSite(scope, 'providers');
-    await this.#options.transactions.latest();
+    await this.#options.transactions.latest(scope);
     return resolveSource(this.#options.observed, name);
   }
 

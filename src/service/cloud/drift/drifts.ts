@@ -65,7 +65,7 @@ export class Drifts {
    */
   async *list(scope: Scope, filter: DriftCriteria, after?: string): AsyncGenerator<PositionedDrift[]> {
     const { reports } = this.#options;
-    const all = await (after === undefined ? reports.list() : reports.listAgain());
+    const all = await (after === undefined ? reports.list(scope) : reports.listAgain(scope));
     const isSelected = this.#selector(scope, filter);
     const start = bisect(all, ({ position }) => position > (after ?? ''));
     for await (const slice of pausedSlicesOf(all.slice(start))) yield slice.filter(({ drift }) => isSelected(drift));
@@ -73,7 +73,7 @@ export class Drifts {
 
   /** @throws PoolError as {@link list} */
   async count(scope: Scope, filter: DriftCriteria): Promise<DriftCounts> {
-    const { drifts } = await this.#options.reports.latest();
+    const { drifts } = await this.#options.reports.latest(scope);
     return this.#count(drifts, this.#selector(scope, { ...filter, status: 'all' }));
   }
 
@@ -99,7 +99,7 @@ export class Drifts {
 
   /** @throws PoolError `drift_not_found` */
   async get(scope: Scope, id: string): Promise<Drift> {
-    const { drifts } = await this.#options.reports.latest();
+    const { drifts } = await this.#options.reports.latest(scope);
     const found = drifts.find((drift) => drift.id === id);
     if (found && this.#canSee(scope, found)) return found;
     const drift = id.slice(0, 64);

@@ -29,7 +29,7 @@ export class DriftLinks {
   /** Lists, in slices, the links of the networks and containers that the scope can see. */
   async *list(scope: Scope): AsyncGenerator<LocatedLink[]> {
     const { transactions, visibility, records } = this.#options;
-    await transactions.latest();
+    await transactions.latest(scope);
     for await (const blocks of pausedSlicesOf(
       await new TimeSlicer(scope.isAbandoned).run(visibility.listBlocks(scope)),
     ))
@@ -93,7 +93,7 @@ export class DriftLinks {
   /** The observed networks with their VRFs, in slices. @throws PoolError `forbidden` */
   async *mappings(scope: Scope): AsyncGenerator<VrfMapping[]> {
     requireWholeSite(scope, 'links and mappings');
-    for await (const domains of pausedSlicesOf((await this.#options.reports.latest()).domains))
+    for await (const domains of pausedSlicesOf((await this.#options.reports.latest(scope)).domains))
       yield domains.filter(
         (domain): domain is VrfMapping => domain.network !== undefined && domain.network.stale_since === undefined,
       );

@@ -6,6 +6,7 @@ import { enclosingNetwork } from '../../../net/cidr.ts';
 import { nextSlice, TimeSlicer } from '../../../time-slicer.ts';
 import { sleep } from '../../../retry.ts';
 import type { Core } from '../../core/core.ts';
+import type { Scope } from '../../core/scope.ts';
 
 /** A drift with its sort key, which lets the next page continue the list even from a newer report. */
 export interface PositionedDrift {
@@ -56,15 +57,15 @@ export class DriftReports {
   }
 
   /** Returns a report that reflects everything committed before the call. Concurrent callers share one report. */
-  async latest(): Promise<Report> {
+  async latest(scope?: Scope): Promise<Report> {
     this.#waiting++;
-    return this.inBackground().finally(() => this.#waiting--);
+    return this.inBackground(scope).finally(() => this.#waiting--);
   }
 
   /** Like {@link latest}, but leaves most of the CPU time to allocations, and so may take much longer. */
-  async inBackground(): Promise<Report> {
+  async inBackground(scope?: Scope): Promise<Report> {
     const { transactions, position } = this.#core;
-    await transactions.latest();
+    await transactions.latest(scope);
     const [number, now] = [this.#begun, position()];
     return this.#mutex.runExclusive(async () => {
       const last = this.#last;
@@ -75,13 +76,13 @@ export class DriftReports {
   }
 
   /** All drifts: the most severe first, and then by VRF and address. */
-  async list(): Promise<readonly PositionedDrift[]> {
-    return this.#listed(await this.latest());
+  async list(scope?: Scope): Promise<readonly PositionedDrift[]> {
+    return this.#listed(await this.latest(scope));
   }
 
   /** Like {@link list}, for a subsequent page. It reuses the last report, which may be as old as the first page. */
-  async listAgain(): Promise<readonly PositionedDrift[]> {
-    return this.#listed(this.#last ?? (await this.latest()));
+  async listAgain(scope?: Scope): Promise<readonly PositionedDrift[]> {
+    return this.#listed(this.#last ?? (await this.latest(scope)));
   }
 
   #listed(report: Report): Promise<readonly PositionedDrift[]> {

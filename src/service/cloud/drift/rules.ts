@@ -21,7 +21,7 @@ export class DriftRules {
   /** Returns the rules in the order in which they apply. @throws PoolError `forbidden` */
   async list(scope: Scope): Promise<RuleSpec[]> {
     requireWholeSite(scope, 'rules');
-    await this.#options.transactions.latest();
+    await this.#options.transactions.latest(scope);
     return this.#options.records.rules.map(toSpec);
   }
 

@@ -39,7 +39,7 @@ export class Interventions {
   async freezes(scope: Scope): Promise<ActiveFreeze[]> {
     requireWholeSite(scope, 'providers');
     const { table, transactions } = this.#options;
-    await transactions.latest();
+    await transactions.latest(scope);
     const running = [...table.open.values()].filter((proposal) => proposalStatusOf(proposal) === 'running');
     return [...table.controls.freezes.values()].map((freeze) => ({
       ...freeze,
@@ -71,7 +71,7 @@ export class Interventions {
   async limits(scope: Scope, provider: string): Promise<ProviderLimitUse> {
     requireWholeSite(scope, 'providers');
     const { table, observed, transactions } = this.#options;
-    await transactions.latest();
+    await transactions.latest(scope);
     resolveSource(observed, provider);
     const { changes_per_hour = DEFAULT_CHANGES_PER_HOUR, quiet_hours } = table.controls.limits.get(provider) ?? {};
     const changes_last_hour = new ExecutionHolds(table, transactions.now()).countChanges(provider);

@@ -14,7 +14,7 @@ export class ProposalPolicies {
   /** Returns the policies, sorted by name. */
   async list(scope: Scope): Promise<Policy[]> {
     requireWholeSite(scope, 'policies');
-    await this.#options.transactions.latest();
+    await this.#options.transactions.latest(scope);
     return this.#options.table.policies.map(toPolicy);
   }
 

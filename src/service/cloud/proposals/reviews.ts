@@ -49,7 +49,7 @@ export class Reviews {
    */
   async list(scope: Scope, filter: ProposalCriteria, after?: string): Promise<Proposal[]> {
     requireWholeSite(scope, 'proposals');
-    await this.#options.transactions.latest();
+    await this.#options.transactions.latest(scope);
     const { status, kind, provider, account, region, drift, plan, ...others } = filter;
     const [isInRegion, hasMetadata] = [regionMatcherOf(region), metadataMatcherOf(others)];
     const isSelected = (proposal: Proposal) => {
@@ -83,7 +83,7 @@ export class Reviews {
 
   async get(scope: Scope, id: string): Promise<Proposal> {
     requireWholeSite(scope, 'proposals');
-    await this.#options.transactions.latest();
+    await this.#options.transactions.latest(scope);
     return resolveProposal(this.#options.table, id);
   }
 

@@ -1,0 +1,96 @@
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import request from 'supertest';
+import { TokenTable } from '../../src/access/token-table.ts';
+import { AddressSpace } from '../../src/pool/address-space.ts';
+import { EngineError } from '../../src/store/replicated/engine.ts';
+import { MemoryEngine, Shelf } from '../store/replicated/memory-engine.ts';
+import { logStore } from '../store/replicated/node.ts';
+import { createTestApp } from '../support/app.ts';
+import { RAISED_LIMITS } from '../support/limit.ts';
+import { reducersOf } from '../support/reducers.ts';
+import { seededRandom } from '../support/site.ts';
+
+const STALE = '110 - "Response is Stale"';
+const LIST = '/api/v1/allocations';
+
+/** Two nodes without heartbeats. The reader gets every record 20 ms late. */
+async function start(t: TestContext) {
+  t.mock.timers.enable({ apis: ['setInterval'] });
+  const shelf = new Shelf();
+  const time = { elapsed: 0 };
+  const startNode = async (node: string, engine: MemoryEngine) => {
+    const [pool, tokens] = [new AddressSpace(), new TokenTable()];
+    const options = { node, reducers: reducersOf(pool, tokens), timeLimits: RAISED_LIMITS, clock: () => time.elapsed };
+    const store = logStore(t, engine, options);
+    return request((await createTestApp({ store, revisions: store, pool, tokens, random: seededRandom() })).handler);
+  };
+  const engine = new MemoryEngine(shelf, { pass: (what) => (what === 'delivery' ? sleep(20) : Promise.resolve()) });
+  const [writer, reader] = [await startNode('a', new MemoryEngine(shelf)), await startNode('b', engine)];
+  const allocate = (vm_id: string) => writer.post('/api/v1/ip/allocate').send({ vm_id }).expect(201);
+  const list = async () => {
+    const { body, headers } = await reader.get(LIST).expect(200);
+    return [body.length, headers.warning];
+  };
+  return { writer, reader, allocate, list, time, query: t.mock.method(engine, 'last').mock };
+}
+
+const fail = () => Promise.reject(new EngineError('unknown', 'no leader'));
+
+describe('a read on a node that lags', () => {
+  it('sees every write that another node has acknowledged', async (t) => {
+    const { allocate, list } = await start(t);
+    for (let count = 1; count <= 10; count++) {
+      await allocate(`vm${count}`);
+      assert.deepEqual(await list(), [count, undefined]);
+    }
+  });
+
+  it('is current for a limited token, and refused as soon as that token is revoked', async (t) => {
+    const { writer, reader } = await start(t);
+    const bearer = ({ body }) => ({ Authorization: `Bearer ${body.secret}` });
+    const admin = bearer(await writer.post('/api/v1/tokens').send({ name: 'root', role: 'admin' }));
+    await reader.get(LIST).expect(401);
+    for (const [index, path] of [LIST, '/api/v1/ip/vm0'].entries()) {
+      const token = { name: `guest${index}`, role: 'viewer', networks: ['default'] };
+      const guest = bearer(await writer.post('/api/v1/tokens').set(admin).send(token).expect(201));
+      await reader.get(LIST).set(admin).expect(200);
+      await writer
+        .post('/api/v1/ip/allocate')
+        .set(admin)
+        .send({ vm_id: `vm${index}` });
+      assert.equal((await reader.get(LIST).set(guest)).body.length, index + 1);
+      await writer.delete(`/api/v1/tokens/${token.name}`).set(admin).expect(204);
+      await reader.get(path).set(guest).expect(401);
+    }
+  });
+
+  it('gets a list with a warning, or a 503 for a lookup, after one failed attempt to catch up', async (t) => {
+    const { reader, list, query } = await start(t);
+    query.mockImplementation(fail);
+    assert.deepEqual(await list(), [0, STALE]);
+    await reader.get('/api/v1/ip/vm1').expect(503);
+    assert.equal(query.callCount(), 2);
+    query.restore();
+    assert.deepEqual(await list(), [0, undefined]);
+  });
+
+  it('does not wait during a known outage', async (t) => {
+    const { list, time, query } = await start(t);
+    query.mockImplementation(fail);
+    await list();
+    time.elapsed += RAISED_LIMITS.commitMs + 1;
+    t.mock.timers.reset();
+    t.mock.timers.enable({ apis: ['setTimeout'] });
+    query.mockImplementation(() => new Promise(() => undefined));
+    assert.deepEqual(await list(), [0, STALE]);
+  });
+
+  it('catches up after a long pause of its node', async (t) => {
+    const { allocate, list, time } = await start(t);
+    await allocate('vm1');
+    time.elapsed += RAISED_LIMITS.commitMs + 1;
+    assert.deepEqual(await list(), [1, undefined]);
+  });
+});
