@@ -19,6 +19,13 @@ interface AgentEnvironment {
   readonly PATH: string | undefined;
 }
 
+/** The agent's connection to its hypervisor. */
+interface Hooks {
+  /** Resolves when the agent may say that it is ready. Hooks are answered meanwhile. */
+  readonly started?: Promise<void>;
+  close(): Promise<void>;
+}
+
 /** Starts the agent of a hypervisor. Resolves when VMs can start. @throws PoolError as {@link Agent.open} and {@link startLibvirt} */
 export async function startAgent(settings: AgentSettings, environment: AgentEnvironment) {
   const log = await createLog('info', undefined, environment.journalStream);
@@ -35,7 +42,7 @@ export async function startAgent(settings: AgentSettings, environment: AgentEnvi
   });
   if (hasHook) listDhcpServers(settings, log);
   const startHooks = settings.hypervisor === 'proxmox' ? startProxmox : startLibvirt;
-  const hooks = hasHook
+  const hooks: Hooks | undefined = hasHook
     ? await startHooks({ agent, log, PATH: environment.PATH }).catch(async (error: unknown) => {
         await agent.close();
         throw error;
@@ -44,7 +51,8 @@ export async function startAgent(settings: AgentSettings, environment: AgentEnvi
   const stopped = new AbortController();
   void nodes.follow(stopped.signal);
   return {
-    announce: () => {
+    announce: async () => {
+      await hooks?.started;
       notify(environment.notifySocket, log, 'READY=1');
       log.info(`The agent of ${settings.host} is ready`);
     },

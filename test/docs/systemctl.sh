@@ -56,11 +56,12 @@ start() {
   [[ $unit == *.service ]] || { touch "$pidfile.exited" && return; }
 
   if [ "$(values DynamicUser)" = yes ]; then as_dynamic_user; else as_root; fi
-  # A systemd-notify that writes to a file.
+  # A systemd-notify that writes to a file, and this systemctl.
   notify=$(mktemp -d /var/lib/notify.XXXXXX)
   chmod 777 "$notify"
   printf '#!/bin/sh\necho "$*" >> %s/states\n' "$notify" >"$notify/systemd-notify"
-  chmod 755 "$notify/systemd-notify"
+  printf '#!/bin/sh\nexec %s "$@"\n' "$0" >"$notify/systemctl"
+  chmod 755 "$notify"/system{d-notify,ctl}
 
   mapfile -t variables < <(values Environment && values EnvironmentFile | sed 's/^-//' | xargs -r grep -hs '^[A-Z]')
   read -ra program < <(values ExecStart | sed 's/^-//')
@@ -99,6 +100,8 @@ unit=${*: -1}
 instance=$(sed -n 's/.*@\(.*\)\.service/\1/p' <<<"$unit")
 file=/etc/systemd/system/${unit/@*./@.}
 pidfile=$home/$unit.pid
+# libvirtd runs without a unit here. The agent asks for it together with virtqemud.
+[[ $* != 'is-active '*libvirtd.service* ]] || pidfile=/run/libvirtd.pid
 link=/etc/systemd/system/multi-user.target.wants/$unit
 
 case $verb in

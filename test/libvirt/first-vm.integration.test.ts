@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { Hypervisor, missingHypervisor, nicXml } from '../support/programs/hypervisor.ts';
 import { CAP_KILL, CAP_NET_ADMIN, capabilitiesOf, processStatus } from './checks.ts';
-import { following } from './site.ts';
 
 const [GATEWAY, IP] = ['10.20.0.1', '10.20.0.2'];
 
@@ -49,10 +48,7 @@ describe('the first VM', { skip: missingHypervisor() }, () => {
   it('boots with its address after ippool has been killed', async () => {
     await host.run('kill -9 $(cat ippool.service.pid ippool-agent.service.pid)');
     await host.machine.until('! systemctl is-active ippool && ! systemctl is-active ippool-agent');
-    await host.run('systemctl start ippool-agent');
-    // Without the service, a VM starts only if the agent knows why it has stopped.
-    await following(host);
-    await host.run('virsh destroy web1');
+    await host.run('systemctl start ippool-agent; virsh destroy web1');
     await boot('web1');
     assert.match(await host.run('systemctl start ippool; ippool list'), /10\.20\.0\.2 /);
   });

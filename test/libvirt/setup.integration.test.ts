@@ -122,7 +122,6 @@ describe('ippool setup libvirt with a new network', { skip }, () => {
     await host.run(`mkdir /run/sys; mount -t sysfs none /run/sys; mount -t tmpfs none /sys/class
       ln -s /run/sys/class/* /sys/class; rm -f /sys/class/dmi`);
     await boot(randomUUID());
-    await following(host);
     assert.deepEqual(await brokenLinks(host), []);
     await boot(randomUUID());
     assert.match((await brokenLinks(host)).join('\n'), /^Agent: .*ippool host replace hv1/m);

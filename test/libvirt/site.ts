@@ -147,7 +147,7 @@ export async function compared(host: Hypervisor, name: string): Promise<void> {
   await host.machine.until(`virsh define again.xml; [ $(${PASSES}) -ge ${passes + 3} ]`);
 }
 
-/** Waits until an agent that has just started gets libvirt's events, and has compared all domains. It is ready before that. */
+/** Waits until an agent that has started before libvirtd gets its events, and has compared all domains. */
 export function following(host: Hypervisor): Promise<void> {
   return host.machine.until(`${STATUS} | grep '"watching":true,"passes":[1-9]'`);
 }

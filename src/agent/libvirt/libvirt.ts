@@ -14,7 +14,7 @@ import { UUID } from '../../provider/libvirt/virsh.ts';
 import type { Agent, Served } from '../agent.ts';
 import { type Handler, type Routes, serveSocket } from '../hooks/socket.ts';
 import { findLocalVms } from '../vm-facts.ts';
-import { wouldStartLibvirt } from './activation.ts';
+import { isLibvirtActive, wouldStartLibvirt } from './activation.ts';
 import { DomainDeletions } from './deletions.ts';
 import { type LibvirtDomains, virshDomains } from './domains.ts';
 import { followEvents, type LibvirtEventListener } from './events.ts';
@@ -49,7 +49,11 @@ export interface Libvirt {
 }
 
 /** Answers config/libvirt/hook.sh on the agent's socket, and follows libvirt. libvirt need not be running yet. */
-export async function startLibvirt({ agent, log, PATH }: LibvirtOptions): Promise<{ close(): Promise<void> }> {
+export async function startLibvirt({
+  agent,
+  log,
+  PATH,
+}: LibvirtOptions): Promise<{ readonly started: Promise<void>; close(): Promise<void> }> {
   const stop = new AbortController();
   let isFirst = true;
   // The first connection may start a libvirt that has only exited for being idle. If libvirt is down later, an operator has stopped it, so
@@ -59,7 +63,7 @@ export async function startLibvirt({ agent, log, PATH }: LibvirtOptions): Promis
     isFirst = false;
     return followEvents(URI, PATH, listener, stop.signal);
   };
-  const { routes, watch } = connectLibvirt(agent, log, {
+  const { routes, watch, started } = connectLibvirt(agent, log, {
     domains: virshDomains(URI, PATH, stop.signal),
     bootId: readBootId(),
     lastBoot: lastBootIn(agent.settings.state_dir),
@@ -71,6 +75,7 @@ export async function startLibvirt({ agent, log, PATH }: LibvirtOptions): Promis
   const socket = await serveSocket(agent.settings.socket, routes);
   const watching = watch(stop.signal);
   return {
+    started: started(() => isLibvirtActive(PATH)),
     async close() {
       stop.abort();
       await Promise.all([socket.close(), watching]);
@@ -78,12 +83,16 @@ export async function startLibvirt({ agent, log, PATH }: LibvirtOptions): Promis
   };
 }
 
-/** @returns the routes for the hook, and a function that follows libvirt until its signal is aborted */
+/** @returns the routes for the hook, a function that follows libvirt until its signal is aborted, and {@link Watcher.started} */
 export function connectLibvirt(
   agent: Agent,
   log: LibvirtOptions['log'],
   libvirt: Libvirt,
-): { readonly routes: Routes; readonly watch: (signal: AbortSignal) => Promise<void> } {
+): {
+  readonly routes: Routes;
+  readonly watch: (signal: AbortSignal) => Promise<void>;
+  readonly started: Watcher['started'];
+} {
   const { domains, follow, missedStops } = libvirt;
   const hooks = new LibvirtHookCalls(agent);
   const deletions = new DomainDeletions(agent, hooks, domains);
@@ -180,7 +189,11 @@ export function connectLibvirt(
     'POST /find': (text) => `${JSON.stringify(findLocalVms(agent, text))}\n`,
     'GET /status': () => `${JSON.stringify({ agent: agent.status(), libvirt: watcher.status })}\n`,
   };
-  return { routes, watch: (signal) => watcher.run(signal).then(() => deletions.settled()) };
+  return {
+    routes,
+    watch: (signal) => watcher.run(signal).then(() => deletions.settled()),
+    started: (isDaemonActive) => watcher.started(isDaemonActive),
+  };
 }
 
 /** @returns the VM as shell variables @throws Error if its guest would get no lease */

@@ -1,4 +1,4 @@
-import { backoffMs, sleep } from '../../retry.ts';
+import { backoffMs, sleep, within } from '../../retry.ts';
 import type { LibvirtEvent, LibvirtEventListener } from './events.ts';
 import type { LibvirtReconciler } from './reconciler.ts';
 import type { Stops } from './stops.ts';
@@ -10,6 +10,8 @@ const AWAITED_MS = 1000;
 /** The pause between two passes, which lets many events share one pass. */
 const PAUSE_MS = 250;
 const MAX_RETRY_MS = 5000;
+/** How long a starting agent waits for its first pass. */
+const START_MS = 5000;
 
 interface WatcherOptions {
   readonly reconciler: LibvirtReconciler;
@@ -35,6 +37,9 @@ export class Watcher {
   #connectionError: string | undefined;
   #problems: readonly string[] = [];
   #passes = 0;
+  #endFirstAttempt: () => void = () => undefined;
+  /** Resolves when the first pass has ended, or the first connection has failed. */
+  readonly #firstAttempt = new Promise<void>((resolve) => (this.#endFirstAttempt = resolve));
 
   constructor(options: WatcherOptions) {
     this.#options = options;
@@ -43,6 +48,17 @@ export class Watcher {
   get status(): { watching: boolean; passes: number; error: string | null } {
     const error = [this.#connectionError ?? [], this.#problems].flat().join('; ');
     return { watching: this.#isWatching, passes: this.#passes, error: error || null };
+  }
+
+  /**
+   * Waits briefly until the watcher gets libvirt's events and has compared all domains. It does not wait for an inactive daemon, because at
+   * boot systemd starts libvirt only after the agent is ready.
+   */
+  started(isDaemonActive: () => Promise<boolean>): Promise<void> {
+    const wait = async () => {
+      if (await isDaemonActive()) await this.#firstAttempt;
+    };
+    return within(START_MS, wait, () => undefined);
   }
 
   /** Resolves when the signal is aborted and the last pass has ended. */
@@ -77,6 +93,7 @@ export class Watcher {
       if (error !== this.#connectionError && !signal.aborted) warn(error);
       [this.#isWatching, this.#connectionError] = [false, error];
       stops.setWatching(false);
+      this.#endFirstAttempt();
       await sleep(backoffMs(++attempt, PAUSE_MS, MAX_RETRY_MS), signal);
     } while (!signal.aborted);
   }
@@ -89,6 +106,7 @@ export class Watcher {
         continue;
       }
       failures = (await this.#pass(signal)) ? 0 : failures + 1;
+      this.#endFirstAttempt();
       await sleep(backoffMs(failures + 1, PAUSE_MS, MAX_RETRY_MS), signal);
     }
   }

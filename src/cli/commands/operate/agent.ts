@@ -65,7 +65,7 @@ export const agent: Command = {
     });
     // Listen for signals before saying that the agent is ready. Otherwise, an immediate SIGTERM would kill it.
     const signalled = Promise.race(['SIGINT', 'SIGTERM'].map((signal) => once(process, signal)));
-    running.announce();
+    await running.announce();
     await signalled;
     await stopProcess(() => running.stop(), context.printError);
     return 0;

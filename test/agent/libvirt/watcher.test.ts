@@ -1,0 +1,52 @@
+import assert from 'node:assert/strict';
+import { EventEmitter, once } from 'node:events';
+import { describe, it, type TestContext } from 'node:test';
+import { Watcher } from '../../../src/agent/libvirt/watcher.ts';
+import { isPending } from '../../support/service.ts';
+
+/** A running watcher whose libvirt does only what the test emits. */
+function start(t: TestContext, isActive: Promise<boolean>) {
+  t.mock.timers.enable({ apis: ['setTimeout', 'setInterval'] });
+  const libvirt = new EventEmitter();
+  const watcher = new Watcher({
+    reconciler: { pass: () => once(libvirt, 'listed').then(() => ({ skipped: [], problems: [] })) },
+    stops: { setWatching: () => undefined, catchUp: () => undefined },
+    follow: ({ connected }) => once(libvirt.on('connected', connected), 'refused').then(String),
+    warn: () => undefined,
+  });
+  void watcher.run(new AbortController().signal);
+  return { libvirt, watcher, started: watcher.started(() => isActive) };
+}
+
+describe('a starting agent', () => {
+  it('waits until it follows an active libvirt, and has compared the domains', async (t) => {
+    const { libvirt, watcher, started } = start(t, Promise.resolve(true));
+    for (const step of ['connected', 'listed']) {
+      assert.equal(await isPending(started), true, step);
+      libvirt.emit(step);
+    }
+    assert.equal(await isPending(started), false);
+    assert.deepEqual(watcher.status, { watching: true, passes: 1, error: null });
+  });
+
+  it('does not wait for a libvirt that starts after it', async (t) => {
+    assert.equal(await isPending(start(t, Promise.resolve(false)).started), false);
+  });
+
+  it('stops waiting when libvirt refuses the connection', async (t) => {
+    const { libvirt, started } = start(t, Promise.resolve(true));
+    libvirt.emit('refused');
+    assert.equal(await isPending(started), false);
+  });
+
+  for (const [name, isActive] of Object.entries({
+    libvirt: Promise.resolve(true),
+    systemctl: new Promise(() => undefined),
+  }))
+    it(`waits only five seconds if ${name} hangs`, async (t) => {
+      const { started } = start(t, isActive);
+      assert.equal(await isPending(started), true);
+      t.mock.timers.tick(5000);
+      assert.equal(await isPending(started), false);
+    });
+});
