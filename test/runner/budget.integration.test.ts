@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { endsIn, FAILS, Fixture, INTEGRATION, PASSES } from './fixture.ts';
+import { endsIn, FAILS, FAULTS, Fixture, PASSES } from './fixture.ts';
 
-const TIERS = ['--tier', 'default', ...INTEGRATION];
+const TIERS = ['--tier', 'default', ...FAULTS];
 
 /** Waits until it is killed. */
 const hangs = (name: string) => `it('hangs', async () => {
@@ -23,10 +23,10 @@ async function runUntil(fixture: Fixture, marks: readonly string[]) {
 
 describe('a run with a budget', () => {
   it('runs only the essential files if it is spent, and resumes with the others', async (t) => {
-    const fixture = new Fixture(t, { 'a.test.ts': PASSES, 'b.integration.test.ts': PASSES });
+    const fixture = new Fixture(t, { 'a.test.ts': PASSES, 'b.faults.test.ts': PASSES });
     const { status, stdout } = await fixture.run([...TIERS, '--budget', '0', '--essential']);
     assert.deepEqual([status, endsIn(stdout)], [0, ['a passed']]);
-    assert.match(stdout, /^Not reached \(1\).*\n.*\/b\.integration\.test\.ts$/m);
+    assert.match(stdout, /^Not reached \(1\).*\n.*\/b\.faults\.test\.ts$/m);
     assert.deepEqual(endsIn((await fixture.run([...TIERS, '--resume'])).stdout), ['b passed']);
   });
 
@@ -36,16 +36,16 @@ describe('a run with a budget', () => {
       while (fs.existsSync(path('pid')) ? isRunning() : process.uptime() < 10) await new Promise((resolve) => setTimeout(resolve, 50));
     });`;
     const b = `fs.writeFileSync(path('pid'), String(process.pid)); ${hangs('b')}`;
-    const fixture = new Fixture(t, { 'a.test.ts': outlastsB, 'b.integration.test.ts': b });
+    const fixture = new Fixture(t, { 'a.test.ts': outlastsB, 'b.faults.test.ts': b });
     const { status, stdout } = await runUntil(fixture, ['b']);
     assert.deepEqual([status, endsIn(stdout)], [0, ['a passed']]);
-    assert.match(stdout, /^Not reached \(1\).*\n.*\/b\.integration\.test\.ts$/m);
+    assert.match(stdout, /^Not reached \(1\).*\n.*\/b\.faults\.test\.ts$/m);
     assert.deepEqual(fixture.leftovers(), []);
   });
 
   it('fails if a test of the stopped file has failed already', async (t) => {
-    const { status, stderr } = await runUntil(new Fixture(t, { 'a.integration.test.ts': FAILS + hangs('a') }), ['a']);
-    assert.match(stderr, /a\.integration\.test\.ts: a suite > fails$/m);
+    const { status, stderr } = await runUntil(new Fixture(t, { 'a.faults.test.ts': FAILS + hangs('a') }), ['a']);
+    assert.match(stderr, /a\.faults\.test\.ts: a suite > fails$/m);
     assert.equal(status, 1);
   });
 });

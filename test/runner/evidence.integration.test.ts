@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { missingMachine } from '../support/programs/machine.ts';
-import { Fixture, INTEGRATION, PASSES, SUPPORT } from './fixture.ts';
+import { FAULTS, Fixture, PASSES, SUPPORT } from './fixture.ts';
 
 /** `host(t, TEXT)` starts a machine whose log has 100 numbered lines with that text. */
 const HOSTS = `import { Machine } from '${SUPPORT}/programs/machine.ts';
@@ -27,22 +27,22 @@ function saved(fixture: Fixture, pattern: RegExp): string[] {
 describe('a failed test', { skip: missingMachine() }, () => {
   it('shows the logs of its hosts and keeps their folders, but not those of tests that pass', async (t) => {
     const fixture = new Fixture(t, {
-      'a.integration.test.ts': `${HOSTS}
+      'a.faults.test.ts': `${HOSTS}
         it('passes', async (t) => { await host(t, 'earlier'); });
         it('fails', async (t) => { await host(t, 'hv1'); await host(t, 'hv2'); throw new Error('a reason'); });
         it('passes too', async (t) => { await host(t, 'later'); });`,
     });
-    const { stdout } = await fixture.run(INTEGRATION);
+    const { stdout } = await fixture.run(FAULTS);
     for (const name of ['hv1', 'hv2'])
       assert.match(stdout, new RegExp(`/unit\\.log <==\\n +${name} 81\\n[^=]* ${name} 100\\n`));
     assert.doesNotMatch(stdout, /earlier|later/);
-    assert.match(stdout, /are in .*\/results\/failures\/.*a\.integration\.test\.ts\/attempt-1\.$/m);
+    assert.match(stdout, /are in .*\/results\/failures\/.*a\.faults\.test\.ts\/attempt-1\.$/m);
     assert.deepEqual(saved(fixture, /state\/file$/), ['hv1\n', 'hv2\n']);
     assert.match(saved(fixture, /attempt-1\/output\.log$/).join(), /a reason/);
     assert.deepEqual(fixture.leftovers(), []);
 
-    fixture.write('a.integration.test.ts', PASSES);
-    await fixture.run(INTEGRATION);
+    fixture.write('a.faults.test.ts', PASSES);
+    await fixture.run(FAULTS);
     assert.deepEqual(saved(fixture, /file$|\.log$/), []);
   });
 
@@ -51,7 +51,7 @@ describe('a failed test', { skip: missingMachine() }, () => {
       const machine = await host(t, 'hv1');
       await machine.run('echo nonsense > state/snapshot-1.json');
     });`;
-    assert.match((await new Fixture(t, { 'a.integration.test.ts': test }).run(INTEGRATION)).stdout, /^ +hv1 100$/m);
+    assert.match((await new Fixture(t, { 'a.faults.test.ts': test }).run(FAULTS)).stdout, /^ +hv1 100$/m);
   });
 
   it('shows a host that it has stopped before another test passed beside it', async (t) => {
@@ -66,7 +66,7 @@ describe('a failed test', { skip: missingMachine() }, () => {
         throw new Error();
       });
     });`;
-    assert.match((await new Fixture(t, { 'a.integration.test.ts': test }).run(INTEGRATION)).stdout, /^ +hv1 100$/m);
+    assert.match((await new Fixture(t, { 'a.faults.test.ts': test }).run(FAULTS)).stdout, /^ +hv1 100$/m);
   });
 
   it('keeps only the last servers of many rounds', async (t) => {
@@ -79,8 +79,8 @@ describe('a failed test', { skip: missingMachine() }, () => {
         }
         throw new Error();
       });`;
-    const fixture = new Fixture(t, { 'a.integration.test.ts': test });
-    assert.match((await fixture.run(INTEGRATION)).stdout, /round 199/);
+    const fixture = new Fixture(t, { 'a.faults.test.ts': test });
+    assert.match((await fixture.run(FAULTS)).stdout, /round 199/);
     assert.deepEqual(
       saved(fixture, /server\.log$/),
       Array.from({ length: 40 }, (_, index) => `round ${160 + index}`),
@@ -89,8 +89,8 @@ describe('a failed test', { skip: missingMachine() }, () => {
 
   it('shows them if its process is killed', async (t) => {
     const test = `${HOSTS} it('dies', async (t) => { await host(t, 'hv1'); process.kill(process.pid, 'SIGKILL'); });`;
-    const fixture = new Fixture(t, { 'a.integration.test.ts': test });
-    assert.match((await fixture.run(INTEGRATION)).stdout, /^ +hv1 100$/m);
+    const fixture = new Fixture(t, { 'a.faults.test.ts': test });
+    assert.match((await fixture.run(FAULTS)).stdout, /^ +hv1 100$/m);
     assert.deepEqual([saved(fixture, /state\/file$/), fixture.leftovers()], [['hv1\n'], []]);
   });
 
@@ -105,8 +105,8 @@ describe('a failed test', { skip: missingMachine() }, () => {
         fs.rmSync(path('data'), { recursive: true });
         throw new Error();
       });`;
-    const fixture = new Fixture(t, { 'a.integration.test.ts': test });
-    const { stdout } = await fixture.run(INTEGRATION);
+    const fixture = new Fixture(t, { 'a.faults.test.ts': test });
+    const { stdout } = await fixture.run(FAULTS);
     assert.match(stdout, /\/ippool\.log <==\n[^]*"ready on /);
     for (const name of ['m1', 'postgres', 'redis']) assert.ok(stdout.includes(`/${name}.log <==\n`), stdout);
     assert.match(saved(fixture, /journal-\d+\.jsonl$/).join(), /10\.7\.0\.0\/24/);

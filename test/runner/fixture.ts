@@ -13,6 +13,8 @@ const TSX_CACHE = `tsx-${process.geteuid?.() ?? ''}`;
 /** For the imports of a test file. */
 export const SUPPORT = fileURLToPath(new URL('../support', import.meta.url));
 export const INTEGRATION = ['--tier', 'integration'];
+/** A file of this tier has a process of its own too, but gets no second attempt after an ordinary failure. */
+export const FAULTS = ['--tier', 'faults'];
 export const PASSES = `it('passes', () => {});`;
 export const FAILS = `describe('a suite', () => it('fails', () => { console.log('a hint'); throw new Error('a reason'); }));`;
 

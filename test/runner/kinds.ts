@@ -3,14 +3,13 @@ import { dirname, relative, resolve } from 'node:path';
 import { needsOnlyNode } from './tiers.ts';
 
 /** What a test starts, besides ordinary processes. A test that starts several of them has the first kind. */
-const KINDS = ['guest', 'cluster', 'browser'] as const;
+const KINDS = ['guest', 'cluster'] as const;
 export type Kind = (typeof KINDS)[number];
 
 /** A test has the kind of a module that it imports, directly or through other test code. */
 export const MODULES: Readonly<Record<string, Kind>> = {
   'test/support/programs/guest.ts': 'guest',
   'test/real-host/host.ts': 'guest',
-  'test/support/programs/chromium.ts': 'browser',
   'test/support/programs/own-members.ts': 'cluster',
   'test/config-files/compose-project.ts': 'cluster',
   'test/faults/cluster/forms.ts': 'cluster',

@@ -100,7 +100,7 @@ describe('the test runner', () => {
   it('reports a file that does not compile, and runs the others', async (t) => {
     const files = { 'a.integration.test.ts': 'it(;', 'b.integration.test.ts': PASSES };
     const { stdout } = await new Fixture(t, files).run(INTEGRATION);
-    assert.deepEqual(endsIn(stdout).sort(), ['a FAILED', 'b passed']);
+    assert.deepEqual(endsIn(stdout).sort(), ['a FAILED', 'a RETRY', 'b passed']);
     assert.match(stdout, /a\.integration\.test\.ts:3(:\d+: ERROR: Unexpected|\n[^]*Expression expected)/);
   });
 

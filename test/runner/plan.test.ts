@@ -149,8 +149,8 @@ describe('the schedule', () => {
     assert.deepEqual(await run(tasks), ['X', 'XY', 'XYa', 'YaZ']);
   });
 
-  it('gives files with a browser no slot of their own', async () => {
-    assert.deepEqual(await run(tasksFor('abc', { kind: 'browser' })), ['a', 'ab', 'abc']);
+  it('gives other files no slot of their own', async () => {
+    assert.deepEqual(await run(tasksFor('abc', { kind: undefined })), ['a', 'ab', 'abc']);
   });
 
   it('repeats files last, and alone', async () => {

@@ -35,7 +35,7 @@ export type Batch = readonly Task[];
 
 /** Whether a file has deadlines of its own, which it misses when it gets much less than a core. */
 export function isHeavy({ kind }: Task): boolean {
-  return kind === 'guest' || kind === 'cluster';
+  return kind !== undefined;
 }
 
 export function isSecondAttempt({ retriedAfter, repeatedAfter }: Task): boolean {

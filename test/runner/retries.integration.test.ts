@@ -1,10 +1,8 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { endsIn, FAILS, Fixture, INTEGRATION, PASSES, SUPPORT } from './fixture.ts';
+import { endsIn, FAILS, FAULTS, Fixture, INTEGRATION, PASSES, SUPPORT } from './fixture.ts';
 
-const GUEST = `import '${SUPPORT}/programs/guest.ts';`;
-const BROWSER = `import '${SUPPORT}/programs/chromium.ts';`;
 const crash = (signal: string) =>
   `import { reportIfCrashed } from '${SUPPORT}/programs/crash.ts'; reportIfCrashed('QEMU', '${signal}');`;
 
@@ -28,22 +26,22 @@ const LOSES_JOURNAL = `const { open } = await import('${join(SUPPORT, '../../src
 describe('after the crash of an outside program, the runner', () => {
   const cases = {
     'retries a file': [crash('SIGSEGV') + failsOnce(), ['a RETRY', 'a passed'], 0],
-    'retries only once': [GUEST + crash('SIGABRT') + FAILS, ['a RETRY', 'a FAILED'], 1],
+    'retries only once': [crash('SIGABRT') + FAILS, ['a RETRY', 'a FAILED'], 1],
     'does not retry if the program was killed': [crash('SIGKILL') + failsOnce(), ['a FAILED'], 1],
     'does not retry if the test itself crashed': [`process.kill(process.pid, 'SIGBUS');`, ['a FAILED'], 1],
   } as const;
   for (const [name, [test, ends, code]] of Object.entries(cases)) {
     it(name, async (t) => {
-      const { status, stdout } = await new Fixture(t, { 'a.integration.test.ts': test }).run(INTEGRATION);
+      const { status, stdout } = await new Fixture(t, { 'a.faults.test.ts': test }).run(FAULTS);
       assert.deepEqual([endsIn(stdout), status], [ends, code]);
       assert.equal(/^Retried once.*\n.*test\.ts: QEMU crashed with SIG/m.test(stdout), ends.length === 2);
     });
   }
 });
 
-describe('a failed file with guests or a browser', () => {
+describe('a failed integration file', () => {
   it('runs once more at the end, and is listed as flaky with its first failure if it passes', async (t) => {
-    const files = { 'a.integration.test.ts': BROWSER + failsOnce(), 'b.integration.test.ts': PASSES };
+    const files = { 'a.integration.test.ts': failsOnce(), 'b.integration.test.ts': PASSES };
     const { status, stdout } = await new Fixture(t, files).run(INTEGRATION);
     assert.deepEqual(
       [endsIn(stdout).sort(), endsIn(stdout).at(-1), status],
@@ -53,22 +51,28 @@ describe('a failed file with guests or a browser', () => {
   });
 
   it('fails the run if it fails again', async (t) => {
-    const { status, stdout } = await new Fixture(t, { 'a.integration.test.ts': GUEST + FAILS }).run(INTEGRATION);
+    const { status, stdout } = await new Fixture(t, { 'a.integration.test.ts': FAILS }).run(INTEGRATION);
     assert.deepEqual([endsIn(stdout), status], [['a RETRY', 'a FAILED'], 1]);
     assert.doesNotMatch(stdout, /^Flaky/m);
   });
 
-  it('is not repeated if two others are', async (t) => {
-    const files = Object.fromEntries([...'abc'].map((name) => [`${name}.integration.test.ts`, GUEST + failsOnce()]));
+  it('gets no third attempt after a crash', async (t) => {
+    const { stdout } = await new Fixture(t, { 'a.integration.test.ts': crash('SIGABRT') + FAILS }).run(INTEGRATION);
+    assert.deepEqual(endsIn(stdout), ['a RETRY', 'a FAILED']);
+  });
+
+  it('is not repeated if five others are', async (t) => {
+    const files = Object.fromEntries([...'abcdef'].map((name) => [`${name}.integration.test.ts`, failsOnce()]));
     const { status, stdout } = await new Fixture(t, files).run(INTEGRATION);
     assert.deepEqual(
       [endsIn(stdout).map((end) => end.slice(2)), status],
-      [['RETRY', 'RETRY', 'FAILED', 'passed', 'passed'], 1],
+      [[...Array(5).fill('RETRY'), 'FAILED', ...Array(5).fill('passed')], 1],
     );
   });
 
   const findings = {
     'it belongs to the fault tier': ['faults', failsOnce()],
+    'it is an extended test': ['extended', failsOnce()],
     'it is a property test': [
       'integration',
       `import { Random } from '${SUPPORT}/../faults/random.ts'; new Random(1); ${failsOnce()}`,
@@ -80,9 +84,12 @@ describe('a failed file with guests or a browser', () => {
     ],
     'its title is about an address': ['integration', failsOnce(undefined, 'keeps its address')],
   } as const;
-  for (const [name, [tier, test]] of Object.entries(findings)) {
+  for (const [name, [suffix, test]] of Object.entries(findings)) {
     it(`is not repeated if ${name}`, async (t) => {
-      const { status, stdout } = await new Fixture(t, { [`a.${tier}.test.ts`]: GUEST + test }).run(['--tier', tier]);
+      const { status, stdout } = await new Fixture(t, { [`a.${suffix}.test.ts`]: test }).run([
+        ...INTEGRATION,
+        ...FAULTS,
+      ]);
       assert.deepEqual([endsIn(stdout), status], [['a FAILED'], 1]);
     });
   }

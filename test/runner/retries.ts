@@ -3,10 +3,9 @@ import { isPropertyTest } from './kinds.ts';
 import { isSecondAttempt, type Task } from './plan.ts';
 import { failuresOf } from './summary.ts';
 import type { Attempt } from './supervise.ts';
-import { tierOf } from './tiers.ts';
 
 /** If more files fail in one run, timing is probably not the cause. */
-const MAX_REPEATED_FILES = 2;
+const MAX_REPEATED_FILES = 5;
 
 /** Decides which failed files of a run get a second attempt. No file gets a third. */
 export class Retries {
@@ -26,8 +25,7 @@ export class Retries {
   }
 }
 
-/** Guests and browsers depend on timing that no test controls. In a fault test or a property test, one failure is a finding. */
-function mayBeFlaky({ task: { file, kind }, skipped }: Attempt): boolean {
-  const dependsOnTiming = kind === 'guest' || kind === 'browser';
-  return dependsOnTiming && tierOf(file) === 'integration' && skipped.length === 0 && !isPropertyTest(file);
+/** Other programs have a timing that no test controls. In any other file, and in a property test, one failure is a finding. */
+function mayBeFlaky({ task: { file }, skipped }: Attempt): boolean {
+  return file.endsWith('.integration.test.ts') && skipped.length === 0 && !isPropertyTest(file);
 }

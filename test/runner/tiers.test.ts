@@ -51,7 +51,7 @@ describe('the essential tests', () => {
 describe('the kind of a test', () => {
   const kinds = {
     'test/libvirt/first-vm.integration.test.ts': 'guest',
-    'test/web/console.integration.test.ts': 'browser',
+    'test/web/console.integration.test.ts': undefined,
     'test/faults/cluster/etcd-flaws.faults.test.ts': 'cluster',
     'test/faults/kill.faults.test.ts': undefined,
   };
