@@ -8,7 +8,7 @@ shift
 [ "$(id -u)" -eq 0 ] || exec "$@"
 
 mkdir -p "$home/ippool"
-# Other tests write to these two folders meanwhile. The command builds dist/ itself, as in a new clone.
+# The command builds dist/ itself, as in a new clone.
 find . -mindepth 1 -maxdepth 1 ! -name dist ! -name .test-results -exec cp -a -t "$home/ippool" {} +
 chown -R nobody:nogroup "$home"
 chmod 711 "$(dirname "$home")"

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Runs the stages of .ci/run. A stage that fails does not stop the script: the failures are listed when it exits, and make it fail.
+# Runs the stages of .ci/run. A stage that fails stops all others. Its failure is listed when the script exits, and makes it fail.
 # Set hard_limit before you source this file: no stage runs after so many seconds.
 : "${hard_limit:?}"
 
@@ -20,6 +20,8 @@ stage() {
     setsid --wait timeout --kill-after=60 "$limit" "${@:3}" >"$log" 2>&1 </dev/null &
     local command=$!
     echo "$command" >"$log.pid"
+    # Another stage may have failed since the check above.
+    [ ! -e "$scratch/finished" ] || stop_stages
     tail --pid="$command" --sleep-interval=0.2 --lines=+1 --follow "$log" &
     wait "$command" || status=$?
     rm "$log.pid"
@@ -28,11 +30,14 @@ stage() {
     status=124
   fi
   # The test runner ends with several lists.
-  list_in "$log" 'Not reached \|Retried once\|Flaky:' >>"$scratch/warnings"
-  if [ "$status" -ne 0 ]; then
+  list_in "$log" 'Not installed\|Not reached \|Retried once\|Flaky:' >>"$scratch/warnings"
+  if [ "$status" -ne 0 ] && [ -e "$scratch/finished" ]; then
+    result=' (stopped)'
+  elif [ "$status" -ne 0 ]; then
     result=' FAILED'
     [ $((SECONDS - started)) -lt "$limit" ] || result=' FAILED (out of time)'
     { echo "$1$result" && list_in "$log" 'Tests failed\.'; } >>"$scratch/failures"
+    stop_stages
   fi
   printf '%5d s  %s%s\n' $((SECONDS - started)) "$1" "$result" | tee -a "$scratch/times"
 }
@@ -43,14 +48,21 @@ list_in() {
   sed -n "/^\($2\)/,/^\$/{/./s/^/  /p}" "$1"
 }
 
-finish() {
-  local status=$? file
-  trap '' INT TERM
-  # After an interruption, the stages that still run must clean up first, and no other may begin.
+# Tells the running stages to end, and lets no other begin.
+stop_stages() {
+  local file
   touch "$scratch/finished"
   for file in "$scratch"/*.pid; do
-    [ ! -e "$file" ] || kill "$(cat "$file")" || true
+    # The stage may end by itself at any moment.
+    { kill "$(cat "$file")"; } 2>/dev/null || true
   done
+}
+
+finish() {
+  local status=$?
+  trap '' INT TERM
+  # After an interruption, the stages that still run must clean up first.
+  stop_stages
   wait
   printf '\n== Times\n'
   cat "$scratch/times"

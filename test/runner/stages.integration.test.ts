@@ -29,12 +29,21 @@ describe(
       assert.match(stdout, /^== one\nfirst\n +\d+ s {2}one$/m);
     });
 
-    it('go on after a failure, and list all failures at the end', async () => {
-      const { status, stdout, failures } = await run(String.raw`stage beside 1 false & wait
+    it('all end when one fails, and list only that failure', async () => {
+      const { status, stdout, failures } = await run(String.raw`mkfifo "$scratch/begun"
+      stage beside 10 sh -c 'echo > "$0"; exec sleep 600' "$scratch/begun" &
+      read -r < "$scratch/begun"
       stage tests 1 sh -c 'printf "noise\nTests failed.\n  a.test.ts: a\n\ntotals\n"; exit 1'
+      wait
       stage last 1 echo reached`);
-      assert.match(stdout, /^reached$/m);
-      assert.deepEqual([status, failures], [1, 'beside FAILED\ntests FAILED\n  Tests failed.\n    a.test.ts: a\n']);
+      assert.doesNotMatch(stdout, /reached/);
+      assert.match(stdout, /beside \(stopped\)$/m);
+      assert.deepEqual([status, failures], [1, 'tests FAILED\n  Tests failed.\n    a.test.ts: a\n']);
+    });
+
+    it('end when one in the background fails', async () => {
+      const { status, failures } = await run('stage beside 1 false & stage slow 10 sleep 600');
+      assert.deepEqual([status, failures], [1, 'beside FAILED\n']);
     });
 
     it('repeat at the end which files were flaky or not reached, and pass', async () => {
@@ -49,7 +58,13 @@ describe(
         'hard_limit=1; stage slow 10 sleep 600; stage late 1 echo reached',
       );
       assert.doesNotMatch(stdout, /reached/);
-      assert.deepEqual([status, failures], [1, 'slow FAILED (out of time)\nlate FAILED (out of time)\n']);
+      assert.deepEqual([status, failures], [1, 'slow FAILED (out of time)\n']);
+    });
+
+    it('do not begin after the hard limit', async () => {
+      const { stdout, failures } = await run('hard_limit=0; stage late 1 echo reached');
+      assert.doesNotMatch(stdout, /reached/);
+      assert.equal(failures, 'late FAILED (out of time)\n');
     });
 
     it('let a stage clean up when they are interrupted', async () => {
