@@ -5,6 +5,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { rankNodes } from '../../src/agent/failover.ts';
 import { Client } from '../../src/client/client.ts';
 import { Proxy } from '../store/etcd/proxy.ts';
+import { REAL_LIMITS_ENV } from '../support/limit.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
 import { EtcdGateway } from '../support/programs/etcd-gateway.ts';
 import { freePorts, startEtcd } from '../support/programs/etcd.ts';
@@ -37,6 +38,7 @@ async function startSite(t: TestContext) {
     nodes[index] = await startServer({
       port: ports[index],
       args: ['--etcd', links[index].url, '--node-id', `node${index}`],
+      env: REAL_LIMITS_ENV,
     });
   };
   for (const index of ports.keys()) await startNode(index);
@@ -161,7 +163,7 @@ describe('an agent with one node', () => {
   it('starts a new VM although etcd pauses for a moment', { skip: missingEtcd() }, async (t) => {
     const etcd = await startEtcd({ flags: ['--unsafe-no-fsync'] }); // so that a busy disk causes no other pause
     t.after(() => etcd.stop());
-    const node = await startServer({ args: ['--etcd', etcd.endpoints[0]] });
+    const node = await startServer({ args: ['--etcd', etcd.endpoints[0]], env: REAL_LIMITS_ENV });
     t.after(() => node.kill('SIGKILL'));
     const admin = new Client({ server: node.url });
     await admin.networks.add({

@@ -15,6 +15,7 @@ import { Client } from '../../src/client/client.ts';
 import { preferredUrls } from '../../src/client/known-nodes.ts';
 import { nodeFetch } from '../../src/client/node-fetch.ts';
 import { ippool } from '../cli/in-process.ts';
+import { REAL_LIMITS_ENV } from '../support/limit.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
 import { OwnMembers } from '../support/programs/own-members.ts';
 import { eventually } from '../support/until.ts';
@@ -50,7 +51,7 @@ describe('an agent and a login with the URL of one node', { skip: missingEtcd() 
   before(async () => {
     await openAuthority(tls);
     ca = readFileSync(join(tls, 'ca.pem'), 'utf8');
-    members = await OwnMembers.prepare(3, ['--tls-auto', '--tls-dir', tls]);
+    members = await OwnMembers.prepare(3, ['--tls-auto', '--tls-dir', tls], REAL_LIMITS_ENV);
     await members.startAll();
     urls = [1, 2, 3].map((id) => members.node(id).url);
     const lan = await adminAt(urls[0]).networks.add({ name: 'lan', cidr: '10.9.0.0/24' });

@@ -4,6 +4,7 @@ import { start } from '../../src/compose/compose.ts';
 import { DEFAULT_NETWORK } from '../../src/config/config.ts';
 import { loadConfig, type Raw } from '../../src/config/load.ts';
 import type { Finished } from '../support/cli.ts';
+import { RAISED_LIMITS_ENV } from '../support/limit.ts';
 
 // Commands and services in the process of the test, which saves starting Node for each. A test of signals, standard input, or
 // a command that never ends needs the real binary: see support/cli.ts.
@@ -36,7 +37,7 @@ export type Service = Awaited<ReturnType<typeof start>>;
 
 /** Starts the service on a free port, without a log or jobs. @param settings by the names of the flags of `serve` */
 export function startService(settings: Raw = { memory: true }): Promise<Service> {
-  const config = loadConfig({ port: '0', jobs: 'off', ...settings }, undefined, {});
+  const config = loadConfig({ port: '0', jobs: 'off', ...settings }, undefined, RAISED_LIMITS_ENV);
   return start({ ...config, initialNetwork: DEFAULT_NETWORK, logLevel: 'silent' }, (error) => {
     throw error;
   });

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { RAISED_LIMITS_ENV } from '../support/limit.ts';
 import { cached } from '../support/programs/cache.ts';
 import { Machine, missingMachine, quoted } from '../support/programs/machine.ts';
 import { missingProgram } from '../support/programs/tools.ts';
@@ -20,7 +21,7 @@ export class Host {
 
   /** The parameters are those of {@link Machine.make}. */
   static async make(programs: readonly string[] = [], packages: readonly string[] = []): Promise<Host> {
-    const host = new Host(await Machine.make(programs, packages));
+    const host = new Host(await Machine.make(programs, packages, RAISED_LIMITS_ENV));
     const root = cached('dnsmasq');
     host.install('dnsmasq', `${withLibrariesOf(root)} ${quoted(join(root, 'usr/sbin/dnsmasq'))}`);
     host.install('dhclient', quoted(join(root, 'sbin/dhclient')));

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import type { ClusterStatus } from '../../src/api/schemas/cluster.ts';
+import { RAISED_LIMITS_ENV } from '../support/limit.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
 import { Machine, missingMachine, quoted } from '../support/programs/machine.ts';
 import { pageText, tableRows } from '../support/page.ts';
@@ -140,7 +141,7 @@ async function useApi(run: Run, hostname: string): Promise<void> {
 }
 
 async function make(t: TestContext) {
-  const machine = await Machine.make(['make', 'npm']);
+  const machine = await Machine.make(['make', 'npm'], [], RAISED_LIMITS_ENV);
   t.after(() => machine.stop());
   const run: Run = async (line) => {
     const { code, stdout, stderr } = await machine.run(line);

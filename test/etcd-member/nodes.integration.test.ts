@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readlinkSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import type { ClusterStatus } from '../../src/api/schemas/cluster.ts';
+import { REAL_LIMITS_ENV } from '../support/limit.ts';
 import { freePorts } from '../support/programs/etcd.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
 import { OwnMembers } from '../support/programs/own-members.ts';
@@ -16,7 +17,7 @@ function isSettled({ clients, has_leader, members }: ClusterStatus): boolean {
 describe('three nodes with their own etcd members', { skip: missingEtcd() }, () => {
   let nodes: OwnMembers;
   before(async () => {
-    nodes = await OwnMembers.prepare(3);
+    nodes = await OwnMembers.prepare(3, [], REAL_LIMITS_ENV);
     await nodes.startAll();
   });
   after(() => nodes.remove());

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { packageVersion } from '../../src/process/version.ts';
 import { runCli } from '../support/cli.ts';
+import { REAL_LIMITS_ENV } from '../support/limit.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
 import { OwnMembers } from '../support/programs/own-members.ts';
 import { until } from '../support/until.ts';
@@ -12,7 +13,7 @@ import { until } from '../support/until.ts';
 describe('the status of a cluster', { skip: missingEtcd() }, () => {
   let nodes: OwnMembers;
   before(async () => {
-    nodes = await OwnMembers.prepare(3);
+    nodes = await OwnMembers.prepare(3, [], REAL_LIMITS_ENV);
     await nodes.startAll();
   });
   after(() => nodes.remove());

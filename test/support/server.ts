@@ -2,7 +2,7 @@ import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { keepOutput } from './evidence.ts';
-import { LIMIT_MS } from './limit.ts';
+import { LIMIT_MS, RAISED_LIMITS_ENV } from './limit.ts';
 import { JournalReport, REPORTER_ARGS } from './replay/process.ts';
 import { secretIn } from './secrets.ts';
 
@@ -19,7 +19,7 @@ export interface ServerOptions {
   readonly args?: readonly string[];
   /** For a server whose URL is known before it starts. */
   readonly port?: number;
-  /** In addition to PATH; nothing else is inherited. */
+  /** In addition to PATH; nothing else is inherited. A test of failover passes `REAL_LIMITS_ENV`. */
   readonly env?: Readonly<Record<string, string>>;
   readonly cwd?: string;
   /** The program to run with the arguments; the compiled server by default. */
@@ -56,7 +56,7 @@ export async function startServer(options: ServerOptions = {}): Promise<Server> 
   const first = rest.flatMap((word) => (isReplayed && word === MAIN ? [...REPORTER_ARGS, MAIN] : [word]));
   const child = spawn(program, [...first, '--port', String(port), ...args], {
     // Jobs write to the journal, and a test may begin at any time of the day.
-    env: { PATH: process.env.PATH ?? '', IPPOOL_JOBS: 'off', ...env },
+    env: { PATH: process.env.PATH ?? '', IPPOOL_JOBS: 'off', ...RAISED_LIMITS_ENV, ...env },
     ...(cwd === undefined ? {} : { cwd }),
     stdio: isReplayed ? ['pipe', 'pipe', 'pipe', 'pipe'] : 'pipe',
   }) as ChildProcessWithoutNullStreams;

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Client } from '../../src/client/client.ts';
+import { REAL_LIMITS_ENV } from '../support/limit.ts';
 import { openPage } from '../support/programs/chromium.ts';
 import { OwnMembers } from '../support/programs/own-members.ts';
 import { until } from '../support/until.ts';
@@ -12,7 +13,7 @@ import { consoleSite } from './site.ts';
 describe('the overview of a cluster', () => {
   it('shows its three members, and the one that has stopped, with three calls', async (t) => {
     const { browser } = await consoleSite();
-    const cluster = await OwnMembers.prepare(3);
+    const cluster = await OwnMembers.prepare(3, [], REAL_LIMITS_ENV);
     t.after(() => cluster.remove());
     await cluster.startAll();
     const untilHealthy = (count: number) =>

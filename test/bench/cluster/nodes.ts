@@ -1,3 +1,4 @@
+import { REAL_LIMITS_ENV } from '../../support/limit.ts';
 import type { Etcd } from '../../support/programs/etcd.ts';
 import { join } from 'node:path';
 import { type Server, startServer } from '../../support/server.ts';
@@ -28,7 +29,11 @@ export async function startNodeOn(
   { node, cidr, build }: Omit<Site, 'prefix'> & { readonly node: number },
 ): Promise<Server> {
   const command = build === undefined ? {} : { command: [process.execPath, join(build, 'dist/main.js')] as const };
-  const server = await startServer({ args: ['--network', cidr, ...database, '--node-id', `n${node}`], ...command });
+  const server = await startServer({
+    args: ['--network', cidr, ...database, '--node-id', `n${node}`],
+    env: REAL_LIMITS_ENV,
+    ...command,
+  });
   const end = () => {
     server.child.kill('SIGKILL');
   };

@@ -1,3 +1,4 @@
+import { REAL_LIMITS_ENV } from '../../support/limit.ts';
 import { type Server, startServer } from '../../support/server.ts';
 import { eventually } from '../../support/until.ts';
 import type { Machine } from './network.ts';
@@ -49,7 +50,7 @@ export class Node {
     this.#server = await startServer({
       command,
       args: ['--host', this.machine.host, '--limits', 'off', ...args],
-      env: { IPPOOL_INSECURE_NO_AUTH: 'true', ...env },
+      env: { IPPOOL_INSECURE_NO_AUTH: 'true', ...REAL_LIMITS_ENV, ...env },
     });
     this.#last = this.#server.url;
     const server = this.#server;

@@ -3,6 +3,7 @@ import inject, { type DispatchFunc } from 'light-my-request';
 import { start } from '../../../src/compose/compose.ts';
 import { type Config, OFFLINE } from '../../../src/config/config.ts';
 import type { PoolError } from '../../../src/errors.ts';
+import { RAISED_LIMITS } from '../../support/limit.ts';
 import { Patches } from './patches.ts';
 
 // eslint-disable-next-line @typescript-eslint/no-explicit-any -- responses of about a hundred routes
@@ -34,6 +35,7 @@ export const secretOf = (name: string): string => `secret-of-${name}-`.padEnd(40
 
 const EVERY_API: Config = {
   ...OFFLINE,
+  timeLimits: RAISED_LIMITS,
   initialNetwork: undefined,
   adminToken: secretOf('admin'),
   hasConsole: true,

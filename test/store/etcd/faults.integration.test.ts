@@ -7,18 +7,19 @@ import { EtcdClient } from '../../../src/store/etcd/client.ts';
 import { EtcdEngine } from '../../../src/store/etcd/engine.ts';
 import type { Store } from '../../../src/store/store.ts';
 import { TIME_LIMITS } from '../../../src/time-limits.ts';
+import { RAISED_LIMITS } from '../../support/limit.ts';
 import { missingEtcd } from '../../support/programs/etcd-binary.ts';
 import { until } from '../../support/until.ts';
 import { allocated } from '../replicated/events.ts';
-import { logStore, slowClock } from '../replicated/node.ts';
+import { logStore } from '../replicated/node.ts';
 import { Proxy } from './proxy.ts';
 import { Site } from './site.ts';
 import { poolEvents } from '../../support/reducers.ts';
 
 const VM1 = allocated('vm1', '10.0.0.1');
 const VM2 = allocated('vm2', '10.0.0.2');
-/** On a real clock, giving up a call and then a watch uses most of the time that a commit has. */
-const FAILOVER_CLOCK = slowClock(4);
+/** With the real limits, giving up a call and then a watch uses most of the time that a commit has. */
+const LONG_COMMIT = { ...TIME_LIMITS, commitMs: 4 * TIME_LIMITS.commitMs };
 
 // About 25 s, most of it waiting for deadlines.
 describe('a store on an etcd that fails', { skip: missingEtcd() }, () => {
@@ -29,13 +30,13 @@ describe('a store on an etcd that fails', { skip: missingEtcd() }, () => {
   after(() => site.stop());
 
   /** A store that reaches etcd through a proxy first, and at its own address when that fails. */
-  async function behindProxy(t: TestContext, { direct = true, clock = () => performance.now() } = {}) {
+  async function behindProxy(t: TestContext, { direct = true, timeLimits = TIME_LIMITS } = {}) {
     const [url] = site.etcd.endpoints as [string];
     const proxy = await Proxy.start(t, url);
     const prefix = site.prefix();
     const delivered: PoolEvent[] = [];
     const endpoints = direct ? [proxy.url, url] : [proxy.url];
-    const store = site.store(t, { prefix, endpoints, clock });
+    const store = site.store(t, { prefix, endpoints, timeLimits });
     await store.open((batch) => delivered.push(...poolEvents(batch.events)));
     const other = site.store(t, { prefix, node: 'other' });
     const seen: PoolEvent[] = [];
@@ -55,14 +56,14 @@ describe('a store on an etcd that fails', { skip: missingEtcd() }, () => {
   });
 
   it('finds out that a commit counts whose answer was lost', async (t) => {
-    const { proxy, store, settled } = await behindProxy(t, { clock: FAILOVER_CLOCK });
+    const { proxy, store, settled } = await behindProxy(t, { timeLimits: LONG_COMMIT });
     proxy.deafen();
     await store.commit([VM1]);
     assert.deepEqual(await settled(), [VM1]);
   });
 
   it('lets a commit be decided anew that was held up, and never counts it afterwards', async (t) => {
-    const { proxy, store, settled } = await behindProxy(t, { clock: FAILOVER_CLOCK });
+    const { proxy, store, settled } = await behindProxy(t, { timeLimits: LONG_COMMIT });
     proxy.hold();
     const commit = store.commit([VM1]);
     commit.catch(() => undefined);
@@ -152,7 +153,10 @@ describe('a store on an etcd that is full', { skip: missingEtcd() }, () => {
     // Patient: what is not answered in time on a busy machine is of unknown outcome, which is another answer.
     const patient = new EtcdClient({ endpoints: site.etcd.endpoints, timeoutMs: 30_000, now: () => Date.now() });
     // No segment ends meanwhile: a change that was decided before its end is a conflict.
-    const store = logStore(t, new EtcdEngine(patient, prefix), { segmentBytes: 100_000_000, clock: slowClock() });
+    const store = logStore(t, new EtcdEngine(patient, prefix), {
+      segmentBytes: 100_000_000,
+      timeLimits: RAISED_LIMITS,
+    });
     await store.open((batch) => delivered.push(...poolEvents(batch.events)));
     const { gateway } = site;
     let kept = 0;

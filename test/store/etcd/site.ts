@@ -3,10 +3,10 @@ import { EtcdClient } from '../../../src/store/etcd/client.ts';
 import { EtcdEngine } from '../../../src/store/etcd/engine.ts';
 import type { LogStoreOptions } from '../../../src/store/replicated/options.ts';
 import type { LogStore } from '../../../src/store/replicated/store.ts';
-import { LIMIT_MS } from '../../support/limit.ts';
+import { LIMIT_MS, RAISED_LIMITS } from '../../support/limit.ts';
 import { EtcdGateway } from '../../support/programs/etcd-gateway.ts';
 import { type Etcd, type EtcdOptions, startEtcd } from '../../support/programs/etcd.ts';
-import { logStore, slowClock } from '../replicated/node.ts';
+import { logStore } from '../replicated/node.ts';
 
 /** An etcd that runs as long as a file of tests. */
 export class Site {
@@ -32,7 +32,7 @@ export class Site {
 
   /** @param endpoints with a proxy among them, it gives up as soon as a node does; otherwise it waits for a slow disk */
   client(t: TestContext, endpoints?: readonly string[]): EtcdClient {
-    const patience = endpoints ? {} : { timeoutMs: 10_000 };
+    const patience = endpoints ? {} : { timeoutMs: RAISED_LIMITS.etcdCallMs };
     const client = new EtcdClient({ endpoints: endpoints ?? this.etcd.endpoints, now: () => Date.now(), ...patience });
     t.after(() => client.close());
     return client;
@@ -55,7 +55,10 @@ export class Site {
 
   /** A store on a prefix; it is closed with the test. Only with `endpoints` does it give up as soon as a node does. */
   store(t: TestContext, { prefix, endpoints, ...options }: Partial<LogStoreOptions> & Place = {}): LogStore {
-    return logStore(t, this.engine(prefix, endpoints), { ...(!endpoints && { clock: slowClock() }), ...options });
+    return logStore(t, this.engine(prefix, endpoints), {
+      ...(!endpoints && { timeLimits: RAISED_LIMITS }),
+      ...options,
+    });
   }
 }
 

@@ -1,4 +1,3 @@
-import { LIMIT_MS } from '../../support/limit.ts';
 import { missingPostgres } from '../../support/programs/postgres-programs.ts';
 import { databaseConformance } from '../replicated/database.conformance.ts';
 import { Site } from './site.ts';
@@ -8,7 +7,7 @@ if (!missingPostgres()) {
     const site = await Site.start();
     return {
       place: () => site.schema(),
-      engine: (schema) => site.engine(schema, { changeMs: LIMIT_MS }),
+      engine: (schema) => site.engine(schema),
       store: (t, schema) => site.store(t, { schema }),
       compact: (schema) => site.postgres.sql(`SELECT "${schema}".purge('0 s', '1 day')`),
       stop: () => site.stop(),

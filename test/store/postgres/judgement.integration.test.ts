@@ -6,7 +6,6 @@ import type { Document } from '../../../src/store/replicated/engine.ts';
 import { FORMAT } from '../../../src/store/replicated/format.ts';
 import { numberAfterPrefix, numbered, RECORD, SEGMENT } from '../../../src/store/replicated/names.ts';
 import { parseRecord, encodeLogRecord, unitText, type CommitUnit } from '../../../src/store/replicated/record.ts';
-import { LIMIT_MS } from '../../support/limit.ts';
 import { missingPostgres } from '../../support/programs/postgres-programs.ts';
 import { RandomLog } from '../replicated/random-log.ts';
 import { Reader } from '../replicated/reader.ts';
@@ -32,7 +31,7 @@ describe('the judgement of PostgreSQL', { skip: missingPostgres() }, () => {
   /** Puts documents at their positions. @returns the places of the units that took effect, by record, and the schema */
   async function judged(documents: readonly Document[]) {
     const schema = site.schema();
-    const engine = site.engine(schema, { changeMs: LIMIT_MS });
+    const engine = site.engine(schema);
     await engine.open();
     let { position: last } = await engine.last();
     const put = async (...documents: [string, string | Buffer][]) => {

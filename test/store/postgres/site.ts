@@ -3,9 +3,9 @@ import { Servers } from '../../../src/store/postgres/connection.ts';
 import { PostgresEngine } from '../../../src/store/postgres/engine.ts';
 import type { LogStoreOptions } from '../../../src/store/replicated/options.ts';
 import type { LogStore } from '../../../src/store/replicated/store.ts';
-import { LIMIT_MS } from '../../support/limit.ts';
+import { RAISED_LIMITS } from '../../support/limit.ts';
 import { Postgres, type PostgresOptions } from '../../support/programs/postgres.ts';
-import { logStore, slowClock } from '../replicated/node.ts';
+import { logStore } from '../replicated/node.ts';
 
 /** A PostgreSQL that runs as long as a file of tests. */
 export class Site {
@@ -29,14 +29,13 @@ export class Site {
     return `test ${++this.#places}`;
   }
 
-  /** @param patience for a test that must not depend on how soon a busy machine answers */
-  engine(schema = this.schema(), patience: { changeMs?: number } = {}): PostgresEngine {
+  engine(schema = this.schema()): PostgresEngine {
     return new PostgresEngine({
       servers: new Servers(this.postgres.url),
       schema,
       application: 'test',
       retentionMs: 1000,
-      ...patience,
+      queryMs: RAISED_LIMITS.postgresQueryMs,
     });
   }
 
@@ -45,6 +44,6 @@ export class Site {
     t: TestContext,
     { schema, ...options }: Partial<LogStoreOptions> & { readonly schema?: string } = {},
   ): LogStore {
-    return logStore(t, this.engine(schema, { changeMs: LIMIT_MS }), { clock: slowClock(), ...options });
+    return logStore(t, this.engine(schema), { timeLimits: RAISED_LIMITS, ...options });
   }
 }

@@ -7,11 +7,6 @@ import type { LogStoreOptions } from '../../../src/store/replicated/options.ts';
 import { LogStore } from '../../../src/store/replicated/store.ts';
 import { acceptingReducers } from '../../support/reducers.ts';
 
-/** A clock for a store that must not depend on how soon a busy machine responds: it stretches the time limit of a commit. */
-export function slowClock(factor = 20): () => number {
-  return () => performance.now() / factor;
-}
-
 /** A store on an engine; it is closed with the test. */
 export function logStore(t: TestContext, engine: Engine, options: Partial<LogStoreOptions> = {}): LogStore {
   const store = new LogStore({

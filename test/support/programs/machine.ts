@@ -62,7 +62,7 @@ export class Machine {
   /** Resolves with whether the machine has started. */
   readonly #started: Promise<boolean>;
 
-  private constructor(programs: readonly string[], layers: readonly string[]) {
+  private constructor(programs: readonly string[], layers: readonly string[], env: object) {
     const bin = join(this.folder, 'bin');
     mkdirSync(bin);
     writeFileSync(join(bin, 'ippool'), `#!/bin/sh\nexec '${process.execPath}' '${MAIN}' "$@"\n`, { mode: 0o755 });
@@ -77,7 +77,7 @@ export class Machine {
     mkdirSync(temporary);
     // The last two are links into /usr here, but not in a chroot of unpacked packages.
     const PATH = [bin, ...PROGRAM_FOLDERS.map((folder) => `/usr/${folder}`), '/sbin', '/bin'].join(':');
-    this.#env = { PATH, TMPDIR: temporary, HOME: this.folder };
+    this.#env = { PATH, TMPDIR: temporary, HOME: this.folder, ...env };
 
     // Killing process 1 of a PID namespace kills all others.
     const words = ['--net', '--pid', '--uts', '--mount-proc', '--fork', '--kill-child', 'sh', '-ec'];
@@ -102,10 +102,11 @@ export class Machine {
   /**
    * @param programs the programs that it has besides {@link BASE_PROGRAMS}
    * @param packages entries of the cache whose /usr is merged into that of the machine
+   * @param env further variables for all its processes
    */
-  static async make(programs: readonly string[] = [], packages: readonly string[] = []): Promise<Machine> {
+  static async make(programs: readonly string[] = [], packages: readonly string[] = [], env = {}): Promise<Machine> {
     const layers = ['/usr', ...packages.map((name) => join(cached(name), 'usr'))];
-    const machine = new Machine([...BASE_PROGRAMS, ...programs], layers);
+    const machine = new Machine([...BASE_PROGRAMS, ...programs], layers, env);
     if (await machine.#started) return machine;
     discard(machine.folder);
     throw new Error('The machine did not start; its error output is above');

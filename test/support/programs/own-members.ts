@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import type { ClusterStatus } from '../../../src/api/schemas/cluster.ts';
 import { runCli } from '../cli.ts';
 import { discard, evidenceFolder } from '../evidence.ts';
+import { RAISED_LIMITS_ENV } from '../limit.ts';
 import { until } from '../until.ts';
 import { etcdBinary } from './etcd-binary.ts';
 import { freePorts } from './etcd.ts';
@@ -17,13 +18,15 @@ export class OwnMembers {
   readonly #nodes = new Map<number, Server>();
   /** Appended to the arguments of every start. */
   readonly #args: readonly string[];
+  readonly #env: Readonly<Record<string, string>>;
 
-  constructor(args: readonly string[] = []) {
+  constructor(args: readonly string[], env: Readonly<Record<string, string>>) {
     this.#args = args;
+    this.#env = env;
   }
 
-  static async prepare(count: number, args?: readonly string[]): Promise<OwnMembers> {
-    const made = new OwnMembers(args);
+  static async prepare(count: number, args: readonly string[] = [], env = RAISED_LIMITS_ENV): Promise<OwnMembers> {
+    const made = new OwnMembers(args, env);
     for (const port of await freePorts(count)) made.addresses.set(made.addresses.size + 1, `127.0.0.1:${port}`);
     return made;
   }
@@ -49,7 +52,7 @@ export class OwnMembers {
   async start(id: number, flags = this.#args): Promise<Server> {
     const config = join(this.dataDir(id), 'cluster.json');
     const args = ['--cluster', '--config', config, '--etcd-binary', etcdBinary(), ...flags];
-    const node = await startServer({ command: [process.execPath, MAIN, 'serve'], args });
+    const node = await startServer({ command: [process.execPath, MAIN, 'serve'], args, env: this.#env });
     this.#nodes.set(id, node);
     return node;
   }
