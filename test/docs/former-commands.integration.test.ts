@@ -6,7 +6,6 @@ import { RAISED_LIMITS_ENV } from '../support/limit.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
 import { Machine, missingMachine, quoted } from '../support/programs/machine.ts';
 import { pageText, tableRows } from '../support/page.ts';
-import { eventually } from '../support/until.ts';
 import { GuideCommands } from './guide-commands.ts';
 
 // The commands in test/docs/guides, word for word, on machines that have only ippool.
@@ -54,9 +53,7 @@ describe('the guides of other products', { skip: missingEtcd() || missingMachine
     const { run, start, inClone } = await make(t);
     await run(await inClone('--single-node'));
     await start(await inClone('--config ipam-cluster-data'), 8080);
-    // The node waits only a second for its member.
-    const status = guides.find(`curl ${API}/cluster/status`);
-    await eventually(async () => assert.match(await run(status), /"responds":true/), { everyMs: 250 });
+    assert.match(await run(guides.find(`curl ${API}/cluster/status`)), /"responds":true/);
   });
 
   it('start three nodes on one machine, by a script', async (t) => {

@@ -38,12 +38,7 @@ describe('a database that is nearly full', { skip: missingEtcd() }, () => {
   });
 
   it('is in the status', async () => {
-    // A node waits a second for the quota, and then asks again only after a minute.
-    let members: ClusterStatus['members'] = [];
-    await until('the node knows the quota', async () => {
-      ({ members } = (await (await fetch(`${node.url}/api/v1/cluster/status`)).json()) as ClusterStatus);
-      return members.every(({ db_quota_bytes }) => db_quota_bytes !== null);
-    });
+    const { members } = (await (await fetch(`${node.url}/api/v1/cluster/status`)).json()) as ClusterStatus;
     assert.deepEqual(
       members.map(({ healthy, db_quota_bytes, db_nearly_full }) => [healthy, db_quota_bytes, db_nearly_full]),
       [[true, QUOTA, true]],

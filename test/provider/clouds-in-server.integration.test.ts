@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { Client } from '../../src/client/client.ts';
 import { startServer } from '../support/server.ts';
+import { until } from '../support/until.ts';
 import { changeableAws } from './aws/changeable.ts';
 import { awsEnvironment, HOME, KEY, QUEUE } from './aws/fake.ts';
 import { defined } from './environment.ts';
-import { untilAvailable } from './until-available.ts';
 import { serve } from './fake-server.ts';
 import { changeableGoogle } from './gcp/changeable.ts';
 import { gcpEnvironment, SUBSCRIPTION, TOKEN } from './gcp/fake.ts';
@@ -39,7 +39,7 @@ const CLOUDS = [
 ];
 
 async function assertSucceeds({ providers }: Client, number: number): Promise<void> {
-  const { status, problems } = await untilAvailable(async () =>
+  const { status, problems } = await until(async () =>
     (await providers.syncs('cloud')).find(({ sync, status }) => sync === number && status !== 'running'),
   );
   assert.deepEqual({ status, problems }, { status: 'succeeded', problems: [] });

@@ -4,8 +4,7 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import type { Client } from '../../src/client/client.ts';
 import { ETCD, POSTGRES } from '../cli/databases/shared-databases.ts';
-import { eventually, until } from '../support/until.ts';
-import { untilAvailable } from './until-available.ts';
+import { until } from '../support/until.ts';
 import { collect } from './reading.ts';
 import { succeed, tools } from './servers.ts';
 
@@ -32,36 +31,36 @@ function push({ discovery }: Client, addresses: readonly string[] = []) {
     { kind: 'subnet', complete: true, resources: subnets },
     { kind: 'address', complete: true, resources: inUse },
   ] as const;
-  return untilAvailable(() => discovery.push({ provider: 'lab', listings }));
+  return discovery.push({ provider: 'lab', listings });
 }
 
 /** Maps the site to a VRF, and sets a rule. */
 async function prepare(client: Client): Promise<void> {
   await push(client);
-  const [{ observation } = assert.fail()] = await untilAvailable(() => client.drift.mappings());
-  await untilAvailable(() => client.drift.map({ observation, vrf: 'lab' }));
-  await untilAvailable(() => client.drift.setRule({ name: 'loud', kind: 'declined', severity: 'critical' }));
+  const [{ observation } = assert.fail()] = await client.drift.mappings();
+  await client.drift.map({ observation, vrf: 'lab' });
+  await client.drift.setRule({ name: 'loud', kind: 'declined', severity: 'critical' });
 }
 
 /** Corrects the plan, declines one address, ignores another, and waits until the first is announced. */
 async function decide(client: Client): Promise<void> {
   const { drift } = client;
   await push(client, ['10.1.0.8', '10.1.0.9']);
-  await untilAvailable(() => drift.remedy({ remedy: 'correct', dry_run: false }));
-  const [{ id } = assert.fail()] = await untilAvailable(() => collect(drift.list()));
-  await untilAvailable(() => drift.ignore(id, { reason: 'a printer', until: '2999-01-01' }));
-  await untilAvailable(() => drift.remedy({ remedy: 'decline', dry_run: false }));
+  await drift.remedy({ remedy: 'correct', dry_run: false });
+  const [{ id } = assert.fail()] = await collect(drift.list());
+  await drift.ignore(id, { reason: 'a printer', until: '2999-01-01' });
+  await drift.remedy({ remedy: 'decline', dry_run: false });
   await push(client, ['10.1.0.8', '10.1.0.9']);
-  await untilAvailable(async () => (await announced(client)).find(({ kind }) => kind === 'declined'));
+  await until(async () => (await announced(client)).find(({ kind }) => kind === 'declined'));
 }
 
 async function announced(client: Client) {
-  return (await untilAvailable(() => collect(client.audit({ action: 'drift_found' })))).map(({ details }) => details);
+  return (await collect(client.audit({ action: 'drift_found' }))).map(({ details }) => details);
 }
 
 async function stateOf({ drift }: Client) {
-  const drifts = await untilAvailable(() => collect(drift.list({}, 'all')));
-  const [links, rules] = [await untilAvailable(() => drift.links()), await eventually(() => drift.rules())];
+  const drifts = await collect(drift.list({}, 'all'));
+  const [links, rules] = [await drift.links(), await drift.rules()];
   assert.deepEqual(
     drifts.map(({ kind, severity, vrf, ignored }) => [kind, severity, vrf, ignored?.reason]),
     [
@@ -80,7 +79,7 @@ describe('drift in a real server', { timeout: 600_000 }, () => {
     const first = await start('--data', data, '--compact-bytes', '65536');
     await prepare(first.client);
     const interrupted = first.client.drift.remedy(IMPORT).catch(() => undefined);
-    await untilAvailable(async () => (await first.client.drift.links())[0]);
+    await until(async () => (await first.client.drift.links())[0]);
     await first.kill();
     await interrupted;
     const second = await start('--data', data, '--compact-bytes', '65536');
@@ -107,8 +106,8 @@ describe('drift in a real server', { timeout: 600_000 }, () => {
         const a = await start(...database.flags(1), '--node-id', 'a');
         const b = await start(...database.flags(1), '--node-id', 'b');
         await prepare(a.client);
-        await Promise.all([a, b].map(({ client }) => untilAvailable(() => client.drift.remedy(IMPORT))));
-        await untilAvailable(() => a.client.drift.remedy(IMPORT)); // both may have given up on one, after many conflicts
+        await Promise.all([a, b].map(({ client }) => client.drift.remedy(IMPORT)));
+        await a.client.drift.remedy(IMPORT); // both may have given up on one, after many conflicts
         await decide(b.client);
         const state = await stateOf(b.client);
         assert.deepEqual(await stateOf(a.client), state);

@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { ApiError, type Client, type Proposal } from '../../src/client/client.ts';
+import type { Client, Proposal } from '../../src/client/client.ts';
 import { ETCD } from '../cli/databases/shared-databases.ts';
-import { eventually } from '../support/until.ts';
+import { until } from '../support/until.ts';
 import { awsEnvironment, FakeAws, HOME } from './aws/fake.ts';
 import { isChange } from './aws/writable.ts';
 import { defined } from './environment.ts';
-import { untilAvailable } from './until-available.ts';
 import { serve } from './fake-server.ts';
 import { collect } from './reading.ts';
 import { succeed, tools } from './servers.ts';
@@ -41,29 +40,21 @@ async function startCloud(t: TestContext) {
 }
 
 async function setUp({ providers, proposals }: Client): Promise<void> {
-  await untilAvailable(() =>
-    providers.set({ name: 'aws', type: 'aws', settings: { regions: region }, interval_seconds: 0 }),
-  );
-  await untilAvailable(() => providers.sync('aws'));
-  await untilAvailable(async () => (await providers.syncs('aws')).find(({ status }) => status === 'succeeded'));
-  await untilAvailable(() => proposals.setPolicy({ name: 'all', approvals: 'none' }));
+  await providers.set({ name: 'aws', type: 'aws', settings: { regions: region }, interval_seconds: 0 });
+  await providers.sync('aws');
+  await until(async () => (await providers.syncs('aws')).find(({ status }) => status === 'succeeded'));
+  await proposals.setPolicy({ name: 'all', approvals: 'none' });
   // The tests say when the first call may be sent.
-  await untilAvailable(() => providers.freeze({ provider: 'aws' }));
+  await providers.freeze({ provider: 'aws' });
 }
 
 async function realize({ networks }: Client, cidr: string): Promise<void> {
   const place = { provider: 'aws', account: `aws:${HOME}`, region, zone: `${region}a` };
-  await eventually<object>(() =>
-    networks.add({ cidr, ...place, realize: true, dry_run: false }).catch((error: unknown) => {
-      // An attempt that was answered with 503 may have added it nevertheless.
-      if (error instanceof ApiError && error.code === 'network_overlap') return networks.get(cidr);
-      throw error;
-    }),
-  );
+  await networks.add({ cidr, ...place, realize: true, dry_run: false });
 }
 
 const untilEnded = ({ proposals }: Client): Promise<Proposal> =>
-  untilAvailable(async () => (await proposals.page()).rows.slice(0, 1).find(({ ended }) => ended));
+  until(async () => (await proposals.page()).rows.slice(0, 1).find(({ ended }) => ended));
 
 describe('a proposal in a real server', { concurrency: true, timeout: 600_000 }, () => {
   it('creates its subnet once in spite of kill -9 and stale reads, and is not replayed by a restore', async (t) => {
@@ -95,19 +86,19 @@ describe('a proposal in a real server', { concurrency: true, timeout: 600_000 },
     const database = await ETCD.start();
     t.after(() => database.stop());
     const a = await start(...database.flags(1), '--node-id', 'a');
-    await untilAvailable(async () => (await a.client.audit({ action: 'node_joined' }).next()).value ?? undefined);
+    await until(async () => (await a.client.audit({ action: 'node_joined' }).next()).value ?? undefined);
     const { client } = await start(...database.flags(1), '--node-id', 'b');
     await setUp(client);
     await realize(client, '10.0.1.0/24');
-    assert.match((await untilAvailable(() => client.proposals.page())).rows[0]?.waiting ?? '', /frozen/);
+    assert.match((await client.proposals.page()).rows[0]?.waiting ?? '', /frozen/);
     const killed = killAtNextChange(a);
-    await untilAvailable(() => client.providers.unfreeze('aws'));
+    await client.providers.unfreeze('aws');
     await killed;
     assert.equal((await untilEnded(client)).status, 'done');
 
     await realize(client, '10.0.2.0/24');
     const { status, sent } = await untilEnded(client);
-    const audited = await untilAvailable(() => collect(client.audit({ action: 'call_ended' })));
+    const audited = await collect(client.audit({ action: 'call_ended' }));
     assert.deepEqual([status, changes], ['done', ['ec2:CreateSubnet', 'ec2:CreateSubnet']]);
     assert.match(sent.at(-1)?.provider_request_id ?? '', /^request-\d+$/);
     assert.ok(JSON.stringify(audited).includes(`"${sent.at(-1)?.provider_request_id}"`));

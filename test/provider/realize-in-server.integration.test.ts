@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { Client } from '../../src/client/client.ts';
 import { startServer } from '../support/server.ts';
+import { until } from '../support/until.ts';
 import { writableAws } from './aws/writable.ts';
 import { openSite } from './azure/site.ts';
 import { testContext } from './context.ts';
 import { defined } from './environment.ts';
-import { untilAvailable } from './until-available.ts';
 import { writableGoogle } from './gcp/writable.ts';
 import { collect, pagesOf, resourcesOf } from './reading.ts';
 import type { WritableSite } from './writing.ts';
@@ -43,7 +43,7 @@ describe('a realized network in the built server', { timeout: 600_000 }, () => {
           .filter((each) => each.kind === 'subnet' && each.cidrs.includes(cidr))
           .map((each) => each.name);
       const assertDone = async () => {
-        const { status } = await untilAvailable(async () => {
+        const { status } = await until(async () => {
           const [newest] = await collect(proposals.list());
           return newest && !['approved', 'running'].includes(newest.status) ? newest : undefined;
         });
@@ -51,7 +51,7 @@ describe('a realized network in the built server', { timeout: 600_000 }, () => {
       };
 
       await providers.set({ name: 'cloud', type: site.type.name, settings: site.settings, interval_seconds: 86_400 });
-      await untilAvailable(async () => (await providers.syncs('cloud')).find(({ status }) => status !== 'running'));
+      await until(async () => (await providers.syncs('cloud')).find(({ status }) => status !== 'running'));
       await proposals.setPolicy({ name: 'unseen', provider: 'cloud', approvals: 'none' });
       const { account, region } = site.place;
       const realization = { realize: true, provider: 'cloud', dry_run: false };
@@ -59,7 +59,7 @@ describe('a realized network in the built server', { timeout: 600_000 }, () => {
       await assertDone();
       assert.deepEqual(await subnets(), ['web']);
 
-      await untilAvailable(async () => (await networks.get('web')).status === 'active' || undefined);
+      await until(async () => (await networks.get('web')).status === 'active' || undefined);
       const { id, ip } = await allocations.create({ vm_id: 'vm-1', network: 'web' });
       assert.equal(ip, firstFree);
       await allocations.release(id);

@@ -8,7 +8,6 @@ import { describe, it } from 'node:test';
 import type { Client, DiscoveredResource, Sync } from '../../src/client/client.ts';
 import { ETCD, POSTGRES } from '../cli/databases/shared-databases.ts';
 import { until } from '../support/until.ts';
-import { untilAvailable } from './until-available.ts';
 import { succeed, tools } from './servers.ts';
 
 // Real servers are killed during a sync. Throttling makes it last some seconds; the tests hold wherever the kill lands.
@@ -17,10 +16,10 @@ const settings = { accounts: '10', regions: '10', subnets: '10', page_size: '4',
 const COUNTS = { listings: 200, listed: 200, created: 1100, updated: 0, stale: 0, reclaimed: 0 };
 
 const untilSync = ({ providers }: Client, isReached: (sync: Sync) => boolean) =>
-  untilAvailable(async () => (await providers.syncs('lab')).slice(0, 1).find(isReached));
+  until(async () => (await providers.syncs('lab')).slice(0, 1).find(isReached));
 
 const untilAudited = (client: Client, action: string) =>
-  untilAvailable(async () => (await client.audit({ action }).next()).value ?? undefined);
+  until(async () => (await client.audit({ action }).next()).value ?? undefined);
 
 /** Whether a node has called a provider. It asks on a connection of its own, which no server is about to close. */
 async function hasCalled(url: string): Promise<boolean> {
@@ -29,8 +28,8 @@ async function hasCalled(url: string): Promise<boolean> {
 }
 
 async function beginSync(client: Client): Promise<void> {
-  await untilAvailable(() => client.providers.set({ name: 'lab', type: 'fake', settings, interval_seconds: 0 }));
-  await untilAvailable(() => client.providers.sync('lab'));
+  await client.providers.set({ name: 'lab', type: 'fake', settings, interval_seconds: 0 });
+  await client.providers.sync('lab');
   await untilSync(client, ({ counts }) => counts.created > 0);
 }
 

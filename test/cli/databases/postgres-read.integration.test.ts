@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { timeScaleEnv } from '../../support/limit.ts';
 import { missingPostgres } from '../../support/programs/postgres-programs.ts';
 import { Postgres } from '../../support/programs/postgres.ts';
 import { type Server, startServer } from '../../support/server.ts';
@@ -7,14 +8,15 @@ import { eventually } from '../../support/until.ts';
 
 const REVISION = 'X-Ippool-Revision';
 
-// About 6 s.
+// About 15 s.
 it('answers reads from a standby, also after that has become the server', { skip: missingPostgres() }, async (t) => {
   const first = await Postgres.start();
   t.after(() => first.stop());
   const standby = await first.standby();
   t.after(() => standby.stop());
+  // One request below waits for the whole time limit.
   const serve = async (...args: string[]) => {
-    const server = await startServer({ args });
+    const server = await startServer({ args, env: timeScaleEnv(4) });
     t.after(() => server.kill('SIGKILL'));
     return server;
   };
@@ -32,15 +34,8 @@ it('answers reads from a standby, also after that has become the server', { skip
     assert.deepEqual(await standby.sql(`SELECT pg_last_wal_replay_lsn() >= '${lsn}' AS reached`), [{ reached: true }]),
   );
   const reader = await serve('--postgres-read', standby.url, '--node-id', 'r', '--network', '10.1.0.0/24');
-  /** Returns the first response other than 503, which the reader sends while its standby is seconds behind. */
-  const readAt = async (revision: string, path: string) => {
-    let response: Response;
-    await eventually(async () => {
-      response = await fetch(new URL(path, reader.url), { headers: { [REVISION]: revision } });
-      if (response.status === 503) assert.fail(await response.text());
-    });
-    return response;
-  };
+  const readAt = (revision: string, path: string) =>
+    fetch(new URL(path, reader.url), { headers: { [REVISION]: revision } });
   for (let n = 0; n < 20; n++) {
     const revision = (await allocate(writer, `vm${n}`)).headers.get(REVISION) ?? '';
     const list = await readAt(revision, '/api/v1/allocations');

@@ -204,7 +204,6 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
       const { csrf_token } = (await (await open('a', '/login/session', { headers })).json()) as { csrf_token: string };
       const out = await open('a', '/logout', { method: 'POST', headers: { ...headers, 'X-CSRF-Token': csrf_token } });
       assert.equal(out.status, 200, await out.text());
-      await until(async () => (await status()) !== 200);
       assert.equal(await status(), 401);
     });
   });

@@ -5,7 +5,7 @@ import { Client } from '../../../src/client/client.ts';
 import { ApiError } from '../../../src/client/errors.ts';
 import { fillForRenumbering, untilRenumbering } from '../../support/renumbering.ts';
 import { startServer } from '../../support/server.ts';
-import { eventually } from '../../support/until.ts';
+import { eventually, until } from '../../support/until.ts';
 import { ETCD, POSTGRES } from './shared-databases.ts';
 import { fetchOnce } from './shared-nodes.ts';
 
@@ -32,20 +32,16 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
       return [a!, b!, c!];
     }
 
-    /** How often {@link allocate} has repeated a request that may have taken effect. */
-    let doubts = 0;
-    /** An address, or the code of a refusal. Repeated while the machine is too busy. */
-    async function allocate(client: Client, request: AllocationRequest): Promise<string> {
-      for (;;) {
+    /** An address, or the code of a refusal. A request that has lost too many races is repeated. */
+    const allocate = (client: Client, request: AllocationRequest) =>
+      until('the request has no conflict', async () => {
         try {
           return ((await client.allocations.create(request)) as NetworkAllocation).ip;
         } catch (error) {
           if (!(error instanceof ApiError)) throw error;
-          if (error.code !== 'conflict' && error.code !== 'store_unavailable') return error.code;
-          if (error.code === 'store_unavailable') doubts++;
+          return error.code !== 'conflict' && error.code;
         }
-      }
-    }
+      });
     const listed = async (client: Client, network: string) => {
       const found: NetworkAllocation[] = [];
       for await (const each of client.allocations.list({ network })) found.push(each);
@@ -94,12 +90,10 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
     it('move a floating address, which has one owner at any time', async (t) => {
       const all = await nodes(t);
       const vip = { network: 'default', ip: '10.1.0.240', nic: 'vip', floating: true };
-      doubts = 0;
       const moves = times(30, (n) => allocate(all[n % 3]!, { ...vip, vm_id: `lb-${n}` }));
       assert.deepEqual(new Set(await Promise.all(moves)), new Set(['10.1.0.240']));
       const owners = new Set<string>();
       for (const client of all) {
-        await client.allocations.create({ network: 'default', vm_id: 'last' }); // it has seen everything now
         const found = (await listed(client, 'default')).filter(({ nic }) => nic === 'vip');
         assert.equal(found.length, 1);
         owners.add(String(found[0]?.vm_id));
@@ -107,9 +101,8 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
       assert.equal(owners.size, 1);
       const history = await all[1].history({ ip: vip.ip });
       assert.equal(new Set(history.map(({ vm_id }) => vm_id)).size, 30);
-      // A repeated request takes the address back if it has moved on meanwhile.
-      assert.ok(history.length <= 30 + doubts, `${history.length} moves, of which ${doubts} may be repeats`);
-      assert.equal(history.filter(({ until }) => until === null).length, 1);
+      assert.equal(history.length, 30);
+      assert.equal(history.filter((entry) => entry.until === null).length, 1);
     });
 
     it('give a VM one address in all networks that it selects, until all are full', async (t) => {

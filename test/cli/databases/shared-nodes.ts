@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { EventEmitter, once } from 'node:events';
 import { after, before, describe, it, type TestContext } from 'node:test';
-import { eventually } from '../../support/until.ts';
+import { eventually, until } from '../../support/until.ts';
 import { SECRET, startReceiver } from '../../webhooks/receiver.ts';
 import { Client } from '../../../src/client/client.ts';
 import { ApiError } from '../../../src/client/errors.ts';
@@ -73,26 +73,19 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
       assert.deepEqual(await body(again), await body(first));
       const taken = await allocate(b, 'vm2', { ip: (await body(await ask(b, '/api/v1/ip/vm1'))).ip });
       assert.equal(taken.status, 409);
-      // A node registers in the background, and a scrape omits what the database does not tell it in time.
-      await eventually(
-        async () => {
-          const metrics = await (await ask(a, '/metrics')).text();
-          const valueOf = (metric: string) =>
-            Number(new RegExp(`^ippool_${metric}(?:{.*})? (\\S+)$`, 'm').exec(metrics)?.[1] ?? Number.NaN);
-          assert.deepEqual(['store_writable', 'cluster_nodes', 'cluster_member_up'].map(valueOf), [1, 2, 1], metrics);
-          assert.ok(valueOf('cluster_revision') > 0 && valueOf('cluster_database_bytes') > 10_000, metrics);
-          assert.ok(valueOf('cluster_lag_seconds') >= 0 && valueOf('cluster_conflicts_total') >= 0, metrics);
-        },
-        { everyMs: 200 },
-      );
+      const metrics = await (await ask(a, '/metrics')).text();
+      const valueOf = (metric: string) =>
+        Number(new RegExp(`^ippool_${metric}(?:{.*})? (\\S+)$`, 'm').exec(metrics)?.[1] ?? Number.NaN);
+      assert.deepEqual(['store_writable', 'cluster_nodes', 'cluster_member_up'].map(valueOf), [1, 2, 1], metrics);
+      assert.ok(valueOf('cluster_revision') > 0 && valueOf('cluster_database_bytes') > 10_000, metrics);
+      assert.ok(valueOf('cluster_lag_seconds') >= 0 && valueOf('cluster_conflicts_total') >= 0, metrics);
     });
 
     it('gives no address twice, whichever node is asked, and keeps all over kill -9', async (t) => {
       const { place, servers } = await nodes(t);
       const given = new Map<unknown, unknown>();
       const all = Array.from({ length: 200 }, async (_, n) => {
-        let response = await allocate(servers[n % 2]!, `vm${n}`);
-        while (response.status === 503) response = await allocate(servers[n % 2]!, `vm${n}`); // a busy machine
+        const response = await allocate(servers[n % 2]!, `vm${n}`);
         const { ip, vm_id } = await body(response);
         given.set(ip, vm_id);
       });
@@ -103,6 +96,15 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
       t.after(() => again.kill('SIGKILL'));
       const list = (await (await ask(again, '/api/v1/allocations?limit=1000')).json()) as Record<string, unknown>[];
       assert.deepEqual(new Map(list.map(({ ip, vm_id }) => [ip, vm_id])), given);
+    });
+
+    it('lists at once what another node has acknowledged', async (t) => {
+      const { servers } = await nodes(t);
+      for (let n = 1; n <= 40; n++) {
+        await allocate(servers[n % 2]!, `vm${n}`);
+        const list = await ask(servers[(n + 1) % 2]!, '/api/v1/allocations?limit=100');
+        assert.deepEqual([((await list.json()) as unknown[]).length, list.headers.get('Warning')], [n, null]);
+      }
     });
 
     it('never responds with a state older than one that the client has seen', async (t) => {
@@ -128,11 +130,7 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
       const { servers } = await nodes(t);
       const [a, b] = servers;
       const leases = Array.from({ length: 80 }, async (_, n) => {
-        let response: Response;
-        await eventually(async () => {
-          response = await allocate(n % 2 ? a : b, `vm${n}`, { ttl: 1 });
-          assert.notEqual(response.status, 503); // a busy machine
-        });
+        const response = await allocate(n % 2 ? a : b, `vm${n}`, { ttl: 1 });
         assert.ok(response.ok, await response.text());
       });
       await Promise.all(leases);
@@ -144,8 +142,7 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
         const [given = [], ended = []] = ['ip_allocated', 'ip_released'].map((wanted) =>
           audit.filter(({ action }) => action === wanted).map(({ resource }) => resource),
         );
-        // There are more than 80 if a request took effect despite a 503, and its lease ended before it was repeated.
-        assert.ok(given.length >= 80, String(given));
+        assert.equal(given.length, 80);
         assert.deepEqual(ended.sort(), given.sort());
       };
       await eventually(assertEachEndedOnce, { everyMs: 100 });
@@ -208,14 +205,14 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
       const race = async (secret: string, vm: string, more: object = {}) => {
         for (const server of all) assert.equal((await send(server, 'tenants', root)).status, 200); // each knows the quota now
         const codes = await Promise.all(
-          Array.from({ length: 200 }, async (_, n) => {
-            for (;;) {
+          Array.from({ length: 200 }, (_, n) =>
+            until('the request has no conflict', async () => {
               const request = { network: 'default', vm_id: `${vm}${n}`, ...more };
               const response = await send(all[n % 3]!, 'allocations', secret, request);
-              const { code } = await body(response);
-              if (code !== 'conflict' && code !== 'store_unavailable') return response.ok ? 'new' : code;
-            }
-          }),
+              const { code = 'new' } = await body(response);
+              return code !== 'conflict' && code;
+            }),
+          ),
         );
         assert.deepEqual([codes.filter((code) => code === 'new').length, new Set(codes).size], [20, 2], vm);
         assert.ok(codes.includes('quota_exceeded'));
@@ -245,7 +242,7 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
       const [first] = clients;
       await first!.networks.add({ cidr: '10.64.0.0/12', kind: 'container', name: 'four' });
       await first!.networks.add({ cidr: 'fd00::/48', kind: 'container', name: 'six' });
-      /** Repeats a request on the next node while the machine is too busy: the key gets what the first one has carved. */
+      /** Repeats a request on the next node after a conflict. */
       const carve = async (n: number, node = n): Promise<string[]> => {
         const request = { prefix_length: n % 2 ? 30 : 64, count: 10 };
         const container = n % 2 ? 'four' : 'six';
@@ -253,7 +250,7 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
           const networks = await clients[node % 3]!.networks.carve(container, request, { idempotencyKey: `key-${n}` });
           return networks.map(({ cidr }) => cidr);
         } catch (error) {
-          if (!(error instanceof ApiError) || !['conflict', 'store_unavailable'].includes(error.code)) throw error;
+          if (!(error instanceof ApiError) || error.code !== 'conflict' || node > n + 100) throw error;
           return carve(n, node + 1);
         }
       };
@@ -312,7 +309,7 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
 
     it('records who joins and leaves, and goes on with webhooks on another node when one is killed', async (t) => {
       const { servers } = await nodes(t, ['--network', '10.1.0.0/16', '--webhook-allow', '127.0.0.1']);
-      const { url, received, until } = await startReceiver(t);
+      const { url, received } = await startReceiver(t);
       const [a, b] = servers;
       const changes = async (server: Server) => {
         const found: string[] = [];

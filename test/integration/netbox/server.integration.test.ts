@@ -3,14 +3,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { LIMIT_MS } from '../../support/limit.ts';
 import { etcdBinary } from '../../support/programs/etcd-binary.ts';
 import { startEtcd } from '../../support/programs/etcd.ts';
 import { missingProgram } from '../../support/programs/tools.ts';
 import { startServer } from '../../support/server.ts';
-
-/** A node has answered with 503. The request may have had its effect nevertheless. */
-class Busy extends Error {}
 
 async function start(t: TestContext, ...args: string[]) {
   const server = await startServer({ args });
@@ -22,7 +18,6 @@ async function start(t: TestContext, ...args: string[]) {
       headers,
       body: JSON.stringify(body),
     });
-    if (response.status === 503) throw new Busy(await response.text());
     return response.ok && method !== 'DELETE' ? response.json() : response.status;
   };
   const ids = async () => {
@@ -32,24 +27,10 @@ async function start(t: TestContext, ...args: string[]) {
   return { server, call, ids };
 }
 
-async function fill({ call }: Awaited<ReturnType<typeof start>>, prefix = 'fd00:9') {
-  await call('POST', '/prefixes/', { prefix: `${prefix}::/64` });
-  const range = await call('POST', '/ip-ranges/', {
-    start_address: `${prefix}::1:0:0:1`,
-    end_address: `${prefix}::2:0:0:0`,
-  });
+async function fill({ call }: Awaited<ReturnType<typeof start>>) {
+  await call('POST', '/prefixes/', { prefix: 'fd00:9::/64' });
+  const range = await call('POST', '/ip-ranges/', { start_address: 'fd00:9::1:0:0:1', end_address: 'fd00:9::2:0:0:0' });
   return call('POST', `/ip-ranges/${range.id}/available-ips/`, {});
-}
-
-/** Runs steps that are not safe to repeat. If the cluster is too busy for one, they begin again in another prefix. */
-async function inNewPrefix(steps: (prefix: string) => Promise<void>): Promise<void> {
-  for (let attempt = 1, end = Date.now() + LIMIT_MS; ; attempt++) {
-    try {
-      return await steps(`fd00:${attempt}`);
-    } catch (error) {
-      if (!(error instanceof Busy) || Date.now() > end) throw error;
-    }
-  }
 }
 
 describe('the NetBox API in the server', () => {
@@ -76,15 +57,13 @@ describe('the NetBox API in the server', () => {
     t.after(() => etcd.stop());
     const flags = ['--etcd', etcd.endpoints.join(','), '--netbox'];
     const [a, b] = [await start(t, ...flags, '--node-id', 'a'), await start(t, ...flags, '--node-id', 'b')];
-    await inNewPrefix(async (prefix) => {
-      const { id, address } = await fill(a, prefix);
-      assert.equal((await b.call('PATCH', `/ip-addresses/${id}/`, { dns_name: 'web' })).address, address);
-      assert.deepEqual(await b.ids(), await a.ids());
+    const { id, address } = await fill(a);
+    assert.equal((await b.call('PATCH', `/ip-addresses/${id}/`, { dns_name: 'web' })).address, address);
+    assert.deepEqual(await b.ids(), await a.ids());
 
-      assert.equal(await b.call('DELETE', `/ip-addresses/${id}/`), 204);
-      const next = await a.call('POST', '/ip-addresses/', { address });
-      assert.equal(await b.call('DELETE', `/ip-addresses/${id}/`), 404);
-      assert.equal((await b.call('GET', `/ip-addresses/${next.id}/`)).address, address);
-    });
+    assert.equal(await b.call('DELETE', `/ip-addresses/${id}/`), 204);
+    const next = await a.call('POST', '/ip-addresses/', { address });
+    assert.equal(await b.call('DELETE', `/ip-addresses/${id}/`), 404);
+    assert.equal((await b.call('GET', `/ip-addresses/${next.id}/`)).address, address);
   });
 });

@@ -2,42 +2,24 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { PoolError } from '../../../src/errors.ts';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { exportText } from '../../../src/service/transfer/export-text.ts';
 import { createDataFolder } from '../../../src/store/journal/create.ts';
 import { load } from '../../../src/store/journal/offline.ts';
-import { LIMIT_MS } from '../../support/limit.ts';
 import { reducersOf, poolEvents } from '../../support/reducers.ts';
 import type { Site } from '../../store/etcd/site.ts';
-import { logStore } from '../../store/replicated/node.ts';
 import type { RandomState } from './random-state.ts';
 import { exportFrom, exportOf, restore, serviceOn, withoutExpired } from './round-trip.ts';
 
 /** Changes that a cluster commits at once; see compose/compose.ts. */
 export const AT_ONCE = 250;
-/** On a busy machine, a commit may not end in time. That says nothing about the state, which then makes the trip again. */
-const ATTEMPTS = 10;
 
 /**
  * Takes a state through all places that may have it, and compares the exports byte for byte:
  *
  *     state → data folder → file → node of a cluster → another node, which reads everything from etcd → the same file
- *
- * @param stateOf called for each attempt
  */
-export async function checkClusterTrip(site: Site, stateOf: () => RandomState): Promise<void> {
-  for (let attempt = 1; ; attempt++) {
-    try {
-      return await checkOnce(site, stateOf());
-    } catch (error) {
-      const isBusy = error instanceof PoolError && error.code === 'store_unavailable';
-      if (!isBusy || attempt === ATTEMPTS) throw error;
-    }
-  }
-}
-
-async function checkOnce(site: Site, { pool, now }: RandomState): Promise<void> {
+export async function checkClusterTrip(site: Site, { pool, now }: RandomState): Promise<void> {
   const text = await throughFolder(pool, now);
   const expected = withoutExpired(text, now);
   const prefix = site.prefix();
@@ -70,8 +52,8 @@ async function throughFolder(pool: AddressSpace, now: number): Promise<string> {
 function nodeOf(site: Site, prefix: string, node: string) {
   const closing: (() => unknown)[] = [];
   const pool = new AddressSpace();
-  const engine = site.engine(prefix, undefined, { timeoutMs: LIMIT_MS });
-  const store = logStore({ after: (close: () => unknown) => closing.push(close) } as never, engine, {
+  const store = site.store({ after: (close: () => unknown) => closing.push(close) } as never, {
+    prefix,
     node,
     reducers: reducersOf(pool),
   });

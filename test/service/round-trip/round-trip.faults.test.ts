@@ -33,6 +33,6 @@ describe(`export and import of ${ROUNDS} random states, seed ${SEED}`, () => {
   it('give the same bytes again through a data folder and a cluster', { skip: missingEtcd() }, async (t) => {
     const site = await Site.start();
     t.after(() => site.stop());
-    await checkEverySeed((seed) => checkClusterTrip(site, () => randomState(seed)));
+    await checkEverySeed((seed) => checkClusterTrip(site, randomState(seed)));
   });
 });

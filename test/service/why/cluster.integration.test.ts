@@ -18,20 +18,11 @@ describe('the chain of a VM in a cluster', { skip: missingEtcd() }, () => {
     for (const id of ['a', 'b'])
       nodes.push(await startServer({ args: ['--etcd', etcd.endpoints[0], '--node-id', id] }));
     const { networks, vms } = new Client({ server: nodes[1].url });
-    // A busy cluster answers with 503, and may have made the change nevertheless.
-    const lan = { name: 'lan', cidr: '10.9.0.0/24', unique_mac: true };
-    await eventually(() => networks.add(lan).catch(() => networks.get('lan')));
+    await networks.add({ name: 'lan', cidr: '10.9.0.0/24', unique_mac: true });
     const start = (name: string) => new Hypervisor(t, name, nodes[0].url, { dnsmasqOf: withoutProcess }).start();
     const [hv1, hv2] = [await start('hv1'), await start('hv2')];
-    await eventually(() => hv1.boot(1));
-    // A refusal that cannot be stored in time is answered all the same, and then forgotten.
-    const outcomes = new Set<string>();
-    await eventually(async () => {
-      outcomes.add(await hv2.boot(1).catch(({ code }) => code));
-      assert.ok((await vms.why('vm1')).refused_start);
-    });
-    outcomes.delete('store_unavailable');
-    assert.deepEqual([...outcomes], ['host_mismatch']);
+    await hv1.boot(1);
+    await assert.rejects(hv2.boot(1), { code: 'host_mismatch' });
     await eventually(async () => {
       const { links, refused_start } = await vms.why('vm1');
       assert.deepEqual([links.find(({ link }) => link === 'start')?.status, refused_start?.host], ['ok', 'hv2']);

@@ -1,6 +1,4 @@
 import assert from 'node:assert/strict';
-import { PoolError } from '../../../../src/errors.ts';
-import { retry, type RetryPolicy } from '../../../../src/retry.ts';
 import { BOUNDARY_EVENTS } from '../../../../src/service/history/tenure.ts';
 import { Dice } from '../../../service/round-trip/dice.ts';
 import { NOW } from '../../../support/app.ts';
@@ -46,7 +44,6 @@ const WITHOUT_NETWORKS: readonly StepName[] = ['add', 'restore', 'importNetwork'
 const BOUNDARIES: ReadonlySet<string> = new Set(BOUNDARY_EVENTS);
 /** Requests of a sequence, including those that are refused. */
 const LENGTH = 20;
-const ATTEMPTS = 10;
 
 /** How often the service has accepted each step. */
 export type Counts = Record<StepName, number>;
@@ -77,16 +74,11 @@ export async function checkSequences(
       for (const cleanup of cleanups) await cleanup();
     }
   };
-  // On a busy machine, a database may not respond in time. The outcome is then unknown, so the sequence starts again.
-  const again: RetryPolicy = (error, attempt) => {
-    const { cause } = error as Error;
-    return cause instanceof PoolError && cause.code === 'store_unavailable' && attempt < ATTEMPTS ? 0 : undefined;
-  };
   let next = seed;
   const work = async () => {
     while (next < seed + sequences) {
       const own = next++;
-      await retry(() => run(own), again).catch((error: unknown) => {
+      await run(own).catch((error: unknown) => {
         next = Infinity; // stops the others
         throw error;
       });
