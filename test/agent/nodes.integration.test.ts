@@ -58,7 +58,6 @@ describe('an agent and a login with the URL of one node', { skip: missingEtcd() 
     adminToken = (await adminAt(urls[0]).tokens.create({ name: 'root', role: 'admin' })).secret;
     const request = { name: 'hv1', role: 'allocator', own: true, networks: [lan.id] } as const;
     hostToken = (await adminAt(urls[0]).tokens.create(request)).secret;
-    await eventually(async () => assert.ok((await adminAt(urls[0]).cluster.nodes()).nodes.every((n) => n.urls[0])));
   });
   after(async () => {
     await members?.remove();

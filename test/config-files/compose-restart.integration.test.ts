@@ -50,7 +50,7 @@ describe(
       }
       const [status, ip] = await allocate('ippool-1', 'vm-new');
       assert.ok(status === '201' && ![...before.values()].includes(ip), `${status}: ${ip}`);
-      // The status leaves out a node that has not registered yet, or is slow to answer a probe.
+      // The status leaves out a node that is slow to answer a probe.
       await eventually(
         async () => {
           const { stdout } = await machine.run(`curl --silent ${url('ippool-1')}/api/v1/cluster/status`);

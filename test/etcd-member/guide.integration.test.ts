@@ -25,8 +25,6 @@ describe('the guide to a cluster', { skip: missingEtcd() || missingMachine() }, 
     const machine = await made(t);
     await follow(machine, steps('Three nodes'));
     for (const port of [8081, 8082, 8083]) await machine.until(ready(port));
-    // A node notes its address for `--config` only after it has begun to respond.
-    await machine.until('test -s node1-data/api-url');
     for (const line of steps('Check the status')) {
       const { code, stdout, stderr } = await machine.run(line);
       assert.equal(code, 0, stderr);

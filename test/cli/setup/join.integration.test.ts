@@ -24,7 +24,6 @@ import { missingPostgres } from '../../support/programs/postgres-programs.ts';
 import { Postgres } from '../../support/programs/postgres.ts';
 import { missingProgram } from '../../support/programs/tools.ts';
 import { startServer } from '../../support/server.ts';
-import { eventually } from '../../support/until.ts';
 import { ippool, startService } from '../in-process.ts';
 
 const earlier = () => cached('release-82748a21');
@@ -87,12 +86,8 @@ describe('joining', () => {
     t.after(other.stop);
     const { url, add, open } = await start(t, files, node('b'));
     t.after(() => etcd.stop());
-    let secret: JoinSecret;
-    // A node registers in the background.
-    await eventually(async () => {
-      secret = parseJoinSecret((await add('hv2 -n default -q')).stdout.trim());
-      assert.equal(secret.nodes.length, 2);
-    });
+    const secret = parseJoinSecret((await add('hv2 -n default -q')).stdout.trim());
+    assert.equal(secret.nodes.length, 2);
     assert.deepEqual(new Set((await open(secret)).location.servers), new Set([url, other.url]));
     const machines = await Promise.all(secret.nodes.map((urls) => open({ ...secret, nodes: [urls] })));
     const results = await Promise.allSettled(machines.map((each) => each.firstSteps()[0].run()));
@@ -154,12 +149,8 @@ describe('joining', () => {
       const urls = ports.map((port) => `https://127.0.0.1:${port}`);
       const env = { IPPOOL_TOKEN, IPPOOL_SERVER: urls[0], IPPOOL_CACERT: join(shared, 'ca.pem') };
       const add = () => ippool(['host', 'add', 'hv2', '-n', 'default', '-q'], { env });
-      let secret: JoinSecret;
-      // A node registers in the background.
-      await eventually(async () => {
-        secret = parseJoinSecret((await add()).stdout.trim());
-        assert.equal(secret.nodes.length, 2);
-      });
+      const secret = parseJoinSecret((await add()).stdout.trim());
+      assert.equal(secret.nodes.length, 2);
       assert.deepEqual(
         secret.nodes.map(([first]) => first),
         [`https://node1.test:${ports[0]}`, `https://node2.test:${ports[1]}`],
@@ -170,7 +161,7 @@ describe('joining', () => {
       await (await openAt(urls[0])).lastSteps()[0].run();
 
       await startNode('3', folderFor(t));
-      await eventually(async () => assert.match((await add()).stderr, /nodes 1 and 3 have different CAs/));
+      assert.match((await add()).stderr, /nodes 1 and 3 have different CAs/);
     },
   );
 
