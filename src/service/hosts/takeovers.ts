@@ -112,6 +112,8 @@ export class HostTakeovers {
   /** Whether a condition becomes true within the time that a report takes. */
   async #soon(isTrue: () => boolean): Promise<boolean> {
     await waitWhile(() => !isTrue(), this.#options.takeoverMs, POLL_MS);
+    // Another node may have stored the report, and this node's lag must not make a living host look silent.
+    if (!isTrue()) await this.#options.transactions.latest();
     return isTrue();
   }
 
