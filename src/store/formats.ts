@@ -34,9 +34,9 @@ export const FORMATS = {
   guests: { journal: 8, log: 9 },
   /** Kinds of reservations, retired addresses, forced starts, fenced groups, and more details of hosts and holds. */
   kinds: { journal: 9, log: 10 },
-  // All rows above are released. A new stored field needs a row with a higher `journal` and a higher `log`.
   /** A subnet for each VM, the lifetime of an allocation, the settings of hosts, and the leases of other DHCP servers. */
   subnets: { journal: 10, log: 11 },
+  // All rows above are released. A new stored field needs a row with a higher `journal` and a higher `log`.
 } as const;
 
 export type StoredFormat = keyof typeof FORMATS;

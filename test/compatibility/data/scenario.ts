@@ -117,6 +117,21 @@ export async function fill(url: string): Promise<void> {
     ],
     filter: [{ vm_id: 'static', kind: 'address', ...place, ip: '10.11.0.51', blocked: true }],
   });
+
+  // Releases before 0.4.0 refuse this filter.
+  if ((await call(url, 'GET', '/allocations?lifetime=run')).status !== 200) return;
+  await must('POST', '/networks', { name: 'micro', cidr: '10.12.0.0/24', subnet_length: 30 });
+  for (const lifetime of ['run', 'kept'])
+    await allocate({ network: 'micro', vm_id: `micro-${lifetime}`, mac: 'auto', host: 'hv3', lifetime });
+  await must('POST', '/networks', {
+    name: 'shared',
+    cidr: '10.13.0.0/24',
+    ranges: ['10.13.0.100-10.13.0.199'],
+    unique_mac: true,
+  });
+  await allocate({ network: 'shared', vm_id: 'outside', ip: '10.13.0.37', outside_ranges: true });
+  const settings = [{ binding: 0, filter: 'report', keep_dhcp: true }];
+  await must('PUT', '/hosts/hv4', { bindings: [{ networks: ['shared'] }], settings });
 }
 
 /** The answers of a server, by path. */

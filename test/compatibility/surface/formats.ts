@@ -15,7 +15,13 @@ export interface Formats {
   readonly files: Readonly<Record<string, { readonly version: number; readonly fields: readonly string[] }>>;
 }
 
-/** For each kind of file: the module whose `VERSION…` constants number it, and the interfaces of its content, by their modules. */
+/** Takes the place of an interface's name if a module passes an object literal to this function. */
+const LITERAL = 'JSON.stringify';
+
+/**
+ * For each kind of file: the module whose `VERSION…` constants number it, and the interfaces of its content, by their modules. A file
+ * without such a constant has version 0.
+ */
 const FILES = {
   'agent state': {
     versions: 'agent/state-files.ts',
@@ -24,17 +30,39 @@ const FILES = {
   'setup.json': { versions: 'cli/setup/record.ts', content: { 'cli/setup/record.ts': ['SetupRecord'] } },
   'login.json': { versions: 'cli/connect/login.ts', content: { 'cli/connect/login.ts': ['Login'] } },
 };
+/** The formats that are recorded since version 0.4.0. */
+const LATER_FILES = {
+  'nodes.json': {
+    versions: 'client/nodes-file.ts',
+    content: { 'client/nodes-file.ts': [LITERAL], 'client/known-nodes.ts': ['KnownNode'] },
+  },
+  'succession.json': {
+    versions: 'succession/file.ts',
+    content: { 'succession/file.ts': [LITERAL, 'SuccessionFile'], 'system/events.ts': ['Recovery'] },
+  },
+  'succession proof': { versions: 'succession/proof.ts', content: { 'succession/proof.ts': ['SuccessionStatement'] } },
+  'successor.json': { versions: 'agent/successor.ts', content: { 'agent/successor.ts': [LITERAL] } },
+  'cluster.json': { versions: 'config/cluster-file.ts', content: { 'config/cluster-file.ts': ['ClusterFile'] } },
+  secrets: { versions: 'api/join-secret.ts', content: { 'api/join-secret.ts': ['JoinSecret', 'NodeSecret'] } },
+};
 /** The current names of interfaces that had another name in earlier releases. The recorded fields keep the earlier name. */
 const RENAMED: Readonly<Record<string, string>> = { Owner: 'CacheOwner', Login: 'LoginDetails' };
 
 /** Empty for a release without the table of formats. */
 export async function formatsOf(root: string): Promise<Partial<Formats>> {
   if (!hasSource(root, 'store/formats.ts')) return {};
-  const files = Object.entries(FILES).map(([name, { versions, content }]) => {
-    const fields = Object.entries(content).flatMap(([path, names]) => fieldsOf(join(root, 'src', path), names));
+  const tables = await tablesOf(root);
+  const kinds = 'subnets' in tables.rows ? { ...FILES, ...LATER_FILES } : FILES;
+  const files = Object.entries(kinds).map(([name, { versions, content }]) => {
+    const fields = Object.entries(content).flatMap(([path, names]) =>
+      names.flatMap((each) => {
+        const file = join(root, 'src', path);
+        return each === LITERAL ? literalFieldsOf(file) : fieldsOf(file, each);
+      }),
+    );
     return [name, { version: versionOf(join(root, 'src', versions)), fields }] as const;
   });
-  return { ...(await tablesOf(root)), files: Object.fromEntries(files) };
+  return { ...tables, files: Object.fromEntries(files) };
 }
 
 /** The module does not export its table, so this compiles a copy that does. */
@@ -53,10 +81,10 @@ function versionOf(file: string): number {
   return Math.max(0, ...Array.from(constants, ([, number]) => Number(number)));
 }
 
-/** The paths of all fields of some interfaces. It follows only the interfaces of the same module: the others belong to the API. */
-function fieldsOf(file: string, names: readonly string[]): string[] {
+/** The paths of all fields of an interface. It follows only the interfaces of the same module: the others belong to the API. */
+function fieldsOf(file: string, name: string): string[] {
   const interfaces = statementsOf(file).filter(ts.isInterfaceDeclaration);
-  const named = (text: string) => interfaces.find(({ name }) => name.text === text);
+  const named = (text: string) => interfaces.find((each) => each.name.text === text);
   const fields = new Set<string>();
   const visit = (node: TypeScript.Node, path: string): void => {
     if (ts.isPropertySignature(node) && node.type) {
@@ -70,10 +98,25 @@ function fieldsOf(file: string, names: readonly string[]): string[] {
       });
     }
   };
-  for (const name of names) {
-    const declaration = named(RENAMED[name] ?? name) ?? named(name);
-    if (!declaration) throw new Error(`${file} has no interface ${name}. Update FILES in ${import.meta.url}`);
-    visit(declaration, name);
-  }
+  const declaration = named(RENAMED[name] ?? name) ?? named(name);
+  if (!declaration) throw new Error(`${file} has no interface ${name}. Update FILES in ${import.meta.url}`);
+  visit(declaration, name);
   return [...fields];
+}
+
+/** The keys of the object literals that a module converts to JSON. */
+function literalFieldsOf(file: string): string[] {
+  const fields: string[] = [];
+  const collect = (node: TypeScript.Node): void => {
+    if (ts.isPropertyAssignment(node) || ts.isShorthandPropertyAssignment(node))
+      fields.push((node.name as TypeScript.Identifier).text);
+    node.forEachChild(collect);
+  };
+  const search = (node: TypeScript.Node): void => {
+    const callee = ts.isCallExpression(node) && node.expression;
+    const isStringify = callee && ts.isPropertyAccessExpression(callee) && callee.name.text === 'stringify';
+    node.forEachChild(isStringify ? collect : search);
+  };
+  statementsOf(file).forEach(search);
+  return fields;
 }
