@@ -97,3 +97,19 @@ jobs:
           npm run test:faults -- --tier default --tier integration --shard ${{ matrix.shard }} --times
       - *pack
       - *upload
+
+  # Fails if `npm test` covers fewer lines than package.json demands.
+  coverage:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-24.04
+    container:
+      image: node:24-bookworm
+      options: --init
+    timeout-minutes: 60
+    steps:
+      - *checkout
+      - *trust
+      - run: npm ci --no-audit --no-fund
+      - run: npm run coverage
+      - *pack
+      - *upload

@@ -5,8 +5,9 @@ import { parse } from 'yaml';
 
 interface Job {
   readonly uses?: string;
+  readonly if?: string;
   readonly needs?: string;
-  readonly steps?: readonly { uses?: string; if?: string }[];
+  readonly steps?: readonly { uses?: string; if?: string; run?: string }[];
   readonly container?: string | { image: string };
   readonly strategy?: { matrix: { node?: number[] } };
 }
@@ -29,6 +30,11 @@ describe('the workflows', () => {
     const shipped = Number(/BASE=\S*node:(\d+)/.exec(read('Dockerfile'))?.[1]);
     assert.deepEqual(test.quick?.strategy?.matrix.node, [shipped]);
     for (const job of [test.full, release.package]) assert.equal(imageOf(job), `node:${shipped}-bookworm`);
+  });
+
+  it('measure the coverage once a week', () => {
+    const job = Object.values(test).find(({ steps }) => steps?.some(({ run }) => run === 'npm run coverage'));
+    assert.match(job?.if ?? '', /== 'schedule'/);
   });
 
   it('upload what failed and flaky tests have left', () => {
