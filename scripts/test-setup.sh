@@ -41,7 +41,8 @@ install_all() {
   cached pgbouncer unpack pgbouncer libc-ares2 libevent-2.1-7
   cached dnsmasq unpack dnsmasq-base isc-dhcp-client libdbus-1-3 libjansson4 libmnl0 libnetfilter-conntrack3 libnfnetlink0 \
     libnftables1 libnftnl11 libxtables12
-  cached dnsmasq-2.85 unpack_from_pool d/dnsmasq/dnsmasq-base_2.85-1_amd64.deb \
+  # Debian 11's dnsmasq, which the mirrors drop when that release moves to the archive.
+  optional dnsmasq-2.85 unpack_from_pool d/dnsmasq/dnsmasq-base_2.85-1_amd64.deb \
     5a253fa4d2944721fd2a49df7b6f3c6fefa7e01bc2d0004ade8f5bab247c7ced
   cached openvswitch unpack openvswitch-switch openvswitch-common libbpf1 libelf1 libevent-2.1-7 libnuma1 libunbound8 libxdp1
   cached nftables unpack nftables libedit2 libjansson4 libmnl0 libnftables1 libnftnl11 libxtables12
@@ -214,6 +215,13 @@ cached() {
   [ -e "$folder/.complete" ] || failures+=("$1")
 }
 
+# Like `cached`, but a failure is only a warning. CI repeats the paragraph that begins with "Not installed".
+optional() {
+  local failures=()
+  cached "$@"
+  [ "${#failures[@]}" -eq 0 ] || absent+=("$1")
+}
+
 # Unpacks Debian packages, without their dependencies.
 unpack() {
   update_package_lists
@@ -346,8 +354,9 @@ main() {
   flock 9
 
   rm -f "$cache/.updated"
-  failures=()
+  failures=() absent=()
   install_all
+  [ "${#absent[@]}" -eq 0 ] || printf '\nNot installed: %s. The tests that need it are left out.\n\n' "${absent[*]}"
   [ "${#failures[@]}" -eq 0 ] ||
     fail "could not install: ${failures[*]}. Everything else is installed. Correct the errors above, and run this script again."
   echo "The programs for ${paths[*]:-the tests} are installed. Their cache is $cache."

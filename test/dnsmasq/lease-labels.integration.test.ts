@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { MIN_LABELED_SIZE } from '../../src/dnsmasq/lease-labels.ts';
 import { macOf } from '../agent/libvirt/xml.ts';
 import { compiled } from '../support/bundle.ts';
-import { cached } from '../support/programs/cache.ts';
+import { cached, isCached } from '../support/programs/cache.ts';
 import { quoted } from '../support/programs/machine.ts';
 import { missingProgram } from '../support/programs/tools.ts';
 import { Host, missingHost, withLibrariesOf } from './host.ts';
@@ -33,7 +33,7 @@ const GUESTS = VMS.map(({ ips: [ip = ''], hostname = [], aliases = [] }, index):
 });
 const skip = missingHost() || missingProgram(() => cached('release-82748a21'));
 
-for (const version of ['dnsmasq', 'dnsmasq-2.85'] as const)
+for (const version of isCached('dnsmasq-2.85') ? ['dnsmasq', 'dnsmasq-2.85'] : ['dnsmasq'])
   describe(`lease labels with ${version}`, { skip }, () => {
     let host: Host;
     let observer: string;

@@ -1,7 +1,7 @@
 // The names that `serve --dnsmasq` gives a real dnsmasq, whose upstream server is a second one. The tests build on each other.
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { cached } from '../support/programs/cache.ts';
+import { cached, isCached } from '../support/programs/cache.ts';
 import { quoted } from '../support/programs/machine.ts';
 import { eventually } from '../support/until.ts';
 import { Host, missingHost, withLibrariesOf } from './host.ts';
@@ -129,10 +129,11 @@ describe('the names in a network with a domain', { skip: missingHost() }, () => 
     await host.machine.until(`! ${IS_FORWARDED}`);
   });
 
-  it('reach the guests of dnsmasq 2.85 too, which goes on forwarding', async () => {
-    host.install('dnsmasq', `${withLibrariesOf(cached('dnsmasq'))} ${cached('dnsmasq-2.85')}/usr/sbin/dnsmasq`);
-    await restartDnsmasq(OUR_SERVERS);
-    assert.equal(await leasedName(12), '4711');
-    await host.machine.until(IS_FORWARDED);
-  });
+  if (isCached('dnsmasq-2.85'))
+    it('reach the guests of dnsmasq 2.85 too, which goes on forwarding', async () => {
+      host.install('dnsmasq', `${withLibrariesOf(cached('dnsmasq'))} ${cached('dnsmasq-2.85')}/usr/sbin/dnsmasq`);
+      await restartDnsmasq(OUR_SERVERS);
+      assert.equal(await leasedName(12), '4711');
+      await host.machine.until(IS_FORWARDED);
+    });
 });

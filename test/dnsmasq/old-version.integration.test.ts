@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { cached } from '../support/programs/cache.ts';
+import { cached, isCached } from '../support/programs/cache.ts';
 import { Host, missingHost, withLibrariesOf } from './host.ts';
 
 describe('dnsmasq 2.85', { skip: missingHost() }, () => {
+  if (!isCached('dnsmasq-2.85')) return;
+
   it('forgets a name that is replaced or released', async (t) => {
     const host = await Host.make();
     t.after(() => host.machine.stop());

@@ -72,6 +72,16 @@ describe('scripts/test-setup.sh', { skip: missingTools({ 'apt-get': 'apt', 'dpkg
     }
   });
 
+  it('lists an optional package that is missing, and fails only for other programs', (t) => {
+    const { install, oldPackage, archive } = site(t);
+    const optional = oldPackage.replace('cached', 'optional');
+    const { status, stdout } = install(optional);
+    assert.equal(status, 0);
+    assert.match(stdout, /^Not installed: old\..*\n\n/m);
+    assert.match(install(`cached broken false; ${optional}`).stderr, /could not install: broken\./);
+    assert.doesNotMatch(install(optional, archive).stdout, /Not installed/);
+  });
+
   it('does not take a half-finished installation for a complete one', (t) => {
     const { install, has } = site(t);
     const { status } = install('half() { mkdir "$1"; false; true; }; has no-such-program || cached half half');

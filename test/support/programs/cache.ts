@@ -15,9 +15,16 @@ export const RUN_SETUP = 'Run `npm run test:setup` to install the programs that 
  * @throws Error when the script has not installed it
  */
 export function cached(name: string): string {
-  const folder = join(CACHE, name);
-  if (!existsSync(join(folder, '.complete'))) throw new Error(`${name} is missing from ${CACHE}. ${RUN_SETUP}`);
-  return folder;
+  if (!isCached(name)) throw new Error(`${name} is missing from ${CACHE}. ${RUN_SETUP}`);
+  return join(CACHE, name);
+}
+
+/**
+ * Whether the script has installed a program. If an `optional` one is absent, the script reports that, and its tests must be left
+ * out instead of skipped, because a skipped test fails in CI.
+ */
+export function isCached(name: string): boolean {
+  return existsSync(join(CACHE, name, '.complete'));
 }
 
 function cacheHome(): string {
