@@ -9,23 +9,34 @@ const ALSO_TESTED_IN: Readonly<Record<string, readonly string[]>> = {
   'README.md': ['docs'],
   Dockerfile: ['container'],
   '.ci/': ['runner'],
+  '.github/': ['runner'],
   'config/': ['config-files', ...HYPERVISORS],
   'docs/': ['docs', ...HYPERVISORS],
-  'scripts/': ['setup', 'package', 'container'],
+  'scripts/': ['setup', 'package', 'container', 'check'],
   'site/': ['docs'],
   'src/agent/': ['dnsmasq', ...HYPERVISORS],
   'src/cli/setup/': HYPERVISORS,
+  'src/importer/': ['cli/exchange', 'input'],
+  'src/marks.ts': ['marks'],
   'src/pool/': ['faults'],
   'src/store/': ['faults', 'migration'],
+  'src/system/': ['service/holds', 'service/hosts'],
 };
 
 /** The folders of tests that these paths concern, each with a final slash. */
 export function changedFolders(paths: readonly string[]): string[] {
-  const names = paths.flatMap((path) => [
-    ...(/^(?:src|test)\/([^/]+)\//.exec(path)?.slice(1) ?? []),
-    ...Object.entries(ALSO_TESTED_IN).flatMap(([start, others]) => (path.startsWith(start) ? others : [])),
+  const folders = paths.flatMap((path) => [
+    ...(/^(?:src|test)\/([^/]+)\//.exec(path)?.slice(1) ?? []).map((name) => `test/${name}/`),
+    ...alsoTestedIn(path),
   ]);
-  return [...new Set(names)].map((name) => `test/${name}/`);
+  return [...new Set(folders)];
+}
+
+/** The folders of tests that a path concerns besides its own, each with a final slash. */
+export function alsoTestedIn(path: string): string[] {
+  return Object.entries(ALSO_TESTED_IN)
+    .flatMap(([start, names]) => (path.startsWith(start) ? names : []))
+    .map((name) => `test/${name}/`);
 }
 
 /** The files that the latest commits have changed. There are none outside a Git checkout. */

@@ -1,0 +1,28 @@
+import { existsSync } from 'node:fs';
+import { dirname, join, relative } from 'node:path';
+import { alsoTestedIn } from '../../test/runner/changes.ts';
+import { filesOf } from '../../test/runner/tiers.ts';
+
+/** These tests compare the whole source with the manual and the conventions, so any change can break them. */
+const GENERAL = /^test\/(?:docs\/)?[^/]+$/;
+
+/** Returns the files of `npm test` that test the folders of these paths. */
+export function quickTestsOf(root: string, paths: readonly string[]): string[] {
+  const all = filesOf('default', 'quick', [join(root, 'test')]).map((file) => relative(root, file));
+  const areas = new Set(paths.filter((path) => /^(?:src|test)\//.test(path)).map((path) => areaOf(root, path)));
+  const folders = [...new Set(paths.flatMap(alsoTestedIn))];
+  return all.filter(
+    (file) => GENERAL.test(file) || areas.has(areaOf(root, file)) || folders.some((folder) => file.startsWith(folder)),
+  );
+}
+
+/**
+ * Returns the deepest folder of a path that both src/ and test/ have, or else its top folder. For example, `http/limits` is an area
+ * of its own, whereas src/http/routes and test/http/networks both belong to `http`.
+ */
+function areaOf(root: string, path: string): string {
+  const isMirrored = (folder: string) => ['src', 'test'].every((top) => existsSync(join(root, top, folder)));
+  let area = dirname(path.slice(path.indexOf('/') + 1));
+  while (area.includes('/') && !isMirrored(area)) area = dirname(area);
+  return area;
+}

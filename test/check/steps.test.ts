@@ -1,0 +1,70 @@
+import assert from 'node:assert/strict';
+import { symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, it } from 'node:test';
+import { quickTestsOf } from '../../scripts/check/quick-tests.ts';
+import { stepsFor } from '../../scripts/check/steps.ts';
+import { makeRepository } from './repository.ts';
+
+const testIn = (folder: string) => join('test', folder, 'a.test.ts');
+const FILES = Object.fromEntries(
+  [
+    ...['README.md', 'src/http/a.ts', 'src/http/limits/a.ts', 'src/http/routes/a.ts', 'test/http/a.extended.test.ts'],
+    ...['.', 'docs', 'faults', 'http', 'http/limits', 'http/networks', 'pool'].map(testIn),
+  ].map((path) => [path, '']),
+);
+
+describe('the steps of npm run check', () => {
+  for (const [path, names] of Object.entries({
+    'README.md': ['format', 'tests'],
+    'src/http/a.ts': ['format', 'lint', 'typed lint', 'imports', 'types', 'unused code', 'tests'],
+    'test/http/a.test.ts': ['format', 'lint', 'types', 'unused code', 'tests'],
+    'src/http/deleted.ts': ['types', 'unused code', 'tests'],
+    'link.json': ['tests'],
+  })) {
+    it(`checks ${names.join(', ')} for ${path}`, (t) => {
+      const { root } = makeRepository(t, FILES);
+      symlinkSync('README.md', join(root, 'link.json'));
+      assert.deepEqual(
+        stepsFor(root, [path]).map(({ name }) => name),
+        names,
+      );
+    });
+  }
+
+  for (const [path, names] of Object.entries({
+    '.prettierrc.json': ['format'],
+    '.prettierignore': ['format'],
+    '!a.json': ['format', 'imports'],
+    'eslint.config.js': ['lint'],
+    'scripts/lint/rules.js': ['lint'],
+    '.oxlintrc.json': ['typed lint'],
+    'src/web/tsconfig.json': ['typed lint'],
+    '.dependency-cruiser.js': ['imports'],
+    'scripts/lint/layers.js': ['imports'],
+    'package-lock.json': ['format', 'lint', 'typed lint', 'imports', 'tests'],
+  })) {
+    it(`checks ${names.join(', ')} of all files when ${path} changes`, (t) => {
+      const steps = stepsFor(makeRepository(t, FILES).root, [path, 'src/http/a.ts']);
+      const complete = steps.filter(({ command }) => ['.', 'src', 'test'].includes(command.at(-1)!));
+      assert.deepEqual(
+        complete.map(({ name }) => name),
+        names,
+      );
+    });
+  }
+});
+
+describe('the tests of npm run check', () => {
+  for (const [path, folders] of Object.entries({
+    'src/errors.ts': [],
+    'src/http/limits/a.ts': ['http/limits'],
+    'src/http/routes/a.ts': ['http', 'http/networks'],
+    'src/pool/deleted/a.ts': ['faults', 'pool'],
+    'test/http/limits/fixtures/a.json': ['http/limits'],
+  })) {
+    it(`runs ${['the general tests', ...folders].join(', ')} for ${path}`, (t) => {
+      assert.deepEqual(quickTestsOf(makeRepository(t, FILES).root, [path]), ['.', 'docs', ...folders].map(testIn));
+    });
+  }
+});
