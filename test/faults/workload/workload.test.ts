@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import Router from '@koa/router';
 import { OPERATIONS_BY_ID } from '../../../src/api/endpoints.ts';
+import { checkEffects } from './checks/promises.ts';
 import { startNode } from './node.ts';
 import { operationsOn } from './operations/mix.ts';
 import { runSeeds } from './suite.ts';
@@ -30,6 +31,21 @@ describe('the workload', () => {
     );
     const drawn = operationsOn('etcd').map(({ route }) => route);
     assert.deepEqual(new Set(drawn), new Set(routes), 'add each missing route to test/faults/workload/operations');
+  });
+
+  it('accepts a partial change only from the routes that take several commits, and only if they report it', () => {
+    const routes = new Set(operationsOn('etcd').map(({ route }) => route));
+    const events = [{ type: 'ip_released', ip: '10.0.0.2' }];
+    const acceptedWith = (details: object) =>
+      [...routes].filter(
+        (route) => checkEffects({ route, status: 409, body: { details }, released: [] }, events).length === 0,
+      );
+    assert.deepEqual(acceptedWith({}), []);
+    assert.deepEqual(acceptedWith({ is_incomplete: true }).sort(), [
+      'DELETE /api/v1/networks/{network}',
+      'POST /api/v1/import',
+      'POST /api/v1/networks/{network}/restore',
+    ]);
   });
 
   it('passes one seed on the journal', () => runSeeds('journal', 1));

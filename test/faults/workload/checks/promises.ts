@@ -6,6 +6,12 @@ import { isOfVm, isSameVm, Ledger, overlaps, type Tenure } from './ledger.ts';
 import type { Stored } from './stored.ts';
 
 const CHANGES_OWNER = ['ip_allocated', 'ip_adopted', 'ip_released'];
+/** These routes take several commits, so they may stop halfway if their error has `is_incomplete`. */
+const MAY_BE_INCOMPLETE = new Set<Exchange['route']>([
+  'DELETE /api/v1/networks/{network}',
+  'POST /api/v1/networks/{network}/restore',
+  'POST /api/v1/import',
+]);
 
 /**
  * Compares what the clients were told with the log. Each grant must be true at some point of the log between its request and its
@@ -59,7 +65,10 @@ function matches({ ip, vrf, vm_id, expires_at }: Told, { event, ...tenure }: Ten
 }
 
 /** A request released what it reported and nothing of other VMs, and a refused request changed no owner unless it says so. */
-function checkEffects({ id, status, body, released, onlyOf }: Exchange, events: readonly Json[]): Failure[] {
+export function checkEffects(
+  { id, route, status, body, released, onlyOf }: Exchange,
+  events: readonly Json[],
+): Failure[] {
   const failures: Failure[] = [];
   const fail = (kind: Failure['kind'], ip: string, problem: string) =>
     failures.push({ kind, problem, requests: [id], ip });
@@ -74,7 +83,8 @@ function checkEffects({ id, status, body, released, onlyOf }: Exchange, events: 
       fail('lost', ip, `a request for "${onlyOf}" released ${ip} of "${vm_id}"`);
   }
   const change = events.find(({ type, reason }) => CHANGES_OWNER.includes(type) && reason !== 'expired');
-  if (change && status >= 400 && status < 500 && !body?.details?.is_incomplete)
+  const isExcused = MAY_BE_INCOMPLETE.has(route) && body?.details?.is_incomplete === true;
+  if (change && status >= 400 && status < 500 && !isExcused)
     fail('half applied', change.ip, `the request got ${status}, but stored ${change.type} for ${change.ip}`);
   return failures;
 }
