@@ -67,15 +67,13 @@ describe('a store on an etcd that fails', { skip: missingEtcd() }, () => {
     proxy.hold();
     const commit = store.commit([VM1]);
     commit.catch(() => undefined);
-    await until(() => proxy.kept > 0);
-    await new Promise((resolve) => setTimeout(resolve, 100)); // the rest of its bytes
+    const request = await until(() => proxy.heldRequest('ip_allocated'));
     proxy.seal();
     await assert.rejects(commit, { code: 'conflict' });
     // Its retry, the release of that, and then the first attempt arrives.
     await store.commit([VM1]);
     await store.commit([{ ...VM1, type: 'ip_released' }]);
-    proxy.release();
-    await new Promise((resolve) => setTimeout(resolve, 300));
+    await proxy.release(request);
     const events = await settled();
     assert.deepEqual(
       events.map(({ type }) => type),

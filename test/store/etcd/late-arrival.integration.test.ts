@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it, type TestContext } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { stateSummaryOf } from '../../../src/migration/checksum.ts';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { ClusterState } from '../../../src/migration/cluster-state.ts';
@@ -54,15 +53,14 @@ describe('a commit that nobody waits for any more', { skip: missingEtcd() }, () 
       proxy.hold();
       const asked = ask(here, vm_id, count);
       asked.catch(() => undefined);
-      await until('the proxy holds the request', () => proxy.kept > 0, { everyMs: 10 });
-      await sleep(100); // the rest of its bytes
+      const request = await until(() => proxy.heldRequest('ip_allocated'), { everyMs: 10 });
       proxy.seal();
       await rejects(asked, 'store_unavailable');
       return {
         arrive: async () => {
           const before = await records();
-          proxy.release();
-          await until('the record has arrived', async () => (await records()) !== before);
+          await proxy.release(request);
+          assert.notEqual(await records(), before, 'the record has arrived');
           await other.barrier();
         },
         reconnect: () => {

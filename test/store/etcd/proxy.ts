@@ -1,5 +1,14 @@
 import { createServer, connect, type Server, type Socket } from 'node:net';
 import type { TestContext } from 'node:test';
+import { until } from '../../support/until.ts';
+
+/** The header size, a type, and a flag of HTTP/2 frames. */
+const [HEADER_BYTES, DATA, END_STREAM] = [9, 0, 1];
+
+interface HeldRequest {
+  readonly upstream: Socket;
+  readonly stream: number;
+}
 
 /** Stands between a store and an etcd, and does to their connections what networks do. */
 export class Proxy {
@@ -43,9 +52,15 @@ export class Proxy {
     this.#mode = 'held';
   }
 
-  /** How many bytes are kept back. */
-  get kept(): number {
-    return this.#held.reduce((sum, { chunk }) => sum + chunk.length, 0);
+  /** Finds a request that contains this text, and whose last byte has reached the proxy. */
+  heldRequest(text: string): HeldRequest | undefined {
+    for (const upstream of this.#sockets) {
+      const frames = dataFramesIn(this.#held.filter((held) => held.upstream === upstream).map(({ chunk }) => chunk));
+      const stream = frames.find(({ body }) => body.includes(text))?.stream;
+      const last = frames.find((frame) => frame.stream === stream && frame.isLast);
+      if (last) return { upstream, stream: last.stream };
+    }
+    return undefined;
   }
 
   /** From now on what is sent is lost: the word that an answer is not wanted any more, too. */
@@ -53,10 +68,13 @@ export class Proxy {
     this.#isSealed = true;
   }
 
-  /** What was kept back arrives. */
-  release(): void {
+  /** Passes on everything that was held, and waits until etcd has responded to this request. */
+  async release(request: HeldRequest): Promise<void> {
+    const received: Buffer[] = [];
+    request.upstream.on('data', (chunk) => received.push(chunk));
     for (const { upstream, chunk } of this.#held) upstream.write(chunk);
     this.#held = [];
+    await until('etcd has responded', () => dataFramesIn(received).some(({ stream }) => stream === request.stream));
   }
 
   /** Breaks all connections, and takes none. */
@@ -93,4 +111,17 @@ export class Proxy {
     this.cut();
     return new Promise((resolve) => this.#server.close(() => resolve()));
   }
+}
+
+/** Returns the complete DATA frames in a part of an HTTP/2 connection that begins with a frame. */
+function dataFramesIn(chunks: readonly Buffer[]) {
+  const frames: { stream: number; body: Buffer; isLast: boolean }[] = [];
+  for (let rest = Buffer.concat(chunks); rest.length >= HEADER_BYTES;) {
+    const end = HEADER_BYTES + rest.readUIntBE(0, 3);
+    const [type, flags, stream] = [rest.readUInt8(3), rest.readUInt8(4), rest.readUInt32BE(5)];
+    if (type === DATA && end <= rest.length)
+      frames.push({ stream, body: rest.subarray(HEADER_BYTES, end), isLast: (flags & END_STREAM) !== 0 });
+    rest = rest.subarray(end);
+  }
+  return frames;
 }
