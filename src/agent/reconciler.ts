@@ -80,6 +80,11 @@ export class ServiceReconciler {
     return [...this.#unsettled.values()].flatMap(({ problem }) => problem ?? []);
   }
 
+  /** Whether a reconciliation is queued or under way. */
+  get isBusy(): boolean {
+    return this.#queued.size > 0;
+  }
+
   /** Reconciles these VMs and those that need another attempt, except any whose reconciliation is already queued or running. */
   async catchUp(ids: readonly string[]): Promise<void> {
     const due = [...new Set([...this.#unsettled.keys(), ...ids])].filter((id) => !this.#queued.has(id));
@@ -88,7 +93,7 @@ export class ServiceReconciler {
 
   /** The addresses that guests of this host may have, and that the service has not accepted. Undefined while that is not known. */
   get disputed(): DisputedAddress[] | undefined {
-    if (this.#isClosed || this.#queued.size > 0) return undefined;
+    if (this.#isClosed || this.isBusy) return undefined;
     const all: DisputedAddress[] = [];
     for (const [vm_id, { disputed }] of this.#unsettled) {
       // Wait until the records have been compared with the hypervisor, which may show that no guest needs the address.

@@ -54,7 +54,7 @@ export class Keeper {
     const { graceMs } = this.#options;
     if (!this.#timers && graceMs !== undefined) this.#grace = setTimeout(() => this.#endGrace(), graceMs).unref();
     this.#timers ??= [
-      setInterval(() => void this.#sync(), RETRY_MS).unref(),
+      setInterval(() => void this.sync(), RETRY_MS).unref(),
       setInterval(() => this.#dnsmasq.repair(), REPAIR_MS).unref(),
     ];
     return this.wait();
@@ -62,7 +62,7 @@ export class Keeper {
 
   /** Syncs in a later turn of the event loop. */
   schedule(): void {
-    this.#scheduled ??= setImmediate(() => void this.#sync());
+    this.#scheduled ??= setImmediate(() => void this.sync());
   }
 
   /** Waits a limited time until dnsmasq serves the entries. @returns the problem, or undefined on success */
@@ -70,7 +70,7 @@ export class Keeper {
     const { waitMs, slowText } = this.#options;
     const problem = await within(
       waitMs,
-      () => this.#sync(),
+      () => this.sync(),
       () => slowText,
     );
     if (problem === slowText) this.#note(problem);
@@ -78,14 +78,15 @@ export class Keeper {
   }
 
   async close(): Promise<void> {
-    if (this.#scheduled) void this.#sync();
+    if (this.#scheduled) void this.sync();
     for (const timer of this.#timers ?? []) clearInterval(timer);
     this.#timers = undefined;
     clearTimeout(this.#grace);
     await this.#dnsmasq.close();
   }
 
-  async #sync(): Promise<string | undefined> {
+  /** Like {@link wait}, but without a time limit. */
+  async sync(): Promise<string | undefined> {
     clearImmediate(this.#scheduled);
     this.#scheduled = undefined;
     if (!this.#timers) return undefined;

@@ -37,7 +37,8 @@ describe('an agent', () => {
     await hv.agent.vms.release('vm2');
     await hv.reconnect();
     await assert.rejects(admin.vms.get('vm2'), { code: 'allocation_not_found' });
-    await eventually(() => assert.deepEqual(hv.lines('hosts'), ['10.9.0.2 my-vm-1']));
+    await hv.caughtUp();
+    assert.deepEqual(hv.lines('hosts'), ['10.9.0.2 my-vm-1']);
     assert.equal(await hv.boot(3), '10.9.0.3');
   });
 

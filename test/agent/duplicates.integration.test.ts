@@ -80,7 +80,8 @@ describe('an address that an agent may be serving (rule 1)', () => {
   it('is held if it is released before it expires', async (t) => {
     const { admin, hv1, hv2 } = await start(t);
     await admin.vms.set('vm1', { ttl: 86_400, nics: ETH0 });
-    await eventually(() => assert.deepEqual(hv1.lines('dhcp'), [`${macOf(1)},id:*,${IP},2m`]));
+    await hv1.caughtUp();
+    assert.deepEqual(hv1.lines('dhcp'), [`${macOf(1)},id:*,${IP},2m`]);
     await eventually(async () => assert.equal((await admin.hosts.get('hv1')).held_addresses, 0));
     await hv1.stop();
     await admin.vms.delete('vm1');
@@ -94,7 +95,8 @@ describe('an address that an agent may be serving (rule 1)', () => {
   it('is held if its lease is shortened', async (t) => {
     const { app, admin, hv1 } = await start(t);
     await admin.vms.set('vm1', { ttl: 86_400, nics: ETH0 });
-    await eventually(() => assert.deepEqual(hv1.lines('dhcp'), [`${macOf(1)},id:*,${IP},2m`]));
+    await hv1.caughtUp();
+    assert.deepEqual(hv1.lines('dhcp'), [`${macOf(1)},id:*,${IP},2m`]);
     await eventually(async () => assert.equal((await admin.hosts.get('hv1')).held_addresses, 0));
     await hv1.stop();
     await admin.vms.set('vm1', { ttl: 60, nics: ETH0 });

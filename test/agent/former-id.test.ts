@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { UUID } from '../service/hosts/entered.ts';
-import { eventually } from '../support/until.ts';
 import { startLan } from './service.ts';
 import { Hypervisor, macOf, withoutProcess } from './site.ts';
 
@@ -15,7 +14,8 @@ async function start(t: TestContext) {
   const access = { token: await tokenOf('hv1'), hasHypervisor: true, dnsmasqOf: withoutProcess };
   const hv = await new Hypervisor(t, 'hv1', url, access).start();
   await admin.allocations.create({ network: 'lan', vm_id: 'sheet', host: 'hv1', mac: macOf(1) });
-  await eventually(() => assert.deepEqual(servedBy(hv), [IP]));
+  await hv.caughtUp();
+  assert.deepEqual(servedBy(hv), [IP]);
   const { handler } = app;
   app.handler = (request, response) =>
     request.url?.endsWith('/hosts/hv1/vms/sheet') ? response.writeHead(502).end() : handler(request, response);

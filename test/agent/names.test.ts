@@ -70,7 +70,8 @@ describe('the bridges of a host', () => {
     }
     await admin.tokens.setTenant({ name: 'acme', networks: ['acme'] });
     await host.start();
-    await eventually(() => assert.equal(readdirSync(`${host.settings.state_dir}-same/dhcp`).length, 1));
+    await host.caughtUp();
+    assert.equal(readdirSync(`${host.settings.state_dir}-same/dhcp`).length, 1);
     await admin.vms.update('same', { aliases: ['www'] });
     await serves(host, '10.8.0.2 same.vm.test www.vm.test');
     await host.cutOff();

@@ -169,7 +169,8 @@ describe('a replaced address that a restored backup gives to another VM', () => 
     const hv = await new Hypervisor(t, 'hv1', url, { token: await tokenOf('hv1') }).start();
     await hv.boot(1);
     await admin.vms.replaceAddresses('vm1', { ips: ['10.9.0.6'] });
-    await eventually(() => assert.match(hv.lines('dhcp').join(), /10\.9\.0\.6/));
+    await hv.caughtUp();
+    assert.match(hv.lines('dhcp').join(), /10\.9\.0\.6/);
     await hv.stop();
     await admin.hosts.declareDead('hv1', { force: true });
     await admin.allocations.create({ network: 'lan', vm_id: 'outdated', ip: '10.9.0.2' });

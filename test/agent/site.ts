@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
@@ -7,8 +8,12 @@ import type { FilterTable } from '../../src/agent/filter/nftables.ts';
 import type { ImageName } from '../../src/agent/record.ts';
 import type { SegmentDnsmasq } from '../../src/agent/segment.ts';
 import { type AgentSettings, type Binding, withDefaults } from '../../src/agent/settings.ts';
+import type { HostVm } from '../../src/api/schemas/hosts.ts';
 import { Dnsmasq } from '../../src/dnsmasq/dnsmasq.ts';
 import { discard, evidenceFolder } from '../support/evidence.ts';
+import { eventually } from '../support/until.ts';
+
+const log = { info: () => undefined, warn: () => undefined };
 
 export const macOf = (number: number) => `52:54:00:00:00:${number.toString(16).padStart(2, '0')}`;
 
@@ -59,7 +64,6 @@ export class Hypervisor {
   /** @param server instead of that of the settings */
   async start(server = this.settings.server): Promise<this> {
     const settings = { ...this.settings, server };
-    const log = { info: () => undefined, warn: () => undefined };
     const client = clientOf(settings, this.#token, { log, now: () => this.elapsedMs });
     this.#agent = await Agent.open(settings, {
       client,
@@ -118,6 +122,30 @@ export class Hypervisor {
     inspection.complete();
   }
 
+  /**
+   * Waits until the agent has the service's current addresses, holds, and names, has ended its reconciliations, and has written
+   * dnsmasq's files. It does not wait for changed settings of a network, or for periodic work such as a retry.
+   */
+  async caughtUp(): Promise<void> {
+    const { book, records, reconciler } = this.agent;
+    const { hosts } = clientOf(this.settings, this.#token, { log, now: () => this.elapsedMs });
+    await eventually(async () => {
+      await records.idle();
+      const views: HostVm[] = [];
+      // A new feed begins with all VMs of the host, and with the names that the agent lacks.
+      for await (const { vms, names, stale = [], complete } of hosts.resumeFeed(this.settings.host, book.digests)) {
+        assert.deepEqual([...names, ...stale], [], 'names are pending');
+        views.push(...vms);
+        if (!complete) continue;
+        assert.deepEqual(addressesIn(records.all.map(({ view }) => view)), addressesIn(views));
+        assert.ok(!reconciler.isBusy, 'a reconciliation is pending');
+        return;
+      }
+      assert.fail('the feed has ended early');
+    });
+    await Promise.all(book.segments.map(({ keeper }) => keeper.sync()));
+  }
+
   /** The lines of one of the folders, sorted. */
   lines(folder: 'dhcp' | 'hosts' | 'options'): string[] {
     const dir = join(this.settings.bindings[0]?.dnsmasq ?? '', folder);
@@ -125,6 +153,8 @@ export class Hypervisor {
     return texts.flatMap((text) => text.split('\n').slice(0, -1)).sort();
   }
 }
+
+const addressesIn = (views: readonly HostVm[]) => new Set(views.flatMap(({ dhcp, held }) => [...dhcp, ...held]));
 
 interface Access {
   readonly token?: string;

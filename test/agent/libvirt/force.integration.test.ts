@@ -71,7 +71,8 @@ describe('a forced start without the service', () => {
   it('gets no address that the host has given up, and the command warns', async (t) => {
     const { admin, hv1 } = await start(t);
     await admin.vms.delete(uuidOf(1));
-    await eventually(() => assert.deepEqual(servedBy(hv1), []));
+    await hv1.hv.caughtUp();
+    assert.deepEqual(servedBy(hv1), []);
     await hv1.startAgent('unreachable');
     assert.match(await hv1.hook('force', 'vm1'), /without DHCP, and a static or saved guest/);
     assert.equal(await hv1.start(1), undefined);
@@ -86,7 +87,8 @@ describe('a forced start without the service', () => {
     it(`gets no ${kind} address`, async (t) => {
       const { admin, hv2 } = await start(t);
       await admin.allocations.create({ network: 'lan', vm_id: uuidOf(2), mac: macOf(2), host: 'hv2', ...attributes });
-      await eventually(() => assert.deepEqual(servedBy(hv2), ['10.9.0.3']));
+      await hv2.hv.caughtUp();
+      assert.deepEqual(servedBy(hv2), ['10.9.0.3']);
       await admin.tokens.revoke('hv2');
       const { now } = Date;
       t.mock.method(Date, 'now', () => now() + 3_600_000);
@@ -101,7 +103,8 @@ describe('a forced start', () => {
     const { admin, hv1, audited } = await start(t);
     const floating = { floating: true, ip: '10.9.0.3', nic: 'vip', mac: macOf(2) };
     await admin.allocations.create({ network: 'lan', vm_id: uuidOf(1), host: 'hv1', ...floating });
-    await eventually(() => assert.deepEqual(servedBy(hv1), [IP, floating.ip]));
+    await hv1.hv.caughtUp();
+    assert.deepEqual(servedBy(hv1), [IP, floating.ip]);
     const folder = join(hv1.hv.settings.state_dir, 'vms');
     renameSync(folder, `${folder}.away`);
     writeFileSync(folder, '');
@@ -266,7 +269,8 @@ describe('after a restore, a guest that has started without the service', { conc
       const { admin, hv1, hv2 } = site;
       await hv1.stopAgent();
       await admin.vms.move(uuidOf(1), { host: 'hv2', force: true });
-      await eventually(() => assert.deepEqual(servedBy(hv2), [IP]));
+      await hv2.hv.caughtUp();
+      assert.deepEqual(servedBy(hv2), [IP]);
       await hv2.startAgent('unreachable');
       assert.equal(await hv2.start(1), IP);
 
@@ -342,7 +346,8 @@ describe('the report of a forced start', () => {
     assert.equal((await admin.vms.get(uuidOf(1))).host, 'hv1');
     await admin.vms.move(uuidOf(1), { host: 'hv2', force: true });
     await reported('hv2', /^$/);
-    await eventually(() => assert.deepEqual(servedBy(hv2), [IP]));
+    await hv2.hv.caughtUp();
+    assert.deepEqual(servedBy(hv2), [IP]);
   });
 
   it('takes no address from another VM, and names the conflict until the guest restarts', async (t) => {

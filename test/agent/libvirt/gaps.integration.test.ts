@@ -128,7 +128,8 @@ describe('a save file that the agent has never seen', () => {
     await keptBy();
     assert.equal(await hv2.start(2), IP);
     await admin.vms.set(uuidOf(1), { host: 'hv1', nics: [{ name: 'eth0', mac: macOf(1), networks: ['lan'] }] });
-    await eventually(() => assert.deepEqual(hv1.hv.lines('dhcp'), [`${macOf(1)},id:*,10.9.0.3`]));
+    await hv1.hv.caughtUp();
+    assert.deepEqual(hv1.hv.lines('dhcp'), [`${macOf(1)},id:*,10.9.0.3`]);
     await assert.rejects(hv1.hook('restore', xmlOf(1)), /cannot tell which one that was.*ippool force/);
   });
 

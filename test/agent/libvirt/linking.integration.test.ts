@@ -25,7 +25,8 @@ describe('the disk of a VM from a dead host', () => {
       await hv1.stopAgent();
       await admin.hosts.declareDead('hv1', { force: true });
       await admin.vms.move(uuidOf(1), { host: 'hv2' });
-      await eventually(() => assert.deepEqual(hv2.hv.lines('dhcp'), served));
+      await hv2.hv.caughtUp();
+      assert.deepEqual(hv2.hv.lines('dhcp'), served);
       assert.equal(await hv2.start(2, xmlOf(2, [1])), IP);
       await hv2.reconciled();
       await eventually(async () => {

@@ -60,11 +60,13 @@ describe('an address outside the range', () => {
     const hv = await addHost('hv1', { keep_dhcp: true });
     await admin.allocations.create({ network: 'office', vm_id: 'vm1', nic: 'second', host: 'hv1', mac: macOf(1) });
     await hv.boot(1);
-    await eventually(() => assert.match(hv.lines('hosts').join(), /10\.1\.0\.37 web1\.vm\.test/));
+    await hv.caughtUp();
+    assert.match(hv.lines('hosts').join(), /10\.1\.0\.37 web1\.vm\.test/);
     assert.deepEqual(hv.lines('dhcp'), []);
 
     for await (const { id } of admin.allocations.list({ ip: '10.1.0.37' })) await admin.allocations.release(id);
-    await eventually(() => assert.deepEqual(hv.lines('dhcp'), [`${macOf(1)},id:*,10.1.0.100`]));
+    await hv.caughtUp();
+    assert.deepEqual(hv.lines('dhcp'), [`${macOf(1)},id:*,10.1.0.100`]);
   });
 
   it('is served as before, and the agent says why, if the service is too old to send the range', () => {
