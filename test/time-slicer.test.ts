@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { deferSlices, Lane, nextSlice, nextUrgentSlice, TimeSlicer } from '../src/time-slicer.ts';
+import { untilLoopIdle } from './support/until.ts';
 
 const ITEMS = Array.from({ length: 5000 }, (_, n) => ({ n, key: (n * 7919) % 100 }));
 
@@ -58,7 +59,7 @@ describe('Lane', () => {
     };
     add('a', () => add('c'));
     add('b', assert.fail);
-    for (let turns = 0; turns < 50; turns++) await new Promise(setImmediate);
+    await untilLoopIdle();
     await new Promise((resolve) => add('d', resolve));
     assert.deepEqual(log, ['a', 'b failed', 'c', 'd']);
   });

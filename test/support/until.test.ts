@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { concernsAddress } from '../runner/findings.ts';
-import { EVERY_TURN, eventually, until } from './until.ts';
+import { EVERY_TURN, eventually, until, untilLoopIdle } from './until.ts';
 
 const ONCE = { limitMs: 0 };
 
@@ -62,5 +62,16 @@ describe('eventually', () => {
   it('lets the runner see that addresses were compared', async () => {
     const failure = eventually(() => assert.equal('10.0.0.2', '10.0.0.3'), ONCE);
     await assert.rejects(failure, (error) => concernsAddress('', error));
+  });
+});
+
+describe('untilLoopIdle', () => {
+  it('waits for work of any number of turns, even if a promise has yet to start it', async () => {
+    let turns = 0;
+    void Promise.resolve().then(async () => {
+      for (; turns < 500; turns++) await new Promise(setImmediate);
+    });
+    await untilLoopIdle();
+    assert.equal(turns, 500);
   });
 });

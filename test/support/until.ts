@@ -61,3 +61,12 @@ export async function eventually<T>(attempt: () => T, polling: Polling = {}): Pr
     throw Object.assign(timeout as Error, { cause, actual, expected });
   }
 }
+
+/**
+ * Waits until no work is scheduled for another turn of the event loop, such as the next slice of a long job. It does not wait for
+ * timers or I/O. Two concurrent calls would wait for each other.
+ */
+export async function untilLoopIdle(): Promise<void> {
+  await new Promise(setImmediate); // pending promises may still schedule work
+  await until('the event loop is idle', () => !process.getActiveResourcesInfo().includes('Immediate'), EVERY_TURN);
+}

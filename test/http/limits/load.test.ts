@@ -36,7 +36,6 @@ async function start(t: TestContext, bounds: LoadBounds) {
   return {
     active,
     outcomes,
-    until,
     /** Sends a request and waits until the server has it. Its status is added to the outcomes. */
     send: async (name: string, [method, path]: Call, init: RequestInit = {}) => {
       const expected = arrived + 1;

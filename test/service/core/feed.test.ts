@@ -8,6 +8,7 @@ import { formatPosition } from '../../../src/store/position.ts';
 import { settled } from '../../support/manual-store.ts';
 import { Random } from '../../faults/random.ts';
 import { sized } from '../../support/size.ts';
+import { untilLoopIdle } from '../../support/until.ts';
 
 const event = (n: number) => ({ type: 'time_told', at: n }) as const;
 const numbersOf = ({ events }: Delivered) => events.map((each) => (each as { at: number }).at);
@@ -28,11 +29,6 @@ async function site(ringSize = 4) {
     for (let i = 0; i < count; i++) await store.commit([event(++n)] as PoolEvent[]);
   };
   return { store, feed, commit, logged };
-}
-
-/** Resolves when everything that needs only turns of the event loop has run. */
-async function quiet(): Promise<void> {
-  for (let turn = 0; turn < 200; turn++) await settled();
 }
 
 function noting(more: Partial<FeedListener> = {}) {
@@ -56,7 +52,7 @@ describe('service.feed', () => {
     await commit(2);
     feed.subscribe(listener);
     await commit(3);
-    await quiet();
+    await untilLoopIdle();
     assert.deepEqual(seen, [3, 4, 5]);
   });
 
@@ -66,7 +62,7 @@ describe('service.feed', () => {
     feed.subscribe(listener);
     await commit();
     assert.deepEqual(seen, []);
-    await quiet();
+    await untilLoopIdle();
     assert.deepEqual(seen, [1]);
   });
 
@@ -78,7 +74,7 @@ describe('service.feed', () => {
       const { seen, listener } = noting();
       const subscription = feed.subscribe(listener, formatPosition(from));
       await commit(10);
-      await quiet();
+      await untilLoopIdle();
       assert.deepEqual(seen, upTo(40, from + 1), `from ${from}`);
       assert.equal(subscription.position, formatPosition(40));
     }
@@ -96,7 +92,7 @@ describe('service.feed', () => {
       },
     });
     await commit(3);
-    await quiet();
+    await untilLoopIdle();
     assert.deepEqual([seen, ended, logged.length], [[1, 2, 3], [], 2]);
   });
 
@@ -107,7 +103,7 @@ describe('service.feed', () => {
     feed.subscribe({ name: 'stuck', receive: () => (calls++, new Promise(() => undefined)) });
     feed.subscribe(listener);
     await commit(50);
-    await quiet();
+    await untilLoopIdle();
     assert.deepEqual([calls, seen], [1, upTo(50)]);
   });
 
@@ -118,10 +114,10 @@ describe('service.feed', () => {
     const gate = new Promise<void>((resolve) => (go = resolve));
     feed.subscribe({ ...listener, receive: (delivered) => (void listener.receive(delivered), gate) });
     await commit(50);
-    await quiet();
+    await untilLoopIdle();
     assert.deepEqual(seen, [1]);
     go();
-    await quiet();
+    await untilLoopIdle();
     assert.deepEqual(seen, upTo(50));
   });
 
@@ -137,7 +133,7 @@ describe('service.feed', () => {
     const [early, late] = [noting(), noting()];
     feed.subscribe(early.listener, positions[1]);
     feed.subscribe(late.listener, positions[3]);
-    await quiet();
+    await untilLoopIdle();
     assert.deepEqual([early.ended, early.seen.length], [['position_gone'], 0]);
     assert.deepEqual([late.ended, late.seen.length], [[], 40_000]);
   });
@@ -149,7 +145,7 @@ describe('service.feed', () => {
       const { seen, ended, listener } = noting();
       feed.subscribe(listener, position);
       await commit();
-      await quiet();
+      await untilLoopIdle();
       assert.deepEqual([seen, ended], [[], ['position_gone']], position);
     }
   });
@@ -159,10 +155,10 @@ describe('service.feed', () => {
     const { seen, listener } = noting();
     const subscription = feed.subscribe(listener);
     await commit(1);
-    await quiet();
+    await untilLoopIdle();
     subscription.close();
     await commit(2);
-    await quiet();
+    await untilLoopIdle();
     assert.deepEqual(seen, [1]);
   });
 
@@ -198,9 +194,9 @@ describe('service.feed', () => {
       }
       for (let round = 0; round <= committed; round++) {
         for (const { gates } of listeners) gates.shift()?.();
-        for (let turn = 0; turn < 4; turn++) await settled();
+        await untilLoopIdle();
       }
-      await quiet();
+      await untilLoopIdle();
       for (const { seen, from } of listeners) assert.deepEqual(seen, upTo(committed, from + 1), `seed ${seed}`);
     }
   });

@@ -7,6 +7,7 @@ import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { NOW } from '../../support/app.ts';
 import { settled } from '../../support/manual-store.ts';
 import { requestOf, SCOPE, startService } from '../../support/service.ts';
+import { untilLoopIdle } from '../../support/until.ts';
 
 const cidr = (text: string) => parseCidr(text) ?? assert.fail(text);
 
@@ -89,8 +90,7 @@ describe('a request of a cluster that cannot write', () => {
     const { networks, ask, commit, store } = await startService(undefined, PATIENCE);
     await inTime(ask('a'), networks.update(SCOPE, 'default', { description: 'x' }));
     commit().fail();
-    await settled();
-    await settled();
+    await untilLoopIdle();
     assert.deepEqual(store.commits, []);
   });
 

@@ -6,15 +6,11 @@ import { HostVmViews } from '../../../src/http/views/host-view.ts';
 import { Transactions } from '../../../src/service/core/transactions.ts';
 import { MAX_FEEDS, MAX_FEEDS_PER_HOST } from '../../../src/service/hosts/feed/host-feeds.ts';
 import { MAX_BACKLOG, Reader } from '../../../src/service/hosts/feed/reader.ts';
-import { EVERY_TURN, until } from '../../support/until.ts';
+import { EVERY_TURN, until, untilLoopIdle } from '../../support/until.ts';
 import { startSite } from './site.ts';
 
 const SCOPE = { actor: 'test', requestId: 'r' };
 const CIDR = '10.20.0.0/24';
-
-async function turns(count) {
-  for (let n = 0; n < count; n++) await turn();
-}
 
 /** hv1 and hv2 serve the network `big`, which has three blocks of names. Only `own` is on a host, hv1. */
 async function start(t) {
@@ -187,7 +183,7 @@ describe('the feeds of hosts', () => {
     );
     t.mock.timers.tick(20);
     applied.mock.restore();
-    await turns(100);
+    await untilLoopIdle();
     assert.deepEqual(namesIn(feed.messages), []);
     await declare('e', 4);
     finish();
@@ -275,7 +271,7 @@ describe('the feeds of hosts', () => {
     await declare('d', 3);
     t.mock.timers.tick(1499);
     await declare('e', 4);
-    await turns(100);
+    await untilLoopIdle();
     assert.deepEqual(namesIn(feeds[0].messages), []);
     t.mock.timers.tick(1);
     await until(() => namesIn(feeds.at(-1).messages).length > 0, EVERY_TURN);
