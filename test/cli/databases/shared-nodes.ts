@@ -170,10 +170,9 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
       ]);
       const winner = both[0].status === 204 ? root : other;
       assert.deepEqual(both.map(({ status }) => status === 204).sort(), [false, true], 'one admin is left');
-      const deadline = Date.now() + LIMIT_MS;
       for (const server of servers) {
         const loser = winner === root ? other : root;
-        while ((await send(server, 'GET', 'networks', loser)).status !== 401) assert.ok(Date.now() < deadline);
+        assert.equal((await send(server, 'GET', 'networks', loser)).status, 401);
         assert.equal((await send(server, 'GET', 'tokens', winner)).status, 200);
       }
       assert.equal((await send(a, 'POST', 'tenants', winner, { name: 'acme', vrfs: ['blue'] })).status, 200);
