@@ -46,7 +46,7 @@ export class Caller {
     const admitted = limits
       ? limits.admit(this.#request, this.#operation, () => this.identify(), setHeaders)
       : this.identify();
-    return revisions && mayWait && waitsForCluster(this.#operation) ? this.#caughtUp(admitted, revisions) : admitted;
+    return revisions && mayWait && catchesUp(this.#operation) ? this.#caughtUp(admitted, revisions) : admitted;
   }
 
   /** Checks the caller's current rights. Call it after reading a body: a token may have been revoked meanwhile, or the first one created. */
@@ -73,7 +73,6 @@ export class Caller {
   }
 }
 
-/** A change need not wait, because the cluster's log refuses a commit that was decided on an outdated state. */
-function waitsForCluster(operation: OperationId): boolean {
-  return operation.startsWith('GET ') && !OPERATIONS_BY_ID[operation].neverWaits;
+function catchesUp(operation: OperationId): boolean {
+  return OPERATIONS_BY_ID[operation].catchesUp ?? operation.startsWith('GET ');
 }

@@ -36,7 +36,7 @@ async function start(t: TestContext) {
 }
 
 describe('a node', () => {
-  it('catches up exactly once for each read, and never for a probe or the metrics', async (t) => {
+  it('catches up exactly once for each read of its state, and never for a probe or the metrics', async (t) => {
     const { api, barriersOf } = await start(t);
     const unusual: Record<string, number> = {};
     for (const { method, path } of listEndpoints({ ...NODE_ENDPOINTS, ...CLUSTER_ENDPOINTS })) {
@@ -45,6 +45,8 @@ describe('a node', () => {
       if (count !== 1) unusual[path] = count;
     }
     assert.deepEqual(unusual, {
+      '/api/v1/cluster/status': 0,
+      '/api/v1/nodes': 0,
       '/metrics': 0,
       '/livez': 0,
       '/readyz': 0,
@@ -70,6 +72,12 @@ describe('a node', () => {
       const stream = api.get(path).accept('text/event-stream').buffer().on('request', endOnceOpen);
       assert.equal(await barriersOf(stream.expect(200)), 0);
     });
+
+  it('catches up for a POST that begins with a read', async (t) => {
+    const { api, barriersOf } = await start(t);
+    for (const verb of ['test', 'resend'])
+      assert.equal(await barriersOf(api.post(`/api/v1/webhooks/new/${verb}`).expect(404)), 1);
+  });
 
   it('allocates without catching up', async (t) => {
     const { api, barriersOf } = await start(t);

@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import request from 'supertest';
 import { TokenTable } from '../../src/access/token-table.ts';
 import { AddressSpace } from '../../src/pool/address-space.ts';
-import { EngineError } from '../../src/store/replicated/engine.ts';
+import { type DocumentListener, EngineError } from '../../src/store/replicated/engine.ts';
 import { MemoryEngine, Shelf } from '../store/replicated/memory-engine.ts';
 import { logStore } from '../store/replicated/node.ts';
 import { createTestApp } from '../support/app.ts';
@@ -15,7 +14,21 @@ import { seededRandom } from '../support/site.ts';
 const STALE = '110 - "Response is Stale"';
 const LIST = '/api/v1/allocations';
 
-/** Two nodes without heartbeats. The reader gets every record 20 ms late. */
+/** Delivers records only after its node has asked for the end of the log. */
+class LaggingEngine extends MemoryEngine {
+  readonly #deliveries: (() => void)[] = [];
+
+  override watch(after: number, listener: DocumentListener) {
+    return super.watch(after, { ...listener, put: (document) => this.#deliveries.push(() => listener.put(document)) });
+  }
+
+  override last() {
+    setImmediate(() => this.#deliveries.splice(0).forEach((deliver) => deliver()));
+    return super.last();
+  }
+}
+
+/** Two nodes without heartbeats. The reader lags. */
 async function start(t: TestContext) {
   t.mock.timers.enable({ apis: ['setInterval'] });
   const shelf = new Shelf();
@@ -26,7 +39,7 @@ async function start(t: TestContext) {
     const store = logStore(t, engine, options);
     return request((await createTestApp({ store, revisions: store, pool, tokens, random: seededRandom() })).handler);
   };
-  const engine = new MemoryEngine(shelf, { pass: (what) => (what === 'delivery' ? sleep(20) : Promise.resolve()) });
+  const engine = new LaggingEngine(shelf);
   const [writer, reader] = [await startNode('a', new MemoryEngine(shelf)), await startNode('b', engine)];
   const allocate = (vm_id: string) => writer.post('/api/v1/ip/allocate').send({ vm_id }).expect(201);
   const list = async () => {

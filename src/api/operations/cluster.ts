@@ -10,6 +10,7 @@ export const CLUSTER_OPERATIONS = {
       summary: 'Show the members of the cluster and their health',
       permission: 'read',
       rateClass: 'read',
+      catchesUp: false, // it reads the database itself
       responses: { 200: ClusterStatus },
       errors: [400, 404, 503],
     },
@@ -50,6 +51,7 @@ export const NODE_LIST_OPERATIONS = {
       parameters: [
         query('url', 'the URL at which the client reaches the service; default: from the Host header', TEXT),
       ],
+      catchesUp: false, // it reads the database itself
       responses: { 200: ServiceNodes },
       errors: [400, 503],
     },

@@ -30,7 +30,7 @@ export const EVENT_OPERATIONS = {
     get: {
       summary: 'Stream summaries of changes, at most two messages per second; send Accept: text/event-stream',
       permission: 'watch',
-      neverWaits: true,
+      catchesUp: false,
       allowsHostTokens: true,
       rateClass: 'read',
       responses: { 200: { type: 'string', description: 'one object in each data: field', contentSchema: Activity } },

@@ -109,7 +109,7 @@ export const HOST_OPERATIONS = {
     get: {
       summary: "For agents: stream the host's VMs and the DNS names of its networks, and then their changes",
       ...FOR_AGENTS,
-      neverWaits: true,
+      catchesUp: false,
       parameters: [host],
       contentType: 'application/x-ndjson',
       responses: { 200: HostFeedMessage },

@@ -36,8 +36,11 @@ export interface Operation extends AccessRule {
   readonly lines?: TSchema;
   /** Whether the list is also available as text/event-stream, which stays open and sends new entries. */
   readonly isStream?: boolean;
-  /** Marks metrics and endless streams, which a node serves without first catching up with its cluster. */
-  readonly neverWaits?: boolean;
+  /**
+   * Whether a node catches up with its cluster before the handler runs. The default is true for GET only: a change need not wait, because
+   * the log refuses a commit that was decided on an outdated state.
+   */
+  readonly catchesUp?: boolean;
   /**
    * Marks an operation that is compatible with another product, whose clients may send names that ippool does not know. Most such names are
    * ignored with a warning instead of refused. See names.ts.

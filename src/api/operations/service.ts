@@ -13,7 +13,7 @@ export const METRICS_OPERATIONS = {
       summary: 'Get metrics in the Prometheus text format; a token that is limited to networks sees only their metrics',
       permission: 'read',
       rateClass: 'read',
-      neverWaits: true,
+      catchesUp: false,
       contentType: 'text/plain',
       responses: { 200: { type: 'string' } },
       errors: [503],

@@ -47,6 +47,7 @@ export const WEBHOOK_OPERATIONS = {
   '/api/v1/webhooks/{webhook}/test': {
     post: {
       summary: 'Send a test message of type ping',
+      catchesUp: true,
       permission: 'admin',
       rateClass: 'network',
       parameters: [webhook, ACTOR],
@@ -68,6 +69,7 @@ export const WEBHOOK_OPERATIONS = {
   '/api/v1/webhooks/{webhook}/resend': {
     post: {
       summary: 'Resend the undelivered events, stopping at the first failure',
+      catchesUp: true,
       permission: 'admin',
       rateClass: 'network',
       parameters: [webhook, ACTOR],

@@ -11,6 +11,7 @@ import type { AppOptions } from '../app-options.ts';
 import { presentedRootOf } from '../join-directions.ts';
 import { pathPrefixOf } from '../prefix.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
+import { tryToCatchUp } from '../revision.ts';
 import { csrfTokenOf, sessionCookie, sessionOf } from '../session.ts';
 
 /** The operation used to identify a session, because every role may call it. */
@@ -36,9 +37,12 @@ const PROXY_HEADERS: readonly string[] = [
  * and are not part of the API. Without OIDC, `options.login` is absent, and users sign in only with tokens.
  */
 export function sessionRouter(identify: Identify, options: AppOptions): Router {
-  const { useCases: site, login: provider, isDemo, tls } = options;
+  const { useCases: site, login: provider, isDemo, tls, revisions } = options;
   const router = new Router({ sensitive: true });
-  const callerOf = async (ctx: Context): Promise<Scope> => identify(ctx.req, ctx.state.requestId as string, ANY);
+  const callerOf = async (ctx: Context): Promise<Scope> => {
+    if (revisions) await tryToCatchUp(revisions);
+    return identify(ctx.req, ctx.state.requestId as string, ANY);
+  };
 
   // The console sends this request first, so it is not an error if nobody is signed in.
   router.get('/login/session', async (ctx) => {

@@ -126,7 +126,7 @@ export class LogStore implements ReplicatedStore {
     return this.#registration.isListed;
   }
 
-  /** Silence alone proves nothing, because this process may have been paused. */
+  /** A barrier must have failed too, because the store also seems silent after a pause of this process. */
   get isCutOff(): boolean {
     return this.#hasMissedBarrier && this.#isSilent;
   }

@@ -157,6 +157,7 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
       await rotate(3600);
       assert.deepEqual(await statuses(), [200, 200]);
       await rotate(0);
+      // The old secret expires by the clock of node b, which may be a few milliseconds behind.
       await until(async () => (await statuses())[1] !== 200);
       assert.deepEqual(await statuses(), [200, 401]);
     });
@@ -204,6 +205,7 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
       const { csrf_token } = (await (await open('a', '/login/session', { headers })).json()) as { csrf_token: string };
       const out = await open('a', '/logout', { method: 'POST', headers: { ...headers, 'X-CSRF-Token': csrf_token } });
       assert.equal(out.status, 200, await out.text());
+      assert.equal((await (await open('b', '/login/session', { headers })).json()).actor, null);
       assert.equal(await status(), 401);
     });
   });
