@@ -391,10 +391,12 @@ async function build(
     health.phase = 'ready';
     await node?.serve(url);
     const advertised = config.advertiseUrl ?? url;
-    // If this attempt fails, the start ends all the same, and only the probes wait for a later one.
-    if (node) await cluster?.register(() => ({ ...node.facts(advertised), ...joinFacts(config, advertised) }));
+    const registering =
+      node && cluster?.register(() => ({ ...node.facts(advertised), ...joinFacts(config, advertised) }));
     if (!config.readsOnly) tell.start();
     siteDns?.start();
+    // Startup continues even if this attempt fails. /readyz then returns 503 until a retry succeeds.
+    await registering;
   };
   /** Ends the event streams, so that all current requests can finish. */
   const drain = () => {

@@ -17,7 +17,7 @@ export interface SegmentEnding {
 
 export interface RegistrationOptions extends Pick<
   LogStoreOptions,
-  'engine' | 'node' | 'self' | 'now' | 'clock' | 'log'
+  'engine' | 'node' | 'self' | 'now' | 'clock' | 'log' | 'readsOnly'
 > {
   /** The newest format that this version knows. */
   readonly format: number;
@@ -57,6 +57,7 @@ export class Registration {
    */
   #limited: number;
   #isListed = false;
+  #isClosed = false;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(options: RegistrationOptions) {
@@ -146,16 +147,28 @@ export class Registration {
   }
 
   /** Resolves when the first publication has succeeded or failed. @param facts called anew for each publication */
-  open(facts: () => object): Promise<void> {
+  async open(facts: () => object): Promise<void> {
     const renew = () => this.#renew(facts).catch(() => undefined);
     this.#timer = setInterval(() => void renew(), RENEW_MS).unref();
-    return renew();
+    await renew();
+    if (!this.#isListed && !this.#options.readsOnly) void this.#repeatUntilListed(renew);
   }
 
   async close(): Promise<void> {
+    this.#isClosed = true;
     clearInterval(this.#timer);
     const { engine, node } = this.#options;
     if (this.#timer) await engine.change({ remove: [escapedName(NODE, node)] }).catch(() => undefined); // on failure, the document expires
+  }
+
+  /** The node is not ready meanwhile, so this does not wait for the regular renewal. */
+  async #repeatUntilListed(renew: () => Promise<void>): Promise<void> {
+    this.#options.log('warn', {}, 'this node could not register with the cluster, and is not ready: trying again');
+    for (;;) {
+      await sleep(POLL_INTERVAL_MS);
+      if (this.#isListed || this.#isClosed) return;
+      await renew();
+    }
   }
 
   async #renew(facts: () => object): Promise<void> {

@@ -26,15 +26,15 @@ describe('a node that has loaded the state', () => {
     assert.deepEqual(await probes(), [200, 'healthy']);
   });
 
-  it('repeats a failed registration, and does not count that of a killed predecessor', async (t) => {
+  it('soon repeats a failed registration, and does not count that of a killed predecessor', async (t) => {
     const shelf = new Shelf();
     shelf.change({ put: [[`${NODE}n1`, '{"process":"old"}']] });
     const { engine, probes, register } = await start(t, shelf);
-    t.mock.timers.enable({ apis: ['setInterval'] });
+    t.mock.timers.enable({ apis: ['setTimeout'] });
     t.mock.method(engine, 'announce', () => Promise.reject(new EngineError('unknown', 'no leader')), { times: 1 });
     await register();
     assert.deepEqual(await probes(), [503, 'loading']);
-    t.mock.timers.tick(5000);
+    t.mock.timers.tick(500);
     assert.deepEqual(await probes(), [200, 'healthy']);
   });
 
