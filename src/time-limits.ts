@@ -1,6 +1,6 @@
 /**
- * The time limits that depend on how fast the store is, in milliseconds. They are chosen so that a node responds within 3 s, even if it has
- * to give up one server of its database first. Hooks and agents rely on that, so there is no setting for them.
+ * The time limits that depend on how fast the store is, in milliseconds. They are chosen so that a node answers a change within 3 s, even if
+ * it has to give up one server of its database first. Hooks and agents rely on that, so there is no setting for them.
  */
 export const TIME_LIMITS = {
   /** One attempt of one call to etcd. */

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import type { ClusterStatus } from '../../src/api/schemas/cluster.ts';
+import { RAISED_LIMITS_ENV } from '../support/limit.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
 import { Machine, missingMachine, quoted } from '../support/programs/machine.ts';
 
@@ -10,7 +11,7 @@ const SCRIPT = fileURLToPath(new URL('../../scripts/3-node-cluster.sh', import.m
 // It runs config/three-nodes.sh. About 10 s.
 describe('scripts/3-node-cluster.sh', { skip: missingEtcd() || missingMachine() }, () => {
   it('starts three nodes, and leaves nothing behind after Ctrl-C', async (t) => {
-    const machine = await Machine.make();
+    const machine = await Machine.make([], [], RAISED_LIMITS_ENV);
     t.after(() => machine.stop());
     // Sorted here, because a `sort` in the shell could itself appear in the output of ps. Process 1 belongs to the machine, and may still
     // be about to replace its program.

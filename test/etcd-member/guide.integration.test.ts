@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import type { ClusterStatus } from '../../src/api/schemas/cluster.ts';
+import { RAISED_LIMITS_ENV } from '../support/limit.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
 import { Machine, missingMachine } from '../support/programs/machine.ts';
 import { shellBlocks } from '../support/page.ts';
@@ -48,7 +49,7 @@ describe('the guide to a cluster', { skip: missingEtcd() || missingMachine() }, 
 });
 
 async function made(t: TestContext): Promise<Machine> {
-  const machine = await Machine.make();
+  const machine = await Machine.make([], [], RAISED_LIMITS_ENV);
   t.after(() => machine.stop());
   return machine;
 }

@@ -35,7 +35,7 @@ async function start(t: TestContext) {
   const time = { elapsed: 0 };
   const startNode = async (node: string, engine: MemoryEngine) => {
     const [pool, tokens] = [new AddressSpace(), new TokenTable()];
-    const options = { node, reducers: reducersOf(pool, tokens), timeLimits: RAISED_LIMITS, clock: () => time.elapsed };
+    const options = { node, reducers: reducersOf(pool, tokens), clock: () => time.elapsed };
     const store = logStore(t, engine, options);
     return request((await createTestApp({ store, revisions: store, pool, tokens, random: seededRandom() })).handler);
   };

@@ -25,7 +25,7 @@ export class Retries {
   }
 }
 
-/** Other programs have a timing that no test controls. In any other file, and in a property test, one failure is a finding. */
+/** An integration test depends on the timing of other programs. In any other file, and in a property test, one failure is a finding. */
 function mayBeFlaky({ task: { file }, skipped }: Attempt): boolean {
   return file.endsWith('.integration.test.ts') && skipped.length === 0 && !isPropertyTest(file);
 }

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import type * as CliModule from '../../../src/cli/cli.ts';
+import { REAL_LIMITS_ENV } from '../../support/limit.ts';
 import { importSource } from './checkout.ts';
 
 export interface Result {
@@ -39,6 +40,7 @@ export function watchEnvironment(root: string, variables: NodeJS.ProcessEnv): Se
   process.env = new Proxy(variables, {
     get(target, name) {
       if (typeof name !== 'string') return undefined;
+      if (name in REAL_LIMITS_ENV) return undefined; // no release offers it to users
       if (!names.has(name) && new Error().stack?.split('\n')[2]?.includes(join(root, 'src/'))) names.add(name);
       return target[name];
     },

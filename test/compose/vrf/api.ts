@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
 import type { Refusal } from './model.ts';
 
 /** The HTTP API of a service that can be restarted. */
@@ -44,8 +43,6 @@ export async function expect<T>(
   body?: object,
 ): Promise<T | undefined> {
   const found = await api.send(method, path, body);
-  // Too slow a machine: the outcome is unknown, so that this run proves nothing. fast-check makes another.
-  fc.pre(found.status !== 503 || !isStoreUnavailable(found.body));
   const what = () => `${method} ${path} ${JSON.stringify(body)}: ${found.status} ${JSON.stringify(found.body)}`;
   if (typeof expected === 'number') {
     if (found.status !== expected) assert.fail(`${what()}, expected ${expected}`);
@@ -57,10 +54,6 @@ export async function expect<T>(
     assert.deepEqual(details?.candidates?.map(({ network }) => network).sort(), expected.candidates, what());
   }
   return undefined;
-}
-
-function isStoreUnavailable(body: unknown): boolean {
-  return (body as { code?: string }).code === 'store_unavailable';
 }
 
 /** `?name=value…` of the values that are defined. */

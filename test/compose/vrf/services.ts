@@ -44,7 +44,8 @@ export async function onEtcd(): Promise<Api> {
   return {
     send: async (method, path, body) => {
       const { url } = nodes[turn++ % 2] ?? assert.fail();
-      const response = await send(agent, method, `${url}/api/v1${path}`, revision, body);
+      // A read catches up by itself. The model also needs each change to be decided on the newest state.
+      const response = await send(agent, method, `${url}/api/v1${path}`, method === 'GET' ? 0 : revision, body);
       revision = Math.max(revision, response.revision);
       return response;
     },

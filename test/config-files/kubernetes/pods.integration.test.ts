@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
+import { RAISED_LIMITS_ENV } from '../../support/limit.ts';
 import { missingEtcd } from '../../support/programs/etcd-binary.ts';
 import { Machine, missingMachine } from '../../support/programs/machine.ts';
 import { ComposeProject } from '../compose-project.ts';
@@ -21,7 +22,7 @@ describe(
         const containers = statefulSets(objects).flatMap((set) =>
           containersOf(set, set.metadata?.name === 'ippool' ? 1 : undefined),
         );
-        const machine = await Machine.make();
+        const machine = await Machine.make([], [], RAISED_LIMITS_ENV);
         t.after(() => machine.stop());
         const secret = join(machine.folder, 'volumes/admin-token');
         mkdirSync(secret, { recursive: true });

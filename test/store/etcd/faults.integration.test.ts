@@ -7,7 +7,6 @@ import { EtcdClient } from '../../../src/store/etcd/client.ts';
 import { EtcdEngine } from '../../../src/store/etcd/engine.ts';
 import type { Store } from '../../../src/store/store.ts';
 import { TIME_LIMITS } from '../../../src/time-limits.ts';
-import { RAISED_LIMITS } from '../../support/limit.ts';
 import { missingEtcd } from '../../support/programs/etcd-binary.ts';
 import { until } from '../../support/until.ts';
 import { allocated } from '../replicated/events.ts';
@@ -153,7 +152,6 @@ describe('a store on an etcd that is full', { skip: missingEtcd() }, () => {
     // No segment ends meanwhile: a change that was decided before its end is a conflict.
     const store = logStore(t, new EtcdEngine(patient, prefix), {
       segmentBytes: 100_000_000,
-      timeLimits: RAISED_LIMITS,
     });
     await store.open((batch) => delivered.push(...poolEvents(batch.events)));
     const { gateway } = site;

@@ -3,6 +3,7 @@ import { EtcdClient } from '../../../src/store/etcd/client.ts';
 import { EtcdEngine } from '../../../src/store/etcd/engine.ts';
 import type { LogStoreOptions } from '../../../src/store/replicated/options.ts';
 import type { LogStore } from '../../../src/store/replicated/store.ts';
+import { TIME_LIMITS } from '../../../src/time-limits.ts';
 import { LIMIT_MS, RAISED_LIMITS } from '../../support/limit.ts';
 import { EtcdGateway } from '../../support/programs/etcd-gateway.ts';
 import { type Etcd, type EtcdOptions, startEtcd } from '../../support/programs/etcd.ts';
@@ -56,7 +57,7 @@ export class Site {
   /** A store on a prefix; it is closed with the test. Only with `endpoints` does it give up as soon as a node does. */
   store(t: TestContext, { prefix, endpoints, ...options }: Partial<LogStoreOptions> & Place = {}): LogStore {
     return logStore(t, this.engine(prefix, endpoints), {
-      ...(!endpoints && { timeLimits: RAISED_LIMITS }),
+      ...(endpoints && { timeLimits: TIME_LIMITS }),
       ...options,
     });
   }

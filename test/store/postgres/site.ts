@@ -44,6 +44,6 @@ export class Site {
     t: TestContext,
     { schema, ...options }: Partial<LogStoreOptions> & { readonly schema?: string } = {},
   ): LogStore {
-    return logStore(t, this.engine(schema), { timeLimits: RAISED_LIMITS, ...options });
+    return logStore(t, this.engine(schema), options);
   }
 }

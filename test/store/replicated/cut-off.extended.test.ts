@@ -16,7 +16,11 @@ it('a node that is cut off from its database refuses changes and lookups within 
   const held: (() => void)[] = [];
   const pass = () => new Promise<void>((resolve) => (isCut ? held.push(resolve) : resolve()));
   const pool = new AddressSpace();
-  const store = logStore(t, new MemoryEngine(new Shelf(), { pass }), { reducers: reducersOf(pool), clock: () => now });
+  const store = logStore(t, new MemoryEngine(new Shelf(), { pass }), {
+    reducers: reducersOf(pool),
+    clock: () => now,
+    timeLimits: OFFLINE.timeLimits,
+  });
   const { networks } = await createTestApp({ store, pool, timeoutMs: serviceOptions(OFFLINE, store).timeoutMs });
 
   isCut = true;

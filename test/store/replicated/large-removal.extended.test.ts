@@ -3,7 +3,6 @@ import { it } from 'node:test';
 import { formatAddress } from '../../../src/net/address.ts';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { createTestApp } from '../../support/app.ts';
-import { RAISED_LIMITS } from '../../support/limit.ts';
 import { reducersOf } from '../../support/reducers.ts';
 import { SCOPE } from '../../support/service.ts';
 import { sized } from '../../support/size.ts';
@@ -19,7 +18,7 @@ const SLICE = 4000;
 
 it(`a network is removed with ${COUNT} allocations at once, more than one commit can have`, async (t) => {
   const pool = new AddressSpace();
-  const store = logStore(t, new MemoryEngine(new Shelf()), { reducers: reducersOf(pool), timeLimits: RAISED_LIMITS });
+  const store = logStore(t, new MemoryEngine(new Shelf()), { reducers: reducersOf(pool) });
   const { networks } = await createTestApp({ store, pool, atOnce: 250 });
   await store.commit([added('large', '10.0.0.0/8')]);
   for (let n = 0; n < COUNT; n += SLICE) {

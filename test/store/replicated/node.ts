@@ -5,9 +5,10 @@ import { thisProcess } from '../../../src/process/process-identity.ts';
 import type { Engine } from '../../../src/store/replicated/engine.ts';
 import type { LogStoreOptions } from '../../../src/store/replicated/options.ts';
 import { LogStore } from '../../../src/store/replicated/store.ts';
+import { RAISED_LIMITS } from '../../support/limit.ts';
 import { acceptingReducers } from '../../support/reducers.ts';
 
-/** A store on an engine; it is closed with the test. */
+/** A store on an engine, with raised time limits; it is closed with the test. */
 export function logStore(t: TestContext, engine: Engine, options: Partial<LogStoreOptions> = {}): LogStore {
   const store = new LogStore({
     engine,
@@ -19,6 +20,7 @@ export function logStore(t: TestContext, engine: Engine, options: Partial<LogSto
       throw error;
     },
     log: () => undefined,
+    timeLimits: RAISED_LIMITS,
     retentionMs: 86_400_000,
     now: () => Date.now(),
     clock: () => performance.now(),

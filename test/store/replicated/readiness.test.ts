@@ -10,7 +10,7 @@ import { logStore } from './node.ts';
 
 async function start(t: TestContext, shelf = new Shelf()) {
   const engine = new MemoryEngine(shelf);
-  const store = logStore(t, engine, { timeLimits: RAISED_LIMITS, self: { name: 'new', hasEnded: () => true } });
+  const store = logStore(t, engine, { self: { name: 'new', hasEnded: () => true } });
   const api = request((await createTestApp({ store })).handler);
   const probes = async () => [(await api.get('/readyz')).status, (await api.get('/api/v1/health')).body.status];
   return { engine, api, probes, register: () => store.register(() => ({})) };
