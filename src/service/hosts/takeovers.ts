@@ -12,7 +12,7 @@ import { isOnHost } from '../../pool/decide/host.ts';
 import type { Origin } from '../../pool/events/events.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import { foldVm } from '../../pool/owner/uuid.ts';
-import { waitWhile } from '../../retry.ts';
+import { sleep } from '../../retry.ts';
 import type { Scope } from '../core/scope.ts';
 import { decideAddedHold } from '../holds/added-hold.ts';
 import { decideHold, type HeldAddress, heldAt, heldOfVm } from '../holds/held-addresses.ts';
@@ -24,7 +24,7 @@ import { declarationFor } from './local-declaration.ts';
 import { situationOf, type VmSituation } from './situation.ts';
 import type { HostOptions } from './options.ts';
 
-const POLL_MS = 100;
+const POLL_MS = 200;
 
 type Address = Pick<HeldAddress, 'network' | 'offset'>;
 
@@ -109,11 +109,17 @@ export class HostTakeovers {
     throw new PoolError('host_mismatch', text, { field: 'host', vm_id, host, is_running: true });
   }
 
-  /** Whether a condition becomes true within the time that a report takes. */
+  /**
+   * Whether a condition becomes true within the time that a report takes. A living host must not look silent because this node lags or the
+   * store stalls. So each step also catches up with the cluster, and a step that takes longer for that still counts as one.
+   *
+   * @throws PoolError `store_unavailable`
+   */
   async #soon(isTrue: () => boolean): Promise<boolean> {
-    await waitWhile(() => !isTrue(), this.#options.takeoverMs, POLL_MS);
-    // Another node may have stored the report, and this node's lag must not make a living host look silent.
-    if (!isTrue()) await this.#options.transactions.latest();
+    const { takeoverMs, transactions } = this.#options;
+    for (let waited = 0; waited < takeoverMs && !isTrue(); waited += POLL_MS)
+      await Promise.all([sleep(POLL_MS), transactions.latest()]);
+    if (!isTrue()) await transactions.latest();
     return isTrue();
   }
 
