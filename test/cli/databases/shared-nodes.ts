@@ -6,7 +6,6 @@ import { SECRET, startReceiver } from '../../webhooks/receiver.ts';
 import { Client } from '../../../src/client/client.ts';
 import { ApiError } from '../../../src/client/errors.ts';
 import { runCli } from '../../support/cli.ts';
-import { LIMIT_MS } from '../../support/limit.ts';
 import { type Server, startServer } from '../../support/server.ts';
 
 /** A database that nodes share. */
@@ -316,12 +315,8 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
           if (/^(?:node|member|leader)_/.test(action)) found.unshift(`${action} ${resource}`);
         return found;
       };
-      const seen = async (server: Server, change: RegExp) => {
-        for (const end = Date.now() + LIMIT_MS; !change.test(String(await changes(server)));) {
-          assert.ok(Date.now() < end, String(await changes(server)));
-          await new Promise((resolve) => setTimeout(resolve, 200));
-        }
-      };
+      const seen = (server: Server, change: RegExp) =>
+        eventually(async () => assert.match(String(await changes(server)), change));
       await seen(a, /node_joined a/);
       await seen(a, /node_joined b/);
       const webhooks = { url, secret: SECRET, types: ['ip_allocated' as const] };
