@@ -20,6 +20,7 @@ const FIXTURES = {
   '568267cc': 'fixture-v0.1.0-568267cc',
   '8ca1b2e1': 'fixture-v0.2.0-8ca1b2e1',
   '82748a21': 'fixture-v0.3.0-82748a21',
+  b32a0571: 'fixture-v0.4.0-b32a0571',
 };
 const CURRENT = fileURLToPath(new URL('../..', import.meta.url));
 

@@ -20,7 +20,7 @@ const DETACHED = 'sh -c \'exec vmm -daemonize -pidfile qemu.pid "$@" 9>&-\' sh';
 /** Ends at once, after it has opened the tap. */
 const BRIEF = "sh -c 'echo quit | vmm -monitor stdio > /dev/null 2>&1'";
 
-const skip = missingQemu() || missingProgram(() => cached('release-82748a21'));
+const skip = missingQemu() || missingProgram(() => [cached('release-82748a21'), cached('release-b32a0571')]);
 
 describe('config/vm-run.sh', { skip }, () => {
   let host: Host;
@@ -163,6 +163,20 @@ describe('config/vm-run.sh', { skip }, () => {
     await aMinuteLater('vm-run.sh reap');
     await assertRunning('a');
   });
+
+  for (const [starter, reaper] of [
+    ['vm-run-0.4.0.sh', 'vm-run.sh'],
+    ['vm-run.sh', 'vm-run-0.4.0.sh'],
+  ])
+    it(`lets ${reaper} honor the locks of ${starter}, and clean up after it`, async () => {
+      host.install('vm-run-0.4.0.sh', quoted(join(cached('release-b32a0571'), 'config/vm-run.sh')));
+      // Nothing opens the tap, so only the lock protects the VM, and afterward only the line in the lock's file.
+      await assertRefused(`${starter} run a -- ${reaper} run a -- true`, 125, /a is already running on this host/);
+      await run(`${starter} run a -- true; ${reaper} reap`);
+      await assertRefused(`${reaper} run a -- true`, 125, /a may still be starting/);
+      await aMinuteLater(`${reaper} reap`);
+      await assertNothingLeft();
+    });
 
   it('reaps a tap that was never opened after a minute, or at once if the command has failed', async () => {
     await run('vm-run.sh run a -- true');

@@ -1,30 +1,38 @@
-// Mixes of this release and release 568267cc, the first with agents, with real libvirt. The domains run no system.
+// Mixes of this release and the last one, with real libvirt. The full size adds 0.1.0, the first release with agents.
+// The domains run no system.
 import { after, before, describe, it } from 'node:test';
+import { sized } from '../support/size.ts';
 import { describeMixes, RANGE } from './mixes.ts';
 import { Site } from './site.ts';
-import { assertLifeCycle, folderOf, missingUpgrade, switchTo } from './upgrade.ts';
+import { assertLifeCycle, type Earlier, folderOf, missingUpgrade, switchTo } from './upgrade.ts';
 
-describeMixes('0.1.0');
+for (const release of sized<Earlier[]>(['0.4.0'], ['0.4.0', '0.1.0'])) {
+  describeMixes(release);
 
-// The log keeps the old format, so the current node works without epochs, unlike a single service of either release.
-describe('a cluster with a current node for hv1, and an old one for hv2', { skip: missingUpgrade() }, () => {
-  let site: Site;
-  before(async () => {
-    site = await Site.makeForEarlierAgents();
-    // This folder is in RAM. If other tests kept the disk busy for a second, the nodes would refuse requests.
-    await site.hv1.machine.start('etcd --data-dir /var/lib/etcd', 'etcd.log');
-    const etcd = '--etcd http://127.0.0.1:2379';
-    // As in an upgrade, the old node is there first.
-    await site.serve({ release: folderOf('0.1.0'), port: 8081, flags: `${etcd} --node-id old` });
-    await site.serve({ flags: `${etcd} --node-id new` });
-    await site.setUp(RANGE, 'http://10.50.0.11:8081');
-  });
-  after(() => site.stop());
+  // With 0.1.0, the log keeps the old format, so the current node works without epochs, unlike a single service of either release.
+  describe(
+    `a cluster with a current node for hv1, and a node of ${release} for hv2`,
+    { skip: missingUpgrade() },
+    () => {
+      let site: Site;
+      before(async () => {
+        site = await Site.makeForEarlierAgents();
+        // This folder is in RAM. If other tests kept the disk busy for a second, the nodes would refuse requests.
+        await site.hv1.machine.start('etcd --data-dir /var/lib/etcd', 'etcd.log');
+        const etcd = '--etcd http://127.0.0.1:2379';
+        // As in an upgrade, the old node is there first.
+        await site.serve({ release: folderOf(release), port: 8081, flags: `${etcd} --node-id old` });
+        await site.serve({ flags: `${etcd} --node-id new` });
+        await site.setUp(RANGE, 'http://10.50.0.11:8081');
+      });
+      after(() => site.stop());
 
-  it('works with current agents and hooks', () => assertLifeCycle(site, 1));
+      it('works with current agents and hooks', () => assertLifeCycle(site, 1));
 
-  it('works with old agents and hooks', async () => {
-    for (const host of site.hosts) await switchTo(host, { agent: '0.1.0', hook: '0.1.0' });
-    await assertLifeCycle(site, 2);
-  });
-});
+      it('works with old agents and hooks', async () => {
+        for (const host of site.hosts) await switchTo(host, { agent: release, hook: release });
+        await assertLifeCycle(site, 2);
+      });
+    },
+  );
+}

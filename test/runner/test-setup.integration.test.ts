@@ -111,7 +111,7 @@ const COMPUTED = {
   'nodejs-conda-*': ['test/package/refusals.integration.test.ts', 'nodejs-conda-22'],
   'nodejs-org-*': ['test/container', 'nodejs-org-24'],
   'postgresql-*': ['test/store/postgres/versions.faults.test.ts', 'postgresql-18'],
-  'release-*': ['test/compatibility/previous-programs.integration.test.ts', 'release-82748a21'],
+  'release-*': ['test/compatibility/previous-programs.integration.test.ts', 'release-b32a0571'],
 } as const;
 
 describe('the programs that scripts/test-setup.sh chooses', () => {

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { Client } from '../../../src/client/client.ts';
+import { ippool } from '../../cli/in-process.ts';
 import { machineOf, macOf, nicOf } from '../../service/hosts/site.ts';
 import { LIMIT_MS } from '../../support/limit.ts';
 import { cached } from '../../support/programs/cache.ts';
@@ -17,7 +18,9 @@ import { Postgres } from '../../support/programs/postgres.ts';
 import { missingProgram } from '../../support/programs/tools.ts';
 import { MAIN, type Server, startServer } from '../../support/server.ts';
 import { asRecorded } from './answers.ts';
-import { answersOf, call } from './scenario.ts';
+import { answersOf, call, fill as fillScenario, questionsFor } from './scenario.ts';
+
+const WITH_FENCED_GROUPS = ['82748a21', 'b32a0571'];
 
 const mainOf = (commit: string) => join(cached(`release-${commit}`), 'dist/main.js');
 const fixture = (name: string) => fileURLToPath(new URL(`../../store/${name}`, import.meta.url));
@@ -59,8 +62,18 @@ async function fill(url: string, commit: string): Promise<void> {
   // These would store a reservation's kind and a retired address, if all nodes knew them.
   await networks.reserve('lan', { range: '10.9.0.99', reason: 'In use by the host itself: hv9' });
   await networks.update('lan', { gateway: '10.9.0.254' });
+  if (commit === 'b32a0571') {
+    await networks.add({ name: 'micro', cidr: '10.12.0.0/24', subnet_length: 30 });
+    const { body } = await call(url, 'POST', '/ip/allocate', {
+      network: 'micro',
+      vm_id: 'job',
+      host: 'hv3',
+      lifetime: 'run',
+    });
+    assert.equal(body.lifetime, 'run');
+  }
   const setGroup = () => fencedGroups.set('ha', { hosts: ['hv1', 'hv2'], vms: ['web'] });
-  if (commit === '82748a21') {
+  if (WITH_FENCED_GROUPS.includes(commit)) {
     await setGroup();
     return;
   }
@@ -87,7 +100,7 @@ async function assertWorksBeside(commit: string, store: readonly string[]): Prom
     answersOf(url, [
       '/allocations',
       '/networks/lan/reservations',
-      ...(commit === '82748a21' ? ['/fenced-groups'] : []),
+      ...(WITH_FENCED_GROUPS.includes(commit) ? ['/fenced-groups'] : []),
     ]);
   try {
     const [follower, current] = [await serve(mainOf(commit), 'old'), await serve(MAIN, 'new')];
@@ -138,7 +151,26 @@ for (const [commit, format] of Object.entries({ '568267cc': 6, '8ca1b2e1': 9, '8
   });
 }
 
-for (const commit of ['568267cc', '8ca1b2e1', '82748a21']) {
+// Once there is a newer format, this release belongs in the list above instead.
+describe('release b32a0571, which has the current formats', { skip: missingProgram(() => mainOf('b32a0571')) }, () => {
+  it('gives the same answers on a folder of the current server, and on a backup of it', async (t) => {
+    const dir = folder(t);
+    const [data, backup, restored] = [join(dir, 'data'), join(dir, 'backup.gz'), join(dir, 'restored')];
+    const current = await startServer({ args: ['--data', data] });
+    const answers = await fillScenario(current.url)
+      .then(async () => answersOf(current.url, await questionsFor(current.url)))
+      .finally(() => current.stop());
+    assert.equal((await ippool(['backup', backup, '--db', data])).code, 0);
+    assertExits(0, 'b32a0571', 'restore', backup, '--db', restored);
+    for (const path of [data, restored]) {
+      const old = await startServer({ command: [process.execPath, mainOf('b32a0571')], args: ['--data', path] });
+      const known = await answersOf(old.url, Object.keys(answers)).finally(() => old.stop());
+      assert.deepEqual(asRecorded(answers, known), known);
+    }
+  });
+});
+
+for (const commit of ['568267cc', '8ca1b2e1', '82748a21', 'b32a0571']) {
   describe(`a node of release ${commit}`, { skip: missingProgram(() => mainOf(commit)) }, () => {
     it('applies and honors what a current node writes to their etcd', { skip: missingEtcd() }, async (t) => {
       const etcd = await startEtcd();
