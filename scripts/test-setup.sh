@@ -192,6 +192,8 @@ install_packages() {
   [ "${#missing[@]}" -gt 0 ] || return 0
   echo "Installing ${missing[*]}"
   update_package_lists
+  # A failed check in CI interrupts this script, and apt then refuses to work until dpkg has finished.
+  as_root dpkg --configure --pending || true
   as_root apt-get install -y -qq --no-install-recommends -o Acquire::Retries=3 "${missing[@]}"
 }
 
