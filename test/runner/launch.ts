@@ -11,6 +11,17 @@ const REPORTER = fileURLToPath(new URL('reporter.ts', import.meta.url));
 const BATCH = fileURLToPath(new URL('batch.ts', import.meta.url));
 const NATIVE = new URL('native.ts', import.meta.url).href;
 
+/** V8's defaults suit a small heap and idle cores. A shared process has neither, and its helper threads took a quarter of its CPU time. */
+const SHARED_PROCESS_FLAGS = [
+  '--min-semi-space-size=16',
+  '--initial-old-space-size=512',
+  '--no-parallel-scavenge',
+  // A later file would have to compile the same functions again.
+  '--no-flush-bytecode',
+  // Most functions do not run long enough to repay their optimization. Later versions of V8 lack this flag.
+  ...(process.versions.node.startsWith('20.') ? ['--interrupt-budget=400000'] : []),
+];
+
 /** How to start `node`. */
 export interface Launch {
   readonly args: readonly string[];
@@ -38,7 +49,7 @@ export async function launchOf(batch: Batch, folder: string, shared: string): Pr
       batch,
       bundled: compiled('file'),
     });
-  return command(['--import', 'tsx'], REPORTER, BATCH, { batch });
+  return command([...SHARED_PROCESS_FLAGS, '--import', 'tsx'], REPORTER, BATCH, { batch });
 }
 
 /** If the file does not compile, tsx loads it instead, and reports the error as a failure of that file. */
