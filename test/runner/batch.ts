@@ -1,12 +1,13 @@
 // A test process. It runs the files of a batch one after another. Each file becomes a suite, so its top-level hooks surround its own
 // tests only. A module that several files import is loaded once, and must therefore register no hooks while it loads.
 import { fstatSync, readFileSync, writeSync } from 'node:fs';
+import { register } from 'node:module';
 import { beforeEach, describe, type TestContext } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import fc from 'fast-check';
 import { SEED } from '../faults/random.ts';
 import { dropEvidenceSince, keepEvidenceOf } from '../support/evidence.ts';
-import { hookSources } from '../support/replay/hooks.mjs';
+import { HAS_SYNC_HOOKS, hookSources } from '../support/replay/hooks.mjs';
 import { replayOnClose } from '../support/replay/in-process.ts';
 import { observeJournals } from '../support/replay/observe.mjs';
 import { keepOkFromReadingSources } from './plain-ok.ts';
@@ -35,6 +36,7 @@ export interface FileEnd extends Tally {
 const { batch, bundled } = JSON.parse(readFileSync(process.argv.pop()!, 'utf8')) as Order;
 fc.configureGlobal({ seed: SEED });
 if (bundled === undefined) hookSources();
+if (bundled === undefined && !HAS_SYNC_HOOKS) register('./resolve.mjs', import.meta.url);
 observeJournals(replayOnClose);
 keepRealTimersClearable();
 keepOkFromReadingSources();
