@@ -171,7 +171,7 @@ describe('a scope that is limited to one network', () => {
       // Only for changes that propose something.
       for (const name of ['plans.previewProposals', 'proposals.findWarning']) called.add(name);
       called.add('vmChanges.add'); // for agents: see service/hosts/hosts.integration.test.ts
-      // Only an admin calls these, and a delivery, for which webhooks.test.ts has the tests.
+      // Only an admin calls these, and a delivery, for which webhooks.extended.test.ts has the tests.
       for (const name of methodsOf(site.webhooks)) called.add(`webhooks.${name}`);
       called.add('jobs.runDue'); // by the service itself, which sees everything
       // They need a drift that the scope sees: see service/cloud/drift/tenants.extended.test.ts.
