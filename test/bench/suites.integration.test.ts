@@ -168,6 +168,9 @@ const CONSOLE: readonly Expected[] = [
 
 const CHURN: readonly Expected[] = [{ heading: 'The database of etcd', rows: ['0', '0'], columns: 4 }];
 
+/** These suites share a process, because loading src/ is a large part of their cost. */
+const SHARING = ['tree', 'plan', 'discovery', 'holds', 'import', 'growth', 'sightings'] as const;
+
 function assertTable(output: string, { heading, rows: expected, columns, names = 1 }: Expected): void {
   const rows = rowsOf(output, heading);
   assert.deepEqual(
@@ -193,6 +196,13 @@ describe('bench', { concurrency: 2 }, () => {
     rmSync(folder, { recursive: true });
     rmSync(out, { recursive: true });
   });
+
+  let sharedRun: ReturnType<typeof bench> | undefined;
+  async function reportOf(suite: (typeof SHARING)[number]): Promise<string> {
+    const { code, stderr } = await (sharedRun ??= bench(...SHARING, '--quick', '--out', out));
+    assert.equal(code, 0, stderr);
+    return readFileSync(join(out, `${suite}.md`), 'utf8');
+  }
 
   it('prints every table with a figure in every cell, writes them, and leaves no other files', async () => {
     const { code, stdout, stderr } = await bench('--quick', '--markdown', '--folder', folder, '--out', out);
@@ -263,24 +273,21 @@ describe('bench', { concurrency: 2 }, () => {
   });
 
   it('carves, and lists a tree', async () => {
-    const { code, stdout, stderr } = await bench('tree', '--quick', '--markdown');
-    assert.equal(code, 0, stderr);
-    for (const table of TREE) assertTable(stdout, table);
+    const report = await reportOf('tree');
+    for (const table of TREE) assertTable(report, table);
   });
 
   it('plans, applies under load, and reads a year', async () => {
-    const { code, stdout, stderr } = await bench('plan', '--quick', '--markdown');
-    assert.equal(code, 0, stderr);
-    const [, added, withoutRoom, , , failed] = rowsOf(stdout, 'Applying a plan')[0] ?? [];
+    const report = await reportOf('plan');
+    const [, added, withoutRoom, , , failed] = rowsOf(report, 'Applying a plan')[0] ?? [];
     assert.deepEqual([added, withoutRoom, failed], ['4', '0', '0']);
   });
 
   it('syncs, allocates meanwhile, and compares', async () => {
-    const { code, stdout, stderr } = await bench('discovery', '--quick', '--markdown');
-    assert.equal(code, 0, stderr);
-    assertTable(stdout, { heading: 'Syncing 2 accounts', rows: ['first', 'unchanged'], columns: 6 });
-    assertTable(stdout, { heading: 'Allocating during', rows: ['without', 'during', 'during ÷ without'], columns: 5 });
-    assertTable(stdout, { heading: 'The diff', rows: ['nothing is linked', 'everything is linked'], columns: 4 });
+    const report = await reportOf('discovery');
+    assertTable(report, { heading: 'Syncing 2 accounts', rows: ['first', 'unchanged'], columns: 6 });
+    assertTable(report, { heading: 'Allocating during', rows: ['without', 'during', 'during ÷ without'], columns: 5 });
+    assertTable(report, { heading: 'The diff', rows: ['nothing is linked', 'everything is linked'], columns: 4 });
   });
 
   it('starts VMs through the hook, and every first DISCOVER is answered', { skip: missingHost() }, async () => {
@@ -311,21 +318,18 @@ describe('bench', { concurrency: 2 }, () => {
   });
 
   it('measures the cost of holds', async () => {
-    const { code, stdout, stderr } = await bench('holds', '--quick', '--markdown');
-    assert.equal(code, 0, stderr);
-    assertTable(stdout, { heading: "The service's CPU", rows: ['add', 'restart', 'remove'], columns: 4 });
+    const report = await reportOf('holds');
+    assertTable(report, { heading: "The service's CPU", rows: ['add', 'restart', 'remove'], columns: 4 });
   });
 
   it('measures imports of two sizes', async () => {
-    const { code, stdout, stderr } = await bench('import', '--quick', '--markdown');
-    assert.equal(code, 0, stderr);
-    assertTable(stdout, { heading: 'CPU time of an import', rows: ['CSV', 'RVTools'], columns: 3 });
+    const report = await reportOf('import');
+    assertTable(report, { heading: 'CPU time of an import', rows: ['CSV', 'RVTools'], columns: 3 });
   });
 
   it('measures the costs that must not grow', async () => {
-    const { code, stdout, stderr } = await bench('growth', '--quick', '--markdown');
-    assert.equal(code, 0, stderr);
-    assert.equal(stdout.match(/^\| .* ÷ .* \| +[\d,.]+ \(.*\) \| +[\d,.]+ \(.*\) \| +[\d.]+ \|$/gm)?.length, 7, stdout);
+    const report = await reportOf('growth');
+    assert.equal(report.match(/^\| .* ÷ .* \| +[\d,.]+ \(.*\) \| +[\d,.]+ \(.*\) \| +[\d.]+ \|$/gm)?.length, 7, report);
   });
 
   it('searches the history of a data folder, and measures its growth', async () => {
@@ -344,9 +348,8 @@ describe('bench', { concurrency: 2 }, () => {
   });
 
   it('measures the cost of sightings', async () => {
-    const { code, stdout, stderr } = await bench('sightings', '--quick', '--markdown');
-    assert.equal(code, 0, stderr);
-    assertTable(stdout, { heading: "The service's CPU", rows: ['its own guests', 'every address'], columns: 3 });
+    const report = await reportOf('sightings');
+    assertTable(report, { heading: "The service's CPU", rows: ['its own guests', 'every address'], columns: 3 });
   });
 
   it('measures the cost of the port filter', async () => {
