@@ -13,6 +13,7 @@ import { missingChroot } from '../support/programs/chroot.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
 import { missingHypervisor } from '../support/programs/hypervisor.ts';
 import { missingPostgres } from '../support/programs/postgres-programs.ts';
+import { sized } from '../support/size.ts';
 
 const MAIN = fileURLToPath(new URL('main.ts', import.meta.url));
 
@@ -225,6 +226,99 @@ describe('bench', { concurrency: 2 }, () => {
     assert.deepEqual(readdirSync(folder), []);
   });
 
+  it('carves, and lists a tree', async () => {
+    const report = await reportOf('tree');
+    for (const table of TREE) assertTable(report, table);
+  });
+
+  it('plans, applies under load, and reads a year', async () => {
+    const report = await reportOf('plan');
+    const [, added, withoutRoom, , , failed] = rowsOf(report, 'Applying a plan')[0] ?? [];
+    assert.deepEqual([added, withoutRoom, failed], ['4', '0', '0']);
+  });
+
+  it('syncs, allocates meanwhile, and compares', async () => {
+    const report = await reportOf('discovery');
+    assertTable(report, { heading: 'Syncing 2 accounts', rows: ['first', 'unchanged'], columns: 6 });
+    assertTable(report, { heading: 'Allocating during', rows: ['without', 'during', 'during ÷ without'], columns: 5 });
+    assertTable(report, { heading: 'The diff', rows: ['nothing is linked', 'everything is linked'], columns: 4 });
+  });
+
+  it('measures the cost of holds', async () => {
+    const report = await reportOf('holds');
+    assertTable(report, { heading: "The service's CPU", rows: ['add', 'restart', 'remove'], columns: 4 });
+  });
+
+  it('measures imports of two sizes', async () => {
+    const report = await reportOf('import');
+    assertTable(report, { heading: 'CPU time of an import', rows: ['CSV', 'RVTools'], columns: 3 });
+  });
+
+  it('measures the costs that must not grow', async () => {
+    const report = await reportOf('growth');
+    assert.equal(report.match(/^\| .* ÷ .* \| +[\d,.]+ \(.*\) \| +[\d,.]+ \(.*\) \| +[\d.]+ \|$/gm)?.length, 7, report);
+  });
+
+  it('searches the history of a data folder, and measures its growth', async () => {
+    const size = ['--quick', '--allocations', '500', '--only', 'journal|disk'];
+    const { code, stdout, stderr } = await bench('history', ...size, '--markdown');
+    assert.equal(code, 0, stderr);
+    const rows = [
+      'journal an unknown host name ÷ ID',
+      "journal a deleted VM's host name ÷ ID",
+      'journal audit log after 3 quiet days ÷ before',
+    ];
+    assertTable(stdout, { heading: 'CPU time of reading the history', rows, columns: 5, names: 2 });
+    const sizes = rowsOf(stdout, 'Growth of a data folder');
+    for (const [what, bytes = ''] of sizes) assert.match(bytes, /^[1-9]/, what);
+    assert.equal(sizes.length, 4);
+  });
+
+  it('measures the cost of sightings', async () => {
+    const report = await reportOf('sightings');
+    assertTable(report, { heading: "The service's CPU", rows: ['its own guests', 'every address'], columns: 3 });
+  });
+
+  it('measures what a change costs dnsmasq', { skip: missingHost() }, async () => {
+    const { code, stdout, stderr } = await bench('dnsmasq', '--quick', '--markdown');
+    assert.equal(code, 0, stderr);
+    assert.match(stdout, /a first start( +\| +\d[^|]*){4}\|/);
+    const rows = ['only ippool.conf', 'with a domain setting'].flatMap((name) => [
+      `${name} consecutive`,
+      `${name} scattered`,
+    ]);
+    assertTable(stdout, { heading: 'DNS during', rows, columns: 5, names: 2 });
+  });
+
+  it('compares the CNI plugin with host-local', async () => {
+    const { code, stdout, stderr } = await bench('cni', '--quick', '--markdown');
+    assert.equal(code, 0, stderr);
+    const rows = rowsOf(stdout, 'CPU time of one CNI ADD');
+    assert.deepEqual(
+      rows.map(([held]) => held),
+      ['0', '500'],
+    );
+    for (const cell of rows.flat()) assert.match(cell, /^-?\d/);
+  });
+
+  it('compares the cost of requests with another build', async () => {
+    const root = fileURLToPath(new URL('../..', import.meta.url));
+    const { code, stdout, stderr } = await bench('compare', '--against', root, '--quick', '--markdown');
+    assert.equal(code, 0, stderr);
+    const rows = ['hot path', '/api/v1/allocations'].flatMap((route) => [`${route}: allocate`, `${route}: release`]);
+    assertTable(stdout, { heading: 'CPU time of a request', rows, columns: 4 });
+  });
+
+  it('names an invalid argument', async () => {
+    const { code, stdout, stderr } = await bench('--rounds', 'many');
+    assert.equal(code, 2);
+    assert.equal(stdout, '');
+    assert.match(stderr, /^bench: --rounds many/);
+  });
+
+  // The remaining suites take minutes of CPU time even with --quick, so they run only at full size.
+  if (sized(true, false)) return;
+
   it('measures a cluster', { skip: missingEtcd() }, async () => {
     const results = mkdtempSync(join(tmpdir(), 'bench-out-'));
     const { code, stdout, stderr } = await bench('cluster', '--quick', '--markdown', '--out', results);
@@ -272,24 +366,6 @@ describe('bench', { concurrency: 2 }, () => {
     }
   });
 
-  it('carves, and lists a tree', async () => {
-    const report = await reportOf('tree');
-    for (const table of TREE) assertTable(report, table);
-  });
-
-  it('plans, applies under load, and reads a year', async () => {
-    const report = await reportOf('plan');
-    const [, added, withoutRoom, , , failed] = rowsOf(report, 'Applying a plan')[0] ?? [];
-    assert.deepEqual([added, withoutRoom, failed], ['4', '0', '0']);
-  });
-
-  it('syncs, allocates meanwhile, and compares', async () => {
-    const report = await reportOf('discovery');
-    assertTable(report, { heading: 'Syncing 2 accounts', rows: ['first', 'unchanged'], columns: 6 });
-    assertTable(report, { heading: 'Allocating during', rows: ['without', 'during', 'during ÷ without'], columns: 5 });
-    assertTable(report, { heading: 'The diff', rows: ['nothing is linked', 'everything is linked'], columns: 4 });
-  });
-
   it('starts VMs through the hook, and every first DISCOVER is answered', { skip: missingHost() }, async () => {
     const { code, stdout, stderr } = await bench('boot', '--quick', '--markdown');
     assert.equal(code, 0, stderr);
@@ -317,56 +393,10 @@ describe('bench', { concurrency: 2 }, () => {
     });
   });
 
-  it('measures the cost of holds', async () => {
-    const report = await reportOf('holds');
-    assertTable(report, { heading: "The service's CPU", rows: ['add', 'restart', 'remove'], columns: 4 });
-  });
-
-  it('measures imports of two sizes', async () => {
-    const report = await reportOf('import');
-    assertTable(report, { heading: 'CPU time of an import', rows: ['CSV', 'RVTools'], columns: 3 });
-  });
-
-  it('measures the costs that must not grow', async () => {
-    const report = await reportOf('growth');
-    assert.equal(report.match(/^\| .* ÷ .* \| +[\d,.]+ \(.*\) \| +[\d,.]+ \(.*\) \| +[\d.]+ \|$/gm)?.length, 7, report);
-  });
-
-  it('searches the history of a data folder, and measures its growth', async () => {
-    const size = ['--quick', '--allocations', '500', '--only', 'journal|disk'];
-    const { code, stdout, stderr } = await bench('history', ...size, '--markdown');
-    assert.equal(code, 0, stderr);
-    const rows = [
-      'journal an unknown host name ÷ ID',
-      "journal a deleted VM's host name ÷ ID",
-      'journal audit log after 3 quiet days ÷ before',
-    ];
-    assertTable(stdout, { heading: 'CPU time of reading the history', rows, columns: 5, names: 2 });
-    const sizes = rowsOf(stdout, 'Growth of a data folder');
-    for (const [what, bytes = ''] of sizes) assert.match(bytes, /^[1-9]/, what);
-    assert.equal(sizes.length, 4);
-  });
-
-  it('measures the cost of sightings', async () => {
-    const report = await reportOf('sightings');
-    assertTable(report, { heading: "The service's CPU", rows: ['its own guests', 'every address'], columns: 3 });
-  });
-
   it('measures the cost of the port filter', async () => {
     const { code, stdout, stderr } = await bench('filter', '--quick', '--markdown');
     assert.equal(code, 0, stderr);
     assert.match(stdout, /IPv6 packet with enforce.*\d/);
-  });
-
-  it('measures what a change costs dnsmasq', { skip: missingHost() }, async () => {
-    const { code, stdout, stderr } = await bench('dnsmasq', '--quick', '--markdown');
-    assert.equal(code, 0, stderr);
-    assert.match(stdout, /a first start( +\| +\d[^|]*){4}\|/);
-    const rows = ['only ippool.conf', 'with a domain setting'].flatMap((name) => [
-      `${name} consecutive`,
-      `${name} scattered`,
-    ]);
-    assertTable(stdout, { heading: 'DNS during', rows, columns: 5, names: 2 });
   });
 
   it('compares the products with one process for each call', { skip: missingChroot('libvirt') }, async () => {
@@ -379,17 +409,6 @@ describe('bench', { concurrency: 2 }, () => {
       ['curl yes', 'psql yes', 'psql yes', 'etcdctl yes', 'host-local no', 'virsh yes'],
     );
     for (const row of rows) for (const cell of row.slice(3)) assert.match(cell, /^\d/, row.join(' | '));
-  });
-
-  it('compares the CNI plugin with host-local', async () => {
-    const { code, stdout, stderr } = await bench('cni', '--quick', '--markdown');
-    assert.equal(code, 0, stderr);
-    const rows = rowsOf(stdout, 'CPU time of one CNI ADD');
-    assert.deepEqual(
-      rows.map(([held]) => held),
-      ['0', '500'],
-    );
-    for (const cell of rows.flat()) assert.match(cell, /^-?\d/);
   });
 
   it('measures how long each operation holds up a hook', async () => {
@@ -412,14 +431,6 @@ describe('bench', { concurrency: 2 }, () => {
     for (const [name, ...cells] of sizes) for (const cell of cells) assert.match(cell, /^\d/, name);
   });
 
-  it('compares the cost of requests with another build', async () => {
-    const root = fileURLToPath(new URL('../..', import.meta.url));
-    const { code, stdout, stderr } = await bench('compare', '--against', root, '--quick', '--markdown');
-    assert.equal(code, 0, stderr);
-    const rows = ['hot path', '/api/v1/allocations'].flatMap((route) => [`${route}: allocate`, `${route}: release`]);
-    assertTable(stdout, { heading: 'CPU time of a request', rows, columns: 4 });
-  });
-
   it('counts the instructions of an allocation', async () => {
     const { code, stdout, stderr } = await bench('instructions', '--quick', '--markdown');
     assert.equal(code, 0, stderr);
@@ -429,12 +440,5 @@ describe('bench', { concurrency: 2 }, () => {
       ['1', '64'],
     );
     for (const [, count = ''] of rows) assert.match(count, /^[1-9][\d,]{5,} /);
-  });
-
-  it('names an invalid argument', async () => {
-    const { code, stdout, stderr } = await bench('--rounds', 'many');
-    assert.equal(code, 2);
-    assert.equal(stdout, '');
-    assert.match(stderr, /^bench: --rounds many/);
   });
 });
