@@ -58,7 +58,11 @@ describe('the plan of a run', () => {
   });
 
   it('gives the test that counts steps a process of its own', () => {
-    const files = ['a.test.ts', 'test/http/large-ranges.test.ts', 'test/store/replicated/simulation/s.test.ts'];
+    const files = [
+      'a.test.ts',
+      'test/http/large-ranges.extended.test.ts',
+      'test/store/replicated/simulation/s.test.ts',
+    ];
     const batches = plan(
       files.map((file) => task(file)),
       1,

@@ -8,7 +8,7 @@ const FILES = [
   'access/origin',
   'app',
   'errors',
-  'ippool-client',
+  'ippool-client.extended',
   'server/server',
   'sidecar/allocate',
   'sidecar/release',
