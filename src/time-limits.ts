@@ -22,9 +22,9 @@ export const TIME_LIMITS = {
   scrapeMs: 2000,
   /** How long a takeover waits for a report of the former host. An agent reports every 2 s, and its report has to pass the store. */
   takeoverMs: 3000,
-};
+} as const;
 
-export type TimeLimits = Readonly<typeof TIME_LIMITS>;
+export type TimeLimits = Readonly<Record<keyof typeof TIME_LIMITS, number>>;
 
 /** Multiplies all limits by one factor, which keeps their proportions. Tests do that, because they run on busy machines. */
 export function scaledTimeLimits(scale: number): TimeLimits {
