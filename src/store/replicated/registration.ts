@@ -58,6 +58,10 @@ export class Registration {
   #limited: number;
   #isListed = false;
   #isClosed = false;
+  #lastFailure: unknown;
+  readonly #noteFailure = (error: unknown): void => {
+    this.#lastFailure = error;
+  };
   #timer: NodeJS.Timeout | undefined;
 
   constructor(options: RegistrationOptions) {
@@ -148,10 +152,10 @@ export class Registration {
 
   /** Resolves when the first publication has succeeded or failed. @param facts called anew for each publication */
   async open(facts: () => object): Promise<void> {
-    const renew = () => this.#renew(facts).catch(() => undefined);
+    const renew = () => this.#renew(facts).catch(this.#noteFailure);
     this.#timer = setInterval(() => void renew(), RENEW_MS).unref();
     await renew();
-    if (!this.#isListed && !this.#options.readsOnly) void this.#repeatUntilListed(renew);
+    if (!this.#isListed && !this.#isClosed && !this.#options.readsOnly) void this.#repeatUntilListed(renew);
   }
 
   async close(): Promise<void> {
@@ -161,9 +165,13 @@ export class Registration {
     if (this.#timer) await engine.change({ remove: [escapedName(NODE, node)] }).catch(() => undefined); // on failure, the document expires
   }
 
-  /** The node is not ready meanwhile, so this does not wait for the regular renewal. */
+  /** Retries sooner than the regular renewal, because the node is not ready until it is listed. */
   async #repeatUntilListed(renew: () => Promise<void>): Promise<void> {
-    this.#options.log('warn', {}, 'this node could not register with the cluster, and is not ready: trying again');
+    this.#options.log(
+      'warn',
+      { err: this.#lastFailure },
+      'this node could not register with the cluster, and is not ready: trying again',
+    );
     for (;;) {
       await sleep(POLL_INTERVAL_MS);
       if (this.#isListed || this.#isClosed) return;
@@ -174,7 +182,7 @@ export class Registration {
   async #renew(facts: () => object): Promise<void> {
     const { engine, node, now, self, ending, format } = this.#options;
     const published = { ...facts(), clock: now(), process: self.name, ending: ending(), format };
-    await engine.announce(escapedName(NODE, node), JSON.stringify(published)).catch(() => undefined);
+    await engine.announce(escapedName(NODE, node), JSON.stringify(published)).catch(this.#noteFailure);
     await this.poll();
   }
 }
