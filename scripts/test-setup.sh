@@ -123,7 +123,7 @@ is_needed() {
     man-db) pattern+="|'mandoc'" ;;
     nodejs-*) pattern+="|${1%-*}-[$]" ;;
     postgresql-*) pattern+='|POSTGRES_VERSION: ' ;;
-    release-*) pattern="('|release-)${1#*-}'| ${1#*-}: " ;;
+    release-*) pattern="('|release-|npm-)${1#*-}'| ${1#*-}: " ;;
   esac
   grep -qE "$pattern" /dev/null "${sources[@]}"
 }

@@ -119,6 +119,13 @@ describe('the programs that scripts/test-setup.sh chooses', () => {
     assert.deepEqual(programsFor('.ci', 'test/net').sort(), ['actionlint', 'nodejs-org-24', 'shellcheck']);
   });
 
+  it('builds a release before it installs that release with npm', () => {
+    const programs = programsFor('test/real-host/package.integration.test.ts').filter((name) =>
+      name.endsWith('568267cc'),
+    );
+    assert.deepEqual(programs, ['release-568267cc', 'npm-568267cc']);
+  });
+
   it('combines folders and files, and leaves out what their neighbors need', () => {
     const programs = programsFor('./test/provider/neighbor/', 'test/site-dns/powerdns.integration.test.ts');
     const some = ['iproute2', 'chroot-neighbor', 'powerdns', 'bind', 'chroot-openstack', 'moto', 'valgrind'];
