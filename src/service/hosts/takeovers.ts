@@ -39,7 +39,7 @@ export class HostTakeovers {
    * Returns the request with `vacated` set to the hosts from which it may take the VM.
    *
    * @throws PoolError `host_mismatch` if the VM is running on a host that was asked; the errors of {@link refuseClaim} and
-   * {@link declarationFor}
+   * {@link declarationFor}; `store_unavailable`
    */
   async clear(scope: Scope, domain: ReportedDomain, request: LocalRequest): Promise<LocalRequest> {
     const options = this.#options;
@@ -86,7 +86,7 @@ export class HostTakeovers {
   /**
    * Whether a host has stopped running the VM, or is silent. Returns false if its agent is alive but does not report its guests.
    *
-   * @throws PoolError `host_mismatch` if the VM is running there
+   * @throws PoolError `host_mismatch` if the VM is running there; `store_unavailable`
    */
   async #isVacated(scope: Scope, host: string, situation: VmSituation): Promise<boolean> {
     const { hosts, transactions } = this.#options;
@@ -111,7 +111,7 @@ export class HostTakeovers {
 
   /**
    * Whether a condition becomes true within the time that a report takes. A living host must not look silent because this node lags or the
-   * store stalls. So each step also catches up with the cluster, and a step that takes longer for that still counts as one.
+   * store stalls. So each poll also catches up with the cluster, and counts as {@link POLL_MS}, however long that takes.
    *
    * @throws PoolError `store_unavailable`
    */

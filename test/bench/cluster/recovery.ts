@@ -56,6 +56,7 @@ export async function measureRecovery(etcd: Etcd, options: Options, progress: Pr
       const callers = new Callers(urls, CALLERS, `kill-${n}`, responses);
       const began = performance.now();
       await delay(beforeMs);
+      // Requests fail while an election is going on.
       const leader = await eventually(() => leaderOf(etcd));
       const killedAt = performance.now();
       await leader.kill('SIGKILL');

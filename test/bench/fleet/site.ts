@@ -92,7 +92,7 @@ export class Site {
   }
 
   /** Resolves when each of these stand-ins has read one more feed up to its first complete message, and has reported. */
-  reconnected(standIns = this.standIns): Promise<void> {
+  reconnected(standIns = this.standIns): Promise<true> {
     const before = standIns.map(({ completions }) => completions);
     return until(() => standIns.every(({ completions }, index) => completions > before[index]!), POLLING);
   }
