@@ -67,4 +67,11 @@ describe('the tests of npm run check', () => {
       assert.deepEqual(quickTestsOf(makeRepository(t, FILES).root, [path]), ['.', 'docs', ...folders].map(testIn));
     });
   }
+
+  it('include an extended test if it has changed, or if its folder has no quick test', (t) => {
+    const files = ['test/a/x.test.ts', 'test/a/y.extended.test.ts', 'test/b/z.extended.test.ts'];
+    const { root } = makeRepository(t, Object.fromEntries(files.map((file) => [file, ''])));
+    assert.deepEqual(quickTestsOf(root, ['src/a/x.ts', 'src/b/z.ts']), [files[0], files[2]]);
+    assert.deepEqual(quickTestsOf(root, [files[1]]), [files[0], files[1]]);
+  });
 });
