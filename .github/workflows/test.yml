@@ -98,7 +98,7 @@ jobs:
       - *pack
       - *upload
 
-  # Fails if `npm test` covers fewer lines than package.json demands.
+  # Fails if the tests that need only Node cover fewer lines than package.json demands.
   coverage:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-24.04
