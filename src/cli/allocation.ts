@@ -21,7 +21,7 @@ export function expandAddresses({ prefix, ip, count }: NetworkAllocation): strin
 }
 
 export function allocationFactsOf(allocation: NetworkAllocation): [string, string | undefined][] {
-  const { ip, end_ip, prefix, vrf, status } = allocation;
+  const { ip, end_ip, prefix, vrf, status, host, missing_since } = allocation;
   return [
     ['ID', allocation.id],
     ['Network ID', allocation.network_id],
@@ -41,6 +41,10 @@ export function allocationFactsOf(allocation: NetworkAllocation): [string, strin
     ['Tags', allocation.tags.join(', ')],
     ['Expires', allocation.expires_at ?? undefined],
     lastSeenFact(allocation.last_seen),
+    [
+      'Missing',
+      missing_since && `since ${secondOf(missing_since)}${host ? ` on ${host}` : ''}; the address may have leaked`,
+    ],
   ];
 }
 

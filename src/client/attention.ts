@@ -115,7 +115,7 @@ function networkAttention({ levels, missing, critical_drift, pending_proposals }
   const counts = [
     ['networks_full', 'Full networks', atLeast(100), FULLEST],
     ['networks_nearly_full', `Networks at least ${NEARLY_FULL}% full`, atLeast(NEARLY_FULL) - atLeast(100), FULLEST],
-    ['vms_missing', 'Addresses of VMs that no longer seem to exist', missing, 'ippool reconcile --live FILE'],
+    ['vms_missing', 'Addresses of VMs that no longer seem to exist', missing, 'ippool list --missing'],
     ['critical_drift', 'Critical drift', critical_drift, 'ippool drift list --severity critical'],
     ['proposals_pending', 'Proposals awaiting approval', pending_proposals, 'ippool proposal list --status pending'],
   ] as const;

@@ -153,6 +153,24 @@ describe('ippool reconcile', () => {
     assert.deepEqual([await vmsOf('h1'), await vmsOf('h2')], [null, ['b1']]);
   });
 
+  it('has its marks shown by show, status, and why, whose advice names the host', async () => {
+    await output('network', 'add', '10.59.0.0/24', '--name', 'marked');
+    for (const [vm, host] of Object.entries({ fir: 'h5', oak: 'h5', elm: 'h6' }))
+      await output('allocate', '-n', 'marked', '--vm', vm, '--host', host);
+    writeFileSync(join(dir, 'FILE'), 'oak\n');
+    const run = (line: string) => ippool([...line.split(' '), '--server', server.url], { cwd: dir });
+    const follow = async (text: string, pattern: RegExp) =>
+      (await run(pattern.exec(text)?.[1] ?? assert.fail(text))).stdout;
+    await run('reconcile --live FILE --host h5');
+    assert.match(await output('show', '10.59.0.1'), /Missing: +since \S+ on h5/);
+    assert.match(await follow((await run('status')).stdout, /ippool (list --missing)/), /\bfir\b/);
+    assert.match(await follow((await run('why fir')).stdout, /ippool (reconcile .*)/), /2 checked, 1 missing/);
+
+    const { stderr } = await run('reconcile --live FILE --host h7');
+    await follow(stderr.replace('move VM', 'move oak'), /recorded for the host h5.*ippool (vm move .*)/);
+    assert.match(await output('list', '--host', 'h7'), /\boak\b/);
+  });
+
   it('refuses --host for a service that might ignore it', async (t) => {
     const paths: unknown[] = [];
     const old = await listen(

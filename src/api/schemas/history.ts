@@ -132,5 +132,8 @@ export const ReconcileResponse = Type.Object({
       description: 'only in a dry run: why applying this list requires force; in that case, the run recorded nothing',
     }),
   ),
+  warnings: Type.Optional(
+    Type.Array(Type.String(), { description: 'reasons to doubt that the list fits the compared allocations' }),
+  ),
 });
 export type ReconcileResponse = Static<typeof ReconcileResponse>;

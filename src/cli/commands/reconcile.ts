@@ -14,7 +14,7 @@ import { VM_WIDTH } from '../short-list.ts';
 type Missing = ReconcileResponse['missing'][number];
 
 const NO_LIST =
-  'Specify the file that lists the existing VMs, for example: ippool reconcile --live vms.txt. To see the leaks that earlier runs have found, run: ippool list --missing';
+  'Specify the file that lists the existing VMs, for example: ippool reconcile --live vms.txt --host HOST. To see the leaks that earlier runs have found, run: ippool list --missing';
 
 const MISSING: ListLayout<Missing> = {
   none: 'No VM is missing.',
@@ -59,7 +59,7 @@ export const reconcile: Command = {
   ],
   flagGroups: { Filters: ['network', 'vrf', 'vm-prefix', 'tag'] },
   examples: [
-    'reconcile --live vms.txt',
+    'reconcile --live vms.txt --host hv7',
     'reconcile --live vms.txt --host hv7 --apply',
     'reconcile --live - --host hv7 --empty --apply',
   ],

@@ -8,12 +8,8 @@ import { PoolError } from '../../errors.ts';
 import { AllocationIds } from '../../pool/allocation/allocation-id.ts';
 import { invalidAddressError } from '../../service/allocations/allocations.ts';
 import { isMove, type Recorded, resourceOf, type HistoryService } from '../../service/history/history.ts';
-import {
-  DEFAULT_GRACE_SECONDS,
-  type MissingAllocation,
-  type Reclaim,
-  unlistedHostsWarning,
-} from '../../service/allocations/reclaim.ts';
+import { DEFAULT_GRACE_SECONDS, type MissingAllocation, type Reclaim } from '../../service/allocations/reclaim.ts';
+import { reclaimWarningsOf } from '../../service/allocations/reclaim-doubts.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import { encodeInParts, respondParts } from '../respond.ts';
 import { auditText } from '../../api/audit-text.ts';
@@ -77,7 +73,7 @@ export function historyHandlers(
 
     'POST /api/v1/reconcile': async (ctx, { body }) => {
       const { network, vrf, scope, live, grace_seconds = DEFAULT_GRACE_SECONDS, dry_run = true, force = false } = body;
-      const { checked, missing, unsafe, withoutHost, unlistedHosts } = await reclaim.run(scopeOf(ctx), {
+      const { checked, missing, unsafe, withoutHost, doubts } = await reclaim.run(scopeOf(ctx), {
         network: network ?? undefined,
         vrf: vrf ?? undefined,
         vmIdPrefix: scope?.vm_id_prefix,
@@ -89,7 +85,9 @@ export function historyHandlers(
         dryRun: dry_run,
         force,
       });
-      if (unlistedHosts.length > 0) addWarnings(ctx, unlistedHostsWarning(unlistedHosts));
+      const { unlistedHosts } = doubts;
+      const warnings = reclaimWarningsOf(doubts, body.host);
+      addWarnings(ctx, ...warnings);
       const released = (await new TimeSlicer().filter(missing, (one) => one.released)).length;
       const before = JSON.stringify({ dry_run, checked } satisfies Partial<ReconcileResponse>);
       const after = JSON.stringify({
@@ -97,6 +95,7 @@ export function historyHandlers(
         ...(withoutHost !== undefined && { without_host: withoutHost }),
         ...(unlistedHosts.length > 0 && { unlisted_hosts: [...unlistedHosts] }),
         ...(unsafe === undefined ? {} : { unsafe }),
+        ...(warnings.length > 0 && { warnings }),
       } satisfies Partial<ReconcileResponse>);
       const entries = await encodeInParts(missing, (one) => viewMissing(one, ids.of(one)));
       const [head, tail] = [`${before.slice(0, -1)},"missing":[`, `],${after.slice(1)}`];

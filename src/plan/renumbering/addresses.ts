@@ -1,5 +1,6 @@
 import { type Allocation, ownerOf } from '../../pool/allocation/allocation.ts';
 import { decideAllocate } from '../../pool/decide/allocate.ts';
+import { VM_EXISTS } from '../../pool/allocation/leak-mark.ts';
 import { decideRelease } from '../../pool/decide/release.ts';
 import { decideUpdate, updateOf } from '../../pool/decide/update.ts';
 import type { IpUpdated, Origin, PoolEvent } from '../../pool/events/events.ts';
@@ -105,7 +106,7 @@ export function decideMirror(network: Network, event: IpUpdated, other: Network,
   const changed = SHARED.filter((name) => event[name] !== before.attributes[name]);
   const spec = Object.fromEntries(changed.map((name) => [name, event[name] ?? null]));
   const isBack = before.attributes.missing_since !== undefined && event.missing_since === undefined;
-  return decideUpdate(other, twin, isBack ? { ...spec, missing_since: null } : spec, origin);
+  return decideUpdate(other, twin, isBack ? { ...spec, ...VM_EXISTS } : spec, origin);
 }
 
 /**

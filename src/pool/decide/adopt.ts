@@ -2,6 +2,7 @@ import { type Allocation, identityOf, ownerOf, sameOwner } from '../allocation/a
 import { PoolError } from '../../errors.ts';
 import { DETACHED } from '../allocation/attachment.ts';
 import { UNDECLARED } from '../allocation/declaration.ts';
+import { VM_EXISTS } from '../allocation/leak-mark.ts';
 import type { Attributes, IpAdopted, Origin, Owner, PoolEvent } from '../events/events.ts';
 import type { MetadataChange } from '../network/metadata.ts';
 import type { Network } from '../network/network.ts';
@@ -37,7 +38,7 @@ export function decideAdopt(
   origin: Origin,
 ): PoolEvent[] {
   if (sameOwner(allocation, owner)) {
-    const change = { ...attributes, ...hostChange(allocation.attributes, report) };
+    const change = { ...attributes, ...VM_EXISTS, ...hostChange(allocation.attributes, report) };
     return decideUpdate(network, allocation, change, origin);
   }
   const ip = network.ipAt(allocation.offset);
@@ -64,8 +65,7 @@ export function decideAdopt(
   });
   // When the allocation moves to another VM, clear its CNI attachments, epoch, and linked UUID, because they describe the previous VM.
   const detached = isSameVm(vm_id, owner.vm_id) ? {} : { epoch: null, linked_uuid: null, meta: { marks: DETACHED } };
-  // Clear `missing_since`, because the new owner exists even if the previous one was missing from a list of live VMs.
-  const change = { ...attributes, missing_since: null, host: report?.host ?? null, migrating_to: null, lifetime: null };
+  const change = { ...attributes, ...VM_EXISTS, host: report?.host ?? null, migrating_to: null, lifetime: null };
   const after = merge(merge(undeclared, detached), change);
   // If the previous VM still uses the MAC, a floating address drops it, so that `unique_mac` does not block the failover.
   const losesMac =

@@ -16,6 +16,7 @@ import type { Allocation } from '../allocation/allocation.ts';
 import { allocationTime } from '../allocation/allocation-id.ts';
 import { PoolError } from '../../errors.ts';
 import type { Attributes, IpAllocated, Origin, Owner, PoolEvent } from '../events/events.ts';
+import { VM_EXISTS } from '../allocation/leak-mark.ts';
 import { repeatedLifetime } from '../allocation/lifetime.ts';
 import type { Network } from '../network/network.ts';
 import { guestPrefixLength } from '../network/network-shape.ts';
@@ -95,11 +96,9 @@ export function decideAllocate(
     const limited = leaseWithin(network, current.offset, lease, origin.at, false);
     const mac = spec.attributes.mac === 'auto' ? current.attributes.mac : spec.attributes.mac;
     const attributes = { ...withoutNulls(spec.attributes), ...limited, ...hostChange(current.attributes, spec.report) };
-    // A request proves that the VM exists, even if it was missing from a reported list of VMs.
-    const alive = current.attributes.missing_since === undefined ? {} : { missing_since: null };
     const auto = mac ?? macFor(pool, network, current.offset, spec);
     const lifetime = repeatedLifetime(current.attributes, spec.attributes.lifetime);
-    return decideUpdate(network, current, { ...attributes, ...alive, mac: auto, lifetime }, origin);
+    return decideUpdate(network, current, { ...attributes, ...VM_EXISTS, mac: auto, lifetime }, origin);
   }
   if (!spec.isInUse) refuseInactive(network);
   const { owner, ip } = spec;

@@ -1,4 +1,5 @@
 import { type Allocation, attributesOf, identityOf, ownerOf } from '../allocation/allocation.ts';
+import { isSignOfLife } from '../allocation/leak-mark.ts';
 import type { Attributes, IpUpdated, Origin, PoolEvent } from '../events/events.ts';
 import { changeMetadata, type MetadataChange } from '../network/metadata.ts';
 import type { Network } from '../network/network.ts';
@@ -57,5 +58,6 @@ export function merge(before: Attributes, spec: AttributesSpec): Attributes {
     if (name === 'meta') after.meta = changeMetadata(before.meta, spec.meta);
     else after[name] = value === null || (Array.isArray(value) && value.length === 0) ? undefined : value;
   }
+  if (before.missing_since !== undefined && isSignOfLife(spec)) after.missing_since = undefined;
   return attributesOf(after);
 }

@@ -1,7 +1,7 @@
 import { mapStepwise } from '../../collections/steps.ts';
 import { shortDigestOf } from '../../drift/digest.ts';
-import { inflect } from '../../plural.ts';
 import type { Allocation } from '../../pool/allocation/allocation.ts';
+import { VM_EXISTS } from '../../pool/allocation/leak-mark.ts';
 import { decideRelease } from '../../pool/decide/release.ts';
 import { decideUpdate } from '../../pool/decide/update.ts';
 import { foldVm } from '../../pool/owner/uuid.ts';
@@ -17,6 +17,7 @@ import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
 import { ownerLockKey } from '../core/inflight.ts';
 import type { Core } from '../core/core.ts';
+import { hasOwnCleanup, type ReclaimDoubts, unlistedHostsWarning } from './reclaim-doubts.ts';
 
 export interface ReclaimRequest {
   /** The ID, name, or CIDR of the network to compare, or undefined for all networks. */
@@ -26,7 +27,9 @@ export interface ReclaimRequest {
   /** Only VMs whose ID has this prefix. */
   readonly vmIdPrefix: string | undefined;
   readonly tag: string | undefined;
-  /** Only VMs that run on one of these hosts, and are not migrating. */
+  /** Leaves out the allocations that the list cannot know. */
+  readonly except?: (attributes: Allocation['attributes']) => boolean;
+  /** Only VMs that run on one of these hosts, and are not migrating, can be missing. The list still clears the marks of other VMs. */
   readonly hosts?: ReadonlySet<string> | undefined;
   readonly live: Iterable<string>;
   /** Together with `hosts`, confirms that an empty list is correct, as it is after a reboot. */
@@ -46,7 +49,7 @@ export interface ReclaimRequest {
 export interface MissingAllocation extends LocatedAllocation {
   /** When a run first found it missing; milliseconds since 1970. */
   readonly missing_since: number;
-  /** Whether it may be released: an earlier run found it missing, at least the grace period ago. */
+  /** Whether it may be released: earlier runs found all compared addresses of its VM missing, at least the grace period ago. */
   readonly due: boolean;
   readonly released: boolean;
 }
@@ -57,8 +60,7 @@ export interface ReclaimResult {
   readonly missing: readonly MissingAllocation[];
   /** If `hosts` is set, the number of allocations that were skipped because they name no host. It is hidden from a host's token. */
   readonly withoutHost?: number | undefined;
-  /** Without `hosts`, the hosts that have missing VMs and no VM in the list. The caller probably did not mean to include them. */
-  readonly unlistedHosts: readonly string[];
+  readonly doubts: ReclaimDoubts;
   /** The reason why the list of live VMs looks incomplete, and needs `force`. If this is set, nothing was recorded. */
   readonly unsafe?: string | undefined;
 }
@@ -67,15 +69,21 @@ interface Comparison extends Omit<ReclaimResult, 'missing' | 'unsafe'> {
   /** The number of VMs in the list. */
   readonly live: number;
   readonly missing: readonly LocatedAllocation[];
+  /**
+   * For each missing VM, by its folded ID, the time of its latest mark; Infinity if one of its addresses has none. So a sign of life for
+   * one address protects the VM's other addresses.
+   */
+  readonly markedAt: ReadonlyMap<string, number>;
   /** The allocations that are marked as missing, but whose VM is in the list again. */
   readonly back: readonly LocatedAllocation[];
 }
+
+type Terms = ReclaimRequest & Pick<Comparison, 'markedAt'>;
 
 /** The grace period that applies unless a request or a provider sets another. */
 export const DEFAULT_GRACE_SECONDS = 600;
 /** The cost of reading or describing an allocation; see {@link TimeSlicer.isDue}. */
 const READ = 8;
-const MAX_NAMED_HOSTS = 5;
 
 /**
  * Reclaims the addresses of VMs that no longer exist, because a hook did not run or a host died. An address is released only after two runs
@@ -122,7 +130,9 @@ export class Reclaim {
   async #run(scope: Scope, request: ReclaimRequest, permit: Permit): Promise<ReclaimResult> {
     const { dryRun, force } = request;
     const compared = await this.#compare(scope, request);
-    const { checked, missing, back, withoutHost, unlistedHosts } = compared;
+    const { checked, missing, markedAt, back, withoutHost, doubts } = compared;
+    const { unlistedHosts } = doubts;
+    const terms = { ...request, markedAt };
     const unsafe = force ? undefined : whyUnsafe(request, compared);
     if (unsafe !== undefined && !dryRun) {
       throw new PoolError('unsafe_reconcile', unsafe, {
@@ -136,7 +146,7 @@ export class Reclaim {
     const slicer = new TimeSlicer();
     if (!dryRun) {
       const now = this.#transactions.now();
-      const due = await slicer.filter(missing, (one) => judge(one, request, now).due);
+      const due = await slicer.filter(missing, (one) => judge(one, terms, now).due);
       const action = { ...releaseOf(request), size: due.length, digest: await digestOfAll(due, slicer) };
       const ips = await slicer.run(
         mapStepwise(due, READ, ({ network, allocation }) => network.ipAt(allocation.offset)),
@@ -149,19 +159,19 @@ export class Reclaim {
       const now = this.#transactions.now();
       found.push(
         ...(unsafe === undefined
-          ? await this.#note(scope, some, request)
-          : some.map((one) => ({ ...judge(one, request, now), released: false }))),
+          ? await this.#note(scope, some, terms)
+          : some.map((one) => ({ ...judge(one, terms, now), released: false }))),
       );
       await slicer.pause();
     }
-    const result = { checked, missing: found, withoutHost, unlistedHosts };
+    const result = { checked, missing: found, withoutHost, doubts };
     if (unsafe !== undefined) return { ...result, unsafe };
     for (let i = 0; i < back.length; i += this.#batch) await this.#clear(scope, back.slice(i, i + this.#batch));
     return result;
   }
 
   async #compare(scope: Scope, request: ReclaimRequest): Promise<Comparison> {
-    const { network: text, vrf, vmIdPrefix = '', tag, hosts, live } = request;
+    const { network: text, vrf, hosts, live } = request;
     const visibility = this.#visibility;
     const networks =
       text === undefined ? visibility.networks(scope, vrf) : [visibility.resolveNetwork(scope, text, vrf)];
@@ -170,7 +180,9 @@ export class Reclaim {
     await slicer.each(live, (vm_id) => known.add(foldVm(vm_id)));
     const missing: LocatedAllocation[] = [];
     const back: LocatedAllocation[] = [];
-    const [hostsOfLive, hostsOfMissing] = [new Set<string>(), new Set<string>()];
+    const markedAt = new Map<string, number>();
+    const [hostsOfLive, hostsOfMissing, withOwnCleanup] = [new Set<string>(), new Set<string>(), new Set<string>()];
+    const elsewhere = { vms: new Set<string>(), hosts: new Set<string>() };
     let [checked, withoutHost] = [0, 0];
     for (const network of networks) {
       if (slicer.isDue(READ)) await slicer.pause();
@@ -178,30 +190,46 @@ export class Reclaim {
         if (slicer.isDue(READ)) await slicer.pause();
         const { vm_id, attributes } = allocation;
         if (vm_id === '') continue;
-        const { host } = attributes;
-        const isLive = known.has(foldVm(vm_id)) || known.has(guestIdOf(allocation));
+        const { host, migrating_to, missing_since } = attributes;
+        const vm = foldVm(vm_id);
+        const isLive = known.has(vm) || known.has(guestIdOf(allocation));
         if (isLive && host !== undefined) hostsOfLive.add(host);
-        if (!vm_id.startsWith(vmIdPrefix) || (tag !== undefined && !attributes.tags?.includes(tag))) continue;
+        if (!matchesFilters(allocation, request) || !this.#mayChange(scope, allocation)) continue;
+        if (isLive && missing_since !== undefined) back.push({ network, allocation });
         if (host === undefined) withoutHost++;
-        // A host's token may not change an address that a user has entered for a linked VM; see holds/vm-ownership.ts.
-        if (!isOnHosts(allocation, hosts) || (scope.host !== undefined && outlivesDomain(attributes))) continue;
+        else if (isLive && hosts?.has(host) === false && migrating_to === undefined) {
+          elsewhere.vms.add(vm_id);
+          elsewhere.hosts.add(host);
+        }
+        if (!isOnHosts(allocation, hosts)) continue;
         checked++;
-        if (!isLive && host !== undefined) hostsOfMissing.add(host);
-        if (!isLive) missing.push({ network, allocation });
-        else if (attributes.missing_since !== undefined) back.push({ network, allocation });
+        if (isLive) continue;
+        missing.push({ network, allocation });
+        markedAt.set(vm, Math.max(markedAt.get(vm) ?? 0, missing_since ?? Infinity));
+        if (host !== undefined) hostsOfMissing.add(host);
+        if (hasOwnCleanup(attributes)) withOwnCleanup.add(vm_id);
       }
     }
+    const unlistedHosts = hosts ? [] : [...hostsOfMissing].filter((host) => !hostsOfLive.has(host)).sort();
     return {
       live: known.size,
       checked,
       missing,
+      markedAt,
       back,
       withoutHost: hosts && scope.host === undefined ? withoutHost : undefined,
-      unlistedHosts: hosts ? [] : [...hostsOfMissing].filter((host) => !hostsOfLive.has(host)).sort(),
+      doubts: { unlistedHosts, elsewhere, withOwnCleanup, hasNoMatch: checked === 0 && known.size > 0 },
     };
   }
 
-  #note(scope: Scope, missing: readonly LocatedAllocation[], request: ReclaimRequest): Promise<MissingAllocation[]> {
+  /** A host's token may change only the VMs of that host, and no address that a user has entered for one; see holds/vm-ownership.ts. */
+  #mayChange(scope: Scope, { attributes }: Allocation): boolean {
+    return (
+      scope.host === undefined || (this.#visibility.canSeeAllocation(scope, attributes) && !outlivesDomain(attributes))
+    );
+  }
+
+  #note(scope: Scope, missing: readonly LocatedAllocation[], request: Terms): Promise<MissingAllocation[]> {
     return this.#transactions.commit(scope, affectedBy(missing), (origin) => {
       const result: MissingAllocation[] = [];
       const events = missing.flatMap(({ network, allocation: seen }) => {
@@ -222,8 +250,9 @@ export class Reclaim {
     await this.#transactions.commit(scope, affectedBy(back), (origin) => {
       const events = back.flatMap(({ network, allocation: seen }) => {
         const allocation = this.#current(network, seen);
-        const isVisible = allocation && this.#visibility.canSeeAllocation(scope, allocation.attributes);
-        return isVisible ? decideUpdate(network, allocation, { missing_since: null }, origin) : [];
+        return allocation && this.#mayChange(scope, allocation)
+          ? decideUpdate(network, allocation, VM_EXISTS, origin)
+          : [];
       });
       return { events, result: undefined };
     });
@@ -271,20 +300,19 @@ async function digestOfAll(all: readonly LocatedAllocation[], slicer: TimeSlicer
   return shortDigestOf(keys.map(({ text }) => text).join());
 }
 
+function matchesFilters({ vm_id, attributes }: Allocation, { vmIdPrefix = '', tag, except }: ReclaimRequest): boolean {
+  if (tag !== undefined && !attributes.tags?.includes(tag)) return false;
+  return vm_id.startsWith(vmIdPrefix) && !except?.(attributes);
+}
+
 function isOnHosts({ attributes: { host, migrating_to } }: Allocation, hosts: ReclaimRequest['hosts']): boolean {
   return !hosts || (host !== undefined && hosts.has(host) && migrating_to === undefined);
 }
 
-/** Returns the warning for hosts that have no VM in the list. The caller may have compared one host's list with the VMs of all hosts. */
-export function unlistedHostsWarning(hosts: readonly string[]): string {
-  const more = hosts.length > MAX_NAMED_HOSTS ? ` and ${hosts.length - MAX_NAMED_HOSTS} more` : '';
-  const names = `the ${inflect(hosts.length, 'host')} ${hosts.slice(0, MAX_NAMED_HOSTS).join(', ')}${more}`;
-  return `The list names no VM of ${names}, so all VMs there count as missing. If the list covers only one host, name it with --host, or with host in the request`;
-}
-
 /** Returns the reason why a list of live VMs looks incomplete, or undefined if it looks complete. */
 function whyUnsafe({ hosts, allowsEmpty }: ReclaimRequest, compared: Comparison): string | undefined {
-  const { live, checked, missing, unlistedHosts } = compared;
+  const { live, checked, missing } = compared;
+  const { unlistedHosts } = compared.doubts;
   if (live > 0 ? missing.length * 2 <= checked : hosts && allowsEmpty) return undefined;
   const why = live === 0 ? 'live is empty' : `${missing.length} of ${checked} allocations are missing from live`;
   if (live === 0 && hosts)
@@ -294,11 +322,11 @@ function whyUnsafe({ hosts, allowsEmpty }: ReclaimRequest, compared: Comparison)
 }
 
 /** Determines since when an allocation has been missing, and whether it may be released. @param now milliseconds since 1970 */
-function judge({ network, allocation }: LocatedAllocation, { graceSeconds, listedAt }: ReclaimRequest, now: number) {
-  const { attributes, allocated_at } = allocation;
+function judge({ network, allocation }: LocatedAllocation, { graceSeconds, listedAt, markedAt }: Terms, now: number) {
+  const { vm_id, attributes, allocated_at } = allocation;
   const before = attributes.missing_since;
   const latest = (listedAt ?? now) - graceSeconds * 1000;
-  const due = before !== undefined && before <= latest && allocated_at <= latest;
+  const due = [before, markedAt.get(foldVm(vm_id)), allocated_at].every((time) => time !== undefined && time <= latest);
   return { network, allocation, missing_since: before ?? now, due };
 }
 

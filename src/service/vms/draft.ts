@@ -9,6 +9,7 @@ import { decideRelease } from '../../pool/decide/release.ts';
 import { type AttributesSpec, decideUpdate } from '../../pool/decide/update.ts';
 import { instanceOf } from '../../pool/allocation/declaration.ts';
 import { hasStarted } from '../../pool/allocation/epoch.ts';
+import { VM_EXISTS } from '../../pool/allocation/leak-mark.ts';
 import { allocationOf } from '../../pool/events/event-records.ts';
 import type { Attributes, Origin, Owner, PoolEvent } from '../../pool/events/events.ts';
 import { isOfGuest } from '../../pool/owner/link.ts';
@@ -168,7 +169,7 @@ export class DeclarationDraft {
     const own = allocation.attributes.floating
       ? { ...this.#hostChange(), ...this.#instanceChange() }
       : this.#changeOf(slot, current, mac);
-    const change = { ...own, ...this.#linkChange(allocation), meta: this.#withPrimary(own.meta, slot) };
+    const change = { ...own, ...VM_EXISTS, ...this.#linkChange(allocation), meta: this.#withPrimary(own.meta, slot) };
     if (slot.ip !== undefined && network.offsetOf(slot.ip) !== allocation.offset)
       return this.#replace(slot, slot.ip, current, { ...change, mac });
     const [event] = this.#add(
@@ -206,7 +207,6 @@ export class DeclarationDraft {
       mac: macFor(pool, network, offset, { attributes: { mac } }) ?? mac,
       meta: link ? undefined : { ...this.#metaOf(attributes, nic.position ?? position), ...names },
       description: declaration.description,
-      missing_since: null,
       lifetime: null,
       ...leaseWithin(network, offset, leaseOf(declaration, allocation, origin.at), origin.at, false),
       ...this.#hostChange(),
@@ -231,7 +231,7 @@ export class DeclarationDraft {
   #linkChange(allocation: Allocation): AttributesSpec {
     const { link } = this.#options.declaration;
     return link && !isOfGuest(allocation, link.uuid)
-      ? { linked_uuid: this.#storedLink(link.uuid) ?? null, missing_since: null }
+      ? { linked_uuid: this.#storedLink(link.uuid) ?? null, ...VM_EXISTS }
       : {};
   }
 

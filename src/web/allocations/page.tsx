@@ -34,7 +34,7 @@ const FILTERS: readonly TableFilter[] = [
 ];
 
 const NO_SUSPECTS =
-  'No VM has been reported missing. Agents report missing VMs by themselves. For other hosts, pass the list of their VMs to ippool reconcile.';
+  'No VM has been reported missing. Agents report missing VMs by themselves. For other hosts, pass the list of their VMs to ippool reconcile --host HOST.';
 
 const COLUMNS: readonly TableColumn<NetworkAllocation>[] = [
   {

@@ -47,6 +47,14 @@ describe('the own token of a hypervisor', () => {
     assert.deepEqual(await vmsOf('root'), ['vm-b', 'vm-c']);
   });
 
+  it("neither clears the mark of another host's VM nor learns its host by listing it", async () => {
+    const { send, vmsOf } = await start();
+    await send('b', 'post', '/reconcile', { live: [], allow_empty: true });
+    const { body } = await send('a', 'post', '/reconcile', { live: ['vm-a', 'vm-b'] });
+    assert.deepEqual(body, { dry_run: true, checked: 1, missing: [], released: 0 });
+    assert.deepEqual(await vmsOf('root', '?missing=true'), ['vm-b']);
+  });
+
   it('sees what it allocated, and nothing of another one', async () => {
     const { send, ids, vmsOf } = await start();
     assert.deepEqual(await vmsOf('a'), ['vm-a']);

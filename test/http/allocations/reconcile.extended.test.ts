@@ -297,3 +297,88 @@ describe('POST /api/v1/reconcile for one host', () => {
     assert.deepEqual(assertError(await ask(['a1'], WET), 409, 'unsafe_reconcile', 'live').unlisted_hosts, ['h2']);
   });
 });
+
+/** alder and birch are on kvm1, and cedar is on kvm2. The list of kvm1 has marked birch, whose grace period is over. */
+async function startMarked() {
+  const site = await start();
+  await site.give({ network: 'default', vm_id: 'alder', host: 'kvm1' });
+  await site.give({ network: 'default', vm_id: 'birch', host: 'kvm1', ttl: 86_400 });
+  await site.give({ network: 'default', vm_id: 'cedar', host: 'kvm2' });
+  await site.reconcile(['alder'], { host: 'kvm1' });
+  site.pass(GRACE * 1000);
+  const birch = async () => (await site.api.get('/api/v1/allocations?vm_id=birch')).body[0];
+  return { ...site, birch, path: `/api/v1/allocations/${(await birch()).id}` };
+}
+
+describe('the mark of a leak', () => {
+  type Steps = Record<string, (site: Awaited<ReturnType<typeof startMarked>>) => Promise<unknown>>;
+  const SIGNS_OF_LIFE: Steps = {
+    'a start': ({ post }) => post('/ip/allocate', { vm_id: 'birch' }),
+    'a declaration': ({ api }) =>
+      api
+        .put('/api/v1/vms/birch')
+        .send({ nics: [{ name: 'eth0', networks: ['default'] }] })
+        .expect(200),
+    'a move': ({ post }) => post('/vms/birch/move', { host: 'kvm2', force: true }),
+    'a move to the same host': ({ post }) => post('/vms/birch/move', { host: 'kvm1' }),
+    'a renewal': ({ api, path }) => api.post(`${path}/renew`).send({}).expect(200),
+    "another host's list": ({ reconcile }) => reconcile(['birch', 'cedar'], { host: 'kvm2' }),
+  };
+  const OTHERS: Steps = {
+    'an edit': ({ api, path }) => api.patch(path).send({ description: 'gone?' }).expect(200),
+    'a list with another prefix': ({ reconcile }) =>
+      reconcile(['birch', 'cedar'], { host: 'kvm2', scope: { vm_id_prefix: 'c' } }),
+    'a list with another tag': ({ reconcile }) => reconcile(['birch'], { host: 'kvm2', scope: { tag: 'web' } }),
+    'a list that looks broken': ({ reconcile }) => reconcile(['birch'], { host: 'kvm2' }),
+  };
+  for (const [name, step] of Object.entries({ ...SIGNS_OF_LIFE, ...OTHERS })) {
+    const stays = name in OTHERS;
+    it(`${name} ${stays ? 'leaves the mark' : 'clears the mark, so that the next list releases nothing'}`, async () => {
+      const site = await startMarked();
+      await step(site);
+      const { host, missing_since } = await site.birch();
+      assert.equal(missing_since !== undefined, stays);
+      assert.equal(host, name === 'a move' ? 'kvm2' : 'kvm1');
+      assert.deepEqual(await site.found(['alder', 'cedar'], { host, ...WET }), [['birch', stays, stays]]);
+    });
+  }
+
+  it('a start in one network protects the addresses of the VM in the others', async () => {
+    const { add, give, reconcile, pass } = await startMarked();
+    await add('fd00::/64', { name: 'six' });
+    await give({ network: 'six', vm_id: 'birch', host: 'kvm1' });
+    for (const released of [0, 2]) {
+      assert.equal((await reconcile(['alder'], { host: 'kvm1', force: true, ...WET })).released, released);
+      pass(GRACE * 1000);
+    }
+  });
+});
+
+describe('the warnings of POST /api/v1/reconcile', () => {
+  it('names the host for which listed VMs are recorded, in the header and in the body', async () => {
+    const { ask } = await startMarked();
+    const answer = await ask(['alder', 'birch'], { host: 'kvm1.lab.test' });
+    const [warning, ...others] = answer.body.warnings;
+    assert.match(warning, /^The listed VMs alder, birch are recorded for the host kvm1, not for kvm1.lab.test/);
+    assert.deepEqual([answer.get('Warning'), others], [`299 - "${warning}"`, []]);
+  });
+
+  it('does not warn about a listed VM that is migrating, or that names no host', async () => {
+    const { post, reconcile } = await startMarked();
+    await post('/ip/allocate', { vm_id: 'birch', host: 'kvm2', migrating: true });
+    assert.equal((await reconcile(['birch', 'cedar', 'vm-0'], { host: 'kvm2' })).warnings, undefined);
+  });
+
+  it('warns if nothing was compared, unless the list is empty too', async () => {
+    const { reconcile } = await startMarked();
+    assert.match(String((await reconcile(['oak'], { host: 'kvm3' })).warnings), /^No allocation was compared/);
+    assert.equal((await reconcile([], { host: 'kvm3', allow_empty: true })).warnings, undefined);
+  });
+
+  it('names the missing VMs whose addresses have a lifetime, from the first run on', async () => {
+    const { post, reconcile } = await startMarked();
+    for (const lifetime of ['run', 'kept']) await post('/ip/allocate', { vm_id: lifetime, host: 'kvm1', lifetime });
+    const { warnings } = await reconcile(['alder', 'birch'], { host: 'kvm1' });
+    assert.match(String(warnings), /^The missing VMs run, kept may still exist: .*vm-run\.sh/);
+  });
+});

@@ -50,7 +50,7 @@ describe('the chain of a VM', () => {
       link: 'allocation',
       status: 'unknown',
       text: '10.8.0.1 may have leaked: its VM or NIC was reported missing 3 min ago',
-      remedy: 'If the VM is gone, list all existing VMs in a file, and run ippool reconcile --live FILE --apply',
+      remedy: `If no guest has this address any more, run ippool release ${id}`,
     });
     assert.equal((await admin.vms.why('gone')).broken, null);
     assert.match((await admin.allocations.get(id)).missing_since, /^\d{4}-.*Z$/);

@@ -4,6 +4,7 @@ import type { Observed } from '../../../drift/observed/observed.ts';
 import type { KnownListing, ProviderSource } from '../../../drift/observed/source.ts';
 import { PoolError } from '../../../errors.ts';
 import type { Reclaim } from '../../allocations/reclaim.ts';
+import { hasOwnCleanup } from '../../allocations/reclaim-doubts.ts';
 
 export interface Reclaimed {
   /** How many addresses were released. */
@@ -12,7 +13,7 @@ export interface Reclaimed {
   readonly refusal?: string;
 }
 
-const REMEDY = 'if that is right, release the addresses with ippool reconcile --force';
+const REMEDY = 'if that is right, run ippool reconcile --live FILE --host HOST --apply --force for each host';
 
 /** Reclaims the addresses of deleted VMs after a sync, by passing the VMs that providers list to {@link Reclaim} as the live VMs. */
 export class VmReclaim {
@@ -45,6 +46,7 @@ export class VmReclaim {
         { actor: `provider:${provider}`, requestId: sync.request_id },
         {
           ...{ network: undefined, vmIdPrefix: undefined, tag: undefined, dryRun: false, force: false },
+          except: hasOwnCleanup,
           hosts: new Set(rule.hosts),
           live: new Set(sources.flatMap(vmsOf)),
           graceSeconds: rule.grace_seconds,

@@ -43,6 +43,12 @@ describe('reclaim by the VMs of a provider', () => {
     assert.deepEqual([(await sync()).counts.reclaimed, owners()], [1, 'a b c other unknown']);
   });
 
+  it('leaves the addresses that vm-run.sh has allocated on the same host', async () => {
+    const { post, twice } = await start();
+    for (const lifetime of ['run', 'kept']) await post('/ip/allocate', { vm_id: lifetime, host: 'hv-1', lifetime });
+    assert.equal(await twice(), 'a b c other unknown run kept');
+  });
+
   it('waits for approval where a policy asks for it, and says so', async () => {
     const { twice, sync, owners, post, reviews } = await start();
     await post('/policies', { name: 'all', kind: 'release_addresses', approvals: 'one' });
