@@ -40,6 +40,15 @@ describe(PAGE, { skip: missingQemu() || missingTools({ jq: 'jq' }) }, () => {
       allocations.map(({ vm_id }) => vm_id),
       ['db1'],
     );
+
+    // After a reboot, three VMs have leaked. `other` has the host name that vm-run.sh and the hooks send.
+    await host.run(`for vm in db3 db4; do ippool allocate --vm $vm --host script-$(uname -n); done
+      ippool allocate --vm other --host $(uname -n)
+      rm -r vms/* && sh clean-up.sh && sh clean-up.sh --grace 0
+      mkdir vms/db5 && ippool allocate --vm db5 --host script-$(uname -n)`);
+    assert.match(await host.run('sh clean-up.sh'), /1 checked, 0 missing/);
+    assert.equal((await host.machine.run('rm -r vms; sh clean-up.sh')).code, 2);
+    assert.equal(await host.run("ippool list --json | jq -r '.[] | .vm_id + .missing_since' | sort"), 'db5\nother\n');
   });
 
   it('starts a VM through a port that resets connections, ignores a proxy, shows errors, and deletes a killed VM', async (t) => {
@@ -59,7 +68,7 @@ describe(PAGE, { skip: missingQemu() || missingTools({ jq: 'jq' }) }, () => {
     await host.machine.until('ss -ltn | grep :8080');
     await host.run('http_proxy=http://127.0.0.1:9 sh start-vm.sh web1');
     const [{ host: name }] = JSON.parse(await host.run('curl -s localhost:8081/api/v1/allocations'));
-    assert.equal(`${name}\n`, await host.run('uname -n'));
+    assert.equal(`${name}\n`, await host.run('echo script-$(uname -n)'));
 
     const refused = await host.machine.run('sh start-vm.sh "web 2"');
     assert.match(refused.stderr, /vm_id is invalid/);
