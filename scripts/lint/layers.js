@@ -19,7 +19,10 @@ export const LAYERS = {
   'collections/': { imports: [], packages: ['flatqueue'] },
   // layer 1
   'time-slicer.ts': { imports: ['collections/', 'errors.ts'] },
-  'pool/': { imports: ['net/', 'collections/', 'errors.ts', 'marks.ts', 'claim.ts'], packages: ['flatqueue'] },
+  'pool/': {
+    imports: ['net/', 'collections/', 'errors.ts', 'shell-quote.ts', 'marks.ts', 'claim.ts'],
+    packages: ['flatqueue'],
+  },
   'access/': { imports: ['errors.ts', 'claim.ts'] },
   'system/': { imports: ['net/address.ts', 'collections/set-map.ts', 'collections/span.ts', 'errors.ts', 'claim.ts'] },
   'guest/': { imports: ['net/', 'errors.ts', 'shell-quote.ts'] },

@@ -5,15 +5,15 @@ import type { AllocationOutcome } from '../service/allocations/allocations.ts';
 import type { ObservedStrangers } from '../service/cloud/sightings/strangers.ts';
 import { addWarnings } from './warning.ts';
 
-/** Warns of the allocations in a response whose addresses another device was using. */
+/** Warns of the allocations in a response whose addresses another device was using, or for which another address was meant. */
 export function warnOfStrangers(
   ctx: Context,
   strangers: ObservedStrangers,
   results: readonly (LocatedAllocation | AllocationOutcome)[],
 ): void {
-  if (strangers.isEmpty) return;
   for (const result of results) {
-    const text = 'allocation' in result ? strangers.warningFor(result) : undefined;
+    if (!('allocation' in result)) continue;
+    const text = strangers.warningFor(result) ?? ('warnings' in result ? result.warnings?.[0] : undefined);
     if (text === undefined) continue;
     if ([ctx.res.getHeader('Warning')].flat().length >= WARNING_LIMITS.strangers) return;
     addWarnings(ctx, text);

@@ -83,3 +83,9 @@ export function contains(cidr: Cidr, inner: { readonly family: Family; readonly 
 export function overlaps(a: Cidr, b: Cidr): boolean {
   return a.prefixLength < b.prefixLength ? contains(a, b) : contains(b, a);
 }
+
+/** Returns what to do about an address that was written with a prefix length, or undefined for any other text. */
+export function lengthAdvice(text: string): string | undefined {
+  const [, address = ''] = /^(.{2,45})\/\d{1,3}$/.exec(text) ?? [];
+  return parseAddress(address) ? `${text} has a prefix length: omit it, and write ${address}` : undefined;
+}

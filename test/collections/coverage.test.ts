@@ -11,10 +11,10 @@ const span = fc
 const steps = fc.array(fc.record({ span, undo: fc.boolean(), which: fc.nat(50) }), { maxLength: 60, size: 'max' });
 
 describe('collections.Coverage', () => {
-  it('covers what any of the spans covers', () => {
+  it('covers what any of the spans covers, and knows the span of the highest rank', () => {
     fc.assert(
       fc.property(steps, fc.nat(SPACE), (all, from) => {
-        const coverage = new Coverage();
+        const coverage = new Coverage(({ offset, last }) => Number(last - offset));
         const spans: { offset: bigint; last: bigint }[] = [];
         for (const { span, undo, which } of all) {
           const [old] = undo && spans.length > 0 ? spans.splice(which % spans.length, 1) : [];
@@ -31,9 +31,17 @@ describe('collections.Coverage', () => {
             expected,
           );
           assert.equal(coverage.isEmpty, spans.length === 0);
+          const at = BigInt(from);
+          const ranks = spans
+            .filter(({ offset, last }) => offset <= at && at <= last)
+            .map(({ offset, last }) => Number(last - offset));
           assert.deepEqual(
-            [...coverage.from(BigInt(from))],
-            parts.filter(({ last }) => last >= BigInt(from)),
+            [...coverage.within({ offset: at, last: at })].map(({ offset, last, top }) => [
+              offset,
+              last,
+              Number(top.last - top.offset),
+            ]),
+            ranks.length === 0 ? [] : [[at, at, Math.max(...ranks)]],
           );
         }
       }),

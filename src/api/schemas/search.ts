@@ -33,6 +33,12 @@ export const AddressReport = Type.Object({
   reason: Type.Union([Type.String(), Type.Null()], { description: 'why it is not available' }),
   allocation: Type.Union([NetworkAllocation, Type.Null()]),
   reservation: Type.Union([Reservation, Type.Null()]),
+  sticky: Type.Optional(
+    Type.Object(
+      { vm_id: Type.Union([Type.String(), Type.Null()]), nic: Type.String(), until: Time },
+      { description: 'the last owner of a free address; others get it only by a demand, or if nothing else is free' },
+    ),
+  ),
   last_seen: Type.Optional(LastSeen),
   alternatives: Type.Array(Type.String(), { description: 'up to five free addresses, if this one is not available' }),
   history: Type.Optional(

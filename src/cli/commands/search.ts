@@ -1,5 +1,6 @@
 import type { AddressReport, Tenure } from '../../client/client.ts';
 import { PoolError } from '../../errors.ts';
+import { lengthAdvice } from '../../net/cidr.ts';
 import { allocationFactsOf, ALLOCATIONS, lastSeenFact } from '../allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { missingInputError } from '../parse/input.ts';
@@ -62,7 +63,9 @@ async function networkOf(service: Service, ip: string, vrf: string | undefined):
   const [network, another] = found;
   if (another) throw missingInputError('the VRF', `address ${ip} --vrf ${another.vrf}`);
   if (network) return network.id;
-  throw new PoolError('usage', `${ip} is not in any network: see ippool network list`, { field: 'ip' });
+  throw new PoolError('usage', lengthAdvice(ip) ?? `${ip} is not in any network: see ippool network list`, {
+    field: 'ip',
+  });
 }
 
 async function isRetired(service: Service, { network_id, vrf, ip, state }: AddressReport): Promise<boolean> {
@@ -75,12 +78,18 @@ async function isRetired(service: Service, { network_id, vrf, ip, state }: Addre
 function factsAbout({
   reason,
   allocation,
+  sticky,
   last_seen,
   alternatives,
   history = [],
 }: AddressReport): [string, string | undefined][] {
   return [
     ['Available', reason === null ? 'yes' : `no: ${reason}`],
+    [
+      'Sticky',
+      sticky &&
+        `for ${sticky.vm_id ?? 'its last owner'} until ${sticky.until}; others get it with --ip, or if nothing else is free`,
+    ],
     ...(allocation ? allocationFactsOf(allocation).filter(([name]) => name !== 'IP') : [lastSeenFact(last_seen)]),
     ['Free instead', alternatives.join(', ')],
     ...history.map((tenure, at): [string, string] => [at === 0 ? 'History' : ' '.repeat(at), ownerOf(tenure)]),

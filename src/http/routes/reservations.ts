@@ -8,6 +8,7 @@ import { reservationRequestOf } from '../requests/reservation-body.ts';
 import { respondEmpty } from '../respond.ts';
 import { scopeOf } from '../access.ts';
 import { Views } from '../views/view.ts';
+import { addWarnings } from '../warning.ts';
 
 interface Services {
   readonly reservations: Reservations;
@@ -28,6 +29,8 @@ export function reservationHandlers({ reservations }: Services): Handlers<typeof
 
     'POST /api/v1/networks/{network}/reservations': async (ctx, { params, query, body }) => {
       const added = await reservations.add(scopeOf(ctx), params.network, reservationRequestOf(body), query.vrf);
+      const warning = reservations.warningOf(scopeOf(ctx), added);
+      if (warning !== undefined) addWarnings(ctx, warning);
       respondTagged(ctx, 201, view.reservation(added));
     },
 

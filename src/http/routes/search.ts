@@ -78,7 +78,7 @@ export function searchHandlers({
     'GET /api/v1/networks/{network}/addresses/{ip}': async (ctx, { params, query }) => {
       const scope = scopeOf(ctx);
       const report = await search.address(scope, params.network, params.ip, query.vrf);
-      const { network, offset, ip, state, reason, allocation, reservation, alternatives } = report;
+      const { network, offset, ip, state, reason, allocation, reservation, sticky, alternatives } = report;
       respondJson(ctx, 200, {
         network_id: network.id,
         vrf: network.vrf,
@@ -88,6 +88,9 @@ export function searchHandlers({
         reason: reason ?? null,
         allocation: allocation ? view.allocation({ network, allocation }) : null,
         reservation: reservation ? view.reservation({ network, reservation }) : null,
+        ...(sticky && {
+          sticky: { vm_id: sticky.vm_id || null, nic: sticky.nic, until: new Date(sticky.sticky_until).toISOString() },
+        }),
         last_seen: view.lastSeen(network, offset),
         alternatives,
         ...(canCall(scope, 'GET /api/v1/history') && { history: await ownersOf(scope, report) }),

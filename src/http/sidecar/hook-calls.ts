@@ -1,6 +1,7 @@
 import type { AddressOfVm, AllocateRequest, DualAllocation, Released } from '../../api/schema.ts';
 import { PoolError } from '../../errors.ts';
 import { parseAddress } from '../../net/address.ts';
+import { lengthAdvice } from '../../net/cidr.ts';
 import { parseMac } from '../../net/mac.ts';
 import type { Scope } from '../../service/core/scope.ts';
 import type { AllocationResult, Allocations, ReleaseConditions } from '../../service/allocations/allocations.ts';
@@ -69,7 +70,7 @@ export class SidecarCalls {
       const result = await waitQueue.allocate(scope, [request], undefined, wait, () =>
         allocations.allocate(scope, request),
       );
-      const warnings = mayWarn ? this.#warningsOf(body, [result]) : undefined;
+      const warnings = mayWarn ? this.#warningsOf(body, [result]) : result.warnings;
       return { status: result.created ? 201 : 200, body: this.#view(result), warnings };
     }
     const requests = networks.map((each) => ({ ...request, network: each }));
@@ -81,7 +82,7 @@ export class SidecarCalls {
     return {
       status: results.some(({ created }) => created) ? 201 : 200,
       body: all,
-      warnings: mayWarn ? this.#warningsOf(body, results) : undefined,
+      warnings: this.#warningsOf(body, results),
     };
   }
 
@@ -91,7 +92,7 @@ export class SidecarCalls {
     if (ip && results.every(({ network }) => network.offsetOf(ip) === undefined)) {
       const cidrs = results.map(({ network }) => network.cidrText).join(' or ');
       const reason = parseAddress(ip) ? `${ip} is not in ${cidrs}` : `${JSON.stringify(ip)} is not an IP address`;
-      warnings.add(`ip was ignored: ${reason}`);
+      warnings.add(`ip was ignored: ${lengthAdvice(ip) ?? reason}`);
     }
     if (mac && macWishOf(mac) === undefined)
       warnings.add(

@@ -3,13 +3,13 @@
  * returns the events to commit, which are none if nothing would change, or throws a `PoolError`. The `refuse…` functions are checks that
  * throw.
  *
- * Start with `decideAllocate` below, which calls `findPlace` (place.ts) to choose the address. update.ts, adopt.ts, and release.ts cover
+ * Start with `decideAllocate` below, which calls `findPlace` (choice/place.ts) to choose the address. update.ts, adopt.ts, and release.ts cover
  * the rest of an allocation's life. network.ts, container.ts, and carve.ts add and change networks and containers; split.ts, merge.ts,
  * and move.ts replace networks; and restore.ts imports an export.
  */
 
 import { BITS } from '../../net/address.ts';
-import { firstHost, lastHost } from '../../net/cidr.ts';
+import { firstHost, lastHost, lengthAdvice } from '../../net/cidr.ts';
 import { deriveMac, firstAttemptIn } from '../../net/mac.ts';
 import { plural } from '../../plural.ts';
 import type { Allocation } from '../allocation/allocation.ts';
@@ -27,7 +27,8 @@ import type { SearchStrategy } from '../space/strategy.ts';
 import { fixedMacAt, macChoiceIn, refuseUnsuitable, withFixedMac } from './fixed-macs.ts';
 import { hostChange, standsForHost, type VmHostReport } from './host.ts';
 import { refuseSameMac } from './mac.ts';
-import { type ChosenOffsets, findPlace } from './place.ts';
+import type { ChosenOffsets, Need } from './choice/need.ts';
+import { findPlace } from './choice/place.ts';
 import { leaseWithin } from './lease.ts';
 import { refuseOtherThanSubnet } from './subnet-length.ts';
 import { type AttributesSpec, decideUpdate, merge } from './update.ts';
@@ -53,6 +54,10 @@ export interface AllocationSpec {
   readonly expires_at?: number | undefined;
   /** The requested address, or the first address of the requested range. */
   readonly ip?: string | undefined;
+  /** The preferred address, if `ip` is undefined. The request succeeds without it. */
+  readonly wish?: string | undefined;
+  /** The offsets that other NICs of the same request demand, and that must therefore not be chosen. */
+  readonly demandedByOthers?: readonly bigint[] | undefined;
   /** The number of contiguous addresses. Defaults to 1. */
   readonly count?: number | undefined;
   /** Requests a delegated prefix of this length instead of addresses; see {@link withoutOwnLength}. */
@@ -88,7 +93,7 @@ export function decideAllocate(
   const spec = withoutOwnLength(network, requested);
   if (network.subnets) refuseOtherThanSubnet(network, network.subnets, spec);
   const size = sizeOf(network, spec);
-  const from = spec.pool === undefined ? undefined : resolvePool(network, spec.pool);
+  if (spec.pool !== undefined) resolvePool(network, spec.pool); // a repeated request must name a real pool too
   const current = network.byOwner(spec.owner);
   const lease = leaseOf(spec, current, origin.at);
   if (current && !spec.isReplacement) {
@@ -101,37 +106,9 @@ export function decideAllocate(
     return decideUpdate(network, current, { ...attributes, ...VM_EXISTS, mac: auto, lifetime }, origin);
   }
   if (!spec.isInUse) refuseInactive(network);
-  const { owner, ip } = spec;
-  const isPrefix = spec.prefixLength !== undefined;
-  const standsFor = (host: string) => {
-    // `withoutNulls` drops `mac: 'auto'`, which must count as a MAC here. The VM's host comes from the report.
-    const mac = spec.attributes.mac ?? undefined;
-    const placed = { ...(mac !== undefined && { mac }), ...(spec.report && { host: spec.report.host }) };
-    return standsForHost(host, owner.vm_id, { ...withoutNulls(spec.attributes), ...placed });
-  };
-  const { floating, mac } = spec.attributes;
-  const macChoice = macChoiceIn(pool, network, owner, mac, size);
-  const place = findPlace(
-    network,
-    {
-      space: pool,
-      owner: claimantOf(network, spec),
-      ip,
-      outsideRanges: spec.outsideRanges,
-      size,
-      isPrefix,
-      pool: from,
-      isFloating: floating === true,
-      standsFor,
-      hostsIn: (span) => strangers?.hostsIn?.(network, span) ?? [],
-      strangers: strangers?.isEmpty ? undefined : strangers,
-      mac,
-      macChoice,
-    },
-    strategy,
-    origin.at,
-  );
-  const { attributes, prefixLength } = spec;
+  const need = needOf(pool, network, spec, strangers, size);
+  const place = findPlace(network, need, strategy, origin.at);
+  const { owner, attributes, prefixLength } = spec;
   const { actor, request_id } = origin;
   const { vm_id, nic, key } = owner;
   const event: IpAllocated = {
@@ -159,9 +136,44 @@ export function decideAllocate(
     place.requested ? endedCooling(network, place) : undefined,
   );
   const allocated = withFixedMac(network, place, event);
-  if (macChoice) refuseUnsuitable(network, macChoice, place);
+  if (need.macChoice) refuseUnsuitable(network, need.macChoice, place);
   refuseSameMac(network, allocated);
   return [allocated];
+}
+
+/** Returns what a request requires of its new addresses. */
+export function needOf(
+  pool: AddressSpace,
+  network: Network,
+  spec: AllocationSpec,
+  strangers: Strangers | undefined,
+  size: bigint,
+): Need {
+  const { owner, wish } = spec;
+  const standsFor = (host: string) => {
+    // `withoutNulls` drops `mac: 'auto'`, which must count as a MAC here. The VM's host comes from the report.
+    const mac = spec.attributes.mac ?? undefined;
+    const placed = { ...(mac !== undefined && { mac }), ...(spec.report && { host: spec.report.host }) };
+    return standsForHost(host, owner.vm_id, { ...withoutNulls(spec.attributes), ...placed });
+  };
+  const { floating, mac } = spec.attributes;
+  return {
+    space: pool,
+    owner: claimantOf(network, spec),
+    ip: spec.ip,
+    wish: wish === undefined ? undefined : network.offsetOf(wish),
+    demandedByOthers: spec.demandedByOthers,
+    outsideRanges: spec.outsideRanges,
+    size,
+    isPrefix: spec.prefixLength !== undefined,
+    pool: spec.pool === undefined ? undefined : resolvePool(network, spec.pool),
+    isFloating: floating === true,
+    standsFor,
+    hostsIn: (span) => strangers?.hostsIn?.(network, span) ?? [],
+    strangers: strangers?.isEmpty ? undefined : strangers,
+    mac,
+    macChoice: macChoiceIn(pool, network, owner, mac, size),
+  };
 }
 
 /**
@@ -272,6 +284,7 @@ function refuseOther(
   { ip, owner, prefixLength, count }: AllocationSpec,
   size: bigint,
 ): void {
+  const advice = ip === undefined ? undefined : lengthAdvice(ip);
   const has = network.ipAt(current.offset);
   const isSameIp = ip === undefined || network.offsetOf(ip) === current.offset;
   const isSameKind = current.attributes.prefix_length === prefixLength;
@@ -279,7 +292,9 @@ function refuseOther(
   if (isSameIp && isSameSize) return;
   const who = owner.vm_id === '' ? 'The owner of this Idempotency-Key' : owner.vm_id;
   const what = current.size === 1n ? has : `${has} to ${network.ipAt(current.last)}`;
-  throw new PoolError('address_mismatch', `${who} already has ${what} in network ${network.id}: release it first`, {
+  const text =
+    advice === undefined ? `${who} already has ${what} in network ${network.id}: release it first` : `ip ${advice}`;
+  throw new PoolError('address_mismatch', text, {
     field: !isSameIp ? 'ip' : count === undefined ? 'prefix_length' : 'count',
     network: network.id,
     ip: has,

@@ -1,10 +1,10 @@
 import { formatAddress } from '../../net/address.ts';
 import { lastAddress } from '../../net/cidr.ts';
 import { formatRange, type Range } from '../../net/range.ts';
-import { sameOwner } from '../allocation/allocation.ts';
 import { PoolError } from '../../errors.ts';
 import type { Origin, Owner, PoolEvent, ReservationAdded } from '../events/events.ts';
 import type { Network } from '../network/network.ts';
+import { isReservedFor } from '../reservation/owners.ts';
 import type { Reservation } from '../reservation/reservation.ts';
 import { withKind } from '../reservation/reservation-kind.ts';
 import { isSameVm, storedOwner } from '../owner/normalize.ts';
@@ -50,7 +50,7 @@ export function decideReserve(network: Network, id: string, spec: ReservationSpe
   }
   for (const allocation of network.allocations(first)) {
     if (allocation.offset > last) break;
-    if (owner && sameOwner(allocation, owner)) continue;
+    if (isReservedFor({ kind, owner }, allocation)) continue;
     const ip = formatAddress(cidr.family, network.origin + allocation.offset);
     throw new PoolError('address_taken', `${ip} is allocated to ${allocation.vm_id}: release it first`, {
       field: 'range',

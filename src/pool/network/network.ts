@@ -403,6 +403,7 @@ export class Network {
     const cidrText = formatCidr(shape.cidr);
     if (cidrText !== this.cidrText) this.#resize(cidrText);
     else if (!hasSameAssignable(before, shape)) this.freeSpace.setAssignable(this.#makeAssignable());
+    if (this.pools ?? shape.settings.pools) this.released?.sticky.reset();
     this.#allocations.pools = buildNetworkPools(this);
     // A user who narrows the ranges wants the removed addresses for something else, so they must not return to their previous owners.
     if (assignable !== this.assignable)

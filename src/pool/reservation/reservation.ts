@@ -17,7 +17,7 @@ export interface Reservation extends Span {
   readonly held_macs?: readonly string[] | undefined;
   /** For a hold: the token whose quota the hold counts against. */
   readonly charged_to?: string | undefined;
-  /** The only owner that may get the addresses. If undefined, no owner may get them. */
+  /** Who may get the addresses; see ./owners.ts. If undefined, no owner may get them. */
   readonly owner: Owner | undefined;
   /** Milliseconds since 1970, or undefined if the reservation never expires. */
   readonly expires_at: number | undefined;

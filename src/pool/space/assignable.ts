@@ -4,7 +4,7 @@
  * and `NetworkPools` divides a network into its pools.
  *
  * All of them work with offsets from the network's origin, and with spans of offsets. A `SearchStrategy` chooses where the search for a
- * free offset begins, and ../decide/place.ts runs that search.
+ * free offset begins, and ../decide/choice/ runs that search.
  */
 
 import { type Cidr, firstHost, lastAddress, lastHost } from '../../net/cidr.ts';
@@ -197,7 +197,7 @@ export class Assignable {
 
   #omitting(own: readonly ReservedSpan[]): Assignable {
     const others = this.#reservations
-      .filter((span) => !own.includes(span))
+      .filter((span) => !own.some(({ reservation, first }) => reservation === span.reservation && first === span.first))
       .map(({ reservation, first, last }) => ({ ...reservation, first, last }));
     const gateway = this.#gateway === undefined ? undefined : this.#origin + this.#gateway;
     return new Assignable(this.#cidr, gateway, { ...this.#settings, meta: {} }, others, this.#origin);
@@ -219,11 +219,6 @@ export class Assignable {
   reservedAt(offset: bigint): ReservedSpan | undefined {
     if (this.#isDisjoint) return spanAt(this.#reservations, offset);
     return this.#reservations.find(({ first, last }) => offset >= first && offset <= last);
-  }
-
-  /** Returns the addresses that are assignable to this owner: those that any owner may get, plus those reserved for it. */
-  to(owner: Owner): AssignableTo {
-    return this.including(this.reservedFor(owner));
   }
 
   /** Returns the assignable addresses plus the reserved spans `own`, which must be in address order. */

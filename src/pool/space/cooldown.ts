@@ -103,7 +103,6 @@ export class Cooldown {
     this.#byOwner.add(key, this.#returnable.add(cooling));
     if (sticky_until > 0) this.sticky.add(cooling);
     if (sticky_until > cooling_until) this.#stickyEnds.push(cooling, sticky_until);
-    if (cooling_until === 0) this.sticky.enqueue(cooling);
     this.#limit();
     this.#compact();
   }
@@ -148,7 +147,6 @@ export class Cooldown {
         freed.push(cooling);
       }
       if (cooling.sticky_until <= now) this.#drop(cooling);
-      else if (this.of(cooling) === cooling) this.sticky.enqueue(cooling);
     }
     for (const cooling of takeUntil(this.#stickyEnds, now)) this.#drop(cooling);
     return freed;

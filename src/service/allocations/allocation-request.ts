@@ -9,7 +9,6 @@ import type { Origin, Owner, PoolEvent } from '../../pool/events/events.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { strategyIn } from '../../pool/space/network-pools.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
-import { allocationOf } from '../../pool/events/event-records.ts';
 import { strategyNamed } from '../../pool/space/strategy.ts';
 import { leaseWithin } from '../../pool/decide/lease.ts';
 import { decideUpdate } from '../../pool/decide/update.ts';
@@ -19,6 +18,7 @@ import { ownerLockKey } from '../core/inflight.ts';
 import { AllocationIds } from '../../pool/allocation/allocation-id.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { Scope } from '../core/scope.ts';
+import { newAllocationOf } from './new-allocation.ts';
 import type { AllocationResult, RequestedAllocation, RequestPart } from './request-types.ts';
 import { decideWishes } from './wishes.ts';
 import type { Core } from '../core/core.ts';
@@ -102,18 +102,20 @@ export function decidePart(
   refuseOtherHost(part);
   if (part.request.takesOver === false) refuseTakeOver(part);
   const decision = part.request.wishes
-    ? decideWishes(core.strangers, part, (request) => decideRequest(core, { ...part, request }, mac, origin))
+    ? decideWishes(core, part, origin.at, (each) => decideRequest(core, each, mac, origin))
     : decideRequest(core, part, mac, origin);
   const ttl = limitedTtl(part.request, decision.result.allocation);
   return ttl === undefined ? decision : { ...decision, result: { ...decision.result, limitedTtl: ttl } };
 }
 
-function decideRequest(
-  { pool, random, strangers }: Core,
+/** As {@link decidePart}, but ignores the request's wishes and the limits of its host. */
+export function decideRequest(
+  core: Core,
   { network, request }: RequestPart,
   mac: string | undefined,
   origin: Origin,
 ): Decision<AllocationResult> {
+  const { pool, random, strangers } = core;
   const strategy = strategyNamed(strategyIn(network, request.pool), random);
   const isAuto = mac !== undefined && request.attributes.mac === 'auto';
   const spec = isAuto ? { ...request, attributes: { ...request.attributes, mac } } : request;
@@ -121,9 +123,7 @@ function decideRequest(
   if (claimed) return decideClaim(pool, { network, allocation: claimed }, spec, origin);
   const events = decideAllocate(pool, network, spec, strategy, origin, strangers);
   const [event] = events;
-  if (event?.type === 'ip_allocated') {
-    return { events, result: { network, allocation: allocationOf(network, event), created: true } };
-  }
+  if (event?.type === 'ip_allocated') return { events, result: newAllocationOf(core, network, spec, event) };
   const allocation = network.byOwner(request.owner);
   if (!allocation) throw new PoolError('internal', 'Nothing was decided for an owner without an allocation');
   return { events, result: { network, allocation: allocationAfter(allocation, event), created: false } };

@@ -33,11 +33,12 @@ import { adopterOf, type AdoptionRequest } from './adoption-request.ts';
 import { otherAddressError, insideRangeError, notFoundError, notReleasableError } from './address-errors.ts';
 import type { Committing } from '../core/dry-run.ts';
 import { ALL, ownerLockKey } from '../core/inflight.ts';
-import { allocationAfter, decidePart, partOf } from './allocation-request.ts';
+import { allocationAfter, decidePart, decideRequest, partOf } from './allocation-request.ts';
 import type { RequestedAllocation, AllocationResult, RequestPart, NetworkReference } from './request-types.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import { isDual, requestPartsOf, lockKeysOf, lockKeysOfPart, withIndex } from './request-parts.ts';
 import type { Core } from '../core/core.ts';
+import { decideMacWish } from './wishes.ts';
 
 export type { AllocationOutcome } from './allocation-request.ts';
 export type { AllocationResult, RequestedAllocation } from './request-types.ts';
@@ -158,8 +159,11 @@ export class Allocations {
     const isOneNic = parts.length > 1 && isDual(parts);
     const events: PoolEvent[] = [];
     const results = new Map<RequestPart, AllocationResult>();
+    const macVerdict = isOneNic
+      ? decideMacWish(parts, (part) => decideRequest(this.#core, part, undefined, origin))
+      : undefined;
     for (const part of isOneNic ? fixedMacsFirst(parts) : parts) {
-      const decision = this.#decide(part, mac, origin, parts.length);
+      const decision = this.#decide(macVerdict ? { ...part, macVerdict } : part, mac, origin, parts.length);
       earmark(decision.events);
       if (isOneNic) mac ??= decision.result.allocation.attributes.mac;
       events.push(...decision.events);

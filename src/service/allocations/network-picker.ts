@@ -1,6 +1,7 @@
 import { type Span, spanAt } from '../../collections/span.ts';
 import { PoolError } from '../../errors.ts';
 import type { PoolEvent } from '../../pool/events/events.ts';
+import { spansReservedFor } from '../../pool/reservation/owners.ts';
 import type { MetadataMatch } from '../../pool/tree/metadata-index.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { byPosition } from '../../pool/tree/network-order.ts';
@@ -122,7 +123,7 @@ function decideFirst(
 }
 
 function reservedSpans({ network, request }: RequestPart): readonly Span[] {
-  return network.assignable.reservedFor(request.owner);
+  return spansReservedFor(network, request.owner);
 }
 
 function previousSpans({ network, request }: RequestPart): readonly Span[] {

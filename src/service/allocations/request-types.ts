@@ -11,12 +11,18 @@ export interface Wishes {
   readonly mac?: string | undefined;
 }
 
+/** The MAC for those addresses of a NIC that have none, or the reason why its wish cannot be granted. */
+export interface MacVerdict {
+  readonly mac?: string;
+  readonly refusal?: string;
+}
+
 export interface AllocationResult extends LocatedAllocation {
   /** The granted lease in seconds. It is set only if the pool does not permit the requested lease. */
   readonly limitedTtl?: number | undefined;
   /** Whether this request has created the allocation. */
   readonly created: boolean;
-  /** Why wishes of the request were not granted. */
+  /** Why wishes were not granted, and why the VM did not get an address that was meant for it. */
   readonly warnings?: readonly string[] | undefined;
 }
 
@@ -48,4 +54,6 @@ export interface RequestPart {
   readonly host: string | undefined;
   /** Whether the request names a network that is renumbered into this one. */
   readonly isForwarded: boolean;
+  /** Set if the wish for a MAC has been decided together with the NIC's other networks. */
+  readonly macVerdict?: MacVerdict | undefined;
 }

@@ -1,3 +1,4 @@
+import type { AddressSpace } from '../../pool/address-space.ts';
 import {
   decideReserve,
   decideUnreserve,
@@ -19,6 +20,7 @@ import type { Visibility } from '../core/visibility.ts';
 import { reservedWithoutOwner } from './hidden-owners.ts';
 import type { Core } from '../core/core.ts';
 import type { ReadOnlyStore } from '../../store/store.ts';
+import { reservationWarningOf } from './reservation-warning.ts';
 
 export type { Reservation };
 
@@ -36,12 +38,14 @@ export interface LocatedReservation {
 
 /** The use cases of reservations. A network is named by its id, name, or CIDR. */
 export class Reservations {
+  readonly #pool: AddressSpace;
   readonly #transactions: Transactions;
   readonly #visibility: Visibility;
   readonly #store: ReadOnlyStore;
   readonly #random: () => number;
 
-  constructor({ transactions, visibility, store, random }: Core) {
+  constructor({ pool, transactions, visibility, store, random }: Core) {
+    this.#pool = pool;
     this.#transactions = transactions;
     this.#visibility = visibility;
     this.#store = store;
@@ -89,6 +93,17 @@ export class Reservations {
       const event = supports(this.#store, 'kinds') ? decided : forOlderNodes(decided);
       return { events: [event], result: { network, reservation: reservationOf(network, event) } };
     });
+  }
+
+  /** Returns why a reservation that has just been added will not take effect by itself. */
+  warningOf(scope: Scope, { network, reservation }: LocatedReservation): string | undefined {
+    const all = reservation.owner ? this.#pool.ofVm(reservation.owner.vm_id) : [];
+    const visible = all.filter(
+      (each) =>
+        this.#visibility.canSee(scope, each.network) &&
+        this.#visibility.canSeeAllocation(scope, each.allocation.attributes),
+    );
+    return reservationWarningOf(network, reservation, visible);
   }
 
   /** Removes a reservation. @throws PoolError `reservation_not_found`; `address_reserved` for a hold; the precondition's error */

@@ -1,128 +1,101 @@
-import { spanAt } from '../../collections/span.ts';
 import { PoolError } from '../../errors.ts';
-import { fixedMacAt } from '../../pool/decide/fixed-macs.ts';
+import { AllocationIds } from '../../pool/allocation/allocation-id.ts';
+import { needOf } from '../../pool/decide/allocate.ts';
+import { whyNotWished } from '../../pool/decide/choice/wish.ts';
+import { fixedMacAt, hasFixedMacs } from '../../pool/decide/fixed-macs.ts';
 import { findSameMac } from '../../pool/decide/mac.ts';
-import type { Network } from '../../pool/network/network.ts';
-import { isOnRequest } from '../../pool/space/assignable.ts';
+import type { Core } from '../core/core.ts';
 import type { Decision } from '../core/decision.ts';
-import type { AllocationResult, RequestedAllocation, RequestPart } from './request-types.ts';
-import type { Strangers } from '../../pool/network/strangers.ts';
+import type { AllocationResult, MacVerdict, RequestedAllocation, RequestPart } from './request-types.ts';
 
-type Decide = (request: RequestedAllocation) => Decision<AllocationResult>;
-
-/** A request, and what was decided for it. */
-interface Attempt {
-  readonly request: RequestedAllocation;
-  readonly decision: Decision<AllocationResult>;
-}
+/** Decides a request without looking at its `wishes`. It has no side effects, so it may be called several times. */
+type Decide = (part: RequestPart) => Decision<AllocationResult>;
 
 /**
  * Decides a request with as many of its wishes as can be granted. The result has a warning for each of the others.
  *
- * @param decide has no side effects, so it may be called several times
  * @throws PoolError the errors that `decide` throws for the request without its wishes
  */
-export function decideWishes(strangers: Strangers, part: RequestPart, decide: Decide): Decision<AllocationResult> {
+export function decideWishes(core: Core, part: RequestPart, now: number, decide: Decide): Decision<AllocationResult> {
   const { ip, mac } = part.request.wishes ?? {};
-  const warnings: string[] = [];
-  const withMac = mac === undefined ? undefined : tryMac(part, mac, decide);
-  if (typeof withMac === 'string') warnings.push(`mac was ignored: ${withMac}`);
-  const usual = typeof withMac === 'object' ? withMac : { request: part.request, decision: decide(part.request) };
-  const withIp = ip === undefined ? undefined : tryIp(strangers, part, ip, usual, decide);
-  if (typeof withIp === 'string') warnings.push(`ip was ignored: ${withIp}`);
-  const { decision } = typeof withIp === 'object' ? withIp : usual;
+  const { macVerdict: verdict = decideMacWish([part], decide) } = part;
+  const hasMac = currentMacOf(part) !== undefined;
+  const request = { ...withMac(part.request, hasMac ? undefined : verdict.mac), wish: ip };
+  const decision = decide({ ...part, request });
+  const ofMac = (hasMac ? undefined : verdict.refusal) ?? whyMacStays(decision.result, mac);
+  const ofIp = whyIpWasIgnored(core, { ...part, request }, decision.result, now);
+  const warnings = [
+    ...(ofMac === undefined ? [] : [`mac was ignored: ${ofMac}`]),
+    ...(ofIp === undefined ? [] : [`ip was ignored: ${ofIp}`]),
+    ...(decision.result.warnings ?? []),
+  ];
   return warnings.length === 0 ? decision : { ...decision, result: { ...decision.result, warnings } };
 }
 
 /**
- * Tries the request with the preferred MAC. Returns the attempt, or the reason why the MAC cannot be used. Returns undefined if the
- * allocation already has that MAC, or has any MAC and the wish is `auto`.
+ * Decides the wish for a MAC once for a whole NIC. Its addresses without a MAC all get the MAC that another of them has, or else the wished
+ * one. If a network refuses that MAC, none of them gets it.
+ *
+ * @param parts the NIC's request in each of its networks
  */
-function tryMac({ network, request, host }: RequestPart, mac: string, decide: Decide): Attempt | string | undefined {
-  const { owner } = request;
-  const current = network.byOwner(owner)?.attributes.mac;
-  if (current !== undefined)
-    return mac === 'auto' || mac === current ? undefined : `${owner.vm_id} already has the MAC ${current}`;
-  const other = findSameMac(network, { vm_id: owner.vm_id, mac });
+export function decideMacWish(parts: readonly RequestPart[], decide: Decide): MacVerdict {
+  const wished = parts[0]?.request.wishes?.mac;
+  if (wished === undefined) return {};
+  const known = parts.flatMap((part) => currentMacOf(part) ?? []);
+  const mac = known.includes(wished) ? wished : (known[0] ?? wished);
+  for (const part of parts) {
+    const refusal = currentMacOf(part) === undefined ? whyNotMac(part, mac, decide) : undefined;
+    if (refusal !== undefined) return { refusal };
+  }
+  return { mac };
+}
+
+function currentMacOf({ network, request }: RequestPart): string | undefined {
+  return network.byOwner(request.owner)?.attributes.mac;
+}
+
+function withMac(request: RequestedAllocation, mac: string | undefined): RequestedAllocation {
+  return mac === undefined ? request : { ...request, attributes: { ...request.attributes, mac } };
+}
+
+function whyNotMac(part: RequestPart, mac: string, decide: Decide): string | undefined {
+  const { network, request, host } = part;
+  const other = findSameMac(network, { vm_id: request.owner.vm_id, mac });
   if (other) return `${mac} is already used by ${host === undefined ? other.vm_id : 'another VM'}`;
-  const attempt = tryRequest({ ...request, attributes: { ...request.attributes, mac } }, decide);
-  if (!(attempt instanceof PoolError)) return attempt;
-  // Another VM is getting this MAC. The request waits for that commit, and is decided again.
-  if (attempt.code === 'conflict') throw attempt;
-  return attempt.code === 'pool_exhausted' ? 'the free addresses have other fixed MACs' : attempt.message;
-}
-
-/**
- * Tries the request with the preferred address. Returns the attempt, or the reason why the address cannot be used. Returns undefined if
- * there is nothing to change or to report.
- */
-function tryIp(
-  strangers: Strangers,
-  { network, host }: RequestPart,
-  ip: string,
-  { request, decision }: Attempt,
-  decide: Decide,
-): Attempt | string | undefined {
-  const { allocation, created } = decision.result;
-  const offset = network.offsetOf(ip);
-  if (offset === undefined || offset === allocation.offset) return undefined;
-  const { vm_id } = allocation;
-  const usual = network.ipAt(allocation.offset);
-  if (!created) return `${vm_id} already has ${usual}`;
-  if (isReservedFor(network, allocation.offset, request) && !isReservedFor(network, offset, request))
-    return `${usual} is reserved for ${vm_id}`;
-  const { mac } = request.attributes;
-  if (mac !== undefined && mac === fixedMacAt(network, allocation.offset)) return `the MAC ${mac} belongs to ${usual}`;
-  const attempt = tryRequest({ ...request, ip }, decide);
-  if (attempt instanceof PoolError) {
-    // The token of a host must not learn about the VMs of other hosts.
-    const isConcealed = host !== undefined && attempt.code === 'address_taken';
-    return isConcealed ? `${ip} is not free` : attempt.message.replace(/^ip /, '');
-  }
-  const reason = whyNotChosen(strangers, network, offset, request);
-  return reason === undefined ? attempt : `${ip} ${reason}`;
-}
-
-/**
- * Returns the reason why automatic allocation would skip an address, even if a request could ask for it explicitly. Returns undefined if
- * ippool could choose the address.
- */
-function whyNotChosen(
-  strangers: Strangers,
-  network: Network,
-  offset: bigint,
-  request: RequestedAllocation,
-): string | undefined {
-  const span = { first: offset, last: offset };
-  const mac = request.attributes.mac ?? undefined;
-  if ((strangers.findWithheld(network, span, mac) ?? strangers.configured?.find(network, span)) !== undefined)
-    return 'is used by another device';
-  if (isReservedFor(network, offset, request)) return undefined;
-  if (strangers.findSuspected(network, span) !== undefined && strangers.hasSeenOther(network, offset, mac))
-    return 'may be used by another device';
-  const closed = network.requestable.unassignableAt(offset);
-  if (closed !== undefined)
-    return `${isOnRequest(closed) ? 'is or was a router or server of the network' : 'is reserved'}; only POST /api/v1/allocations allocates it`;
-  const { pools, cooldown } = network;
-  if (pools && request.pool === undefined && !spanAt(pools.usual.spans, offset)) {
-    const name = pools.at(offset)?.settings.name;
-    return name === undefined
-      ? 'is outside the default pool'
-      : `is in the pool ${name}, which the request does not name`;
-  }
-  const isOwn = cooldown.of(request.owner)?.offset === offset;
-  return isOwn || cooldown.sticky.preferred.next(offset) === offset ? undefined : 'is kept for its previous owner';
-}
-
-function isReservedFor({ assignable }: Network, offset: bigint, { owner }: RequestedAllocation): boolean {
-  return spanAt(assignable.reservedFor(owner), offset) !== undefined;
-}
-
-function tryRequest(request: RequestedAllocation, decide: Decide): Attempt | PoolError {
+  // Only fixed MACs can still stand in the way.
+  if (!hasFixedMacs(network)) return undefined;
   try {
-    return { request, decision: decide(request) };
+    decide({ ...part, request: withMac(request, mac) });
+    return undefined;
   } catch (error) {
-    if (error instanceof PoolError) return error;
-    throw error;
+    // After a conflict, the request waits for the commit that gives this MAC to another VM, and is decided again.
+    if (!(error instanceof PoolError) || error.code === 'conflict') throw error;
+    return error.code === 'pool_exhausted' ? 'the free addresses have other fixed MACs' : error.message;
   }
+}
+
+function whyMacStays(result: AllocationResult, wished: string | undefined): string | undefined {
+  const { vm_id, offset, attributes } = result.allocation;
+  if (wished === undefined || wished === 'auto' || wished === attributes.mac) return undefined;
+  const fact = `${vm_id} already has the MAC ${attributes.mac ?? ''}`;
+  if (fixedMacAt(result.network, offset) !== undefined) return `${fact}, which is fixed to its address`;
+  if (findSameMac(result.network, { vm_id, mac: wished })) return `${fact}, and another VM has ${wished}`;
+  const command = `ippool allocation edit ${result.network.ipAt(offset)} --mac ${wished} -n ${result.network.id}`;
+  return `${fact}; to change it, send mac with PATCH /api/v1/allocations/${new AllocationIds().of(result)}, or run: ${command}`;
+}
+
+function whyIpWasIgnored(
+  { pool, strangers }: Core,
+  { network, request, host }: RequestPart,
+  { allocation, created }: AllocationResult,
+  now: number,
+): string | undefined {
+  const wish = request.wish === undefined ? undefined : network.offsetOf(request.wish);
+  if (wish === undefined || wish === allocation.offset) return undefined;
+  if (!created) return `${allocation.vm_id} already has ${network.ipAt(allocation.offset)}`;
+  const reason = whyNotWished(network, wish, needOf(pool, network, request, strangers, 1n), now);
+  if (!(reason instanceof PoolError)) return reason ?? `${network.ipAt(wish)} does not suit the NIC's MAC`;
+  // The token of a host must not learn about the VMs of other hosts.
+  const isConcealed = host !== undefined && reason.code === 'address_taken';
+  return isConcealed ? `${network.ipAt(wish)} is not free` : reason.message.replace(/^ip /, '');
 }

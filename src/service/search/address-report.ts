@@ -1,4 +1,6 @@
 import type { Allocation } from '../../pool/allocation/allocation.ts';
+import { type AddressState, addressStateAt, whyUnavailable } from '../../pool/decide/choice/address-state.ts';
+import type { CoolingSpan } from '../../pool/space/cooling-span.ts';
 import type { Amount } from '../../pool/table/amount.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { networkStatusOf } from '../../pool/network/network-status.ts';
@@ -17,18 +19,29 @@ export interface AddressDetails {
   readonly allocation: Allocation | undefined;
   /** The reservation that covers the address. */
   readonly reservation: Reservation | undefined;
+  /** The last owner of a free address, while the address is sticky for it. */
+  readonly sticky: CoolingSpan | undefined;
   /** Free addresses to suggest if this one is unavailable. Those after it come first. */
   readonly alternatives: readonly string[];
 }
 
 const ALTERNATIVES = 5;
+const STATES = {
+  allocated: 'allocated',
+  pending: 'allocated',
+  cooling: 'cooling',
+  closed: 'excluded',
+  reserved: 'reserved',
+  sticky: 'free',
+  free: 'free',
+} as const satisfies Record<AddressState['kind'], AddressDetails['state']>;
 
 /** @param offset the offset of the address in the network */
 export function reportAddress(network: Network, offset: bigint, strangers: Strangers | undefined): AddressDetails {
-  const now = stateAt(network, offset);
+  const now = addressStateAt(network, offset);
   const isWithheld = strangers?.findWithheld(network, { first: offset, last: offset }, undefined) !== undefined;
   const reason =
-    now.reason ??
+    whyUnavailable(network, offset, now) ??
     (isWithheld ? 'an unknown device uses it, so it is allocated only if requested explicitly' : undefined) ??
     (network.settings.drain
       ? `the network is ${networkStatusOf(network.settings)} and allows no new allocations`
@@ -37,52 +50,14 @@ export function reportAddress(network: Network, offset: bigint, strangers: Stran
     network,
     offset,
     ip: network.ipAt(offset),
-    allocation: undefined,
-    reservation: undefined,
-    ...now,
+    state: STATES[now.kind],
+    allocation: now.kind === 'allocated' ? now.allocation : undefined,
+    reservation: now.kind === 'reserved' ? now.reservation : undefined,
+    sticky: now.kind === 'sticky' ? now.released : undefined,
     reason,
     alternatives: reason === undefined || network.settings.drain ? [] : alternativesTo(network, offset, strangers),
   };
 }
-
-type State = Pick<AddressDetails, 'state' | 'reason'> & Partial<Pick<AddressDetails, 'allocation' | 'reservation'>>;
-
-function stateAt(network: Network, offset: bigint): State {
-  const allocation = network.byOffset(offset);
-  if (allocation) {
-    const by = allocation.vm_id === '' ? 'an owner without a VM' : allocation.vm_id;
-    return { state: 'allocated', reason: `it is allocated to ${by}`, allocation };
-  }
-  if (network.freeSpace.isEarmarked({ first: offset, last: offset }))
-    return { state: 'allocated', reason: 'it is being allocated at this moment' };
-  const cooling = network.cooldown.at(offset);
-  if (cooling) {
-    const until = new Date(cooling.cooling_until).toISOString();
-    return {
-      state: 'cooling',
-      reason: `it is in cool-down: only ${cooling.vm_id || 'its last owner'} can get it before ${until}`,
-    };
-  }
-  const unassignable = network.assignable.unassignableAt(offset);
-  if (unassignable === undefined) return { state: 'free', reason: undefined };
-  if (unassignable === 'part of a subnet') {
-    const own = network.ipAt(network.subnets?.vmAt(offset) ?? offset);
-    return { state: 'excluded', reason: `it belongs to the subnet ${network.subnetAt(offset)}, whose VM gets ${own}` };
-  }
-  if (typeof unassignable !== 'object') return { state: 'excluded', reason: REASONS[unassignable] };
-  return { state: 'reserved', reason: `it is reserved: ${unassignable.reason}`, reservation: unassignable };
-}
-
-const REASONS = {
-  'network address': 'it is the network address',
-  'broadcast address': 'it is the broadcast address',
-  gateway: 'it is the gateway',
-  'outside the ranges': 'it is outside the ranges of the network',
-  excluded: 'the network excludes it',
-  announced: 'it is a router or DNS server of the network, and is allocated only if requested explicitly',
-  retired:
-    'it is a former gateway, server, or broadcast address, and is allocated only on request while older VMs remain',
-} as const;
 
 function alternativesTo(network: Network, offset: bigint, strangers: Strangers | undefined): string[] {
   const free = unsuspectedIn(network, strangers);

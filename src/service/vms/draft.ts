@@ -10,14 +10,15 @@ import { type AttributesSpec, decideUpdate } from '../../pool/decide/update.ts';
 import { instanceOf } from '../../pool/allocation/declaration.ts';
 import { hasStarted } from '../../pool/allocation/epoch.ts';
 import { VM_EXISTS } from '../../pool/allocation/leak-mark.ts';
-import { allocationOf } from '../../pool/events/event-records.ts';
 import type { Attributes, Origin, Owner, PoolEvent } from '../../pool/events/events.ts';
+import type { Network } from '../../pool/network/network.ts';
 import { isOfGuest } from '../../pool/owner/link.ts';
 import type { MetadataChange } from '../../pool/network/metadata.ts';
 import { isSameVm, storedOwner } from '../../pool/owner/normalize.ts';
 import { strategyIn } from '../../pool/space/network-pools.ts';
 import { strategyNamed } from '../../pool/space/strategy.ts';
 import { allocationAfter } from '../allocations/allocation-request.ts';
+import { newAllocationOf } from '../allocations/new-allocation.ts';
 import type { AllocationResult } from '../allocations/request-types.ts';
 import type { Earmark } from '../core/decision.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
@@ -138,6 +139,7 @@ export class DeclarationDraft {
       },
       pool: poolOf(slot),
       ip,
+      demandedByOthers: ip === undefined ? demandsIn(network, this.#options.slots) : undefined,
       outsideRanges: declaration.outsideRanges,
       ttl,
     };
@@ -152,7 +154,7 @@ export class DeclarationDraft {
     if (claimed) return this.#claim({ network, allocation: claimed }, spec.owner, spec.attributes);
     const [event] = this.#add(decideAllocate(pool, network, spec, strategy, origin, this.#core.strangers));
     if (event?.type !== 'ip_allocated') throw new PoolError('internal', 'An empty slot has an allocation');
-    return { network, allocation: allocationOf(network, event), created: true };
+    return newAllocationOf(this.#core, network, spec, event);
   }
 
   /** Gives an allocation without an owner to the VM. The allocation keeps the names and the labels that a user has entered. */
@@ -250,6 +252,13 @@ export class DeclarationDraft {
     this.events.push(...events);
     return events;
   }
+}
+
+function demandsIn(network: Network, slots: readonly Slot[]): bigint[] | undefined {
+  const offsets = slots.flatMap((slot) =>
+    slot.network === network && slot.ip !== undefined ? (network.offsetOf(slot.ip) ?? []) : [],
+  );
+  return offsets.length === 0 ? undefined : offsets;
 }
 
 function poolOf({ nic: { pool }, network }: Slot): string | undefined {

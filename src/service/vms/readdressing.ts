@@ -1,4 +1,5 @@
 import { invalid, PoolError } from '../../errors.ts';
+import { lengthAdvice } from '../../net/cidr.ts';
 import type { Origin } from '../../pool/events/events.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { Decision } from '../core/decision.ts';
@@ -83,7 +84,9 @@ export class Readdressing {
     const [first, second] = candidates;
     if (!first) {
       const networks = [...new Set(ofNic.map(({ network }) => network.cidrText))].join(' or ');
-      const text = `${JSON.stringify(ip)} is not an address in ${networks}. To move ${vmId} to another network, declare all its NICs`;
+      const text =
+        lengthAdvice(ip) ??
+        `${JSON.stringify(ip)} is not an address in ${networks}. To move ${vmId} to another network, declare all its NICs`;
       throw new PoolError('invalid_address', text, { field: 'ips', ip });
     }
     if (!second) return first;

@@ -1,4 +1,5 @@
 import { invalid, PoolError } from '../../errors.ts';
+import { lengthAdvice } from '../../net/cidr.ts';
 import type { Allocation } from '../../pool/allocation/allocation.ts';
 import type { Network } from '../../pool/network/network.ts';
 import type { Forwarding } from '../allocations/forwarding.ts';
@@ -93,7 +94,8 @@ export class SlotMatcher {
       throw invalid(`${field}.pool`, `none of the NIC's networks has a pool named ${pool}`);
     const stray = ips.find((ip) => networks.every((network) => network.offsetOf(ip) === undefined));
     if (stray !== undefined) {
-      const text = `${field}.ips is invalid: ${JSON.stringify(stray)} is not an address in one of the NIC's networks`;
+      const reason = lengthAdvice(stray) ?? `${JSON.stringify(stray)} is not an address in one of the NIC's networks`;
+      const text = `${field}.ips is invalid: ${reason}`;
       throw new PoolError('invalid_address', text, { field: `${field}.ips`, ip: stray });
     }
     return networks.map((network) => {

@@ -110,3 +110,13 @@ describe('decideAllocate, the choice of a place', () => {
     assert.equal(setting.allocate(network, 'd'), '10.0.0.2');
   });
 });
+
+describe('a reservation for any NIC of a VM', () => {
+  it('is not chosen for a floating address', () => {
+    const setting = new Setting();
+    const network = setting.add('n', '10.0.0.0/24');
+    setting.reserve(network, 'r', '10.0.0.50', 'alder');
+    assert.equal(setting.allocate(network, 'alder/vip', { attributes: { floating: true } }), '10.0.0.1');
+    assert.equal(setting.allocate(network, 'alder/eth0'), '10.0.0.50');
+  });
+});

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { parseCidr } from '../../../src/net/cidr.ts';
 import { Assignable } from '../../../src/pool/space/assignable.ts';
 
-describe('Assignable.to', () => {
+describe('Assignable.including', () => {
   it('examines only the reservations of the owner', () => {
     let looked = 0;
     const reservations = Array.from({ length: 1000 }, (_, at) => ({
@@ -21,7 +21,7 @@ describe('Assignable.to', () => {
     const cidr = parseCidr('10.0.0.0/16')!;
     const layout = new Assignable(cidr, undefined, { excluded: [] }, reservations, cidr.base);
     looked = 0;
-    const open = layout.to({ vm_id: 'vm500', nic: '' });
+    const open = layout.including(layout.reservedFor({ vm_id: 'vm500', nic: '' }));
     assert.equal(open.firstUnassignable({ first: 1001n, last: 1003n }, false), undefined);
     assert.equal(open.firstUnassignable({ first: 1001n, last: 1004n }, false), 1004n);
     assert.ok(looked < 20, `${looked} times`);

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { parseRange } from '../../../src/net/range.ts';
 import { Setting } from '../setting.ts';
 
 /** A network in which VMs have the first addresses, in their order. */
@@ -35,6 +36,38 @@ describe('sticky addresses', () => {
     assert.equal(setting.allocate(network, 'new2'), '10.0.0.1');
     assert.equal(setting.allocate(network, 'b'), '10.0.0.2', 'released last, it is still there');
     assert.equal(setting.allocate(network, 'new3'), '10.0.0.6');
+  });
+
+  const pools = [{ name: 'web', range: parseRange('10.0.0.2-10.0.0.4')! }];
+  for (const [what, cidr, settings, spec, round] of [
+    ['single addresses', '10.0.0.0/29', {}, {}, 6],
+    ['the addresses of a pool', '10.0.0.0/29', { pools }, { pool: 'web' }, 3],
+    ['addresses that have cooled', '10.0.0.0/29', { cooldown_seconds: 1 }, {}, 6],
+    ['subnets', '10.0.0.0/28', { subnet_length: 30 }, {}, 4],
+    ['ranges', '10.0.0.0/29', {}, { count: 2 }, 3],
+    ['prefixes', 'fd00::/62', {}, { prefixLength: 64 }, 4],
+  ] as const) {
+    it(`are reused in turn by short-lived VMs: ${what}`, () => {
+      const setting = new Setting();
+      const network = setting.add('n', cidr, { sticky_seconds: 600, ...settings });
+      const given = Array.from({ length: 4 * round }, (_, n) => {
+        const ip = setting.allocate(network, `vm${n}`, spec);
+        setting.release(network, `vm${n}`);
+        setting.pass(2);
+        return ip;
+      });
+      assert.equal(new Set(given).size, round);
+      assert.deepEqual(given.slice(round), given.slice(0, -round));
+    });
+  }
+
+  it('keep their turn while they are earmarked for a request that fails', () => {
+    const { setting, network } = filled('10.0.0.0/29', ['a', 'b', 'c', 'd', 'e', 'f']);
+    for (const vm of ['c', 'a', 'f']) setting.release(network, vm);
+    network.freeSpace.earmark(3n, 3n);
+    assert.equal(setting.allocate(network, 'new1'), '10.0.0.1');
+    network.freeSpace.clearEarmark(3n);
+    assert.equal(setting.allocate(network, 'new2'), '10.0.0.3');
   });
 
   it('yield to a range that fits nowhere else', () => {
