@@ -1,3 +1,4 @@
+import type { OtherAddress } from '../input/hosts/other-addresses.ts';
 import { type Cidr, formatCidr } from '../net/cidr.ts';
 import { RowList } from './row-list.ts';
 import type { RefusedRow, RowNote } from './totals.ts';
@@ -55,6 +56,8 @@ export class FileRows {
   readonly merged = new Map<number, readonly string[]>();
   /** The gateways that rows name without their network. */
   readonly gateways = new Set<string>();
+  /** The addresses that a configuration mentions outside of its hosts. */
+  otherAddresses: readonly OtherAddress[] = [];
   /** The networks implied by the prefix lengths of addresses, by first address. They are only suggested, never added automatically. */
   readonly prefixes = new Map<bigint, Cidr>();
   /** The addresses that the service has found in no network, by their lines. */

@@ -1,5 +1,6 @@
 import { IGNORE } from '../input/columns.ts';
 import { fileError, quotedExcerpt } from '../input/file-error.ts';
+import type { OtherAddress } from '../input/hosts/other-addresses.ts';
 import type { StaticHost, StaticHosts } from '../input/hosts/static-hosts.ts';
 import { addressIn, parseLooseMac, withoutPadding } from '../input/spelling.ts';
 import { parseCidr } from '../net/cidr.ts';
@@ -14,7 +15,11 @@ import type { ReadOptions } from './table-rows.ts';
  *
  * @throws PoolError `import_refused` if there is nothing to import, `usage`
  */
-export function rowsOfHosts({ hosts, networks, skipped }: StaticHosts, options: ReadOptions): FileRows {
+export function rowsOfHosts(
+  { hosts, networks, skipped }: StaticHosts,
+  others: readonly OtherAddress[],
+  options: ReadOptions,
+): FileRows {
   const { file, choices, warn } = options;
   if (choices.columns.some(({ column, field }) => column !== 'name' || (field !== 'vm_id' && field !== IGNORE)))
     throw choiceError('map', `can only be name=vm_id or name=${IGNORE} here: ${file} is not a table`);
@@ -22,6 +27,7 @@ export function rowsOfHosts({ hosts, networks, skipped }: StaticHosts, options: 
   const isOwner = choices.columns.some(({ field }) => field === 'vm_id');
   const rows = new FileRows();
   rows.isForeign = true;
+  rows.otherAddresses = others;
   for (const network of networks) rows.imply({ ...network, gateway: addressIn(network.gateway ?? '') });
   for (const { line, reason } of skipped) rows.add('allocations', line, { skipped: reason });
   for (const host of hosts) rows.add('allocations', host.line, requestOf(host, isOwner ? host.name : undefined));

@@ -11,6 +11,7 @@
 
 import { countLines } from '../input/csv.ts';
 import { fileError, reading } from '../input/file-error.ts';
+import { otherAddressesIn } from '../input/hosts/other-addresses.ts';
 import { readStaticHosts } from '../input/hosts/read.ts';
 import { isObject, readJson } from '../input/json.ts';
 import { textProblemOf } from '../input/other-kinds.ts';
@@ -65,7 +66,7 @@ async function readContent(found: FileContent, options: ReadOptions): Promise<Ex
     }
     countLines(text, file);
     const hosts = readStaticHosts(format, text, file);
-    if (hosts) return rowsOfHosts(hosts, options);
+    if (hosts) return rowsOfHosts(hosts, otherAddressesIn(format, text, hosts), options);
   }
   let count = counterOf(choices.columns);
   let tables = await tablesOf(content, file, count);

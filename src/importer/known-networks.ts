@@ -1,7 +1,7 @@
 import type { Network } from '../client/client.ts';
 import { joinSpans, spanAt } from '../collections/span.ts';
 import { isObject } from '../input/json.ts';
-import { BITS, type Family, formatAddress, parseAddress } from '../net/address.ts';
+import { type Address, BITS, type Family, formatAddress, parseAddress } from '../net/address.ts';
 import { type Cidr, contains, formatCidr, lastAddress, overlaps, parseCidr } from '../net/cidr.ts';
 import { cidrRangeOf } from '../net/placement.ts';
 import { parseRange, type Range } from '../net/range.ts';
@@ -69,9 +69,7 @@ export class KnownNetworks {
   async preferKnown(): Promise<void> {
     const { allocations, withAddressList, seconds } = this.#rows;
     if (withAddressList.size === 0) return;
-    const known = (await this.#all()).map(({ cidr }) => cidrRangeOf(cidr));
-    const spansOf = (wanted: Family) => joinSpans(known.filter(({ family }) => family === wanted));
-    const spans = { 4: spansOf(4), 6: spansOf(6) };
+    const isInNetwork = await this.#membership();
     /** The rows whose main address is in no known network, keyed by line and address family. */
     const outside = new Map<string, { index: number; row: Readonly<Record<string, unknown>> }>();
     for (const index of allocations.indexes()) {
@@ -81,7 +79,7 @@ export class KnownNetworks {
       const address = parseAddress(String(row.ip));
       if (!address) continue;
       const key = `${line} ${address.family}`;
-      const isKnown = spanAt(spans[address.family], address.value) !== undefined;
+      const isKnown = isInNetwork(address);
       if (!isKnown && !seconds.has(index)) outside.set(key, { index, row });
       const main = isKnown ? outside.get(key) : undefined;
       if (!main) continue;
@@ -98,6 +96,21 @@ export class KnownNetworks {
       const address = parseAddress(gateway);
       const around = known.filter(({ cidr }) => address && contains(cidr, address));
       if (around[0] && around.every((each) => each.gateway !== gateway)) warn(otherGateway(around[0].cidr, gateway));
+    }
+  }
+
+  /** Lists a configuration's other addresses as left out, if they are in a known network and so could go to a VM. */
+  async listOtherAddresses(): Promise<void> {
+    const rows = this.#rows;
+    if (rows.otherAddresses.length === 0) return;
+    const isInNetwork = await this.#membership();
+    for (const { line, ip } of rows.otherAddresses) {
+      const address = parseAddress(ip);
+      if (!address || !isInNetwork(address) || (await this.roleOf(ip)) !== undefined) continue;
+      const remedy = `to keep it from VMs, run ippool reservation add ${ip} --reason server`;
+      rows.add('allocations', line, {
+        skipped: `${ip} is in an option or a DNS record, not in a static host: ${remedy}`,
+      });
     }
   }
 
@@ -154,6 +167,14 @@ export class KnownNetworks {
       ]),
     );
     return this.#roles.get(ip);
+  }
+
+  /** Returns a test of whether any known network contains an address. */
+  async #membership(): Promise<(address: Address) => boolean> {
+    const known = (await this.#all()).map(({ cidr }) => cidrRangeOf(cidr));
+    const spansOf = (wanted: Family) => joinSpans(known.filter(({ family }) => family === wanted));
+    const spans = { 4: spansOf(4), 6: spansOf(6) };
+    return ({ family, value }) => spanAt(spans[family], value) !== undefined;
   }
 
   async #all(): Promise<Known[]> {

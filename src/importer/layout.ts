@@ -1,5 +1,6 @@
 import { establishedNamesOf } from '../api/established-names.ts';
 import { suggestionFor } from '../api/suggestion.ts';
+import { saysNoAddress } from '../input/address-list.ts';
 import {
   type ColumnChoice,
   headingCounter,
@@ -11,7 +12,8 @@ import {
   type Vocabulary,
 } from '../input/columns.ts';
 import { fileError } from '../input/file-error.ts';
-import type { HeadingCounter, InputRow } from '../input/table.ts';
+import { hasAddress } from '../input/spelling.ts';
+import { type HeadingCounter, type InputRow, isTitleRow } from '../input/table.ts';
 import type { Dialect } from './cells.ts';
 import { headingWordsOf, namesAddresses } from './column-evidence.ts';
 import { labelFieldsOf } from './label-columns.ts';
@@ -44,6 +46,8 @@ const OF_ALLOCATIONS: readonly string[] = ['ip', 'vm_id', 'hostname', 'mac', 'co
 /** The fields that only describe a row. */
 const REMARKS: readonly string[] = ['description', 'role', 'purpose', 'environment', 'tags'];
 const IP_HEADINGS: ReadonlySet<string> = new Set(['ip', ...(ADDRESS_FIELDS.ip ?? [])].map(headingKeyOf));
+/** Matches a heading such as `Mgmt IP`, but not a remark in place of an address, such as `no IP`. */
+const QUALIFIED_IP = /^(?!(?:no|needs?|dynamic|dhcp|unknown|same|shared) )\w+ ip(?:v[46])?(?: address)?$/;
 
 export function counterOf(choices: readonly ColumnChoice[]): HeadingCounter {
   const subnet = ['network address', 'subnet address'];
@@ -72,9 +76,22 @@ export function hasPlaces(header: InputRow, choices: readonly ColumnChoice[], fi
   return matchColumns(header, vocabulary, choices, file).some(isPlace);
 }
 
+export interface RowInContext {
+  readonly previous: InputRow;
+  readonly row: InputRow;
+  readonly next: InputRow | undefined;
+}
+
 /** Whether a row among the data is the header of a table of addresses. */
-export function isAddressHeader({ cells }: InputRow, count: HeadingCounter): boolean {
-  return count(cells) > 1 && cells.some((cell) => IP_HEADINGS.has(headingKeyOf(cell)));
+export function isAddressHeader({ previous, row, next }: RowInContext, count: HeadingCounter): boolean {
+  const known = count(row.cells);
+  const isApart = row.line > previous.line + 1 || isTitleRow(previous);
+  if ((known === 0 && !isApart) || isTitleRow(row)) return false;
+  return row.cells.some((cell, index) => {
+    const below = next?.cells[index] ?? '';
+    if (known > 0 && IP_HEADINGS.has(headingKeyOf(cell))) return known > 1 || hasAddress(below) || saysNoAddress(below);
+    return isApart && hasAddress(below) && QUALIFIED_IP.test(headingWordsOf(cell)) && !row.cells.some(hasAddress);
+  });
 }
 
 /** @throws PoolError `import_refused` for a column that is there twice, or is probably misspelled */

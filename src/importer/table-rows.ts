@@ -29,6 +29,7 @@ import {
   MAPPABLE_FIELDS,
   possibleOwnerOf,
   type Purpose,
+  type RowInContext,
   type TableLayout,
 } from './layout.ts';
 import { convertNetworks } from './network-rows.ts';
@@ -97,7 +98,7 @@ export async function rowsOfTables(
     }
     for (const { finish } of sections) finish();
     hasSections ||= sections.length > 0;
-    offset += table.lines;
+    if (table.sheet !== undefined) offset += table.lines;
   }
   if (!hasSections) throw noColumnError(tables, file);
   rows.appendSeconds();
@@ -131,8 +132,8 @@ function* partsOf(table: InputTable, count: HeadingCounter): Generator<TableSamp
   let { header } = table;
   /** The rows buffered for the section's sample; undefined once the section's beginning has been yielded. */
   let sample: InputRow[] | undefined = [];
-  for (const row of table.rows) {
-    const isHeader = isAddressHeader(row, count) && !isSame(row, header);
+  for (const { previous, row, next } of withNeighbors(table)) {
+    const isHeader = isAddressHeader({ previous, row, next }, count) && !isSame(row, header);
     if (sample && (isHeader || sample.length === SAMPLE_ROWS)) {
       yield* [{ header, sample }, ...sample];
       sample = undefined;
@@ -144,12 +145,22 @@ function* partsOf(table: InputTable, count: HeadingCounter): Generator<TableSamp
   if (sample) yield* [{ header, sample }, ...sample];
 }
 
+function* withNeighbors({ header, rows }: InputTable): Generator<RowInContext> {
+  let previous = header;
+  let row: InputRow | undefined;
+  for (const next of rows) {
+    if (row) yield { previous, row, next };
+    [previous, row] = [row ?? header, next];
+  }
+  if (row) yield { previous, row, next: undefined };
+}
+
 interface Reading extends TableSample {
   readonly table: InputTable;
   /** The network of the last title or heading. */
   readonly titled: TitledNetwork | undefined;
   readonly networks: readonly KnownNetwork[];
-  /** The number of lines in earlier tables. */
+  /** The number of lines in earlier sheets. */
   readonly offset: number;
   readonly rows: FileRows;
   readonly vrfs: VrfNames;
@@ -184,7 +195,8 @@ function startSection(
   const isPlan = inferred.choices.some(({ field }) => field === 'ranges');
   const meanings = [...choices.columns, ...inferred.choices];
   // Do not skip a CSV file that has known headings. Its address column is more likely misspelled, and that error has a better message.
-  const mayBeSkipped = table.sheet !== undefined || counterOf(choices.columns)(header.cells) === 0;
+  const mayBeSkipped =
+    table.sheet !== undefined || table.isOneOfSeveral === true || counterOf(choices.columns)(header.cells) === 0;
   if (isImport && mayBeSkipped && header === table.header && !hasPlaces(header, meanings, file)) return undefined;
   const layout = { ...layoutOf(header, meanings, purpose, file), ...(preset && { isForeign: true, isNetBox: false }) };
   options.onLayout?.(table, header, layout);

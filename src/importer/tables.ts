@@ -4,7 +4,7 @@ import { decodeFile, isZip, type Warn } from '../input/decode.ts';
 import { fileError, quotedExcerpt, reading } from '../input/file-error.ts';
 import { type TextFormat, textFormatOf } from '../input/format.ts';
 import { textProblemOf } from '../input/other-kinds.ts';
-import { readPrintedTable } from '../input/printed-table.ts';
+import { readPrintedTables } from '../input/printed-table.ts';
 import type { HeadingCounter, InputTable } from '../input/table.ts';
 import { inflect } from '../plural.ts';
 import { choiceError } from './choices.ts';
@@ -30,22 +30,22 @@ function withoutFence(text: string): string {
   return /^\s*```\w*\n/.test(text) ? text.replaceAll(/^ *```\w* *$/gm, '') : text;
 }
 
-/** The sheets of a workbook, or a text as one table. @throws PoolError `import_refused` */
+/** The sheets of a workbook, or the tables of a text. @throws PoolError `import_refused` */
 export async function tablesOf(content: FileContent, file: string, count: HeadingCounter): Promise<InputTable[]> {
-  if (content.format !== 'workbook') return [textTableOf(content.text, file, count)];
+  if (content.format !== 'workbook') return textTablesOf(content.text, file, count);
   const { readWorkbook } = await import('../input/workbook.ts');
   return readWorkbook(content.bytes, file, count);
 }
 
 /** @throws PoolError `import_refused` that names the kind of a text that is not a table */
-function textTableOf(text: string, file: string, count: HeadingCounter): InputTable {
-  const table = readPrintedTable(text, file, count) ?? readCsv(text, file, count);
-  const { cells } = table.header;
+function textTablesOf(text: string, file: string, count: HeadingCounter): InputTable[] {
+  const tables = readPrintedTables(text, file, count) ?? [readCsv(text, file, count)];
   // A line such as `network:` or `[Network]` is not a header: it belongs to another kind of text, and matches a known heading by chance.
-  const hasHeader = count(cells) > 1 || (count(cells) === 1 && !cells.some((cell) => /^[[-]|[:{=]$/.test(cell)));
-  const problem = hasHeader ? undefined : textProblemOf(text);
+  const hasHeader = ({ header: { cells } }: InputTable): boolean =>
+    count(cells) > 1 || (count(cells) === 1 && !cells.some((cell) => /^[[-]|[:{=]$/.test(cell)));
+  const problem = tables.some(hasHeader) ? undefined : textProblemOf(text);
   if (problem !== undefined) throw fileError(file, problem);
-  return table;
+  return tables;
 }
 
 /** The tables that --sheet names, in any case, or else all that are worth reading. @throws PoolError `usage` */
@@ -64,7 +64,8 @@ export function chosenSheets(tables: readonly InputTable[], names: readonly stri
 }
 
 /** The name of a table in a message. */
-export function tableNameOf({ sheet }: InputTable, file: string): string {
+export function tableNameOf({ sheet, header, isOneOfSeveral }: InputTable, file: string): string {
+  if (isOneOfSeveral) return `${file}, table at line ${header.line}`;
   return sheet === undefined ? file : `${file}, sheet ${quotedExcerpt(sheet)}`;
 }
 
@@ -101,6 +102,6 @@ export function warnOfUnused(
   const where = sheet === undefined ? '' : ` in sheet ${quotedExcerpt(sheet)}`;
   const lines = titles.map(({ line }) => line).join(', ');
   if (titles.length > 0) warn(`Took ${inflect(titles.length, 'line')} ${lines}${where} for a title above the header`);
-  for (const remark of remarks) warn(`Sheet ${quotedExcerpt(sheet ?? '')}: ${remark}`);
+  for (const remark of remarks) warn(sheet === undefined ? remark : `Sheet ${quotedExcerpt(sheet)}: ${remark}`);
   if (ignored.length > 0) warn(`Ignored unknown columns${where}: ${ignored.join(', ').slice(0, 1000)}`);
 }

@@ -22,26 +22,28 @@ const ROW_LENGTH = MIB;
  * empty rows, and quotes inside of cells. The rows are parsed while they are iterated.
  *
  * @param text decoded, with \n for line ends
+ * @param firstLine the number of the text's first line in its file
  * @throws PoolError `import_refused` that names the line, also from iterating the rows
  */
-export function readCsv(text: string, file: string, count: HeadingCounter): InputTable {
+export function readCsv(text: string, file: string, count: HeadingCounter, firstLine = 1): InputTable {
   const lines = countLines(text, file, ROW_LENGTH);
   const [declaration = '', declared] = /^"?sep=(.)"?[,;\t]*(?=\n)/i.exec(text) ?? [];
   const body = text.slice(declaration.length);
+  const rowsWith = (separator: string): Generator<InputRow, void> => rowsOf(body, file, separator, firstLine);
   // Choose the separator that yields the most known headings, whatever the titles contain.
   const { separator, titles, header } = (declared === undefined ? SEPARATORS : [declared])
-    .map((separator) => ({ separator, ...findTableHead(firstRows(body, file, separator), count) }))
+    .map((separator) => ({ separator, ...findTableHead(firstRows(rowsWith(separator)), count) }))
     .reduce((best, other) =>
       (other.known - best.known || other.header.cells.length - best.header.cells.length) > 0 ? other : best,
     );
-  if (header.cells.length === 0) rowsOf(body, file, separator).next(); // throws if the first row is invalid
+  if (header.cells.length === 0) rowsWith(separator).next(); // throws if the first row is invalid
   function* rows() {
     let width = header.cells.length;
-    for (const row of rowsOf(body, file, separator)) {
+    for (const row of rowsWith(separator)) {
       if (row.line <= header.line) continue;
       if (row.cells.findLastIndex((cell) => cell !== '') >= width) {
         const problem = 'has more cells than the header: put quotes around any cell that contains the separator';
-        if (count(row.cells) < 2) throw lineError(file, row.line, problem);
+        if (count(row.cells) === 0) throw lineError(file, row.line, problem);
         width = row.cells.length; // this row is the header of another table in the same file
       }
       yield row;
@@ -63,18 +65,18 @@ export function countLines(text: string, file: string, maxLength = Infinity): nu
 }
 
 /** The rows before the first error, which may come from trying the wrong separator. */
-function firstRows(text: string, file: string, separator: string): InputRow[] {
+function firstRows(all: Iterable<InputRow>): InputRow[] {
   const rows: InputRow[] = [];
   try {
-    for (const row of rowsOf(text, file, separator)) if (rows.push(row) === HEADER_WITHIN) break;
+    for (const row of all) if (rows.push(row) === HEADER_WITHIN) break;
   } catch (error) {
     if (!(error instanceof PoolError)) throw error;
   }
   return rows;
 }
 
-function* rowsOf(text: string, file: string, separator: string): Generator<InputRow, void> {
-  let line = 1;
+function* rowsOf(text: string, file: string, separator: string, firstLine: number): Generator<InputRow, void> {
+  let line = firstLine;
   for (let from = 0; from < text.length;) {
     const { records, end, problem } = parseChunk(text, from, separator);
     for (const record of records) {

@@ -1,3 +1,5 @@
+import { addressIn } from './spelling.ts';
+
 /** A row that is not empty. */
 export interface InputRow {
   /** The line in which it begins, or its number in a sheet; counted from 1. */
@@ -11,14 +13,16 @@ export interface InputRow {
 export interface InputTable {
   /** The name of its sheet in a workbook. */
   readonly sheet?: string;
+  /** Whether it is on a page with other tables. */
+  readonly isOneOfSeveral?: boolean;
   /** The rows above the header. */
   readonly titles: readonly InputRow[];
   /** The header row; if no row has a known heading, the first row. */
   readonly header: InputRow;
   readonly rows: Iterable<InputRow>;
-  /** The number of the last line. */
+  /** The number of its lines. */
   readonly lines: number;
-  /** Warnings about how the sheet was read. */
+  /** Warnings about how the table was read. */
   readonly remarks?: readonly string[];
 }
 
@@ -35,13 +39,25 @@ export const HEADER_WITHIN = 50;
 
 /**
  * Finds the header among the first rows. A title may be a heading by chance ("Network"), so a row with one known heading is
- * the header only if no row has more.
+ * the header only if it is above a column of addresses, or if no row has more.
  */
 export function findTableHead(first: readonly InputRow[], count: HeadingCounter): Head {
   const counts = first.map(({ cells }) => count(cells));
-  const several = counts.findIndex((known) => known > 1);
-  const index = several === -1 ? Math.max(counts.indexOf(1), 0) : several;
+  const certain = counts.findIndex(
+    (known, at) => known > 1 || (known === 1 && headsAddresses(first[at], first[at + 1])),
+  );
+  const index = certain === -1 ? Math.max(counts.indexOf(1), 0) : certain;
   return { titles: first.slice(0, index), header: first[index] ?? { line: 1, cells: [] }, known: counts[index] ?? 0 };
+}
+
+function headsAddresses(row: InputRow | undefined, next: InputRow | undefined): boolean {
+  if (!row || !next || isTitleRow(row)) return false;
+  return row.cells.some((cell, at) => /^(?:ip|address)/i.test(cell) && addressIn(next.cells[at]?.split('/')[0] ?? ''));
+}
+
+/** Whether a row has only one value, as a title does. */
+export function isTitleRow({ cells }: InputRow): boolean {
+  return cells.filter((cell) => cell !== '').length < 2;
 }
 
 /** Builds a row from raw cells, or returns undefined if all of them are empty. */

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { textFormatOf } from '../../src/input/format.ts';
+import { otherAddressesIn } from '../../src/input/hosts/other-addresses.ts';
 import { readStaticHosts } from '../../src/input/hosts/read.ts';
 
 const MAC = '52:54:00:00:07:0a';
@@ -56,6 +57,17 @@ it('a subnet of dhcpd has the router of any level around or in it', () => {
     `option routers 10.7.0.9;\n${subnet('option routers 10.7.0.1;')}`,
   ])
     assert.deepEqual(gatewaysOf(text), ['10.7.0.1'], text);
+});
+
+it('finds the addresses in options and DNS records, but not those in comments', () => {
+  for (const text of [
+    'host a { fixed-address 10.7.0.10; } # 10.7.0.9\noption ntp-servers 10.7.0.2, 10.7.0.10;',
+    'dhcp-range=10.7.0.100,10.7.0.199 # 10.7.0.9\naddress=/#/10.7.0.2',
+    '{"Dhcp4": { /* 10.7.0.9\n*/ "boot-file-name": "http://10.7.0.2:80/a" }} // 10.7.0.8',
+    '<network><!-- 10.7.0.9\n--><dns><host ip="10.7.0.2"/></dns><ip address="10.7.0.1" prefix="24"/></network>',
+    '[all:vars]\nntp=10.7.0.2\n; 10.7.0.9',
+  ])
+    assert.deepEqual(otherAddressesIn(textFormatOf(text), text, read(text)!), [{ line: 2, ip: '10.7.0.2' }], text);
 });
 
 describe('a list of hosts', () => {

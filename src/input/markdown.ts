@@ -1,0 +1,81 @@
+import { countLines, readCsv } from './csv.ts';
+import { addressIn, hasAddress } from './spelling.ts';
+import { type HeadingCounter, type InputRow, inputRowOf, type InputTable } from './table.ts';
+
+/** The rule below the header of a table, such as `|:--|--:|`. */
+const RULE = /^(?=.*\|)(?=.*-)[ \t|:+-]+$/;
+const BORDERED_ROW = /^\s*\|.*\|\s*$/;
+/** Stands for an escaped `|` while the cells are split. It is a character for private use. */
+const BAR = '\uE000';
+
+/** The indexes of a table's first line, and of the line after its last row. */
+interface Extent {
+  readonly start: number;
+  end: number;
+}
+
+export function isMarkdown(text: string): boolean {
+  const lines = text.slice(0, 10_000).split('\n');
+  return lines.some((line, at) => BORDERED_ROW.test(line) || isAboveRule(lines, at));
+}
+
+/** Reads each table of a page. The text above a table is its title, which may name its network. */
+export function readMarkdown(text: string, file: string, count: HeadingCounter): InputTable[] {
+  countLines(text, file);
+  const lines = text.replaceAll('\\|', BAR).split('\n');
+  const textRows = (start: number, end?: number): InputRow[] =>
+    lines.slice(start, end).flatMap((line, at) => inputRowOf(start + at + 1, [line]) ?? []);
+  return extentsOf(lines).map(({ start, end }, index, all) => {
+    const body = lines.slice(start, end).map((line) => (RULE.test(line) ? '' : line));
+    const table = readCsv(body.join('\n'), file, count, start + 1);
+    function* rows(): Generator<InputRow> {
+      for (const row of table.rows) yield plainRow(row);
+    }
+    const unread = index === all.length - 1 ? textRows(end).filter(({ cells }) => cells.some(hasAddress)) : [];
+    return {
+      isOneOfSeveral: all.length > 1,
+      titles: [...textRows(all[index - 1]?.end ?? 0, start), ...table.titles],
+      header: plainRow(table.header),
+      rows: { [Symbol.iterator]: rows },
+      lines: table.lines,
+      remarks: unread.map(({ line }) => `Ignored line ${line}: it has an address, but is not in a table`),
+    };
+  });
+}
+
+function extentsOf(lines: readonly string[]): Extent[] {
+  // Without a rule, the text may be a CSV file whose separator is `|`.
+  if (!lines.some((_, at) => isAboveRule(lines, at))) return [{ start: 0, end: lines.length }];
+  const extents: Extent[] = [];
+  for (const [at, line] of lines.entries()) {
+    if (!line.includes('|')) continue;
+    const last = extents.at(-1);
+    if (!last) {
+      if (BORDERED_ROW.test(line) || isAboveRule(lines, at)) extents.push({ start: at, end: at + 1 });
+    } else if (last.end < at && isAboveRule(lines, at) && !hasAddress(line)) extents.push({ start: at, end: at + 1 });
+    // After a gap, a line continues the table only if it looks like a row, unlike a command with a pipe.
+    else if (last.end === at || BORDERED_ROW.test(line) || line.split('|').some((cell) => addressIn(cell.trim())))
+      last.end = at + 1;
+  }
+  return extents;
+}
+
+function isAboveRule(lines: readonly string[], at: number): boolean {
+  return lines[at]?.includes('|') === true && RULE.test(lines[at + 1] ?? '');
+}
+
+function plainRow(row: InputRow): InputRow {
+  return { ...row, cells: row.cells.map(withoutMarks) };
+}
+
+/** Removes the Markdown syntax for code, emphasis, and links from a cell. */
+function withoutMarks(cell: string): string {
+  return cell
+    .replaceAll(/\[([^[\]]*)\]\([^()]*\)/g, '$1')
+    .replaceAll(/`|\*\*|~~/g, '')
+    .replace(/^(\*|__?)(.+)\1$/, '$2')
+    .replaceAll(/<br ?\/?>/gi, '\n')
+    .replaceAll(/\\(?=[_*])/g, '')
+    .replaceAll(BAR, '|')
+    .trim();
+}
