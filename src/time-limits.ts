@@ -18,6 +18,8 @@ export const TIME_LIMITS = {
   transactionMs: 2800,
   /** Asking another node or an etcd member about itself. */
   probeMs: 1000,
+  /** How long an etcd member may be silent before it counts as missing from the quorum. */
+  peerMs: 2000,
   /** How long a scrape of the metrics waits for the database. */
   scrapeMs: 2000,
   /** How long a takeover waits for a report of the former host. An agent reports every 2 s, and its report has to pass the store. */

@@ -104,6 +104,7 @@ export const LAYERS = {
       ...['store/position.ts', 'store/membership.ts', 'store/backlog.ts', 'claim.ts', 'retry.ts', 'time-slicer.ts'],
       ...['api/fields.ts', 'api/limits.ts', 'api/machine.ts', 'api/name-blocks.ts', 'api/edit-distance.ts', 'guest/'],
       'api/hidden-vm.ts',
+      'api/lost-quorum.ts',
       'api/vm-id.ts',
       'api/reconnect-words.ts',
       'api/warning-limits.ts',
@@ -205,7 +206,10 @@ export const LAYERS = {
     packages: ['typebox', 'async-mutex', 'pino'],
     node: true,
   },
-  'etcd-member/': { imports: ['errors.ts', 'retry.ts', 'time-limits.ts', 'config/', 'store/'], node: true },
+  'etcd-member/': {
+    imports: ['errors.ts', 'retry.ts', 'time-limits.ts', 'api/lost-quorum.ts', 'config/', 'store/'],
+    node: true,
+  },
   'succession/': {
     imports: [
       'errors.ts',

@@ -53,9 +53,9 @@ export function clientOf(settings: AgentSettings, token?: string, surroundings =
 }
 
 /** Creates a client with the agent's token and CA that uses only one node. @throws as {@link connectAgent} */
-export function clientOfNode(settings: AgentSettings, server: string, token?: string): Client {
+export function clientOfNode(settings: AgentSettings, server: string, token?: string, timeout = TIMEOUT_MS): Client {
   const { fetch, guard: _, ...options } = optionsOf(settings, token);
-  return new Client({ ...options, server, fetch: server.startsWith('unix:') ? undefined : fetch });
+  return new Client({ ...options, server, timeout, fetch: server.startsWith('unix:') ? undefined : fetch });
 }
 
 function optionsOf(settings: AgentSettings, token: string | undefined) {

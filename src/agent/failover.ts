@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
-import { fetchFailureOf } from '../client/errors.ts';
+import { type LostQuorum, lostQuorumIn } from '../api/lost-quorum.ts';
+import { bodyWithLostQuorum, fetchFailureOf } from '../client/errors.ts';
 import type { Fetch, FetchInit, FetchResponse } from '../client/fetch.ts';
 import { apiErrorOf } from '../client/response.ts';
 import type { DnsmasqLog } from '../dnsmasq/keeper.ts';
@@ -8,6 +9,8 @@ import { CONFLICT } from './refusals.ts';
 
 /** How long one node may take to respond: twice as long as a node waits for its store. Milliseconds. */
 const ATTEMPT_MS = 5000;
+/** How long the other nodes may take to show that they run, once a node has reported a lost quorum. Milliseconds. */
+const SIGN_OF_LIFE_MS = 1500;
 /** How many rounds of attempts a request gets while etcd may be electing a new leader, and the pause between them in milliseconds. */
 const [ELECTION_ROUNDS, ELECTION_PAUSE_MS] = [6, 1000] as const;
 /**
@@ -38,13 +41,15 @@ export interface FailoverOptions {
   readonly now: () => number;
   /** Called when another node comes into use. */
   readonly onMove?: () => void;
+  /** Adds the names that a node has left out. */
+  readonly withNames?: (lost: LostQuorum, server: string) => LostQuorum;
 }
 
 interface Failure {
   /** The description of the failure, which includes the node's URL. */
   readonly reason: string;
   /** The node's error response. It is absent if the node has not responded. */
-  readonly refusal?: { readonly code: string; readonly response: FetchResponse };
+  readonly refusal?: { readonly code: string; readonly response: FetchResponse; readonly lacksQuorum?: true };
 }
 
 /**
@@ -92,15 +97,17 @@ export class Failover {
         if (init.signal?.aborted) break;
         if (!this.#ranked.includes(server)) continue; // it has been dropped during an earlier attempt
         // Retry only the nodes that have answered, because a silent node would use up the time that the others need for their election.
-        if (round > 1 && !failures.get(server)?.refusal) continue;
+        if ((round > 1 || failures.has(server)) && !failures.get(server)?.refusal) continue;
         const outcome = await this.#attempt(server, path, init);
         if (!('reason' in outcome)) return outcome;
         failures.set(server, outcome);
         if (init.signal?.aborted) break; // not the fault of this node
-        this.#failed.delete(server);
-        this.#failed.set(server, outcome.reason);
+        this.#demote(server, outcome);
+        if (outcome.refusal?.lacksQuorum) await this.#skipSilentNodes(failures);
       }
-      const mayBeElecting = [...failures.values()].some(({ refusal }) => refusal?.code === 'store_unavailable');
+      const mayBeElecting = [...failures.values()].some(
+        ({ refusal }) => refusal?.code === 'store_unavailable' && !refusal.lacksQuorum,
+      );
       if (!mayBeElecting || round === ELECTION_ROUNDS || init.signal?.aborted) break;
       await sleep(ELECTION_PAUSE_MS, init.signal);
     }
@@ -109,6 +116,26 @@ export class Failover {
     const refusal = all.find((failure) => failure.refusal)?.refusal;
     if (refusal) return refusal.response;
     throw new Error(all.map(({ reason }) => reason).join('; '));
+  }
+
+  #demote(server: string, { reason }: Failure): void {
+    this.#failed.delete(server);
+    this.#failed.set(server, reason);
+  }
+
+  /**
+   * Probes the untried nodes at once, instead of waiting for each in turn. They are probably off, but may also be a majority behind a
+   * broken link. The next request tries the silent ones last.
+   */
+  async #skipSilentNodes(failures: Map<string, Failure>): Promise<void> {
+    const probes = this.#ranked.map(async (server) => {
+      if (failures.has(server)) return;
+      await isReady(server, this.#options.fetch, SIGN_OF_LIFE_MS).catch((error: unknown) => {
+        failures.set(server, { reason: `${server}: ${fetchFailureOf(error)}` });
+      });
+    });
+    await Promise.all(probes);
+    for (const [server, failure] of failures) if (!failure.refusal) this.#demote(server, failure);
   }
 
   /** Returns the nodes in the order to try them. Failed nodes come last, so that hanging nodes cannot use up every request's time. */
@@ -140,6 +167,15 @@ export class Failover {
       const text = await head.text(); // a node may also fail in the middle of its response
       const response = { ...head, text: () => Promise.resolve(text) };
       const error = head.ok || head.status === CONFLICT ? undefined : apiErrorOf(head, text);
+      const lost = lostQuorumIn(error);
+      if (error && lost) {
+        const body = bodyWithLostQuorum(error, this.#options.withNames?.(lost, server) ?? lost);
+        const named = { ...head, text: () => Promise.resolve(JSON.stringify(body)) };
+        return {
+          reason: `${server}: ${body.error}`,
+          refusal: { code: error.code, response: named, lacksQuorum: true },
+        };
+      }
       if (error && ABOUT_THE_NODE.has(error.code))
         return { reason: `${server}: ${error.message}`, refusal: { code: error.code, response } };
       // Switch only if the current node has failed. A late response from a former node is no reason to switch back.
@@ -189,14 +225,19 @@ export function rankNodes(servers: readonly string[], host: string): string[] {
 
 /** Returns the nodes that are ready to store changes, in their original order. */
 export async function readyNodes(servers: readonly string[], fetch: Fetch): Promise<string[]> {
-  const isReady = async (server: string) => {
-    const signal = AbortSignal.timeout(ATTEMPT_MS);
-    const response = await fetch(`${server}/readyz`, { method: 'GET', headers: {}, signal });
-    await response.text();
-    return response.ok;
-  };
-  const answers = await Promise.all(servers.map((server) => isReady(server).catch(() => false)));
+  const answers = await Promise.all(servers.map((server) => isReady(server, fetch, ATTEMPT_MS).catch(() => false)));
   return servers.filter((_, index) => answers[index]);
+}
+
+/** @throws Error if the node does not answer in time */
+async function isReady(server: string, fetch: Fetch, limitMs: number): Promise<boolean> {
+  const response = await fetch(`${server}/readyz`, {
+    method: 'GET',
+    headers: {},
+    signal: AbortSignal.timeout(limitMs),
+  });
+  await response.text();
+  return response.ok;
 }
 
 /** A hash from 0 to 1. */

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { isLoopbackUrl } from '../api/join-secret.ts';
 import type { ServiceNodes } from '../api/schemas/cluster.ts';
 import type { Fetch } from '../client/fetch.ts';
-import { canLearnFrom, type KnownNode, mergeNodes, preferredUrls } from '../client/known-nodes.ts';
+import { canLearnFrom, type KnownNode, mergeNodes, preferredUrls, withKnownNames } from '../client/known-nodes.ts';
 import { readNodes, saveNodes } from '../client/nodes-file.ts';
 import { probeUrls } from '../client/node-choice.ts';
 import { readOwnAddresses } from '../dnsmasq/interfaces.ts';
@@ -58,7 +58,13 @@ export class AgentNodes {
     this.#options = options;
     this.#known = readNodes(nodesPath(settings), serversOf(settings));
     const onMove = () => this.#wakeUp.abort();
-    this.failover = new Failover({ ...options, host: settings.host, servers: this.servers, onMove });
+    this.failover = new Failover({
+      ...options,
+      host: settings.host,
+      servers: this.servers,
+      onMove,
+      withNames: (lost, server) => withKnownNames(lost, this.#known, server),
+    });
   }
 
   get servers(): string[] {

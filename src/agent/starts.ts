@@ -1,4 +1,5 @@
 import { Semaphore } from 'async-mutex';
+import { lostQuorumIn } from '../api/lost-quorum.ts';
 import type { DhcpEntry, HostVm, HostVmRequest } from '../api/schemas/hosts.ts';
 import { ApiError, Unreachable, type Vm } from '../client/client.ts';
 import { currentEpochOf, type HostsClient } from '../client/hosts.ts';
@@ -311,7 +312,7 @@ export class Starts {
       if (!(error instanceof ApiError) || attempt === ATTEMPTS) return undefined;
       const pauseMs = backoffMs(attempt, 200, 3200);
       if (PASSING.has(error.code) || error.details.awaited !== undefined) return pauseMs;
-      if (error.code !== 'store_unavailable') return undefined;
+      if (error.code !== 'store_unavailable' || lostQuorumIn(error)) return undefined;
       // Limit these retries by time as well as by number, because each attempt can take many seconds.
       const leftMs = STORE_WAIT_MS - (this.#options.gate.waitedMs(id) ?? Infinity);
       return leftMs > 0 ? Math.min(pauseMs, leftMs) : undefined;

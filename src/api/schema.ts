@@ -1,6 +1,7 @@
 import type { Static, TSchema } from 'typebox';
 import * as Type from 'typebox';
 import { WAIT_LIMIT } from './limits.ts';
+import { LostQuorum } from './schemas/cluster.ts';
 import { GUEST_METADATA } from './schemas/metadata.ts';
 import { ROUTE_WORDS, VM_ID } from './vm-id.ts';
 
@@ -217,6 +218,7 @@ export const HealthReport = Type.Object({
     { description: 'whether the service can allocate now' },
   ),
   reason: Type.Optional(Type.String({ description: 'why the service cannot allocate' })),
+  lost_quorum: Type.Optional(LostQuorum),
   service: Type.Literal('ipam'),
   cluster_mode: Type.Boolean(),
   version: Type.String(),

@@ -1,4 +1,5 @@
-import { Unreachable } from '../client/errors.ts';
+import { lostQuorumIn } from '../api/lost-quorum.ts';
+import { ApiError, bodyWithLostQuorum, Unreachable } from '../client/errors.ts';
 import type { Command, Context } from './command.ts';
 import type { ClientConnection } from './connect/connection.ts';
 import { exitCodeOf, printError } from './exit.ts';
@@ -56,6 +57,11 @@ export async function runCommand(
       const { isOtherProgram } = await import('./connect/identify.ts');
       if (await isOtherProgram(connection.client))
         throw new Unreachable(connection.client.server, 'another web server answers there');
+    }
+    const lost = lostQuorumIn(error);
+    if (lost && connection && error instanceof ApiError) {
+      const { withLocalNames } = await import('./connect/node-names.ts');
+      throw new ApiError(bodyWithLostQuorum(error, withLocalNames(lost, connection.client.server, io.env)));
     }
     throw await withIdHint(context, error);
   } finally {

@@ -1,4 +1,5 @@
 import { describeDifference, hostDifferencesOf } from '../api/host-settings.ts';
+import { describeLostQuorum, lostQuorumIn } from '../api/lost-quorum.ts';
 import { roundPercent } from '../api/percent.ts';
 import { describeSurvival, SINGLE_SERVER, survivalOf } from '../api/survival.ts';
 import { attentionOf, type StrandedHost, withoutConflicts } from '../client/attention.ts';
@@ -39,7 +40,10 @@ export async function showStatus({ input, out, env, client }: Context): Promise<
   const health = await healthOf(service);
   const [summary, refusal] = found instanceof ApiError ? [undefined, found] : [found, undefined];
   const ready = health.status === 'healthy';
-  const hosts = summary && db === undefined ? await hostsOf(service) : [];
+  const reported = summary?.lost_quorum ?? lostQuorumIn(refusal) ?? health.lost_quorum;
+  const lost =
+    reported && !ready && (await import('./connect/node-names.ts')).withLocalNames(reported, service.server, env);
+  const hosts = summary && db === undefined && !lost ? await hostsOf(service) : [];
   const isForPeople = out.stdout.isTTY === true && !out.isJson;
   const stranded = [...(await deadHostsWithVms(service, hosts)), ...(await unknownHosts(service, hosts))];
   const attention = summary
@@ -56,15 +60,16 @@ export async function showStatus({ input, out, env, client }: Context): Promise<
     ...place,
     ready,
     ...health,
+    ...(lost && { reason: describeLostQuorum(lost), lost_quorum: lost }),
     ...(survival && { survives_node_loss: survival.survives }),
     summary: summary ?? null,
     attention: attention.map(({ kind, problem, command }) => ({ kind, problem, command })),
     host_differences,
   };
-  const state = ready ? 'ready' : `not ready (${health.reason ?? health.status})`;
+  const state = ready ? 'ready' : `not ready (${report.reason ?? health.status})`;
   await out.value(report, db === undefined ? `ippool is ${state}` : `Data folder ${db}`, [
     ...(db === undefined ? serviceFacts(service.server, health, summary?.cluster) : []),
-    ['Node loss', survival && describeSurvival(survival)],
+    ['Node loss', survival && !lost ? describeSurvival(survival) : undefined],
     ...(summary
       ? networkFacts(summary, isForPeople ? readableCount : shortCount)
       : [['Networks', `not shown (${whyHidden(refusal)})`] as const]),
@@ -163,9 +168,9 @@ function serviceFacts(server: string, health: Health, cluster: ClusterStatus | u
   ];
 }
 
-function clusterText({ node_id, members, clients }: ClusterStatus): string {
+function clusterText({ node_id, role, members, clients }: ClusterStatus): string {
   const healthy = members.filter((member) => member.healthy).length;
-  return `cluster (node ${node_id} of ${clients.length}), ${healthy} of ${plural(members.length, 'database member')} healthy`;
+  return `cluster (node ${node_id} of ${(role === 'client' ? clients : members).length}), ${healthy} of ${plural(members.length, 'database member')} healthy`;
 }
 
 function durationText(seconds: number): string {

@@ -66,7 +66,8 @@ export function attentionOf({ health, summary, hosts, stranded }: SiteState): At
     ...conflictAttention(summary),
     ...clusterAttention(summary),
     ...refusedHostAttention(summary, hosts),
-    ...hostAttention(hosts),
+    // Without a quorum, the service refuses all reports, so every host would seem offline.
+    ...(summary.lost_quorum ? [] : hostAttention(hosts)),
     ...hosts.flatMap(leaseAttention),
     ...hosts.flatMap(filterAttention),
     ...guestAttention(hosts),
@@ -194,14 +195,16 @@ function filterAttention({ filter_findings: all = [], wrong_leases = [] }: Host)
   }));
 }
 
-function clusterAttention({ cluster_mode, cluster }: Summary): Attention[] {
+function clusterAttention({ cluster_mode, cluster, lost_quorum }: Summary): Attention[] {
   const attention = (kind: AttentionKind, problem: string) => [{ kind, problem, command: 'ippool cluster status' }];
   if (!cluster) return cluster_mode ? attention('cluster_unknown', 'The state of the cluster could not be read') : [];
-  const problems = cluster.members.flatMap(({ node_id, healthy, db_nearly_full }) => [
-    ...(healthy ? [] : attention('member_unhealthy', `Database member ${node_id} is unhealthy`)),
+  const problems = cluster.members.flatMap(({ node_id, healthy, responds, db_nearly_full }) => [
+    ...(healthy || (lost_quorum && responds)
+      ? []
+      : attention('member_unhealthy', `Database member ${node_id} is unhealthy`)),
     ...(db_nearly_full ? attention('database_nearly_full', `The database of member ${node_id} is nearly full`) : []),
   ]);
-  if (!survivalOf(cluster).isPair) return problems;
+  if (lost_quorum || !survivalOf(cluster).isPair) return problems;
   const problem = 'A cluster of two nodes fails if either does. Add a third node, which can be any small machine';
   return [...problems, { kind: 'two_nodes', problem, command: 'ippool cluster invite NAME' }];
 }

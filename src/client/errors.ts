@@ -1,3 +1,4 @@
+import { describeLostQuorum, type LostQuorum } from '../api/lost-quorum.ts';
 import type { ErrorBody } from '../api/schema.ts';
 
 /** The service refused a request. The code is for programs, the message for people. */
@@ -15,6 +16,17 @@ export class ApiError extends Error {
     this.details = details;
     this.requestId = request_id;
   }
+}
+
+/** Returns the body of an error with a more complete description of its lost quorum. */
+export function bodyWithLostQuorum({ code, status, details, requestId }: ApiError, lost_quorum: LostQuorum): ErrorBody {
+  return {
+    error: describeLostQuorum(lost_quorum),
+    code,
+    status,
+    details: { ...details, lost_quorum },
+    request_id: requestId,
+  };
 }
 
 /** There was no complete response. The service may have made the change nevertheless. */

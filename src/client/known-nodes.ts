@@ -1,6 +1,6 @@
 // The nodes that an agent or a login has learned from the service.
 import { isLoopbackUrl } from '../api/join-secret.ts';
-import type { ServiceNodes } from '../api/schemas/cluster.ts';
+import type { LostQuorum, ServiceNodes } from '../api/schemas/cluster.ts';
 
 export interface KnownNode {
   /**
@@ -55,4 +55,18 @@ export function mergeNodes(known: readonly KnownNode[], answer: ServiceNodes, us
     (old) => listed.find((node) => isReplacedBy(old, node)) ?? (absent.includes(old) ? old : []),
   );
   return [...new Set([...inFormerOrder, ...listed])];
+}
+
+/**
+ * Adds the names that the service has left out of a lost quorum. That is possible only if the node at `server` reaches no other node,
+ * and if all nodes are known.
+ */
+export function withKnownNames(lost: LostQuorum, known: readonly KnownNode[], server: string): LostQuorum {
+  const isAnswering = (url: string) =>
+    url === server || (isLoopbackUrl(url) && isLoopbackUrl(server) && new URL(url).port === new URL(server).port);
+  const node = known.find(({ name, urls }) => name !== undefined && urls.some(isAnswering))?.name;
+  const missing = known.flatMap(({ name }) => (name === undefined || name === node ? [] : name));
+  if (lost.node !== undefined || node === undefined || lost.reached > 1 || missing.length !== lost.total - 1)
+    return lost;
+  return { ...lost, node, missing: missing.sort() };
 }

@@ -17,6 +17,8 @@ export class NodeChoice {
   #choosing: Promise<void> | undefined;
   #server: string;
   #hasSentChange = false;
+  /** Whether the first probe has found no ready node, and no request has failed since. */
+  #isNoneReady = false;
 
   /** @param urls the URLs of the nodes, with the preferred one first */
   constructor(urls: readonly string[], fetch: Fetch) {
@@ -37,6 +39,11 @@ export class NodeChoice {
     const attempt = this.#fetch(`${server}${path}`, init);
     const response = await attempt.catch(() => undefined);
     if ((response && response.status !== UNAVAILABLE) || this.#hasSentChange) return attempt;
+    if (response && this.#isNoneReady) {
+      // This refusal was expected, and probing again would make the caller wait twice for the nodes that are off.
+      this.#isNoneReady = false;
+      return attempt;
+    }
     await (this.#choosing = this.#choose(server));
     if (this.#server === server || init.signal?.aborted) return attempt;
     await response?.text().catch(() => undefined); // frees the connection
@@ -50,8 +57,15 @@ export class NodeChoice {
   async #choose(failed?: string): Promise<void> {
     const others = this.#urls.filter((url) => url !== failed);
     const { ready, answering } = await probeUrls(others, this.#fetch);
+    this.#isNoneReady = failed === undefined && ready === undefined;
     if (!this.#hasSentChange) this.#server = ready ?? (failed === undefined ? answering : undefined) ?? this.#server;
   }
+}
+
+/** Returns a node that is ready, or else one that can say why it is not. */
+export async function bestNode(urls: readonly string[], fetch: Fetch): Promise<string | undefined> {
+  const { ready, answering } = await probeUrls(urls, fetch);
+  return ready ?? answering;
 }
 
 interface Probed {

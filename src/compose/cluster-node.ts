@@ -1,10 +1,11 @@
+import { describeLostQuorum, type LostQuorum } from '../api/lost-quorum.ts';
 import type { Config } from '../config/config.ts';
 import { noteApiUrl } from '../etcd-member/api-url.ts';
 import { memberEndpointOf } from '../config/cluster-settings.ts';
 import type { MemberSettings } from '../config/member-settings.ts';
 import type { Tls } from '../config/tls.ts';
 import type { PoolError } from '../errors.ts';
-import { waitsForOthers } from '../etcd-member/bootstrap.ts';
+import { findLostQuorum, waitsForOthers } from '../etcd-member/bootstrap.ts';
 import { EtcdMembership } from '../etcd-member/membership.ts';
 import { MemberProcess } from '../etcd-member/process.ts';
 import { SpaceWatch } from '../etcd-member/space-watch.ts';
@@ -116,12 +117,15 @@ export async function clusterParts(given: EtcdNodeOptions): Promise<{ cluster: R
   const { endpoints, config, now } = options;
   const client = new EtcdClient({ endpoints, tls: config.etcdTls, timeoutMs: config.timeLimits.etcdCallMs, now });
   const engine = new EtcdEngine(client, config.etcdPrefix);
-  return { cluster: sharedLog(engine, options), node: new EtcdNode(options) };
+  const cluster = sharedLog(engine, options);
+  return { cluster, node: new EtcdNode(options, cluster) };
 }
 
 /** The parts of a cluster node besides its store: the list of all etcd members, and its own member if it runs one. */
 export class EtcdNode {
   readonly #options: EtcdNodeOptions;
+  readonly #store: Pick<ReplicatedStore, 'health'>;
+  readonly #closed = new AbortController();
   readonly #client: EtcdClient;
   readonly #membership: EtcdMembership;
   readonly #member: MemberProcess | undefined;
@@ -131,13 +135,15 @@ export class EtcdNode {
   #own: Awaited<ReturnType<EtcdMembership['state']>>;
   #timer: NodeJS.Timeout | undefined;
   #stopRenewals: (() => void) | undefined;
+  #lostQuorum: LostQuorum | undefined;
   #isStarting = true;
   #hasLeader = false;
 
-  constructor(options: EtcdNodeOptions) {
+  constructor(options: EtcdNodeOptions, store: Pick<ReplicatedStore, 'health'>) {
     const { endpoints, config, fatal, log, now, clock } = options;
     const { member: settings, etcdTls: tls, timeLimits } = config;
     this.#options = options;
+    this.#store = store;
     this.#client = new EtcdClient({ endpoints, tls, timeoutMs: timeLimits.etcdCallMs, now });
     const engine = new EtcdEngine(this.#client, config.etcdPrefix);
     this.#membership = new EtcdMembership({ client: this.#client, engine, tls, probeMs: timeLimits.probeMs, now });
@@ -152,6 +158,10 @@ export class EtcdNode {
       probe: clusterProbe(config, thisProcess()),
       settleMs: SETTLE_MS,
     });
+  }
+
+  get lostQuorum(): LostQuorum | undefined {
+    return this.#lostQuorum && !this.#store.health().writable ? this.#lostQuorum : undefined;
   }
 
   /** Resolves when the node's own member, if any, can vote, and any data from an older ippool has been converted. */
@@ -181,10 +191,23 @@ export class EtcdNode {
     }
     if (config.notifySocket !== undefined) void this.#releaseBoot(config.member);
     await this.#member.start();
+    void this.#watchQuorum(config.member);
     await this.#membership.takesPart(this.#endpoint, (reason) => {
       log('warn', {}, `the etcd member of this node is not ready yet: ${reason}`);
     });
     this.#hasLeader = true;
+  }
+
+  /** Probes the other members whenever the store does not work. */
+  async #watchQuorum(member: MemberSettings): Promise<void> {
+    const { config, log } = this.#options;
+    const { signal } = this.#closed;
+    while (!signal.aborted) {
+      const lost = this.#store.health().writable ? undefined : await findLostQuorum(member, config.timeLimits.peerMs);
+      if (lost && lost.reached !== this.#lostQuorum?.reached) log('warn', {}, describeLostQuorum(lost));
+      this.#lostQuorum = lost;
+      await sleep(TEND_MS, signal);
+    }
   }
 
   /**
@@ -226,6 +249,7 @@ export class EtcdNode {
   /** Call this after the store is closed, because closing the store still needs the member. */
   async close(): Promise<void> {
     this.#isStarting = false;
+    this.#closed.abort();
     clearInterval(this.#timer);
     this.#stopRenewals?.();
     this.#membership.close();

@@ -232,7 +232,7 @@ async function build(
     now,
   });
   const feed = new Feed({ history: store.history, barrier: () => store.barrier(), log });
-  const health = new Health(store, now, cluster !== undefined);
+  const health = new Health(store, now, cluster !== undefined, node);
   // In a cluster, every node checks the expiry of leases against the time that most nodes agree on.
   const clock = new Clock(
     () => cluster?.time ?? now(),

@@ -1,5 +1,6 @@
 import { resolve } from 'node:path';
 import type { Logger } from 'pino';
+import type { LostQuorum } from '../api/lost-quorum.ts';
 import type { Config } from '../config/config.ts';
 import type { PoolError } from '../errors.ts';
 import type { SearchOrigin } from '../service/core/search-origin.ts';
@@ -33,6 +34,8 @@ interface StoreOptions {
 /** The parts of a cluster node besides its store. */
 export interface ClusterNode {
   readonly cluster: Cluster;
+  /** Set while a node with its own etcd member reaches no majority. */
+  readonly lostQuorum?: LostQuorum | undefined;
   /** Resolves when the store can be opened. */
   open(): Promise<void>;
   /** Called when the node accepts requests. */

@@ -2,6 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { request as plain } from 'node:http';
 import { request as secure } from 'node:https';
 import { join } from 'node:path';
+import type { LostQuorum } from '../api/lost-quorum.ts';
 import { memberUrlOf } from '../config/cluster-file.ts';
 import { folderOf, type InitialCluster } from './arguments.ts';
 import type { MemberSettings } from '../config/member-settings.ts';
@@ -70,17 +71,48 @@ function isJoining(settings: MemberSettings): boolean {
  */
 export async function waitsForOthers(settings: MemberSettings, isLate: boolean): Promise<boolean> {
   if (isJoining(settings)) return true;
-  const { raft_addr } = settings.file;
+  if (isLate) return (await votersOf(settings, PROBE_MS)).some(({ isOwn }) => !isOwn);
+  return (await findLostQuorum(settings, PROBE_MS)) !== undefined;
+}
+
+/**
+ * Says which voting members are missing, if this node reaches no majority. It uses only the peer ports, because a member that has started
+ * without a quorum does not answer on its client port.
+ */
+export async function findLostQuorum(settings: MemberSettings, timeout: number): Promise<LostQuorum | undefined> {
+  const { total, missing } = await probeVoters(settings, timeout);
+  const reached = total - missing.length;
+  return total === 0 || reached > total / 2
+    ? undefined
+    : { reached, total, node: String(settings.file.node_id), missing };
+}
+
+/** Counts the voting members, and names those that do not respond within `timeout` milliseconds. */
+export async function probeVoters(
+  settings: MemberSettings,
+  timeout: number,
+): Promise<{ total: number; missing: string[] }> {
+  const voters = await votersOf(settings, timeout);
+  const others = voters.filter(({ isOwn }) => !isOwn);
+  const responses = await Promise.allSettled(others.map(({ url }) => requestMembers(settings, url, timeout)));
+  const missing = others.filter((_, index) => responses[index]?.status === 'rejected').map(({ name }) => name);
+  return { total: voters.length, missing: missing.sort() };
+}
+
+/** Asks the node's own member for the voting members. The list is empty if it does not respond. */
+async function votersOf(
+  settings: MemberSettings,
+  timeout: number,
+): Promise<{ name: string; url: string; isOwn: boolean }[]> {
+  const { raft_addr, node_id } = settings.file;
   const own = memberUrlOf(settings, raft_addr);
   // Try the loopback address too, because at boot the machine may not have its own address yet.
   const local = memberUrlOf(settings, raft_addr.replace(/^.*:/, '127.0.0.1:'));
   const urls = settings.file.tls_auto ? [own, local] : [own];
-  const peers = (await firstResponse(urls.map((url) => requestMembers(settings, url, PROBE_MS)))) ?? [];
-  const voters = peers.filter(({ isLearner }) => !isLearner);
-  const others = voters.flatMap(({ peerURLs: [url] }) => (url === undefined || url === own ? [] : [url]));
-  if (others.length === 0 || isLate) return others.length > 0;
-  const responses = await Promise.allSettled(others.map((url) => requestMembers(settings, url, PROBE_MS)));
-  return responses.filter(({ status }) => status === 'rejected').length >= voters.length / 2;
+  const peers = (await firstResponse(urls.map((url) => requestMembers(settings, url, timeout)))) ?? [];
+  return peers.flatMap(({ name, peerURLs: [url], isLearner }) =>
+    isLearner || url === undefined ? [] : [{ name: name ?? url, url, isOwn: url === own || name === String(node_id) }],
+  );
 }
 
 /** Maps member names to peer URLs, with placeholders for unnamed members: etcd requires a name for each, but compares only the URLs. */

@@ -1,8 +1,11 @@
 import type { IncomingMessage } from 'node:http';
 import type { Context, Middleware, Next } from 'koa';
+import { withoutNodeNames } from '../api/lost-quorum.ts';
 import { PoolError } from '../errors.ts';
 import type { AppOptions } from './app-options.ts';
+import { lostQuorumError } from './lost-quorum.ts';
 import { foreignRefusal } from './origin.ts';
+import { isConsolePath } from './routes/console.ts';
 import { HEALTH_PATHS } from './routes/health.ts';
 
 type AdmissionOptions = Pick<AppOptions, 'allowedHosts' | 'allowedOrigins' | 'health'>;
@@ -65,6 +68,10 @@ function admissionCheck({ allowedHosts, allowedOrigins, health }: AdmissionOptio
     refuseForeign(request);
     const { phase } = health;
     if (phase === 'ready' || phase === 'draining' || HEALTH_PATHS.has(path)) return phase;
-    throw new PoolError('loading', health.loading);
+    if (!health.lostQuorum) throw new PoolError('loading', health.loading);
+    // This may last for hours, so let the console load and show the reason.
+    if (isConsolePath(path)) return phase;
+    // No token can be verified before the state has been loaded.
+    throw lostQuorumError(withoutNodeNames(health.lostQuorum));
   };
 }

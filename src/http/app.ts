@@ -16,6 +16,7 @@ import { errorHandler, logLateErrors } from './error-handler.ts';
 import { paceAgents } from './limits/agent-pace.ts';
 import { bounded } from './limits/load.ts';
 import type { RateLimits } from './limits/rate-limits.ts';
+import { reportLostQuorum } from './lost-quorum.ts';
 import { countRequests } from './metrics/requests.ts';
 import { mounted } from './mount.ts';
 import { warnOfGuests } from './guest-warning.ts';
@@ -118,6 +119,7 @@ export function createApp(options: AppOptions): Koa {
   for (const api of apis) app.use(mounted(api, admit));
   app.use(admit);
   if (options.revisions) app.use(revisionHeader(options.revisions));
+  if (options.cluster) app.use(reportLostQuorum(options.health));
   app.use(unrouted);
   app.use(rootLinks);
   if (options.login || options.consoleFiles) {
@@ -133,7 +135,10 @@ export function createApp(options: AppOptions): Koa {
   app.use(createRouter(NODE_ENDPOINTS, nodeHandlers(options, refusedAgents), router).routes());
   if (options.cluster) {
     const { cluster, clusterLog, invitations } = options;
-    const handlers = { ...clusterHandlers(cluster, clusterLog), ...invitationHandlers(invitations, options) };
+    const handlers = {
+      ...clusterHandlers(cluster, options.health, clusterLog),
+      ...invitationHandlers(invitations, options),
+    };
     app.use(createRouter(CLUSTER_ENDPOINTS, handlers, router).routes());
   }
   return app;

@@ -193,3 +193,21 @@ describe('an agent with several nodes', () => {
     assert.equal(await serverAfter(4), FIRST);
   });
 });
+
+describe('a node without a quorum', () => {
+  const body = JSON.stringify({ code: 'store_unavailable', details: { lost_quorum: { reached: 1, total: 3 } } });
+  const isAlone: Behavior = () => Promise.resolve(responseOf(503, new PassThrough().end(body)));
+
+  it('is asked first and only once, while the silent nodes are only probed', async (t) => {
+    const { asked, request } = clusterOf(t, { [FIRST]: isDown, [SECOND]: isAlone, [THIRD]: isDown });
+    assert.match(await (await request()).text(), /reaches only 1 of 3/);
+    assert.deepEqual(asked.splice(0), [FIRST, SECOND, `${THIRD}/readyz`]);
+    await request();
+    assert.deepEqual(asked, [SECOND, `${FIRST}/readyz`, `${THIRD}/readyz`]);
+  });
+
+  it('does not keep the agent from a majority of other nodes', async (t) => {
+    const { failover, request } = clusterOf(t, { [FIRST]: isAlone });
+    assert.deepEqual([(await request()).status, failover.server], [200, SECOND]);
+  });
+});

@@ -9,16 +9,18 @@ type State = 'ready' | 'not ready' | 'down' | 'silent';
 /** Two nodes in memory. `sent` lists the requests other than probes. */
 function clusterOf(states: { a: State; b: State }) {
   const sent: string[] = [];
+  const probed: string[] = [];
   const choice = new NodeChoice(['https://a', 'https://b'], async (url, { method, signal }) => {
     const { hostname, pathname } = new URL(url);
     if (pathname !== '/readyz') sent.push(`${method} ${hostname}`);
+    else probed.push(hostname);
     if (states[hostname] === 'silent') await new Promise((resolve) => signal?.addEventListener('abort', resolve));
     if (!states[hostname].endsWith('ready')) throw new Error(`${hostname} does not answer`);
     const statusCode = states[hostname] === 'ready' ? 200 : 503;
     return toResponse({ statusCode, statusMessage: '', headers: {} }, Readable.from([], { objectMode: false }));
   });
   const send = async (method: string) => (await choice.fetch('/api', { method, headers: {} })).status;
-  return { states, sent, send };
+  return { states, sent, probed, send };
 }
 
 describe('a command with several nodes', () => {
@@ -46,9 +48,11 @@ describe('a command with several nodes', () => {
     });
   }
 
-  it('uses a node that answers if none is ready', async () => {
-    const { sent, send } = clusterOf({ a: 'down', b: 'not ready' });
-    assert.deepEqual([await send('GET'), sent], [503, ['GET b']]);
+  it('uses a node that answers if none is ready, and waits only once for the others', async () => {
+    const { states, sent, probed, send } = clusterOf({ a: 'down', b: 'not ready' });
+    assert.deepEqual([await send('GET'), sent, probed], [503, ['GET b'], ['a', 'b']]);
+    states.a = 'ready';
+    assert.equal(await send('GET'), 200);
   });
 
   it("fails with the preferred node's error if none answers, and finds a node that returns", async () => {

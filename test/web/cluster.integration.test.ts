@@ -11,7 +11,7 @@ import { reportsPage } from './pages/reports.ts';
 import { consoleSite } from './site.ts';
 
 describe('the overview of a cluster', () => {
-  it('shows its three members, and the one that has stopped, with three calls', async (t) => {
+  it('shows its three members and the one that has stopped with three calls, and explains a lost quorum', async (t) => {
     const { browser } = await consoleSite();
     const cluster = await OwnMembers.prepare(3, [], REAL_LIMITS_ENV);
     t.after(() => cluster.remove());
@@ -41,5 +41,13 @@ describe('the overview of a cluster', () => {
     // It repeats some of them as the cluster changes.
     const paths = new Set(calls.map((call) => call.replace(/\?.*/, '')));
     assert.deepEqual([...paths].sort(), ['/audit', '/summary', '/summary/forecast']);
+
+    await cluster.kill(2);
+    await problem('Node 1 reaches only 1 of 3 nodes').getByText('Start node 2 or node 3, or repair').waitFor();
+    await cluster.kill(1);
+    await cluster.boot(1);
+    await until('the node knows that it is alone', () => cluster.node(1).stdout().includes('reaches only'));
+    await page.reload();
+    await page.getByRole('alert').getByText('This node reaches only 1 of 3 nodes. Start another node').waitFor();
   });
 });

@@ -1,3 +1,4 @@
+import { lostQuorumIn } from '../../api/lost-quorum.ts';
 import { ApiError, Unreachable } from '../../client/client.ts';
 import { PoolError } from '../../errors.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
@@ -46,9 +47,9 @@ export function refusalOf(error: unknown, { vm, remove }: HypervisorTerms, hint?
   return Object.assign(new Error(sentences.join('. '), { cause: error }), { code });
 }
 
-/** Whether the service is unreachable, or is a cluster without a quorum. */
+/** Whether the service is unreachable, or has lost its database. A lost quorum comes with its own advice. */
 function isOutage(error: unknown): boolean {
-  if (error instanceof ApiError) return error.code === 'store_unavailable';
+  if (error instanceof ApiError) return error.code === 'store_unavailable' && !lostQuorumIn(error);
   return error instanceof PoolError && error.code === 'store_unavailable' && isUnanswered(error.cause);
 }
 

@@ -57,6 +57,19 @@ const ClusterClient = Type.Object({
   time: Type.String({ format: 'date-time', description: "the node's clock at its last report, a few seconds ago" }),
 });
 
+export const LostQuorum = Type.Object(
+  {
+    reached: Type.Integer({ description: 'the number of voting nodes that this node reaches, including itself' }),
+    total: Type.Integer({ description: 'the number of voting nodes' }),
+    node: Type.Optional(Type.String({ description: 'this node; absent unless the caller was verified' })),
+    missing: Type.Optional(
+      Type.Array(Type.String(), { description: 'the nodes that it does not reach; absent like `node`' }),
+    ),
+  },
+  { description: 'present while a node that runs its own etcd member reaches no majority of the nodes' },
+);
+export type LostQuorum = Static<typeof LostQuorum>;
+
 export const ClusterStatus = Type.Object({
   cluster_id: NodeName,
   node_id: NodeName,
@@ -67,6 +80,7 @@ export const ClusterStatus = Type.Object({
     Type.Literal('client', { description: 'this node runs no etcd member' }),
   ]),
   has_leader: Type.Boolean(),
+  lost_quorum: Type.Optional(LostQuorum),
   leader_id: Type.Union([Type.Integer(), Type.String()], { description: '0 if there is no known leader' }),
   term: Type.Integer(),
   commit_index: Type.Integer(),

@@ -49,6 +49,7 @@ const VmCounts = Type.Object(
 
 export const Summary = Type.Object({
   ...{ status: HealthReport.properties.status, reason: HealthReport.properties.reason },
+  lost_quorum: HealthReport.properties.lost_quorum,
   replaced_services: HealthReport.properties.replaced_services,
   cluster_mode: Type.Boolean(),
   cluster: Type.Optional(ClusterStatus),

@@ -1,8 +1,8 @@
 // The service that the agent of this hypervisor uses. Import this file on demand: the agent's settings need the schema library.
 import { existsSync } from 'node:fs';
-import { readyNodes } from '../../agent/failover.ts';
 import { knownServers } from '../../agent/nodes.ts';
 import { type AgentSettings, DEFAULT_SETTINGS_FILE, readSettings } from '../../agent/settings.ts';
+import { bestNode } from '../../client/node-choice.ts';
 import { nodeFetch } from '../../client/node-fetch.ts';
 import { setIn } from '../../config/environment.ts';
 import { readSettingsText } from '../../config/input-file.ts';
@@ -38,8 +38,9 @@ export async function agentTarget(agent: AgentSettings, given: Raw, env: NodeJS.
     ...(token !== undefined && { token }),
   });
   const nodes = knownServers(agent);
-  const ready = nodes.length > 1 ? await readyNodes(nodes, nodeFetch(undefined, clientTls(flags, env))) : [];
-  const [server = ''] = [...ready, ...nodes];
+  const [first = ''] = nodes;
+  const server =
+    (nodes.length > 1 ? await bestNode(nodes, nodeFetch(undefined, clientTls(flags, env))) : undefined) ?? first;
   const sentences = [`Not logged in: using ${server} from the agent's settings in ${DEFAULT_SETTINGS_FILE}.`];
   if (token !== undefined) sentences.push("A host's token shows only the VMs of that host.");
   else if (tokenFile !== undefined) sentences.push(`Cannot read ${tokenFile}: run this command as root, or log in.`);

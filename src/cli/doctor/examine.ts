@@ -10,20 +10,23 @@ import { X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { release } from 'node:os';
 import { resolve } from 'node:path';
-import { readyNodes } from '../../agent/failover.ts';
 import { knownServers } from '../../agent/nodes.ts';
 import { DEFAULT_SETTINGS_FILE, readSettings } from '../../agent/settings.ts';
+import type { LostQuorum } from '../../api/lost-quorum.ts';
 import { Client } from '../../client/client.ts';
+import { bestNode } from '../../client/node-choice.ts';
 import { nodeFetch } from '../../client/node-fetch.ts';
 import type { Config } from '../../config/config.ts';
 import { setIn } from '../../config/environment.ts';
 import { loadConfig, type Raw } from '../../config/load.ts';
+import { findLostQuorum } from '../../etcd-member/bootstrap.ts';
 import { oldestNode } from '../../process/version.ts';
 import { clientTls } from '../connect/client-tls.ts';
 import { defined } from '../parse/input.ts';
 import { serveFlags } from '../serve-flags.ts';
 import { autoCaOf, isThisService } from '../setup/server/endpoint.ts';
 import { usableLogin } from '../connect/login.ts';
+import { withLocalNames } from '../connect/node-names.ts';
 import { targetOf } from '../connect/target.ts';
 import { checkBackups } from './backups.ts';
 import { checkCertificates, checkServed, servedCertificate } from './certificates.ts';
@@ -33,7 +36,7 @@ import { type Diagnosis, NOT_SET_UP } from './diagnosis.ts';
 import { checkFolder } from './folder.ts';
 import { checkClock, checkVersions } from './machine.ts';
 import { checkSecrets } from './secrets.ts';
-import { checkService } from './service.ts';
+import { checkService, QUORUM } from './service.ts';
 import { withServiceSettings } from './settings-file.ts';
 import { checkSiteDns } from './site-dns.ts';
 import { STEPPED_DOWN } from './succession.ts';
@@ -65,7 +68,14 @@ export async function examine(
   const target = hasOwnService || isNamed || !isHypervisor ? { server, cacert } : await agentsTarget();
   const client = await clientOf({ ...target, token }, config, env);
   const served = await servedCertificate(client.server, TIMEOUT_MS);
-  const service = await checkService({ client, dir, hasHandshake: served !== undefined, now: now() });
+  const withNames = async (lost: LostQuorum) => {
+    const named = withLocalNames(lost, client.server, env);
+    if (named.node !== undefined || !config.member) return named;
+    return (await findLostQuorum(config.member, config.timeLimits.peerMs)) ?? lost;
+  };
+  const service = await checkService({ client, dir, hasHandshake: served !== undefined, now: now(), withNames });
+  // A node that has stepped down for a successor runs no etcd member, and a member without a quorum has only outdated facts.
+  const hasDatabase = isShared && service[0]?.about !== STEPPED_DOWN && service[0]?.about !== QUORUM;
   const isUnused = !isHypervisor && !hasOwnService && !isNamed && service[0]?.level === 'unknown';
   return [
     ...checkVersions(oldestNode(), process.version, release()),
@@ -74,8 +84,7 @@ export async function examine(
     ...(config.memory || isShared || (isHypervisor && !hasOwnService) ? [] : await checkFolder(config.data)),
     ...(dir === undefined ? [] : await checkSpace(dir)),
     ...(dir === undefined ? [] : [await checkSync(dir, () => Number(process.hrtime.bigint()) / 1e6)]),
-    // Skip the database on a node that has stepped down for a successor, because such a node runs no etcd member.
-    ...(isShared && service[0]?.about !== STEPPED_DOWN ? await checkDatabase(config, now) : []),
+    ...(hasDatabase ? await checkDatabase(config, now) : []),
     ...(await checkSecrets(config, ownEnv)),
     ...checkCertificates(config, now()),
     ...checkServed(served, config, now()),
@@ -96,8 +105,8 @@ async function agentsTarget(): Promise<Raw> {
     const settings = readSettings();
     const servers = knownServers(settings);
     const tls = defined({ cacert: settings.ca_file, cert: settings.cert_file, key: settings.key_file });
-    const ready = servers.length > 1 ? await readyNodes(servers, nodeFetch(undefined, clientTls(tls, {}))) : [];
-    return { server: ready[0] ?? servers[0], cacert: settings.ca_file };
+    const best = servers.length > 1 ? await bestNode(servers, nodeFetch(undefined, clientTls(tls, {}))) : undefined;
+    return { server: best ?? servers[0], cacert: settings.ca_file };
   } catch {
     return {}; // checkHypervisor reports this error
   }

@@ -24,6 +24,9 @@ import { checkOtherServers } from './other-dhcp.ts';
 import { checkProxmox } from './proxmox.ts';
 import { checkUnit } from './units.ts';
 
+/** How long a node may take to report its health; milliseconds. */
+const HEALTH_MS = 4000;
+
 /** Checks each part that a VM's start depends on: the hypervisor, its hooks, the agent, the service, dnsmasq, and the guest's port. */
 export async function checkHypervisor(env: NodeJS.ProcessEnv): Promise<Diagnosis[]> {
   if (process.getuid?.() !== 0)
@@ -157,7 +160,8 @@ async function checkFurtherNodes(settings: AgentSettings, server: string | undef
  */
 async function troubleOf(settings: AgentSettings, server: string): Promise<string | undefined> {
   try {
-    const { status, reason } = await clientOfNode(settings, server).health();
+    const { status, reason, lost_quorum } = await clientOfNode(settings, server, undefined, HEALTH_MS).health();
+    if (lost_quorum) return `${server} has no quorum`;
     return status === 'healthy' ? undefined : `${server}: ${reason ?? status}`;
   } catch (error) {
     return error instanceof ApiError ? `${server}: ${error.message}` : (error as Error).message;

@@ -1,3 +1,4 @@
+import { explainLostQuorum, type LostQuorum } from '../../api/lost-quorum.ts';
 import type { Client } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
 import { plural } from '../../plural.ts';
@@ -20,9 +21,13 @@ export interface Installation {
   readonly hasHandshake: boolean;
   /** Milliseconds since 1970. */
   readonly now: number;
+  /** Adds the names of the nodes, which the health report omits. */
+  readonly withNames: (lost: LostQuorum) => Promise<LostQuorum>;
 }
 
-export async function checkService({ client, dir, hasHandshake, now }: Installation): Promise<Diagnosis[]> {
+export const QUORUM = 'Quorum';
+
+export async function checkService({ client, dir, hasHandshake, now, withNames }: Installation): Promise<Diagnosis[]> {
   const about = 'Service';
   const holder = dir === undefined ? undefined : await processUsing(dir);
   const user = holder === 0 ? 'another process' : `process ${holder ?? ''}`;
@@ -30,6 +35,7 @@ export async function checkService({ client, dir, hasHandshake, now }: Installat
   try {
     const health = await client.health();
     if (!isOurHealth(health)) return [otherServerProblem(client, 200)];
+    if (health.lost_quorum) return [quorumProblem(await withNames(health.lost_quorum))];
     const { status, reason = '', version } = health;
     const text = `${client.server}, version ${version}`;
     const service =
@@ -50,6 +56,11 @@ export async function checkService({ client, dir, hasHandshake, now }: Installat
     if (holder !== undefined) return [warning(about, text, 'pass its address with --server, or see its log')];
     return [unknown(about, text), ...(dir === undefined ? [] : await checkData(dir, now))];
   }
+}
+
+function quorumProblem(lost: LostQuorum): Diagnosis {
+  const { problem: what, advice } = explainLostQuorum(lost);
+  return problem(QUORUM, what, advice);
 }
 
 function otherServerProblem({ server }: Client, status: number): Diagnosis {

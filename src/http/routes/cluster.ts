@@ -5,17 +5,23 @@ import { type ClusterStatus } from '../../api/schemas/cluster.ts';
 import { PoolError } from '../../errors.ts';
 import type { Cluster, ClusterOverview } from '../../service/cluster/cluster.ts';
 import type { ClusterLog } from '../../service/cluster/cluster-log.ts';
+import type { Health } from '../../service/core/health.ts';
 import type { Scope } from '../../service/core/scope.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
 import { scopeOf } from '../access.ts';
 
 /** The handlers of the nodes of a cluster. */
-export function clusterHandlers(cluster: Cluster, log?: ClusterLog): Handlers<typeof CLUSTER_OPERATIONS> {
+export function clusterHandlers(
+  cluster: Cluster,
+  health: Health,
+  log?: ClusterLog,
+): Handlers<typeof CLUSTER_OPERATIONS> {
   // Records a membership change right away, under the caller's name. If that fails, the next periodic poll records it.
   const record = (scope: Scope) => log?.poll(scope).catch(() => undefined);
   return {
     'GET /api/v1/cluster/status': async (ctx) => {
-      respondJson(ctx, 200, viewCluster(await cluster.status(scopeOf(ctx))));
+      const status = viewCluster(await cluster.status(scopeOf(ctx)));
+      respondJson(ctx, 200, { ...status, ...(health.lostQuorum && { lost_quorum: health.lostQuorum }) });
     },
 
     'POST /api/v1/cluster/nodes': async (ctx, { body }) => {

@@ -56,5 +56,9 @@ export function consolePages(load: () => Promise<readonly PageFile[]>): Middlewa
 function isForConsole({ request }: Context): boolean {
   const { path, method } = request;
   if (method !== 'GET' && method !== 'HEAD') return false;
-  return path === '/' ? /text\/(?:html|\*)/.test(request.get('Accept')) : path.startsWith('/console.');
+  return path === '/' ? /text\/(?:html|\*)/.test(request.get('Accept')) : isConsolePath(path);
+}
+
+export function isConsolePath(path: string): boolean {
+  return path === '/' || path.startsWith('/console.');
 }

@@ -57,12 +57,12 @@ export function healthHandlers(
     'GET /api/v1/health': async (ctx) => {
       const replaced = [...health.replacedServices];
       const hasDetails = (!ignoredNames.isEmpty || replaced.length > 0) && (await seesEverything(ctx));
-      const { status, reason } = health.summary;
+      const { status, ...cause } = health.summary;
       if (status === 'draining') ctx.set('Retry-After', '1');
       // Some deployments use this route as a liveness probe. It stays 200 until the shutdown begins, because a restart would not help.
       respondJson(ctx, status === 'draining' ? 503 : 200, {
         status,
-        ...(reason === undefined ? {} : { reason }),
+        ...cause,
         service: 'ipam',
         cluster_mode: health.isCluster,
         version,

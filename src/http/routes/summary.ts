@@ -107,6 +107,7 @@ export function summaryHandlers(
         .map((drift) => ({ drift: drift.id, problem: describeDrift(drift) }));
       respondJson(ctx, 200, {
         ...health.summary,
+        ...(health.lostQuorum && { lost_quorum: health.lostQuorum }),
         ...(replaced_services.length > 0 && { replaced_services }),
         cluster_mode: health.isCluster,
         ...included,

@@ -133,7 +133,7 @@ export function hotPath(options: AppOptions, regular: Handler): Handler {
     headers.expect !== undefined ||
     headers.prefer !== undefined ||
     (allowedOrigins.length > 0 && headers.origin !== undefined) ||
-    (revisions !== undefined && REVISION_HEADER.toLowerCase() in headers);
+    (revisions !== undefined && (REVISION_HEADER.toLowerCase() in headers || options.health.lostQuorum !== undefined));
   const handle = async (
     { operation, reply }: Call,
     request: IncomingMessage,

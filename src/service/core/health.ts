@@ -1,3 +1,4 @@
+import { describeLostQuorum, type LostQuorum, withoutNodeNames } from '../../api/lost-quorum.ts';
 import type { ReadProgress, StoreHealth } from '../../store/store.ts';
 
 export type Phase = 'loading' | 'ready' | 'draining';
@@ -9,19 +10,25 @@ interface WatchedStore {
   readonly isRegistered?: boolean;
 }
 
+interface WatchedNode {
+  readonly lostQuorum?: LostQuorum | undefined;
+}
+
 /** Tracks whether this process can serve requests. Running out of free addresses does not make the process unready. */
 export class Health {
   phase: Phase = 'loading';
   /** The services that this one has replaced after a recovery, and that still answer. */
   replacedServices: readonly { readonly url: string; readonly has_stepped_down: boolean }[] = [];
   readonly #store: WatchedStore;
+  readonly #node: WatchedNode | undefined;
   readonly #now: () => number;
   readonly #started: number;
   /** Whether this process is a node of a cluster. */
   readonly isCluster: boolean;
 
   /** @param now milliseconds since 1970 */
-  constructor(store: WatchedStore, now: () => number, isCluster = false) {
+  constructor(store: WatchedStore, now: () => number, isCluster = false, node?: WatchedNode) {
+    this.#node = node;
     this.isCluster = isCluster;
     this.#store = store;
     this.#now = now;
@@ -33,18 +40,26 @@ export class Health {
     return Math.max(0, Math.floor((this.#now() - this.#started) / 1000));
   }
 
+  /** Set while this node reaches no majority. Only verified callers may see its names. */
+  get lostQuorum(): LostQuorum | undefined {
+    return this.#node?.lostQuorum;
+  }
+
   /** The result of each readiness check, as text for people: "ok", or the reason why the check fails. */
   get checks(): Readonly<Record<'loaded' | 'accepting' | 'store', string>> {
+    const lost = this.lostQuorum;
     return {
       loaded: this.#startupStep ?? 'ok',
       accepting: this.phase === 'draining' ? 'shutting down' : 'ok',
-      store: this.#store.health().reason,
+      store: lost ? describeLostQuorum(withoutNodeNames(lost)) : this.#store.health().reason,
     };
   }
 
   /** Whether the service can allocate now, and if not, why. */
-  get summary(): { readonly status: HealthStatus; readonly reason?: string } {
-    const { checks, phase } = this;
+  get summary(): { readonly status: HealthStatus; readonly reason?: string; readonly lost_quorum?: LostQuorum } {
+    const { checks, phase, lostQuorum } = this;
+    if (lostQuorum && phase !== 'draining')
+      return { status: 'unavailable', reason: checks.store, lost_quorum: withoutNodeNames(lostQuorum) };
     if (this.#startupStep !== undefined) return { status: 'loading', reason: checks.loaded };
     if (phase === 'draining') return { status: 'draining', reason: checks.accepting };
     return this.ready ? { status: 'healthy' } : { status: 'unavailable', reason: checks.store };

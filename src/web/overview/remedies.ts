@@ -1,3 +1,4 @@
+import { explainLostQuorum } from '../../api/lost-quorum.ts';
 import type { Attention, AttentionKind } from '../../client/attention.ts';
 import type { Summary } from '../../client/client.ts';
 import { counted } from '../parts.tsx';
@@ -28,7 +29,11 @@ export function problemRowsOf(items: readonly Attention[], summary: Summary, sel
 }
 
 /** Returns the rows for a service that is not ready, which `ippool status` reports in its heading instead. */
-function serviceRowsOf({ status, reason, cluster }: Summary): ProblemRow[] {
+function serviceRowsOf({ status, reason, cluster, lost_quorum }: Summary): ProblemRow[] {
+  if (lost_quorum) {
+    const { problem, advice } = explainLostQuorum(lost_quorum);
+    return [{ problem, advice: `${advice}.` }];
+  }
   const rows: ProblemRow[] = [];
   if (status !== 'healthy')
     rows.push({ problem: `The service is ${status}: ${reason ?? 'see its log'}`, command: 'ippool doctor' });

@@ -6,6 +6,8 @@ import type { FacetSelection } from './facets.tsx';
 
 /** The polling interval, in milliseconds. The page polls because a failing cluster member or a silent agent causes no event. */
 const POLL_MS = 10_000;
+/** The polling interval in a cluster, in milliseconds, so that a lost quorum shows soon. */
+const CLUSTER_MS = 4000;
 /** The polling interval while the service counts the VMs of a large site for the first time, in milliseconds. */
 const COUNTING_MS = 2000;
 
@@ -20,7 +22,8 @@ export function useSummary(
   useEffect(() => {
     const { value } = loaded;
     if (!value || (value.vms && !value.cluster_mode && value.hosts.total === 0)) return;
-    const timer = setTimeout(() => setRound((last) => last + 1), value.vms ? POLL_MS : COUNTING_MS);
+    const pollMs = value.cluster_mode ? CLUSTER_MS : POLL_MS;
+    const timer = setTimeout(() => setRound((last) => last + 1), value.vms ? pollMs : COUNTING_MS);
     return () => clearTimeout(timer);
   }, [loaded]);
   return loaded;

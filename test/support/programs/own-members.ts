@@ -8,7 +8,7 @@ import { RAISED_LIMITS_ENV } from '../limit.ts';
 import { until } from '../until.ts';
 import { etcdBinary } from './etcd-binary.ts';
 import { freePorts } from './etcd.ts';
-import { MAIN, type Server, startServer } from '../server.ts';
+import { MAIN, type Server, type ServerOptions, startServer } from '../server.ts';
 
 /** Nodes with their own etcd, made by the commands of the guide. {@link remove} deletes all of them. */
 export class OwnMembers {
@@ -49,12 +49,25 @@ export class OwnMembers {
   }
 
   /** @param flags replace the flags of every start */
-  async start(id: number, flags = this.#args): Promise<Server> {
+  async start(id: number, flags = this.#args, options: ServerOptions = {}): Promise<Server> {
     const config = join(this.dataDir(id), 'cluster.json');
     const args = ['--cluster', '--config', config, '--etcd-binary', etcdBinary(), ...flags];
-    const node = await startServer({ command: [process.execPath, MAIN, 'serve'], args, env: this.#env });
+    const node = await startServer({ command: [process.execPath, MAIN, 'serve'], args, env: this.#env, ...options });
     this.#nodes.set(id, node);
     return node;
+  }
+
+  /** Starts a node again at its former URL, without waiting for it to become ready. */
+  async boot(id: number): Promise<void> {
+    const { url } = this.node(id);
+    const urlIn = (log: string) => (log.includes('started the etcd member') ? url : undefined);
+    await this.start(id, this.#args, { port: Number(new URL(url).port), urlIn });
+  }
+
+  /** Ends nodes as a power cut does. */
+  async kill(...ids: number[]): Promise<void> {
+    await Promise.all(ids.map((id) => this.node(id).kill('SIGKILL')));
+    await until('their members are gone', () => ids.every((id) => this.processesOf(id).length === 0));
   }
 
   /** Configures and starts all nodes that have an address. */

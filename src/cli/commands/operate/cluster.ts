@@ -1,3 +1,4 @@
+import { describeLostQuorum } from '../../../api/lost-quorum.ts';
 import type { ClusterStatus } from '../../../client/client.ts';
 import { DEFAULT_FILE } from '../../../config/cluster-file.ts';
 import type { ConnectedNode } from '../../connect/cluster-node.ts';
@@ -25,6 +26,7 @@ export const clusterStatus: Command = {
     const { status } = await connect(context);
     if (context.out.isJson) await context.out.json(status);
     else await context.out.write(formatClusterStatus(status));
+    if (status.lost_quorum) context.out.warn(describeLostQuorum(status.lost_quorum));
     return 0;
   },
 };

@@ -1,0 +1,23 @@
+import type { Middleware } from 'koa';
+import { describeLostQuorum, type LostQuorum, withoutNodeNames } from '../api/lost-quorum.ts';
+import { PoolError } from '../errors.ts';
+import type { Health } from '../service/core/health.ts';
+
+export function lostQuorumError(lost_quorum: LostQuorum): PoolError {
+  return new PoolError('store_unavailable', describeLostQuorum(lost_quorum), { retry_after: 1, lost_quorum });
+}
+
+/**
+ * Replaces the store's timeouts with their cause. A request that arrived before the quorum was lost keeps its error, which may say that
+ * its outcome is unknown.
+ */
+export function reportLostQuorum(health: Health): Middleware {
+  return (ctx, next) => {
+    if (!health.lostQuorum) return next();
+    return next().catch((error: unknown) => {
+      const lost = health.lostQuorum;
+      if (!lost || !(error instanceof PoolError) || error.code !== 'store_unavailable') throw error;
+      throw lostQuorumError(ctx.state.scope ? lost : withoutNodeNames(lost));
+    });
+  };
+}

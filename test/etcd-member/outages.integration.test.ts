@@ -1,0 +1,125 @@
+// Three nodes as setup configures them, with real members on loopback. Each test continues from the one before.
+import assert from 'node:assert/strict';
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { connectAgent } from '../../src/agent/connect.ts';
+import { refusalOf } from '../../src/agent/hooks/refusal.ts';
+import { saveLogin } from '../../src/cli/connect/login.ts';
+import { Client } from '../../src/client/client.ts';
+import { nodeFetch } from '../../src/client/node-fetch.ts';
+import { newSecret } from '../../src/http/secret.ts';
+import { Hypervisor, withoutProcess } from '../agent/site.ts';
+import { runCli } from '../support/cli.ts';
+import { discard, evidenceFolder } from '../support/evidence.ts';
+import { REAL_LIMITS_ENV } from '../support/limit.ts';
+import { missingEtcd } from '../support/programs/etcd-binary.ts';
+import { OwnMembers } from '../support/programs/own-members.ts';
+import { startServer } from '../support/server.ts';
+import { eventually, until } from '../support/until.ts';
+
+const SENTENCE =
+  /hv2 reaches only 1 of 3 nodes\W+Start hv1 or hv3, or repair the network\. Recover only if both are off for good/;
+
+describe('a cluster that setup has made', { skip: missingEtcd() }, () => {
+  const home = evidenceFolder('ippool-outages-');
+  const [token, caFile] = [newSecret(), join(home, 'tls/ca.pem')];
+  let nodes: OwnMembers;
+  let ca: string;
+
+  const configOf = (id: number) => join(nodes.dataDir(id), 'cluster.json');
+  const clientOf = (id: number) =>
+    new Client({ server: nodes.node(id).url, token, fetch: nodeFetch(undefined, { ca }) });
+  const ippool = async (...args: string[]) => {
+    const { code, stdout, stderr } = await runCli(args, { env: { HOME: home }, cwd: home });
+    return { code, text: stdout + stderr };
+  };
+  const isComplete = () =>
+    eventually(async () => {
+      const { members, clients } = await clientOf(2).cluster.status();
+      assert.deepEqual([members.filter(({ healthy }) => healthy).length, clients.length], [3, 3]);
+    });
+
+  before(async () => {
+    writeFileSync(join(home, 'token'), token, { mode: 0o600 });
+    const flags = ['--tls-auto', '--admin-token-file', join(home, 'token')];
+    // A single server creates the CA.
+    await (await startServer({ args: [...flags, '--memory', '--tls-dir', join(home, 'tls')] })).stop();
+    ca = readFileSync(caFile, 'utf8');
+    nodes = await OwnMembers.prepare(3, flags, REAL_LIMITS_ENV);
+    const initial_members = Object.fromEntries([...nodes.addresses].map(([id, address]) => [`hv${id}`, address]));
+    for (const [id, raft_addr] of nodes.addresses) {
+      const data_dir = nodes.dataDir(id);
+      mkdirSync(data_dir);
+      cpSync(join(home, 'tls'), join(data_dir, 'tls'), { recursive: true });
+      const file = { node_id: `hv${id}`, cluster_id: 7, raft_addr, data_dir, initial_members, tls_auto: true };
+      writeFileSync(configOf(id), JSON.stringify({ ...file, join: id > 1 }));
+    }
+    await Promise.all([1, 2, 3].map((id) => nodes.start(id)));
+    await isComplete();
+    saveLogin({ server: nodes.node(2).url, token, ca }, { HOME: home });
+    assert.equal((await ippool('network', 'add', '10.9.0.0/24', '--name', 'lan', '--unique-mac')).code, 0);
+  });
+  after(async () => {
+    await nodes.remove();
+    discard(home);
+  });
+
+  it('explains a lost quorum in the same words everywhere', async (t) => {
+    const host = new Hypervisor(t, 'hv2', nodes.node(2).url, { token, dnsmasqOf: withoutProcess });
+    Object.assign(host.settings, { ca_file: caFile });
+    mkdirSync(host.settings.state_dir);
+    await connectAgent(host.settings, token).nodes.refresh();
+    const address = await (await host.start()).boot(1);
+
+    const expectSentence = async (codeOfClusterStatus: number) => {
+      await until('hv2 has noticed', async () => (await clientOf(2).health()).lost_quorum !== undefined);
+      const { url } = nodes.node(2);
+      const results = await Promise.all([
+        ippool('status'),
+        ippool('why', 'vm1'),
+        ippool('cluster', 'status'),
+        ippool('doctor', '--cluster', '--config', configOf(2), '--tls-auto', '--port', new URL(url).port),
+      ]);
+      for (const { text } of results) {
+        assert.match(text.replaceAll(/\s+/g, ' '), SENTENCE);
+        assert.doesNotMatch(text, /Still loading|differs by|hv2 of 1|hv2 is|are down|start it/);
+      }
+      assert.deepEqual(
+        results.map(({ code }) => code),
+        [75, 75, codeOfClusterStatus, 1],
+      );
+
+      const { message } = refusalOf(await host.boot(2).catch((error) => error), { vm: 'vm2', remove: 'undefine' });
+      assert.match(message, SENTENCE);
+      assert.doesNotMatch(message, /--restore/);
+      assert.equal(await host.boot(1), address);
+
+      const stranger = { method: 'GET', headers: { Authorization: `Bearer ${newSecret()}` } };
+      const answers = ['/readyz', '/api/v1/health', '/api/v1/cluster/status', '/api/v1/ip/vm1'].map(async (path) =>
+        (await nodeFetch(undefined, { ca })(url + path, stranger)).text(),
+      );
+      for (const text of await Promise.all(answers)) {
+        assert.match(text, /This node reaches only 1 of 3 nodes/);
+        assert.doesNotMatch(text, /\bhv\d\b/);
+      }
+    };
+
+    await t.test('on a node that has lost its peers', async () => {
+      await nodes.kill(1, 3);
+      await expectSentence(0);
+    });
+
+    await t.test('on a node that has booted alone', async () => {
+      await nodes.kill(2);
+      await nodes.boot(2);
+      await expectSentence(75);
+    });
+
+    await t.test('until the other nodes are back', async () => {
+      await Promise.all([nodes.boot(1), nodes.boot(3)]);
+      await isComplete();
+      assert.notEqual(await host.boot(2), address);
+    });
+  });
+});
