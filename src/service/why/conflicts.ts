@@ -4,7 +4,6 @@ import type { AgentSighting } from '../../drift/observed/observed.ts';
 import { guestIdOf } from '../../pool/owner/link.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { foldVm } from '../../pool/owner/uuid.ts';
-import type { HostTable } from '../../system/hosts/table.ts';
 import { HOUR_MS } from '../../time-units.ts';
 import { command } from '../core/remedy.ts';
 import { isLimited } from '../core/scope.ts';
@@ -43,7 +42,7 @@ export function describeDevice({ scope, network }: WhySubject, mac: string): str
   return isLimited(scope) ? 'Another device' : `${vmWithMac(network, mac) ?? 'Another device'} (${mac})`;
 }
 
-type SeenSources = Pick<Sources, 'hosts'> & { readonly sightings: SeenDevices };
+type SeenSources = Pick<Sources, 'hosts' | 'statuses'> & { readonly sightings: SeenDevices };
 
 export function seenLink(sources: SeenSources, subject: WhySubject): LinkFinding {
   const { network, allocation, ip, now } = subject;
@@ -57,7 +56,8 @@ export function seenLink(sources: SeenSources, subject: WhySubject): LinkFinding
 }
 
 /** Finds another device at the VM's address. */
-function rivalLink({ hosts, sightings }: SeenSources, subject: WhySubject): LinkFinding | undefined {
+function rivalLink(sources: SeenSources, subject: WhySubject): LinkFinding | undefined {
+  const { hosts, sightings } = sources;
   const { scope, network, allocation, ip, now } = subject;
   const sighting = sightings.rivalAt(network, allocation.offset);
   if (!sighting) return undefined;
@@ -72,11 +72,12 @@ function rivalLink({ hosts, sightings }: SeenSources, subject: WhySubject): Link
     ? (findWrongLease(hosts, network, mac, ip)?.remedy ??
       `Remove ${ip} from the network configuration inside that guest`)
     : 'Give that device or the VM another address, or correct the MAC of the VM: see ippool drift list';
-  return conflictLink(hosts, subject, sighting, text, remedy);
+  return conflictLink(sources, subject, sighting, text, remedy);
 }
 
 /** Finds sightings of the guest at an address that belongs to another owner. */
-function trespassLink({ hosts, sightings }: SeenSources, subject: WhySubject): LinkFinding | undefined {
+function trespassLink(sources: SeenSources, subject: WhySubject): LinkFinding | undefined {
+  const { hosts, sightings } = sources;
   const { scope, network, allocation, ip } = subject;
   const { mac } = allocation.attributes;
   for (const sighting of mac === undefined ? [] : sightings.straysOf(network, mac)) {
@@ -90,7 +91,7 @@ function trespassLink({ hosts, sightings }: SeenSources, subject: WhySubject): L
     const remedy =
       findWrongLease(hosts, network, resource.mac, resource.ip)?.remedy ??
       `Configure the guest to use DHCP, or its own address ${ip}`;
-    return conflictLink(hosts, subject, sighting, `The guest was seen at ${address}`, remedy);
+    return conflictLink(sources, subject, sighting, `The guest was seen at ${address}`, remedy);
   }
   return undefined;
 }
@@ -100,8 +101,8 @@ function trespassLink({ hosts, sightings }: SeenSources, subject: WhySubject): L
  * because the other device may merely be quiet. For the same reason, its sighting is kept long after a repair.
  */
 function conflictLink(
-  hosts: HostTable,
-  { network, now }: WhySubject,
+  { hosts, statuses }: SeenSources,
+  { scope, network, now }: WhySubject,
   sighting: AgentSighting,
   text: string,
   remedy: string,
@@ -113,12 +114,18 @@ function conflictLink(
       ({ offset, attributes: { host = '' } }) =>
         hosts.guests.get(host)?.at({ vrf: network.vrf, ip: network.ipAt(offset) })?.guest === 'stopped',
     );
+  const witness = hosts.all.get(resource.tags.host);
   // Also ask the port filter. The host's neighbor table has only one MAC for the address, but the filter sees the other guest too.
-  const isCaught = hosts.all
-    .get(resource.tags.host)
-    ?.report.filter?.some(({ ip, mac, past }) => ip === resource.ip && mac === resource.mac && !past);
-  if (!isStopped && (isCaught || now - seen_at < conflictRenewalMs(sighting) + REPORT_MS))
-    return brokenLink(text, remedy);
+  const isCaught = witness?.report.filter?.some(
+    ({ ip, mac, past }) => ip === resource.ip && mac === resource.mac && !past,
+  );
+  // Only a later report of the same host can show that the conflict has ended.
+  const { status, lastSeen } = witness ? statuses.statusOf(scope, witness) : { status: 'dead', lastSeen: now };
+  if (!isStopped && (isCaught || lastSeen - seen_at < conflictRenewalMs(sighting) + REPORT_MS))
+    return brokenLink(
+      status === 'online' ? text : `${text} (${ago(seen_at, now)}, by a host that is ${status} now)`,
+      remedy,
+    );
   const since = isStopped ? 'That guest has stopped since' : 'It has not been seen there since';
   return unknownLink(`Past (${ago(seen_at, now)}): ${text}. ${since}`, ifUnrepaired(remedy));
 }

@@ -209,6 +209,21 @@ describe('a conflict that an agent has seen', () => {
     assert.doesNotMatch(await run('why web1'), /Past/);
   });
 
+  it('stays current while the host that saw it is silent', async (t) => {
+    const { app, run, register, report } = await start(t);
+    const hv2 = await register(2, { networks: ['office'] });
+    await hv2.client.hosts.reportSightings('hv2', {});
+    app.pass(30_000);
+    const seen = [{ vrf: 'default', ip: GUEST.ip, mac: macOf(9), source: 'neighbor', age: 0 }];
+    await hv2.client.hosts.reportSightings('hv2', { seen });
+    app.pass(600_000);
+    await report();
+    assert.match(await run('drift list'), /critical/);
+    assert.match(await run('why web1'), /broken +Last seen +Another device.*10 min ago.* is offline.*exit 1$/s);
+    await hv2.report();
+    assert.match(await run('why web1'), /Past \(10 min ago\).*exit 0$/s);
+  });
+
   it('is stored less often the longer it lasts, and still counts as current', async (t) => {
     const { app, run, see, report } = await start(t);
     const storedAt = new Set<number>();
