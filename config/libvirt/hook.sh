@@ -162,16 +162,22 @@ require() {
   until post "$1" 60; do
     case $? in
       28) fail 'The agent did not answer within 60 seconds. See: journalctl -u ippool-agent' ;;
+      126) fail 'The hook may not run curl, which it needs to reach the agent. Allow that in the AppArmor or SELinux policy of libvirt' ;;
       127) fail 'curl is not installed. Install it: the hook needs it to reach the agent' ;;
     esac
     [ "$waited" -lt "$IPPOOL_HOOK_WAIT" ] ||
-      fail "The agent is not running: nothing answers at $IPPOOL_HOOK_SOCKET. Start it with: systemctl start ippool-agent"
+      fail "The agent is not running: nothing answers at $IPPOOL_HOOK_SOCKET. Start it with: systemctl start ippool-agent. If it is running, libvirt may be confined: let AppArmor, SELinux, and the systemd unit of libvirt allow that socket"
     sleep 1
     waited=$((waited + 1))
   done
   # An older agent does not know `restore`.
   [ "$1:$status" != restore:404 ] || body='' status=200
   [ "$status" = 200 ] || fail "$body"
+}
+
+# Copies stdin to stdout. AppArmor may forbid cat; the shell then reads one byte at a time, which is slower.
+read_input() {
+  cat 2>/dev/null || while IFS='' read -r line || [ -n "$line" ]; do printf '%s\n' "$line"; done
 }
 
 # Sets $uuid to that of the domain in $input, or of the owner of the port. It is empty if there is none.
@@ -233,11 +239,11 @@ esac
 [ -e "$settings" ] || exit 0
 if [ "$2" = start ]; then
   # The port filter never keeps a guest from starting.
-  input=$(cat)
+  input=$(read_input)
   (load_settings && post start 5 && [ "$status" = 200 ]) || clear_ports
   exit 0
 fi
-input=$(cat) || fail 'Cannot read the XML from libvirt. Check that cat is installed'
+input=$(read_input)
 case $2 in
   prepare | restore | port-created)
     is_start=yes

@@ -29,7 +29,7 @@ describe('hook.conf', { skip: missingTools({ curl: 'curl' }) }, () => {
     const env = { PATH, IPPOOL_HOOK_SETTINGS: write(settings) };
     return new Promise<[unknown, string]>((resolve) => {
       const child = execFile(path, args, { env, cwd: folder }, (error, _, stderr) =>
-        resolve([error?.code ?? 0, stderr]),
+        resolve([error?.code ?? 0, stderr.replace(/\. If it is running, .*/, '')]),
       );
       child.stdin!.on('error', () => undefined).end(input);
     });
@@ -83,7 +83,7 @@ describe('hook.conf', { skip: missingTools({ curl: 'curl' }) }, () => {
   const plain = "IPPOOL_HOOK_SOCKET=./none.sock\nIPPOOL_HOOK_BRIDGES='br0\nbr1'\n\tIPPOOL_HOOK_WAIT=0";
 
   it('needs no further program if it is plain ASCII', async () => {
-    const [settings, path] = [Buffer.from(plain), pathWith(['cat', 'curl'])];
+    const [settings, path] = [Buffer.from(plain), pathWith(['curl'])];
     assert.deepEqual(await prepare(settings, 'br1', path), notRunning('./none.sock'));
     assert.deepEqual(
       await run('proxmox/hookscript.sh', ['100', 'show'], settings, '', path),
@@ -91,7 +91,7 @@ describe('hook.conf', { skip: missingTools({ curl: 'curl' }) }, () => {
     );
   });
 
-  const programs = ['cat', 'curl', 'grep', 'iconv', 'od', 'sed', 'tr'];
+  const programs = ['curl', 'grep', 'iconv', 'od', 'sed', 'tr'];
   for (const missing of programs) {
     it(`keeps a bound domain from starting without ${missing}`, async () => {
       const settings = Buffer.from(`\uFEFF${plain.replaceAll('\n', '\r\n')}`, 'utf16le');

@@ -9,6 +9,7 @@ import {
   readdirSync,
   rmSync,
   statSync,
+  symlinkSync,
   utimesSync,
   writeFileSync,
 } from 'node:fs';
@@ -39,8 +40,12 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
   let received: string[];
   let server: { close(): Promise<void> } | undefined;
 
-  function run(args: string[], input = ''): Promise<{ code: unknown; stdout: string; stderr: string }> {
-    const env = { PATH: process.env.PATH, IPPOOL_HOOK_SETTINGS: join(folder, 'hook.conf') };
+  function run(
+    args: string[],
+    input = '',
+    PATH = process.env.PATH,
+  ): Promise<{ code: unknown; stdout: string; stderr: string }> {
+    const env = { PATH, IPPOOL_HOOK_SETTINGS: join(folder, 'hook.conf') };
     return new Promise((resolve) => {
       const child = execFile(HOOK, args, { env, cwd: folder }, (error, stdout, stderr) =>
         resolve({ code: error?.code ?? 0, stdout, stderr }),
@@ -48,7 +53,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
       child.stdin!.on('error', () => undefined).end(input);
     });
   }
-  const call = (operation: string, xml: string) => run(['web', operation, 'begin', '-'], xml);
+  const call = (operation: string, xml: string, path?: string) => run(['web', operation, 'begin', '-'], xml, path);
 
   async function serve(answer: Handler, names = OPERATIONS): Promise<void> {
     const handler: Handler = (body, ...rest) => (received.push(body), answer(body, ...rest));
@@ -77,6 +82,28 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
     const xml = on("network='lan'", `$(touch x) \`y\` \\\nEND\n é${' '.repeat(200_000)}`);
     assert.deepEqual(await call('prepare', xml), { code: 0, stdout: "VM_NIC0_MTU='200'\n", stderr: '' });
     assert.deepEqual(received, [xml]);
+  });
+
+  it('starts unbound, forced, and accepted domains if it may not run cat', async () => {
+    writeFileSync(join(folder, 'cat'), '', { mode: 0o644 });
+    const curl = process.env
+      .PATH!.split(':')
+      .map((each) => join(each, 'curl'))
+      .find(existsSync)!;
+    symlinkSync(curl, join(folder, 'curl'));
+    assert.deepEqual(await call('prepare', UNBOUND, folder), SILENT);
+    assert.equal((await call('prepare', BOUND, folder)).code, 1);
+    await run(['force', uuidOf(1)]);
+    assert.equal((await call('prepare', BOUND, folder)).code, 0);
+    await serve(() => '');
+    const xml = on("network='lan'", 'a\\\n\n  é %s');
+    for (const end of ['', '\n']) assert.deepEqual(await call('prepare', xml + end, folder), SILENT);
+    assert.deepEqual(received, [xml, xml]);
+  });
+
+  it('names confinement if it may not run curl', async () => {
+    writeFileSync(join(folder, 'curl'), '#!/bin/sh\nexit 126\n', { mode: 0o755 });
+    assert.match((await call('prepare', BOUND, folder)).stderr, /may not run curl.*AppArmor/);
   });
 
   it('prints nothing of its own where libvirt would read a domain', async () => {
@@ -122,8 +149,8 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
     ] as const) {
       const { code, stdout, stderr } = await call(operation, xml);
       assert.deepEqual([code, stdout], [1, ''], xml);
-      assert.match(stderr, /^ippool: The agent is not running/);
-      assert.equal(stderr.split('systemctl start ippool-agent')[1], operation === 'migrate' ? '\n' : `${OVERRIDE}\n`);
+      assert.match(stderr, /^ippool: The agent is not running.* If it is running, libvirt may be confined/);
+      assert.equal(stderr.split('that socket')[1], operation === 'migrate' ? '\n' : `${OVERRIDE}\n`);
     }
   });
 
