@@ -141,11 +141,18 @@ describe('setup and doctor under real systemd', { skip: missingRealHost() }, () 
       assert.ok(profile.includes(rule), rule);
   });
 
-  it('only prints the commands for SELinux', async () => {
+  it('labels its hooks for SELinux, and first prints the changes that the policy needs', async () => {
+    // The real restorecon does nothing on a kernel without SELinux.
+    await host.run(`printf '#!/bin/sh\\nls -d "$@" > /run/labeled' > /usr/sbin/restorecon; chmod +x /usr/sbin/restorecon
+      rm /etc/libvirt/hooks/network.d/ippool`);
     const output =
       await host.run(`unshare --mount sh -ec 'mount -t tmpfs none /sys/fs; mkdir -p /sys/fs/selinux/booleans
       cd /sys/fs/selinux; echo 1 > enforce; echo 0 0 > booleans/virt_hooks_unconfined; ${SETUP} 2>&1'`);
-    assert.match(output, /untested: semanage .*dnsmasq_etc_t.*setsebool -P virt_hooks_unconfined on\nNothing to do/);
+    assert.match(output, /^Warning: .*dnsmasq needs a label.*dnsmasq_etc_t.*\n.*virt_hooks_unconfined on\n.*Install /);
+    assert.match(
+      await host.run('rm /usr/sbin/restorecon; cat /run/labeled'),
+      /hooks\n.*network\.d\/ippool\n.*qemu\.d\/ippool/s,
+    );
   });
 
   it('refuses a start that a static host would keep from its lease', async () => {

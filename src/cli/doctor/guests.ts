@@ -4,7 +4,7 @@ import type { AgentStatus } from '../../agent/status.ts';
 import { discover } from '../../dnsmasq/discover.ts';
 import { plural } from '../../plural.ts';
 import { checksumUnit, hasChecksumRule, needsChecksums } from '../setup/checksums.ts';
-import { appArmorMode, appArmorSteps, seLinuxCommands } from '../setup/confinement.ts';
+import { appArmorMode, appArmorSteps, seLinuxChanges } from '../setup/confinement.ts';
 import type { Programs } from '../setup/programs.ts';
 import { firewallAdvice, guestRules, isProxmoxFirewall } from '../setup/proxmox/firewall.ts';
 import { DNSMASQ_FOLDER, type SetupSegment } from '../setup/record.ts';
@@ -75,9 +75,6 @@ export async function checkChecksums(segment: SetupSegment, programs: Programs, 
 export async function checkConfinement(programs: Programs, repair: string): Promise<Diagnosis[]> {
   if (appArmorMode() === 'enforce' && appArmorSteps(programs).length > 0)
     return [problem('AppArmor', `its profile keeps dnsmasq from reading ${DNSMASQ_FOLDER}`, repair)];
-  const commands = await seLinuxCommands(programs);
-  if (commands.length === 0) return [];
-  return [
-    warning('SELinux', 'it may block dnsmasq or the hooks', `try these untested commands: ${commands.join('; ')}`),
-  ];
+  const changes = await seLinuxChanges(programs);
+  return changes.map(({ reason, commands }) => warning('SELinux', reason, `try this untested line: ${commands}`));
 }

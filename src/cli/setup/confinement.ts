@@ -1,4 +1,4 @@
-// Gives dnsmasq access to the agent's files if AppArmor or SELinux confines it.
+// Lets dnsmasq read the agent's files, and libvirt run the hooks, if AppArmor or SELinux confines them.
 import { existsSync, readFileSync } from 'node:fs';
 import { readTextIfExists, rewriteFile } from './files.ts';
 import type { Programs } from './programs.ts';
@@ -9,6 +9,7 @@ const PROFILE = '/etc/apparmor.d/usr.sbin.dnsmasq';
 /** dnsmasq's AppArmor profile includes this file, and package upgrades do not overwrite it. */
 const LOCAL_RULES = '/etc/apparmor.d/local/usr.sbin.dnsmasq';
 const RULES: readonly string[] = [`${DNSMASQ_FOLDER}/** r,`, `${DNSMASQ_FOLDER}/*/{pid,leases} rw,`];
+const SELINUX_MODE = '/sys/fs/selinux/enforce';
 const BLOCK = `${['# Added by ippool setup.', ...RULES].join('\n')}\n`;
 
 /** Returns the mode of dnsmasq's AppArmor profile, such as `enforce` or `complain`, or undefined if the profile is not loaded. */
@@ -46,20 +47,36 @@ async function replaceRules(former: string, text: string, programs: Programs): P
   }
 }
 
-/** The commands that an enforcing SELinux still needs. They are untested, so setup does not run them. */
-export async function seLinuxCommands(programs: Programs): Promise<string[]> {
-  if (!kernelText('/sys/fs/selinux/enforce').startsWith('1')) return [];
+/**
+ * Gives files the labels that SELinux's policy specifies, because a new file only inherits the label of its folder. This is also done in
+ * permissive mode, because the policy may be enforced later.
+ */
+export async function restoreSeLinuxLabels(programs: Programs, paths: readonly string[]): Promise<void> {
+  if (kernelText(SELINUX_MODE) !== '' && programs.find('restorecon')) await programs.run('restorecon', ...paths);
+}
+
+/** A change of SELinux's policy. Its commands are untested, so setup does not run them. */
+interface PolicyChange {
+  readonly reason: string;
+  readonly commands: string;
+}
+
+/** Lists the changes that an enforcing SELinux still needs. */
+export async function seLinuxChanges(programs: Programs): Promise<PolicyChange[]> {
+  if (!kernelText(SELINUX_MODE).startsWith('1')) return [];
+  const changes: PolicyChange[] = [];
   const { stdout: context } = await programs.attempt('stat', '--format=%C', DNSMASQ_FOLDER);
-  const labeling = [
-    `semanage fcontext --add --type dnsmasq_etc_t '${DNSMASQ_FOLDER}(/.*)?'`,
-    `mkdir -p ${DNSMASQ_FOLDER}`,
-    `restorecon -R ${DNSMASQ_FOLDER}`,
-  ];
-  const confinesHooks = kernelText('/sys/fs/selinux/booleans/virt_hooks_unconfined').startsWith('0');
-  return [
-    ...(context.includes(':dnsmasq_') ? [] : labeling),
-    ...(confinesHooks ? ['setsebool -P virt_hooks_unconfined on'] : []),
-  ];
+  if (!context.includes(':dnsmasq_'))
+    changes.push({
+      reason: `dnsmasq needs a label on ${DNSMASQ_FOLDER}, or guests get no address`,
+      commands: `semanage fcontext --add --type dnsmasq_etc_t '${DNSMASQ_FOLDER}(/.*)?'; mkdir -p ${DNSMASQ_FOLDER}; restorecon -R ${DNSMASQ_FOLDER}`,
+    });
+  if (kernelText('/sys/fs/selinux/booleans/virt_hooks_unconfined').startsWith('0'))
+    changes.push({
+      reason: 'libvirt may not run hooks, which can keep all its networks from starting',
+      commands: 'setsebool -P virt_hooks_unconfined on',
+    });
+  return changes;
 }
 
 /** Reads a file in /sys. Returns an empty string if the kernel lacks the feature, or hides it from a container. */

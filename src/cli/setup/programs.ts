@@ -24,6 +24,7 @@ const PACKAGES = {
   pct: 'proxmox-ve',
   pvesm: 'proxmox-ve',
   qm: 'proxmox-ve',
+  restorecon: 'policycoreutils',
   ss: 'iproute2',
   stat: 'coreutils',
   sync: 'coreutils',

@@ -14,7 +14,7 @@ import { ApiError } from '../../client/errors.ts';
 import { ProviderError } from '../../provider/error.ts';
 import type { Context } from '../command.ts';
 import { Adoption } from './adoption/adoption.ts';
-import { seLinuxCommands } from './confinement.ts';
+import { seLinuxChanges } from './confinement.ts';
 import type { Hypervisor } from './hypervisor.ts';
 import { joinOf } from './join/flags.ts';
 import { inheritsAllGuests } from './join/inherit.ts';
@@ -85,11 +85,8 @@ async function carryOut(setup: Setup, context: Context): Promise<number> {
     return progress.finish(plan.steps.length > 0 ? ['The setup has been undone.'] : []);
   }
 
-  const commands = await seLinuxCommands(setup.programs);
-  if (commands.length > 0)
-    out.warn(
-      `SELinux may block dnsmasq and the hooks. These commands should help, but are untested: ${commands.join('; ')}`,
-    );
+  for (const { reason, commands } of await seLinuxChanges(setup.programs))
+    out.warn(`SELinux is enforcing: ${reason}. This should help, but is untested: ${commands}`);
   let plan = await planSetup(setup);
   // If nothing needs to change, skip even the notes of `plan.first`: scripts recognize that case by the first line of the output.
   if (plan.first.steps.length + plan.steps.length > 0) await progress.run(plan.first);

@@ -59,7 +59,9 @@ async function agentUpgradeSteps(programs: Programs): Promise<SetupStep[]> {
 async function planHookUpgrade(programs: Programs): Promise<StepPlan> {
   try {
     const settings = readSettings();
-    return settings.hypervisor === 'proxmox' ? (await Proxmox.read(programs)).planHooks(settings) : planHooks(settings);
+    return settings.hypervisor === 'proxmox'
+      ? (await Proxmox.read(programs)).planHooks(settings)
+      : planHooks(settings, programs);
   } catch (error) {
     return {
       steps: [],

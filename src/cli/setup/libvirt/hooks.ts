@@ -2,7 +2,9 @@ import { existsSync, lstatSync, mkdirSync, readdirSync, renameSync, rmSync, stat
 import { dirname, join } from 'node:path';
 import { HOOK_SETTINGS_PATH, hookSettings, installedHookSettings } from '../../../agent/hooks/hook-settings.ts';
 import type { AgentSettings } from '../../../agent/settings.ts';
+import { restoreSeLinuxLabels } from '../confinement.ts';
 import { isWritten, readTextIfExists, removeSteps, SETTINGS_FOLDER, writeSetupFile, writeSteps } from '../files.ts';
+import type { Programs } from '../programs.ts';
 import { LIBVIRT_HOOK } from '../shipped.ts';
 import { setupRefusal, type SetupStep, type StepPlan } from '../steps.ts';
 
@@ -21,7 +23,7 @@ const WRAPPER_LINE = /^\s*(?:#.*|(?:export +)?IPPOOL_\w+.*|(?:exec +)?\S*vm-hook
  * Installs the agent's hook in place of config/vm-hook.sh. With both, a VM would get two allocations, and by default, vm-hook.sh releases
  * its address at every stop.
  */
-export function planHooks(settings: AgentSettings): StepPlan {
+export function planHooks(settings: AgentSettings, programs: Programs): StepPlan {
   const replaced = oldHooks();
   const mixed = replaced.find((name) => !isOnlyOldHook(readTextIfExists(join(FOLDER, name)) ?? ''));
   if (mixed !== undefined)
@@ -30,7 +32,9 @@ export function planHooks(settings: AgentSettings): StepPlan {
     );
   const install = () => {
     for (const path of HOOK_PATHS) writeSetupFile(path, LIBVIRT_HOOK, 0o755);
-    reloadDaemons();
+    const written = [FOLDER, ...HOOK_PATHS.flatMap((path) => [dirname(path), path])];
+    // Reload even after a failure, because a repeated setup skips this step.
+    return restoreSeLinuxLabels(programs, written).finally(reloadDaemons);
   };
   const steps = [
     ...writeSteps(HOOK_SETTINGS_PATH, hookSettings(settings, installedHookSettings())),

@@ -32,7 +32,7 @@ import { DEFAULT_NAME, newNetworkSegment } from './new-network.ts';
 /** libvirt's part of the setup. */
 export class LibvirtSetup implements Hypervisor {
   readonly name = 'libvirt';
-  readonly planHooks = planHooks;
+  readonly planHooks: Hypervisor['planHooks'] = (settings) => planHooks(settings, this.#programs);
   readonly hookRemovalSteps = hookRemovalSteps;
   readonly #programs: Programs;
   readonly #libvirtd: Libvirtd;
