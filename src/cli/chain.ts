@@ -7,7 +7,7 @@ import { nearestHostName } from '../net/host-name.ts';
 import { parseMac } from '../net/mac.ts';
 import type { Diagnosis } from './doctor/diagnosis.ts';
 import type { VmProbe } from './doctor/vm-probes.ts';
-import { formerVmIdOf, shownVmIdOf } from './find-vm.ts';
+import { formerVmIdOf, livingNamesakeOf, shownVmIdOf } from './find-vm.ts';
 
 /** The maximum number of VMs that an error message lists. */
 const MAX_NAMED = 5;
@@ -44,9 +44,10 @@ async function chainNamed(client: Client, text: string, vrf: string | undefined)
     if (!(error instanceof ApiError) || error.status !== 400 || hostname === undefined) throw error;
     return client.vms.why(hostname, { vrf });
   });
-  if (chain.broken !== 'allocation' || chain.refused_start || id !== text) return chain;
-  const deleted = await formerVmIdOf(client, text, vrf);
-  return deleted === text ? chain : client.vms.why(deleted, { vrf });
+  if (chain.broken !== 'allocation' || id !== text) return chain;
+  const other =
+    (await livingNamesakeOf(client, text, vrf)) ?? (chain.refused_start ? text : await formerVmIdOf(client, text, vrf));
+  return other === text ? chain : client.vms.why(other, { vrf });
 }
 
 /** Inserts the firewall findings of the VM's host after the chain's `host` links. */

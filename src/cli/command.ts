@@ -32,8 +32,8 @@ export interface Command {
   readonly isLocal?: true;
   /** Set if the command falls back to the service that this host's agent uses. Never set it for a command that changes something. */
   readonly usesAgentSettings?: true;
-  /** Set if the operand or `--vm` is always the ID of a VM. Other commands also accept a host name. */
-  readonly takesOnlyVmIds?: true;
+  /** Set if the operand or `--vm` is always the ID of a VM. Other commands also accept a host name. A function decides by the flags. */
+  readonly takesOnlyVmIds?: true | ((input: Input) => boolean);
   /**
    * What `--db` does when the folder does not exist: `create` it, or treat it as `empty`. Otherwise the command is refused,
    * because a misspelled folder must not look like an empty pool.

@@ -56,6 +56,13 @@ export async function formerVmIdOf(client: Client, text: string, vrf?: string): 
   return ids[0] ?? text;
 }
 
+/** Returns the only VM with this host name, unless an existing VM has the text as its ID. Unlike {@link vmIdOf}, it ignores deleted VMs. */
+export async function livingNamesakeOf(client: Client, text: string, vrf?: string): Promise<string | undefined> {
+  const [id, second] = await idsNamed(client, text, vrf);
+  if (id === undefined || second !== undefined) return undefined;
+  return (await client.vms.get(text, { vrf }).catch(refusalOf)) instanceof ApiError ? id : undefined;
+}
+
 /** Like {@link shownVmIdOf}, but falls back to a deleted VM with that name. */
 export async function anyVmIdOf(client: Client, text: string, vrf?: string): Promise<string> {
   const id = await shownVmIdOf(client, text, vrf);

@@ -5,7 +5,7 @@ import { additionalNicName } from '../pool/owner/nic-name.ts';
 import { isUuid } from '../pool/owner/uuid.ts';
 import { commandLine } from './command-line.ts';
 import { type Command, CONNECTION_FLAGS, type Context } from './command.ts';
-import { hostNameFact, idsNamed, wasId } from './find-vm.ts';
+import { hostNameFact, idsNamed, livingNamesakeOf, wasId } from './find-vm.ts';
 import type { Input } from './parse/input.ts';
 
 /** With more IDs than this, listing all VMs once is cheaper than a search for each ID. */
@@ -17,27 +17,52 @@ const MAX_ADDRESSES = 100;
  * which would fail because the address is taken.
  */
 const GIVING: readonly string[] = ['allocate', 'allocation claim'];
+const RELEASING: readonly string[] = ['release', 'vm delete'];
 
 /**
  * Warns if a text that the command has used as a VM's ID is also the host name of another VM, and suggests the command for that other VM.
  * Call it after the command has run.
  */
 export async function warnOfNamesakes(command: Command, { input, out }: Context, client: Client): Promise<void> {
-  const { words, operand = '', takesOnlyVmIds = false } = command;
-  const isOperand = /^[<[]vm[>\]]/.test(operand);
-  const typed = isOperand ? input.operands : [input.flags.vm].filter((text) => typeof text === 'string');
+  const { words, takesOnlyVmIds = false } = command;
+  const typed = hasVmOperand(command) ? input.operands : [input.flags.vm].filter((text) => typeof text === 'string');
   if (typed.length === 0) return;
-  for (const [text, ids] of await findNamesakes(client, typed, input.text('vrf'), takesOnlyVmIds)) {
+  const vrf = input.text('vrf');
+  const areIds = typeof takesOnlyVmIds === 'function' ? takesOnlyVmIds(input) : takesOnlyVmIds;
+  for (const [text, ids] of await findNamesakes(client, typed, vrf, areIds)) {
     const [id = 'ID'] = ids.length === 1 ? ids : [];
-    const again = isOperand
-      ? { operands: [id], flags: input.flags }
-      : { operands: input.operands, flags: { ...input.flags, vm: id } };
+    if (words === 'why' && (await livingNamesakeOf(client, text, vrf)) === id) {
+      out.warn(`This is VM ${id}, whose host name is ${text}. A separate VM with the ID ${text} was deleted`);
+      continue;
+    }
     const handover = GIVING.includes(words) ? await handoverOf(client, input, text, id) : undefined;
-    const remedy = handover
-      ? `To give the address to that VM, run: ${handover}`
-      : `For that VM, the command is: ${commandLine(words, again)}`;
+    const remedy = handover ? `To give the address to that VM, run: ${handover}` : adviceFor(id, command, input);
     out.warn(`${describeNamesakes(text, ids)}. ${remedy}`);
   }
+}
+
+function hasVmOperand({ operand = '' }: Command): boolean {
+  return /^[<[]vm[>\]]/.test(operand);
+}
+
+/** Suggests a command for the VM that the user may have meant. That VM is only a guess, so the command never releases or moves it. */
+function adviceFor(id: string, command: Command, input: Input): string {
+  const { words, flags } = command;
+  if (RELEASING.includes(words)) {
+    const show = commandLine('vm show', { operands: [id], flags: { vrf: input.flags.vrf, ...connectionOf(input) } });
+    return `That VM keeps its addresses. To see them, run: ${show}`;
+  }
+  const again = hasVmOperand(command)
+    ? { operands: [id], flags: input.flags }
+    : { operands: input.operands, flags: { ...input.flags, vm: id } };
+  if (!hasVmOperand(command) || !flags.some(({ name }) => name === 'dry-run'))
+    return `For that VM, the command is: ${commandLine(words, again)}`;
+  const preview = commandLine(words, { ...again, flags: { ...again.flags, 'dry-run': true } });
+  return `To see what the command would do to that VM, run: ${preview}`;
+}
+
+function connectionOf({ flags }: Input): Input['flags'] {
+  return Object.fromEntries(CONNECTION_FLAGS.map(({ name }) => [name, flags[name]]));
 }
 
 /**
@@ -53,13 +78,12 @@ async function handoverOf(client: Client, input: Input, from: string, to: string
   const { vrf, ip, network_id } = given;
   const nics = (await allocationsOf(to)).flatMap((each) => (each.network_id === network_id ? each.nic : []));
   if (nics.length === 0) return undefined;
-  const connection = CONNECTION_FLAGS.map(({ name }) => [name, input.flags[name]] as const);
   const flags = {
     vm: to,
     nic: additionalNicName(nics),
     force: true,
     ...(vrf !== DEFAULT_VRF && { vrf }),
-    ...Object.fromEntries(connection),
+    ...connectionOf(input),
   };
   return commandLine('allocation claim', { operands: [ip], flags });
 }

@@ -78,10 +78,8 @@ describe('a host name in place of the ID of a VM', () => {
       assert.equal(code, 0, stderr);
       assert.match(stderr, /^Warning: shop .* separate VM, .* host name of VM id-7\. .*\n$/, command);
       const handover = 'allocation claim 10.50.0.13 --vm=id-7';
-      assert.ok(
-        stderr.includes(`: ippool ${command.startsWith('alloc') ? handover : command.replace('VM', 'id-7')}`),
-        stderr,
-      );
+      const again = /delete|release/.test(command) ? 'vm show id-7' : command.replace('VM', 'id-7');
+      assert.ok(stderr.includes(`: ippool ${command.startsWith('alloc') ? handover : again}`), stderr);
     }
     assert.equal((await run('allocate', '--vm', 'own', '--hostname', 'own')).stderr, '');
   });

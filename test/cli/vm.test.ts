@@ -94,7 +94,6 @@ describe('ippool vm', () => {
       await output('vm', 'set', 'mail-1', '--aliases', 'smtp,imap'),
       /Aliases: +smtp, imap\n +PTR: +mx\.example\.org/,
     );
-    assert.match((await run('vm', 'set', 'mx', '--aliases', 'none')).stderr, /host name of VM mail-1/);
     assert.match((await run('vm', 'set', 'mx', '--aliases', 'none', '--ttl', '60')).stderr, /--ttl needs the NICs/);
   });
 });

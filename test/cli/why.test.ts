@@ -22,7 +22,7 @@ async function start(t: TestContext) {
   };
   /** Runs the commands that follow `run: ` in a text. */
   const follow = async (text: string) => {
-    for (const line of (/run: (.*)/.exec(text)?.[1] ?? assert.fail(text)).split(' && ')) {
+    for (const line of (/run: (.*?)(?: \(\w+\))?$/m.exec(text)?.[1] ?? assert.fail(text)).split(' && ')) {
       const { code, stderr } = await piped(...line.replaceAll("'", '').split(' ').slice(1));
       assert.equal(code, 0, stderr);
     }
@@ -46,6 +46,62 @@ describe('the names of a VM', () => {
     }
     await admin.vms.update('vm2', { aliases: ['shop'] });
     assert.match(await run('why', 'shop.vm.test'), /several VMs \(vm1, vm2\)/);
+  });
+
+  it('are changed by vm set, which keeps every address', async (t) => {
+    const { admin, piped } = await start(t);
+    const nics = [1, 2].map((n) => ({ name: `eth${n}`, ...nicOf(n) }));
+    await admin.vms.set(UUID, { hostname: 'web2', aliases: ['www'], nics });
+    await admin.allocations.create({
+      network: 'lan',
+      vm_id: UUID,
+      nic: 'vip',
+      ip: '10.9.0.6',
+      floating: true,
+      hostname: 'vip',
+    });
+    const before = await admin.vms.get(UUID);
+    for (const flags of [['--dry-run'], []]) {
+      const { code, stderr } = await piped('vm', 'set', 'web2', '--hostname', 'shop2', ...flags);
+      assert.deepEqual([code, stderr], [0, '']);
+    }
+    assert.deepEqual(await admin.vms.get(UUID), { ...before, hostname: 'shop2' });
+    assert.match((await piped('vm', 'set', 'web2', '--hostname', 'shop2')).stderr, /not found/);
+    await piped('vm', 'set', 'shop2', '--hostname=');
+    assert.equal((await admin.vms.get(UUID)).hostname, null);
+  });
+
+  it('are left to a hypervisor that names the VM, except for the aliases', async (t) => {
+    const { admin, hv1, piped, follow } = await start(t);
+    await hv1.client.hosts.declareVm('hv1', UUID, { reason: 'start', hostname: 'web2', nics: [nicOf(1)] });
+    await admin.vms.update(UUID, { hostname: 'web2', aliases: ['www'] });
+    const { stderr } = await piped('vm', 'set', 'web2', '--hostname', 'shop2');
+    assert.match(stderr, new RegExp(`virsh domrename ${UUID} shop2 on hv1`));
+    await follow(stderr);
+    const { hostname, aliases } = await admin.vms.get(UUID);
+    assert.deepEqual([hostname, aliases?.toSorted()], ['web2', ['shop2', 'www']]);
+  });
+
+  it('can be changed for an entered VM, whose name a start does not replace', async (t) => {
+    const { admin, hv1, piped } = await start(t);
+    await admin.vms.set('entered', { hostname: 'web2', nics: [{ name: 'eth0', ...nicOf(1) }] });
+    const boot = () => hv1.client.hosts.declareVm('hv1', UUID, { reason: 'start', hostname: 'web2', nics: [nicOf(1)] });
+    await boot();
+    await piped('vm', 'set', 'web2', '--hostname', 'shop2');
+    assert.equal((await boot()).vm.hostname, 'shop2');
+  });
+
+  it('cost the VM no address if one is mistaken for its ID, and still lead why to it', async (t) => {
+    const { admin, hv1, piped, follow } = await start(t);
+    await hv1.declare(1, { hostname: 'web2', nics: [nicOf(1), nicOf(2)] });
+    const before = await admin.vms.get('vm1');
+    for (const line of ['vm set web2 -n lan --hostname shop2', 'vm move web2 --to hv9 --force', 'vm delete web2'])
+      await follow(/^Warning: web2 was taken.*/m.exec((await piped(...line.split(' '))).stderr)?.[0] ?? line);
+    assert.equal((await piped('vm', 'set', 'web2', '--aliases', 'www')).code, 1);
+    assert.deepEqual(await admin.vms.get('vm1'), before);
+    const { stdout, stderr } = await piped('why', 'web2');
+    assert.equal(stdout, (await piped('why', 'vm1')).stdout);
+    assert.match(stderr, /^Warning: This is VM vm1, .* ID web2 was deleted\n$/);
   });
 
   it('lead to a restore only if the VM has existed', async (t) => {

@@ -100,7 +100,7 @@ export const VM_OPERATIONS = {
       errors: [400, 404, 409, 413, 415, ...CHANGE],
     },
     patch: {
-      summary: 'Change the aliases or the PTR name of a VM, and keep everything else',
+      summary: 'Change the host name, aliases, or PTR name of a VM, and keep everything else',
       permission: 'allocate',
       rateClass: 'allocate',
       parameters: [vmId, vrf, dryRun, ACTOR],

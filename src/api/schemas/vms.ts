@@ -42,7 +42,11 @@ export const NicRequest = Type.Object(
 );
 
 export const VmChange = Type.Object(
-  { aliases: REQUESTED_ALLOCATION_METADATA.aliases, ptr: REQUESTED_ALLOCATION_METADATA.ptr },
+  {
+    hostname: Type.Optional(nullable(Hostname, HOSTNAME_RULE)),
+    aliases: REQUESTED_ALLOCATION_METADATA.aliases,
+    ptr: REQUESTED_ALLOCATION_METADATA.ptr,
+  },
   { description: 'a JSON object such as {"aliases":["www"]}' },
 );
 export type VmChange = Static<typeof VmChange>;
@@ -53,7 +57,6 @@ export const VmRequest = Type.Object(
       maxItems: 16,
       description: 'a list of all NICs of the VM, at most 16, such as [{"name":"eth0","networks":["lan"]}]',
     }),
-    hostname: Type.Optional(nullable(Hostname, HOSTNAME_RULE)),
     ...VmChange.properties,
     ...HOST_REPORT,
     force: Type.Optional(

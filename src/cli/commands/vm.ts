@@ -15,6 +15,7 @@ import { printVms, vmLayoutOf } from '../vm-list.ts';
 
 const VRF_FLAG: Flag = { name: 'vrf', kind: 'text', help: 'Only the addresses in this VRF' };
 const DRY_RUN_FLAG: Flag = { name: 'dry-run', kind: 'switch', help: 'Show the result without changing anything' };
+const NAMING_FLAGS: readonly string[] = ['hostname', 'aliases', 'ptr'];
 const FAMILIES = { '4': 4, '6': 6 } as const;
 
 const vmSet: Command = {
@@ -55,22 +56,21 @@ const vmSet: Command = {
     'vm set web1 --network lan,lan6 --mac auto --hostname web1',
     'vm set db1 --nic eth0,network=lan,mac=auto --nic eth1,network=storage,ip=10.2.0.7',
     'vm set web1 --ip 10.1.0.50 --replace',
+    'vm set web1 --hostname shop1',
     'vm set web1 --aliases www,shop',
   ],
-  takesOnlyVmIds: true,
+  takesOnlyVmIds: (input) => actionOf(input) !== updateNames,
   run: async (context) => {
-    const vm = await set(context);
+    const vm = await actionOf(context.input)(context);
     await context.out.value(vm, vmTitleOf(`VM ${vm.vm_id}`, vm), [...vmFactsOf(vm), ...releasesOf(vm)]);
     return 0;
   },
 };
 
-function set(context: Context): Promise<DeclaredVm> {
-  const { input } = context;
-  if (input.list('network') !== undefined || input.list('nic')?.some((part) => part.includes('=')))
-    return declare(context);
-  if (input.on('replace')) return replaceAddresses(context);
-  return Object.keys(readNameFlags(input)).length > 0 ? updateNames(context) : declare(context);
+function actionOf(input: Input): (context: Context) => Promise<DeclaredVm> {
+  if (input.list('network') !== undefined || input.list('nic')?.some((part) => part.includes('='))) return declare;
+  if (input.on('replace')) return replaceAddresses;
+  return NAMING_FLAGS.some((name) => input.flags[name] !== undefined) ? updateNames : declare;
 }
 
 async function declare({ input, client }: Context): Promise<DeclaredVm> {
@@ -101,15 +101,25 @@ async function replaceAddresses({ input, client }: Context): Promise<DeclaredVm>
 }
 
 async function updateNames({ input, client }: Context): Promise<DeclaredVm> {
-  allowWithoutNics(input, ['aliases', 'ptr']);
-  return (await client()).vms.update(input.operand ?? '', readNameFlags(input), optionsOf(input));
+  allowWithoutNics(input, NAMING_FLAGS);
+  const [hostname, names, options] = [input.text('hostname'), readNameFlags(input), optionsOf(input)];
+  const service = await client();
+  const id = await vmIdOf(service, input.operand ?? '', options.vrf);
+  const vm = await service.vms.update(id, { ...defined({ hostname }), ...names }, options);
+  if (hostname !== undefined && (vm.hostname ?? '').toLowerCase() !== hostname.toLowerCase())
+    throw flagError('hostname', 'was ignored, because the service is too old to rename a VM: upgrade the service');
+  return vm;
 }
 
 /** Refuses every flag of `vm set` except `flags`, --vrf, and --dry-run, because the others need the VM's NICs to be listed. */
 function allowWithoutNics(input: Input, flags: readonly string[]): void {
   const allowed = [...flags, 'vrf', 'dry-run'];
   const other = vmSet.flags.find(({ name }) => !allowed.includes(name) && input.flags[name] !== undefined);
-  if (other) throw flagError(other.name, 'needs the NICs of the VM: list them with --network or --nic, or omit it');
+  if (other)
+    throw flagError(
+      other.name,
+      'needs the NICs of the VM: omit it, or list all of them with --network or --nic. A NIC that is not listed loses its addresses',
+    );
 }
 
 const vmMove: Command = {

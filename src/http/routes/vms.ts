@@ -89,8 +89,10 @@ export function vmHandlers(
       respondJson(ctx, created && !dry_run ? 201 : 200, response);
     },
 
-    'PATCH /api/v1/vms/{vm_id}': async (ctx, { params, query: { vrf, dry_run = false }, body: { aliases, ptr } }) => {
-      const request = { vmId: params.vm_id, vrf, names: { aliases, ptr } };
+    'PATCH /api/v1/vms/{vm_id}': async (ctx, { params, query: { vrf, dry_run = false }, body }) => {
+      const { aliases, ptr } = body;
+      const hostname = body.hostname === '' ? null : body.hostname;
+      const request = { vmId: params.vm_id, vrf, hostname, names: { aliases, ptr } };
       const vm = await vmNaming.update(scopeOf(ctx), request, { dryRun: dry_run });
       respondJson(ctx, 200, { ...view.vm(vm), released: [], dry_run } satisfies DeclaredVm);
     },
