@@ -1,5 +1,6 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
+import { Finding } from './check.ts';
 import { ClusterStatus } from './cluster.ts';
 import { Host } from './hosts.ts';
 import { NetworkStats } from './networks.ts';
@@ -32,9 +33,11 @@ const VmCounts = Type.Object(
         ),
         in_served_network: Type.Optional(
           Type.Boolean({
-            description:
-              'only if the host has no agent: whether one of its VMs is in a network that agents serve, and so cannot start there',
+            description: 'only if the host has no agent: whether one of its VMs is in a network that agents serve',
           }),
+        ),
+        runs_scripts: Type.Optional(
+          Type.Boolean({ description: 'true if scripts start the VMs of such a host, so that it needs no agent' }),
         ),
       }),
       { description: 'all hosts with an agent and up to 20 others, those with the most VMs first' },
@@ -96,6 +99,12 @@ export const Summary = Type.Object({
   ),
   expiring: Type.Integer({ description: 'allocations that expire within 24 hours; capped at 1000' }),
   missing: Addresses('addresses of VMs that were missing from the last list of live VMs'),
+  missing_since: Type.Optional(
+    Type.String({ format: 'date-time', description: 'since when the first of those VMs has been missing' }),
+  ),
+  errors: Type.Optional(
+    Type.Array(Finding, { description: 'up to ten errors of each health check; absent if there is none' }),
+  ),
   critical_drift: Type.Integer({
     description: 'critical drift that is not ignored, as of the last comparison; filtered by VRF and account only',
   }),

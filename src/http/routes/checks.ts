@@ -1,5 +1,6 @@
 import type { CHECK_OPERATIONS } from '../../api/operations/checks.ts';
-import type { Checks } from '../../service/reports/checks.ts';
+import type { Finding } from '../../api/schemas/check.ts';
+import type { CheckFinding, Checks } from '../../service/reports/checks.ts';
 import type { Recommendations } from '../../service/reports/recommendations.ts';
 import type { Verification } from '../../service/reports/verification.ts';
 import { scopeOf } from '../access.ts';
@@ -19,7 +20,7 @@ export function checkHandlers({ checks, recommendations, verification }: Service
     'GET /api/v1/check': async (ctx, { query }) => {
       const { findings, ...counts } = await checks.run(scopeOf(ctx), query);
       await respondLarge(ctx, 200, {
-        findings: findings.map(({ facts: _, block: __, ...finding }) => finding),
+        findings: findings.map(viewFinding),
         ...counts,
       });
     },
@@ -46,4 +47,8 @@ export function checkHandlers({ checks, recommendations, verification }: Service
       respondJson(ctx, 200, { conflicts: all, ...counts, replicas });
     },
   };
+}
+
+export function viewFinding({ id, rule, severity, objects, problem, remedy, command }: CheckFinding): Finding {
+  return { id, rule, severity, objects: [...objects], problem, remedy, command };
 }

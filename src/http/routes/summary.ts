@@ -10,7 +10,7 @@ import { isLimited, type Scope } from '../../service/core/scope.ts';
 import type { Hosts } from '../../service/hosts/hosts.ts';
 import type { NetworkGroup, Summaries } from '../../service/reports/summaries.ts';
 import type { HostStatus } from '../../service/hosts/status.ts';
-import type { VmCount, VmCounts } from '../../service/reports/vm-counts.ts';
+import { runsOnlyScripts, type VmCount, type VmCounts } from '../../service/reports/vm-counts.ts';
 import { sizeOf } from '../../net/cidr.ts';
 import { roundedCounts } from '../../net/count.ts';
 import type { Health } from '../../service/core/health.ts';
@@ -30,6 +30,7 @@ import type { RefusedAgents } from '../refused-agents.ts';
 import { respondJson } from '../respond.ts';
 import { viewStats } from '../views/stats-view.ts';
 import { Views } from '../views/view.ts';
+import { viewFinding } from './checks.ts';
 import { viewCluster } from './cluster.ts';
 import { creatorFor } from './networks.ts';
 
@@ -96,7 +97,7 @@ export function summaryHandlers(
     'GET /api/v1/summary': async (ctx, { query: { include, vms, ...selection } }) => {
       const scope = scopeOf(ctx);
       const included = include && (await clusterFor(scope));
-      const { fullest, containers, groups, ...counts } = await summaries.of(scope, selection);
+      const { fullest, containers, groups, errors, missingSince, ...counts } = await summaries.of(scope, selection);
       const vmCount = vms ? await services.vmCounts.of(scope, selection) : undefined;
       const hosts = isLimited(scope) ? undefined : services.hosts.list(scope);
       const refused_hosts = hosts ? refusedAgents.names : [];
@@ -112,6 +113,8 @@ export function summaryHandlers(
         cluster_mode: health.isCluster,
         ...included,
         ...counts,
+        ...(missingSince < Infinity && { missing_since: new Date(missingSince).toISOString() }),
+        ...(errors.length > 0 && { errors: errors.map(viewFinding) }),
         critical_drift: await drifts.countLastCritical(scope, where),
         ...(address_conflicts.length > 0 && { address_conflicts }),
         pending_proposals: reviews.countPending(scope),
@@ -160,10 +163,8 @@ function countHosts(hosts: readonly HostStatus[]): Summary['hosts'] {
 }
 
 /** @param agents the hosts that have an agent, or undefined if the caller may not see them */
-function viewVms(
-  { total, byHost, networksByHost, at }: VmCount,
-  agents: readonly HostStatus[] | undefined,
-): NonNullable<Summary['vms']> {
+function viewVms(count: VmCount, agents: readonly HostStatus[] | undefined): NonNullable<Summary['vms']> {
+  const { total, byHost, networksByHost, at } = count;
   const known = new Map(agents?.map(({ name, status }) => [name, status]));
   const byCount = (a: string, b: string) => (byHost.get(b) ?? 0) - (byHost.get(a) ?? 0) || (a < b ? -1 : 1);
   const others = [...byHost.keys()].filter((name) => !known.has(name)).sort(byCount);
@@ -172,7 +173,9 @@ function viewVms(
   const stateOf = (name: string) => {
     const status = known.get(name);
     if (status !== undefined) return { status };
-    return { status: null, in_served_network: [...(networksByHost.get(name) ?? [])].some((id) => served.has(id)) };
+    const in_served_network = [...(networksByHost.get(name) ?? [])].some((id) => served.has(id));
+    const runs_scripts = in_served_network && runsOnlyScripts(count, name, known.keys());
+    return { status: null, in_served_network, ...(runs_scripts && { runs_scripts }) };
   };
   const hosts = [...known.keys(), ...others.slice(0, MAX_HOSTS_WITHOUT_AGENT)]
     .sort(byCount)

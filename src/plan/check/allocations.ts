@@ -26,7 +26,7 @@ export class AllocationCheck {
 
   /** Finds MAC addresses that several VMs share. Yields undefined for each step without a finding. */
   *macs(): Generator<CheckFinding | undefined, void, void> {
-    for (const mac of [...this.#network.sharedMacs].sort()) yield this.#checkMac(mac);
+    for (const mac of [...this.#network.sharedMacs].sort()) yield this.ofMac(mac);
   }
 
   /**
@@ -77,11 +77,12 @@ export class AllocationCheck {
     return subjects;
   }
 
-  #checkMac(mac: string): CheckFinding | undefined {
+  /** Floating addresses may share a MAC, such as that of a VRRP group. */
+  ofMac(mac: string): CheckFinding | undefined {
     const all = this.#network.byMac(mac).filter(({ vm_id }) => vm_id !== '');
     const vms = [...new Set(all.map(({ vm_id }) => vm_id))];
     const [first, ...others] = all.map((allocation) => this.subjectOf(allocation));
-    if (!first || vms.length < 2) return undefined;
+    if (!first || vms.length < 2 || all.every(({ attributes }) => attributes.floating)) return undefined;
     const { id } = this.#network;
     const problem = `${vms.length} VMs have the MAC ${mac}, so that their traffic gets lost: ${abbreviateNames(vms)}`;
     const remedy = ['Give all but one another MAC', `ippool allocation edit ${others[0]?.at ?? ''} --mac MAC`] as const;

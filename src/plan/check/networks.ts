@@ -82,7 +82,7 @@ function hasRandomId({ base }: Cidr): boolean {
   return bytes.filter((byte) => byte === 0n).length <= 2;
 }
 
-function checkDisputes(network: Network): CheckFinding[] {
+export function checkDisputes(network: Network): CheckFinding[] {
   return disputesIn(network).map(({ id, first, problem, remedy, command }) => {
     const at = network.ipAt(first);
     const subject = { kind: 'reservation', id, vrf: network.vrf, at } as const;

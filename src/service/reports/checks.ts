@@ -23,6 +23,8 @@ import { isLimited, type Scope } from '../core/scope.ts';
 import { checkGuestSettings } from './guest-check.ts';
 import type { Core } from '../core/core.ts';
 
+export type { CheckFinding };
+
 /** The settings that configure the rules of the health check. */
 export interface CheckSettings {
   readonly switches: RuleSwitches;

@@ -1,15 +1,20 @@
 import { TopK } from '../../collections/top-k.ts';
 import { sizeOf } from '../../net/cidr.ts';
+import { errorsIn } from '../../plan/check/errors.ts';
+import type { CheckFinding, RuleName } from '../../plan/check/finding.ts';
+import type { RuleSwitches } from '../../plan/check/switches.ts';
 import type { Container } from '../../pool/tree/container.ts';
 import { hasMetadata } from '../../pool/network/metadata.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { countsOf, fullnessOf } from '../../pool/space/counts.ts';
 import { occupiedIn, type Strangers } from '../../pool/network/strangers.ts';
+import { TimeSlicer } from '../../time-slicer.ts';
 import { DAY_MS } from '../../time-units.ts';
 import type { Containers } from '../networks/containers.ts';
 import { type NetworkCounts, statsOf } from '../networks/network-stats.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Core } from '../core/core.ts';
+import { OldestMarks } from './oldest-marks.ts';
 
 /** Selects the networks that match all fields that are set. */
 export interface SummaryFilter {
@@ -56,6 +61,9 @@ export interface NetworksSummary {
   readonly containers: readonly ContainerUse[];
   readonly expiring: number;
   readonly missing: number;
+  /** The time of the oldest mark of a leak in milliseconds since 1970, or Infinity. */
+  readonly missingSince: number;
+  readonly errors: readonly CheckFinding[];
   readonly groups: Readonly<Record<'vrf' | 'tenant' | 'account' | 'label', readonly NetworkGroup[]>>;
 }
 
@@ -63,15 +71,20 @@ export interface NetworksSummary {
 const LEVELS = [80, 90, 100] as const;
 const MAX_FULL = 10;
 const MAX_CONTAINERS = 10;
+/** The limit for each rule. */
+const MAX_ERRORS = 10;
 const MAX_GROUPS = 20;
 const MAX_EXPIRING = 1000;
 
-/** Summarizes the site in one pass over the networks, without reading their allocations. */
+/** Summarizes the site in one pass over the networks, and reads allocations only where something is wrong. */
 export class Summaries {
   readonly #core: Core;
   readonly #containers: Pick<Containers, 'tree'>;
+  readonly #switches: RuleSwitches | undefined;
+  readonly #marks = new OldestMarks();
 
-  constructor(core: Core, containers: Pick<Containers, 'tree'>) {
+  constructor(core: Core, containers: Pick<Containers, 'tree'>, switches: RuleSwitches | undefined) {
+    this.#switches = switches;
     this.#core = core;
     this.#containers = containers;
   }
@@ -80,6 +93,8 @@ export class Summaries {
     const { strangers, tenants, now } = this.#core;
     const count = new Count(now() + DAY_MS, strangers);
     const groups = { vrf: new Groups(), tenant: new Groups(), account: new Groups(), label: new Groups() };
+    const errors: CheckFinding[] = [];
+    const marked: Network[] = [];
     for await (const entries of this.#containers.tree(scope, {})) {
       for (const { block, parent } of entries) {
         if (block.kind === 'container') continue;
@@ -90,14 +105,28 @@ export class Summaries {
         groups.account.add(settings.meta?.account, allocated);
         const labels = settings.meta?.labels;
         if (labels) for (const label of Object.entries(labels)) groups.label.add(label.join('='), allocated);
-        if (isSelected(block, tenant, filter)) count.add(block, parent);
+        if (!isSelected(block, tenant, filter)) continue;
+        count.add(block, parent);
+        if (allocated > 0n) this.#addErrors(errors, block, tenant);
+        if (block.amount.missing > 0n) marked.push(block);
       }
     }
+    const slicer = new TimeSlicer(scope.isAbandoned);
+    let missingSince = Infinity;
+    for (const network of marked) missingSince = Math.min(missingSince, await slicer.run(this.#marks.of(network)));
     const { vrf, tenant, account, label } = groups;
     return {
       ...count.result(),
+      missingSince,
+      errors,
       groups: { vrf: vrf.largest(), tenant: tenant.largest(), account: account.largest(), label: label.largest() },
     };
+  }
+
+  #addErrors(errors: CheckFinding[], network: Network, tenant: string | undefined): void {
+    const isWanted = (rule: RuleName) =>
+      (this.#switches?.isOn(rule, tenant) ?? true) && errors.filter((each) => each.rule === rule).length < MAX_ERRORS;
+    for (const finding of errorsIn(network, isWanted)) if (isWanted(finding.rule)) errors.push(finding);
   }
 }
 
@@ -175,7 +204,7 @@ class Count {
     use.allocated += allocated;
   }
 
-  result(): Omit<NetworksSummary, 'groups'> {
+  result(): Omit<NetworksSummary, 'groups' | 'missingSince' | 'errors'> {
     const addresses = [...this.#families.values()].sort((a, b) => a.family - b.family);
     return {
       networks: addresses.reduce((sum, { networks }) => sum + networks, 0),

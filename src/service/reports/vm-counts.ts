@@ -1,4 +1,5 @@
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
+import { isStartedByScript, resemblesAgent } from '../../pool/allocation/script-hosts.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import type { Scope } from '../core/scope.ts';
@@ -10,6 +11,8 @@ export interface VmCount {
   readonly byHost: ReadonlyMap<string, number>;
   /** The IDs of the networks in which the VMs of each host have addresses. */
   readonly networksByHost: ReadonlyMap<string, ReadonlySet<string>>;
+  /** The hosts on which a script has started a VM. */
+  readonly withScripts: ReadonlySet<string>;
   /** When the count began; milliseconds since 1970. */
   readonly at: number;
 }
@@ -74,7 +77,13 @@ export class VmCounts {
   async #count(scope: Scope, networks: ReadonlySet<Network>, slicer: TimeSlicer): Promise<VmCount> {
     const { now } = this.#core;
     const networksByHost = new Map<string, Set<string>>();
-    const count = { total: 0, byHost: new Map<string, number>(), networksByHost, at: now() };
+    const count = {
+      total: 0,
+      byHost: new Map<string, number>(),
+      networksByHost,
+      withScripts: new Set<string>(),
+      at: now(),
+    };
     const isCounted = ({ network, allocation }: LocatedAllocation) =>
       networks.has(network) && (allocation.attributes.expires_at ?? Infinity) > count.at;
     const large = new Set<string>();
@@ -90,8 +99,9 @@ export class VmCounts {
         if (host !== undefined) count.byHost.set(host, (count.byHost.get(host) ?? 0) + 1);
       for (const located of own) {
         const { host } = located.allocation.attributes;
-        if (host !== undefined)
-          networksByHost.set(host, (networksByHost.get(host) ?? new Set()).add(located.network.id));
+        if (host === undefined) continue;
+        networksByHost.set(host, (networksByHost.get(host) ?? new Set()).add(located.network.id));
+        if (!count.withScripts.has(host) && isStartedByScript(located)) count.withScripts.add(host);
       }
     };
     for (const network of networks)
@@ -110,4 +120,9 @@ export class VmCounts {
     });
     return { ...count, byHost: new Map(used) };
   }
+}
+
+/** Whether a host without an agent needs none. */
+export function runsOnlyScripts({ withScripts }: VmCount, host: string, agents: Iterable<string>): boolean {
+  return withScripts.has(host) && !resemblesAgent(host, agents);
 }

@@ -9,6 +9,7 @@ import { highestEpochOf, type Vm, type VmFinder, type VmReference } from '../vms
 import { configurationLink, staticLinks } from './configuration.ts';
 import { secondGuestLink, type SeenDevices, seenLink } from './conflicts.ts';
 import { dhcpServerOf, followDelivery } from './delivery.ts';
+import { errorLinks } from './errors.ts';
 import { filterLinks } from './filter.ts';
 import {
   ago,
@@ -126,6 +127,8 @@ export class Chains {
       return withOtherAddress(options, subject, {
         allocation: okLink(`${ip} in ${network.cidrText}`),
         ...delivery,
+        ...errorLinks(options, subject),
+        ...(delivery.mac?.status === 'broken' && { mac: delivery.mac }),
         ...(second && { host: second }),
         ...(dns && { dns }),
         seen,

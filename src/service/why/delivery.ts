@@ -1,6 +1,7 @@
 // The links from an address to its lease: MAC, host, agent, dnsmasq, start, and lease.
 import { awaitedRemedy } from '../../api/reconnect-words.ts';
 import { dhcpObstacleOf } from '../../guest/dhcp.ts';
+import { isStartedByScript, resemblesAgent } from '../../pool/allocation/script-hosts.ts';
 import { guestIdOf } from '../../pool/owner/link.ts';
 import { foldVm } from '../../pool/owner/uuid.ts';
 import type { Host } from '../../system/hosts/table.ts';
@@ -28,12 +29,15 @@ import type { Sources, WhySubject } from './subject.ts';
 /** Returns who is supposed to serve an address by DHCP, or undefined if nobody is, so that the guest needs a static configuration. */
 export function dhcpServerOf(
   { hosts, localDhcp }: Sources,
-  { network, host = '' }: WhySubject,
+  { network, allocation, host = '' }: WhySubject,
 ): 'agent' | 'self' | undefined {
   if (dhcpObstacleOf(guestNetworkOf(network)) !== undefined) return undefined;
   if (hosts.all.get(host)?.report.networks.includes(network.id)) return 'agent';
   if (localDhcp?.serves(network.id)) return 'self';
-  return hosts.isServed(network.id) ? 'agent' : undefined;
+  if (!hosts.isServed(network.id)) return undefined;
+  const serving = [...hosts.all.keys()].filter((name) => hosts.serves(name, network.id));
+  const needsNoAgent = host !== '' && isStartedByScript({ network, allocation }) && !resemblesAgent(host, serving);
+  return needsNoAgent ? undefined : 'agent';
 }
 
 /**
@@ -50,7 +54,7 @@ export function followDelivery(
   const { ip } = subject;
   const server = dhcpServerOf(sources, subject);
   const registered = hosts.all.get(subject.host ?? '');
-  if (!server) return { dnsmasq: withoutDhcp(subject, registered) };
+  if (!server) return { dnsmasq: withoutDhcp(sources, subject, registered) };
   const mac = macLink(sources, subject);
   if (mac.status !== 'ok') return { mac };
   if (server === 'self') {
@@ -67,8 +71,12 @@ export function followDelivery(
  * Returns the finding for a network in which ippool runs no DHCP. If the host's agent reports a problem with this network, or serves no
  * network at all, the finding shows the problem, because the agent may be meant to serve this network.
  */
-function withoutDhcp({ scope, network: { cidrText }, ip }: WhySubject, host: Host | undefined): LinkFinding {
-  const text = `ippool runs no DHCP in ${cidrText}`;
+function withoutDhcp(
+  { hosts }: Sources,
+  { scope, network: { id, cidrText }, ip, host: own }: WhySubject,
+  host: Host | undefined,
+): LinkFinding {
+  const text = `ippool runs no DHCP in ${cidrText}${own !== undefined && hosts.isServed(id) ? ` on ${own}` : ''}`;
   if (host && !host.death && !isLimited(scope)) {
     const { name, networks, problems } = host.report;
     const problem = problems.find((each) => networks.length === 0 || each.split(' ').includes(cidrText));

@@ -1,3 +1,4 @@
+import type { RuleSwitches } from '../../plan/check/switches.ts';
 import type { RenumberingTable } from '../../plan/renumbering/table.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
@@ -24,6 +25,7 @@ export interface Sources extends Core {
   readonly hosts: HostTable;
   readonly statuses: Pick<Hosts, 'statusOf'>;
   readonly renumberings: RenumberingTable;
+  readonly switches?: RuleSwitches | undefined;
   readonly localDhcp?: LocalDhcp | undefined;
   readonly siteDns?: (() => SiteDnsStatus | undefined) | undefined;
 }
