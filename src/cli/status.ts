@@ -1,16 +1,8 @@
 import { describeDifference, hostDifferencesOf } from '../api/host-settings.ts';
-import { describeLostQuorum, lostQuorumIn } from '../api/lost-quorum.ts';
 import { roundPercent } from '../api/percent.ts';
 import { describeSurvival, SINGLE_SERVER, survivalOf } from '../api/survival.ts';
-import { attentionOf, type StrandedHost, withoutConflicts } from '../client/attention.ts';
-import {
-  ApiError,
-  type Client,
-  type ClusterStatus,
-  type HealthReport,
-  type Host,
-  type Summary,
-} from '../client/client.ts';
+import { attentionOf, causesOf } from '../client/attention.ts';
+import { type ApiError, type ClusterStatus, type Summary } from '../client/client.ts';
 import { plural } from '../plural.ts';
 import { DAY_SECONDS, HOUR_SECONDS } from '../time-units.ts';
 import { AdvisedNames } from './advised-names.ts';
@@ -20,8 +12,8 @@ import { EXIT_TRY_AGAIN } from './exit.ts';
 import { wrap } from './help/wrap.ts';
 import { readableCount, shortCount } from './output/count.ts';
 import { printable } from './output/printable.ts';
+import { readSite, type ServiceHealth } from './site-state.ts';
 
-type Health = Pick<HealthReport, 'status' | 'reason'> & Partial<HealthReport>;
 type Fact = readonly [name: string, text: string | undefined];
 
 /**
@@ -32,23 +24,11 @@ type Fact = readonly [name: string, text: string | undefined];
 export async function showStatus({ input, out, env, client }: Context): Promise<number> {
   const service = await client();
   const { db } = targetOf(input.flags, env);
-  // The summary request waits until the server has loaded its data, so read the health afterwards.
-  const found = await service.summary({ include: 'cluster' }).catch((error: unknown) => {
-    if (error instanceof ApiError) return error;
-    throw error;
-  });
-  const health = await healthOf(service);
-  const [summary, refusal] = found instanceof ApiError ? [undefined, found] : [found, undefined];
+  const { health, site, refusal } = await readSite(service, env, db === undefined);
+  const { summary, hosts = [] } = site ?? {};
   const ready = health.status === 'healthy';
-  const reported = summary?.lost_quorum ?? lostQuorumIn(refusal) ?? health.lost_quorum;
-  const lost =
-    reported && !ready && (await import('./connect/node-names.ts')).withLocalNames(reported, service.server, env);
-  const hosts = summary && db === undefined && !lost ? await hostsOf(service) : [];
   const isForPeople = out.stdout.isTTY === true && !out.isJson;
-  const stranded = [...(await deadHostsWithVms(service, hosts)), ...(await unknownHosts(service, hosts))];
-  const attention = summary
-    ? attentionOf({ health, summary: isForPeople ? withoutConflicts(summary) : summary, hosts, stranded })
-    : [];
+  const attention = site ? (isForPeople ? causesOf(site) : attentionOf(site)) : [];
   const place = db === undefined ? { server: service.server } : { folder: db };
   // The settings of hosts may differ on purpose, so differences are shown but not listed under "Needs attention".
   const host_differences = hostDifferencesOf(hosts);
@@ -60,16 +40,15 @@ export async function showStatus({ input, out, env, client }: Context): Promise<
     ...place,
     ready,
     ...health,
-    ...(lost && { reason: describeLostQuorum(lost), lost_quorum: lost }),
     ...(survival && { survives_node_loss: survival.survives }),
     summary: summary ?? null,
-    attention: attention.map(({ kind, problem, command }) => ({ kind, problem, command })),
+    attention: attention.map(({ kind, severity, problem, command }) => ({ kind, problem, command, severity })),
     host_differences,
   };
-  const state = ready ? 'ready' : `not ready (${report.reason ?? health.status})`;
+  const state = ready ? 'ready' : `not ready (${health.reason ?? health.status})`;
   await out.value(report, db === undefined ? `ippool is ${state}` : `Data folder ${db}`, [
     ...(db === undefined ? serviceFacts(service.server, health, summary?.cluster) : []),
-    ['Node loss', survival && !lost ? describeSurvival(survival) : undefined],
+    ['Node loss', survival && !health.lost_quorum ? describeSurvival(survival) : undefined],
     ...(summary
       ? networkFacts(summary, isForPeople ? readableCount : shortCount)
       : [['Networks', `not shown (${whyHidden(refusal)})`] as const]),
@@ -78,10 +57,12 @@ export async function showStatus({ input, out, env, client }: Context): Promise<
   if (summary && !out.isJson && (ready || attention.length > 0)) {
     await out.line(attention.length === 0 ? '\nNothing needs attention.' : '\nNeeds attention:');
     const names = new AdvisedNames(service);
-    for (const { problem, command } of attention)
+    for (const { severity, problem, advice, command } of attention) {
+      const text = `${isForPeople ? `${severity}: ` : ''}${problem}${advice === undefined ? '' : `. ${advice}`}`;
       await out.line(
-        `  ${wrap(printable(problem), 2, out.columns)}\n    → ${isForPeople ? await names.apply(command) : command}`,
+        `  ${wrap(printable(text), 2, out.columns)}\n    → ${isForPeople ? await names.apply(command) : command}`,
       );
+    }
   }
   if (!ready) return EXIT_TRY_AGAIN;
   // The token of an auditor or of a hypervisor is not allowed to read the summary, which is not an error.
@@ -89,75 +70,12 @@ export async function showStatus({ input, out, env, client }: Context): Promise<
   return 0;
 }
 
-/**
- * Fetches the health, and turns a 503 into the status `unavailable`. A service responds with 503 while it shuts down or after it has been
- * replaced, and so does a proxy without a backend.
- */
-async function healthOf(client: Client): Promise<Health> {
-  try {
-    return await client.health();
-  } catch (error) {
-    if (!(error instanceof ApiError) || error.status !== 503) throw error;
-    if (error.code === 'service_replaced')
-      return { status: 'unavailable', reason: `replaced by ${String(error.details.successor)}` };
-    return { status: 'unavailable', reason: 'shutting down, or unavailable behind a proxy' };
-  }
-}
-
-/** Returns an empty list if the token is not allowed to list hosts, or if the service is too old to have that route. */
-async function hostsOf(client: Client): Promise<Host[]> {
-  try {
-    return await client.hosts.list();
-  } catch (error) {
-    if (error instanceof ApiError && (error.code === 'forbidden' || error.code === 'route_not_found')) return [];
-    throw error;
-  }
-}
-
-/** Asks for the VMs of each dead host, because a large site has no counts of VMs until its first count has ended. */
-async function deadHostsWithVms({ vms }: Client, hosts: readonly Host[]): Promise<StrandedHost[]> {
-  const found: StrandedHost[] = [];
-  for (const { name, status } of hosts) {
-    if (status === 'dead' && (await vms.page({ host: name }, { limit: 1 })).rows.length > 0)
-      found.push({ name, isDead: true });
-  }
-  return found;
-}
-
-/** Finds the hosts without an agent, such as misspelled ones, that have VMs in a network which agents serve. Elsewhere, they are normal. */
-async function unknownHosts(client: Client, hosts: readonly Host[]): Promise<StrandedHost[]> {
-  const living = hosts.filter(({ status }) => status !== 'dead');
-  const served = new Set(living.flatMap(({ networks }) => networks.map(({ id }) => id)));
-  const hasServedVm = async (host: string) => {
-    const { rows } = await client.vms.page({ host }, { limit: 100 });
-    const addresses = rows.flatMap(({ nics }) => nics.flatMap((nic) => nic.addresses));
-    return addresses.some(({ network_id }) => served.has(network_id));
-  };
-  const found: StrandedHost[] = [];
-  for (const { name, in_served_network } of served.size > 0 ? await hostsWithoutAgent(client) : []) {
-    // An older service does not send this field.
-    if (in_served_network ?? (await hasServedVm(name))) found.push({ name, isDead: false });
-  }
-  return found;
-}
-
-/** Returns the hosts that VMs are assigned to, but that have no agent. An older service refuses the query, which gives an empty list. */
-async function hostsWithoutAgent(client: Client): Promise<NonNullable<Summary['vms']>['hosts']> {
-  try {
-    const { vms } = await client.summary({ vms: true });
-    return vms?.hosts.filter(({ status }) => status === null) ?? [];
-  } catch (error) {
-    if (error instanceof ApiError && error.code === 'invalid_request') return [];
-    throw error;
-  }
-}
-
 function whyHidden(refusal: ApiError | undefined): string {
   if (refusal?.code === 'forbidden') return 'this token may not read their utilization';
   return refusal?.code === 'unauthorized' ? 'a valid token is required' : 'the service did not report them';
 }
 
-function serviceFacts(server: string, health: Health, cluster: ClusterStatus | undefined): Fact[] {
+function serviceFacts(server: string, health: ServiceHealth, cluster: ClusterStatus | undefined): Fact[] {
   const { version, uptime_seconds, cluster_mode } = health;
   const mode = cluster ? clusterText(cluster) : cluster_mode === true ? 'cluster' : 'single node';
   return [

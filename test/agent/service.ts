@@ -8,7 +8,7 @@ import { type AppOptions, createTestApp, type TestApp } from '../support/app.ts'
 import { seededRandom } from '../support/site.ts';
 
 /** The service in this process, on a port, with tokens and the network `lan`: 10.9.0.2 to 10.9.0.6. */
-export async function startLan(t: TestContext, options: Pick<AppOptions, 'store' | 'atOnce' | 'keepDeletedMs'> = {}) {
+export async function startLan(t: TestContext, options: AppOptions = {}) {
   const lan = { name: 'lan', cidr: '10.9.0.0/29', strategy: 'lowest', sticky_seconds: 0, unique_mac: true } as const;
   const app = await createTestApp({ ...lan, ...options, random: seededRandom() });
   app.clock.now = Date.now();

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
+import { shellQuoted } from '../../src/shell-quote.ts';
 import { unwrappedText } from '../support/page.ts';
 import { makeCertificates } from '../support/programs/certificates.ts';
 import { Hypervisor, missingHypervisor } from '../support/programs/hypervisor.ts';
+import { eventually } from '../support/until.ts';
 
 const PAGE = 'docs/operate/production.md';
 const HOST_TOKEN = '-H "Authorization: Bearer $(cat hv-1.token)"';
@@ -24,6 +26,15 @@ async function makeHost(t: TestContext): Promise<Hypervisor> {
 function statusOn(host: Hypervisor, flags = ''): Promise<string> {
   return host.run(
     `curl -so /dev/null -w '%{http_code}' --cacert ca.pem ${flags} https://ippool.example.com:8080/api/v1/ip/vm-1`,
+  );
+}
+
+/** Runs the page's line for mail (0) or for ntfy (1) with the shell and the variables of cron. Returns its output and its exit code. */
+function runAsCron(host: Hypervisor, index: number): Promise<string> {
+  const [, line] = [...unwrappedText(PAGE).matchAll(/^0 \* \* \* \* root ([^%\n]*)$/gm)][index];
+  const command = shellQuoted(line.replace('https://ntfy.example.com', 'http://127.0.0.1:8099'));
+  return host.run(
+    `cd; env -i HOME=$HOME LOGNAME=root PATH=/usr/bin:/bin /bin/sh -c ${command} 2>&1 && echo exit 0 || echo exit $?`,
   );
 }
 
@@ -64,6 +75,22 @@ describe(PAGE, { skip: missingHypervisor() }, () => {
     await other.run('ippool stats; systemctl start ippool-backup');
   });
 
+  it('tells a person of a missing backup by mail or ntfy, and is otherwise silent', async (t) => {
+    const host = await makeHost(t);
+    await host.run('ippool setup server');
+    for (const index of [0, 1]) assert.match(await runAsCron(host, index), /^exit 0/);
+    await host.run('rm /var/lib/ippool-backups/*');
+    const mail = await runAsCron(host, 0);
+    assert.match(mail, /^error backup: .*exit 1/s);
+    const topic = `http.createServer((request, response) => request.pipe(fs.createWriteStream('message')).on('close', () => response.end(process.exit))).listen(8099)`;
+    await host.run(`node -e ${shellQuoted(topic)} >/dev/null 2>&1 &`);
+    await eventually(async () => assert.match(await host.run('ss -Hltn sport = :8099'), /8099/));
+    assert.match(await runAsCron(host, 1), /^exit 0/);
+    assert.match(await host.run('cat message'), /^error backup: /);
+    await host.run(/then run (.*)/.exec(mail)![1]);
+    assert.match(await runAsCron(host, 0), /^exit 0/);
+  });
+
   it("keeps the user's own certificate, also when the setup is undone", async (t) => {
     const host = await makeHost(t);
     const { ca, cert, key } = makeCertificates(join(host.machine.folder, 'own'), { names: 'DNS:ippool.example.com' });
@@ -71,6 +98,7 @@ describe(PAGE, { skip: missingHypervisor() }, () => {
     const [setUp, undo] = blocksFrom(PAGE, 'Use your own certificate');
     await host.run(setUp!);
     assert.equal(await statusOn(host), '401');
+    assert.match(await runAsCron(host, 0), /^warning certificate: /);
     assert.match(await host.run('ippool setup server'), /^Nothing to do/);
     await host.run(`${undo}; ippool stats`);
     assert.equal(await statusOn(host), '401');

@@ -136,6 +136,7 @@ describe('the package on a fresh Debian 13', { skip }, () => {
     assert.deepEqual([await lease(host, 2, 'br0'), await lease(host, 3, 'ippool0')], ['10.1.0.100', '10.20.0.3']);
     assert.equal(await host.run('journalctl --quiet --boot --priority warning --identifier ippool'), '');
     assert.equal(await complaints(host), '');
+    await host.until('ippool status --check');
   });
 
   it('completes the checksums of the replies on each kind of bridge', async () => {

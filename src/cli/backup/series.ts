@@ -69,3 +69,6 @@ export async function prune(folder: string, newest: string, keep: number, now: n
   }
   return old.length;
 }
+
+/** Where config/ippool-backup.service keeps its series. */
+export const BACKUP_FOLDER = '/var/lib/ippool-backups';

@@ -55,6 +55,8 @@ export const check: Command = {
     // change the exit code, because an unknown host may be valid: a host that only uses the hook has no agent.
     for (const { rule, problem, remedy, command } of chosen ? [] : all)
       if (rule === 'unknown_host') out.warn(`${problem}. ${remedy}: ${command}`);
+    if (findings.length === 0 && out.isTable && out.stdout.isTTY === true)
+      await out.line('For hosts, guests, and the cluster, see ippool status.');
     return findings.length === 0 ? 0 : 1;
   },
 };

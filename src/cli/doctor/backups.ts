@@ -1,9 +1,28 @@
+import { existsSync } from 'node:fs';
 import { HOUR_MS } from '../../time-units.ts';
-import { seriesIn } from '../backup/series.ts';
-import { type Diagnosis, ok, problem, warning } from './diagnosis.ts';
+import { BACKUP_FOLDER, seriesIn } from '../backup/series.ts';
+import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
 
 /** The age above which the newest backup causes a warning: one day, plus a margin. */
 const OLD_MS = 26 * HOUR_MS;
+
+/** Setup writes the timer's unit or, if the package has one, only the link that enables it. */
+const TIMER = [
+  '/etc/systemd/system/ippool-backup.timer',
+  '/etc/systemd/system/timers.target.wants/ippool-backup.timer',
+] as const;
+
+/** Checks the backups of setup's timer. Returns nothing on a machine without that timer. */
+export async function checkNightlyBackups(now: number): Promise<Diagnosis[]> {
+  if (!TIMER.some((path) => existsSync(path))) return [];
+  try {
+    const found = await checkBackups(BACKUP_FOLDER, now);
+    const remedy = 'find the cause with journalctl -u ippool-backup, and then run systemctl start ippool-backup';
+    return [found.level === 'ok' ? found : { ...found, remedy }];
+  } catch (error) {
+    return [unknown('Backups', (error as Error).message, 'run this command as root')];
+  }
+}
 
 /** Checks the age of the newest backup in a folder. @param now milliseconds since 1970 */
 export async function checkBackups(folder: string, now: number): Promise<Diagnosis> {

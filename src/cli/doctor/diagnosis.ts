@@ -30,3 +30,6 @@ export const NOT_SET_UP = unknown(
   'this host has neither a service nor an agent',
   'on a hypervisor, run ippool setup libvirt or ippool setup proxmox; for the service alone, ippool setup server',
 );
+
+/** What the pointer to `ippool status` is about. */
+export const SITE = 'Site';

@@ -1,6 +1,7 @@
-import { constants } from 'node:fs';
+import { constants, existsSync } from 'node:fs';
 import { open, readdir, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { Config } from '../../config/config.ts';
 import { sizeText } from '../output/size.ts';
 import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
 
@@ -13,11 +14,17 @@ const BYTES = 4096;
 /** The median sync time above which doctor warns. An SSD needs 0.1 ms with a capacitor and 1 to 5 ms without, and a hard disk 10 ms. */
 const SLOW_MS = 15;
 
+/** Checks the space in the folder of a server's journal, or of a node's etcd member. Returns nothing if the data is elsewhere. */
+export async function checkDataSpace({ member, memory, etcd, postgres, data }: Config): Promise<Diagnosis[]> {
+  const dir = member?.file.data_dir ?? (memory || (etcd ?? postgres) !== undefined ? undefined : data);
+  return dir !== undefined && existsSync(dir) ? checkSpace(dir, member !== undefined) : [];
+}
+
 /** Checks that there is enough free space for the next compaction, and enough free inodes. */
-export async function checkSpace(dir: string): Promise<Diagnosis[]> {
+export async function checkSpace(dir: string, hasSubfolders = false): Promise<Diagnosis[]> {
   const { bsize, bavail, blocks, files, ffree } = await statfs(dir);
   const [free, total] = [bavail * bsize, blocks * bsize];
-  const used = await sizeOf(dir);
+  const used = await sizeOf(dir, hasSubfolders);
   const text = `${sizeText(free)} free (${Math.floor((100 * free) / total)} %), ${sizeText(used)} used by ippool`;
   const remedy = 'free space, or enlarge the volume: without space, ippool refuses all changes';
   const findings = [
@@ -39,8 +46,8 @@ export async function checkSpace(dir: string): Promise<Diagnosis[]> {
   return findings;
 }
 
-async function sizeOf(dir: string): Promise<number> {
-  const sizes = (await readdir(dir)).map((name) =>
+async function sizeOf(dir: string, recursive: boolean): Promise<number> {
+  const sizes = (await readdir(dir, { recursive })).map((name) =>
     stat(join(dir, name)).then(
       ({ size }) => size,
       () => 0,

@@ -28,10 +28,10 @@ import { autoCaOf, isThisService } from '../setup/server/endpoint.ts';
 import { usableLogin } from '../connect/login.ts';
 import { withLocalNames } from '../connect/node-names.ts';
 import { targetOf } from '../connect/target.ts';
-import { checkBackups } from './backups.ts';
+import { checkBackups, checkNightlyBackups } from './backups.ts';
 import { checkCertificates, checkServed, servedCertificate } from './certificates.ts';
 import { checkDatabase } from './database.ts';
-import { checkSpace, checkSync } from './disk.ts';
+import { checkDataSpace, checkSync } from './disk.ts';
 import { type Diagnosis, NOT_SET_UP } from './diagnosis.ts';
 import { checkFolder } from './folder.ts';
 import { checkClock, checkVersions } from './machine.ts';
@@ -39,6 +39,7 @@ import { checkSecrets } from './secrets.ts';
 import { checkService, QUORUM } from './service.ts';
 import { withServiceSettings } from './settings-file.ts';
 import { checkSiteDns } from './site-dns.ts';
+import { checkSite } from './site.ts';
 import { STEPPED_DOWN } from './succession.ts';
 
 /** How long to wait for a response from the service. */
@@ -82,7 +83,7 @@ export async function examine(
     checkClock(now()),
     ...findings,
     ...(config.memory || isShared || (isHypervisor && !hasOwnService) ? [] : await checkFolder(config.data)),
-    ...(dir === undefined ? [] : await checkSpace(dir)),
+    ...(await checkDataSpace(config)),
     ...(dir === undefined ? [] : [await checkSync(dir, () => Number(process.hrtime.bigint()) / 1e6)]),
     ...(hasDatabase ? await checkDatabase(config, now) : []),
     ...(await checkSecrets(config, ownEnv)),
@@ -94,7 +95,9 @@ export async function examine(
     ...service,
     ...(service[0]?.level === 'ok' ? await checkSiteDns(client, config.siteDns !== undefined) : []),
     ...(typeof backups === 'string' ? [await checkBackups(backups, now())] : []),
+    ...(backups === undefined && findings.length > 0 ? await checkNightlyBackups(now()) : []),
     ...(isHypervisor ? await (await import('./hypervisor.ts')).checkHypervisor(ownEnv) : []),
+    ...(service[0]?.level === 'ok' ? await checkSite(client, env) : []),
     ...(isUnused ? [NOT_SET_UP] : []),
   ];
 }

@@ -3,7 +3,7 @@ import { plural } from '../../plural.ts';
 import type { Output } from '../output/output.ts';
 import { printable } from '../output/printable.ts';
 import { wrap } from '../help/wrap.ts';
-import { type Diagnosis, type DiagnosisLevel, NOT_SET_UP } from './diagnosis.ts';
+import { type Diagnosis, type DiagnosisLevel, NOT_SET_UP, SITE } from './diagnosis.ts';
 
 const LEVEL_WIDTH = 'warning'.length;
 
@@ -32,5 +32,6 @@ function verdictOf(findings: readonly Diagnosis[], open: number, isTerminal: boo
   if (open > 0) return `${plural(open, 'thing')} to do.`;
   if (findings.includes(NOT_SET_UP)) return 'ippool is not set up on this host yet.';
   const unknown = new Set(findings.flatMap(({ level, about }) => (level === 'unknown' ? about : [])));
+  if (isTerminal && unknown.has(SITE)) return 'This machine is in order, but the site is not: see ippool status.';
   return isTerminal && unknown.size > 0 ? `No problem found. Unknown: ${[...unknown].join(', ')}.` : 'Nothing to do.';
 }

@@ -85,7 +85,10 @@ export class AllocationCheck {
     if (!first || vms.length < 2 || all.every(({ attributes }) => attributes.floating)) return undefined;
     const { id } = this.#network;
     const problem = `${vms.length} VMs have the MAC ${mac}, so that their traffic gets lost: ${abbreviateNames(vms)}`;
-    const remedy = ['Give all but one another MAC', `ippool allocation edit ${others[0]?.at ?? ''} --mac MAC`] as const;
+    const remedy = [
+      'Give all but one another MAC',
+      `ippool allocation edit ${others[0]?.at ?? ''} -n ${id} --mac MAC`,
+    ] as const;
     return findingOf('duplicate_mac', [first, ...others], problem, remedy, { key: `${id}:${mac}` });
   }
 

@@ -16,7 +16,7 @@ export interface ProblemRow {
   /** The page on which the user can act. */
   readonly link?: readonly [title: string, href: string];
   /** Set if no VM is at risk yet. */
-  readonly canWait?: true;
+  readonly canWait?: boolean;
 }
 
 /** A row names at most this many hypervisors. */
@@ -24,8 +24,7 @@ const NAMED = 3;
 
 /** Returns the rows for the problems of a site, the urgent ones first. */
 export function problemRowsOf(items: readonly Attention[], summary: Summary, selection: FacetSelection): ProblemRow[] {
-  const rows = [...serviceRowsOf(summary), ...items.flatMap((item) => rowOf(item, selection) ?? [])];
-  return [...rows.filter(({ canWait }) => !canWait), ...rows.filter(({ canWait }) => canWait)];
+  return [...serviceRowsOf(summary), ...items.flatMap((item) => rowOf(item, selection) ?? [])];
 }
 
 /** Returns the rows for a service that is not ready, which `ippool status` reports in its heading instead. */
@@ -58,14 +57,22 @@ function rowOf(item: Attention, selection: FacetSelection): ProblemRow | undefin
     advice: "The VM's diagnosis has the cause and the remedy.",
     link: ['View VM', linkTo('vms', subject)],
   };
+  const ofCheck: ProblemRow = {
+    problem,
+    advice: `${item.advice ?? ''}:`,
+    command,
+    link: ['View checks', linkTo('health')],
+  };
   const rows: Record<AttentionKind, ProblemRow | undefined> = {
     replaced_service: { problem, command },
     address_conflict: { problem, advice: 'Stop the other device, or give it a different address.', link: drift },
+    disputed_address: ofCheck,
+    duplicate_mac: ofCheck,
     // A limited token may never read the cluster's state, so this would be a permanent false alarm.
     cluster_unknown: undefined,
     member_unhealthy: ofCluster,
     database_nearly_full: ofCluster,
-    two_nodes: { problem, command, canWait: true },
+    two_nodes: { problem, command },
     host_token_refused: { problem, command },
     hosts_awaited: {
       problem: hostsThat('blocking allocations after the restore'),
@@ -106,13 +113,11 @@ function rowOf(item: Attention, selection: FacetSelection): ProblemRow | undefin
       problem: networksThat('nearly full'),
       advice: 'Release unused addresses, grow the network, or add another.',
       link: networks,
-      canWait: true,
     },
     vms_missing: {
       problem: `${counted(count, 'address', 'addresses')} may have leaked`,
       advice: 'Check that each missing VM is really gone, and then release its addresses.',
       link: ['View leak suspects', linkTo('allocations', undefined, { missing: 'true', vrf, account })],
-      canWait: true,
     },
     critical_drift: {
       problem: counted(count, 'critical drift'),
@@ -123,8 +128,8 @@ function rowOf(item: Attention, selection: FacetSelection): ProblemRow | undefin
       problem: `${counted(count, 'proposal waits', 'proposals wait')} for approval`,
       advice: 'Nothing changes until an approver has decided.',
       link: ['View proposals', linkTo('proposals', undefined, { status: 'pending' })],
-      canWait: true,
     },
   };
-  return rows[kind];
+  const row = rows[kind];
+  return row && { ...row, canWait: item.severity !== 'error' };
 }

@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
-import { type Attention, attentionOf, withoutConflicts } from '../../client/attention.ts';
+import { type Attention, causesOf } from '../../client/attention.ts';
 import type { Summary } from '../../client/client.ts';
 import { type Loaded, useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
@@ -27,10 +27,12 @@ export function useAttention(
   }, [loaded]);
   const { value: hosts = [], error } = loaded;
   const stranded = (summary.vms?.hosts ?? [])
-    .filter(({ status, vms, in_served_network }) => (status === 'dead' ? vms > 0 : in_served_network === true))
+    .filter(({ status, vms, in_served_network, runs_scripts }) =>
+      status === 'dead' ? vms > 0 : in_served_network === true && !runs_scripts,
+    )
     .map(({ name, status, vms }) => ({ name, isDead: status === 'dead', vms }));
   return {
-    value: attentionOf({ health: summary, summary: withoutConflicts(summary), hosts, stranded }),
+    value: causesOf({ health: summary, summary, hosts, stranded, now: Date.now() }),
     error,
     isPending: error !== undefined || (hasAgents && (hosts.length === 0 || !summary.vms)),
   };

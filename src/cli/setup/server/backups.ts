@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { parseEnv } from 'node:util';
-import { seriesIn } from '../../backup/series.ts';
+import { BACKUP_FOLDER, seriesIn } from '../../backup/series.ts';
 import { readTextIfExists, SETTINGS_FOLDER, writeSetupFile } from '../files.ts';
 import type { Programs } from '../programs.ts';
 import { BACKUP_TIMER, BACKUP_UNIT } from '../shipped.ts';
@@ -9,8 +9,7 @@ import { SystemdUnit } from '../systemd.ts';
 import type { Admin } from './admin.ts';
 import { textWith, type Variables, writeOrRemove } from './variables.ts';
 
-/** config/ippool-backup.service names these paths. */
-export const BACKUP_FOLDER = '/var/lib/ippool-backups';
+/** config/ippool-backup.service names this path. */
 const BACKUP_SETTINGS = join(SETTINGS_FOLDER, 'backup.env');
 
 export function backupUnits(programs: Programs): { readonly service: SystemdUnit; readonly timer: SystemdUnit } {

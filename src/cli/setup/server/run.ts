@@ -8,13 +8,13 @@
 
 import { X509Certificate } from 'node:crypto';
 import { clusterBackend } from '../../../config/cluster-backend.ts';
+import { BACKUP_FOLDER } from '../../backup/series.ts';
 import type { Context } from '../../command.ts';
 import { Programs } from '../programs.ts';
 import { SetupProgress } from '../progress.ts';
 import { requireRoot } from '../run.ts';
 import { setupRefusal } from '../steps.ts';
 import { hasSystemd } from '../systemd.ts';
-import { BACKUP_FOLDER } from './backups.ts';
 import { PUBLIC_CA_PATH } from './endpoint.ts';
 import { joinCluster } from './join/join.ts';
 import { planFirstNode } from './node/first.ts';

@@ -1,10 +1,11 @@
+import { BACKUP_FOLDER } from '../../backup/series.ts';
 import type { Context } from '../../command.ts';
 import { removeSteps } from '../files.ts';
 import type { Programs } from '../programs.ts';
 import { readRecord, RECORD_PATH, recordSteps } from '../record.ts';
 import { joinPlans, planOf, type StepPlan } from '../steps.ts';
 import { Admin } from './admin.ts';
-import { BACKUP_FOLDER, backupRemovalSteps } from './backups.ts';
+import { backupRemovalSteps } from './backups.ts';
 import { isThisService, LOOPBACK, PUBLIC_CA_PATH, serviceEndpointOf, urlHostnameOf } from './endpoint.ts';
 import { agentOfLocalService, planReconnection } from './local-agent.ts';
 import { loginStep, rootLogin } from './root-login.ts';

@@ -4,6 +4,7 @@ import { serversOf } from '../../../../agent/settings.ts';
 import { Client, type ClusterStatus } from '../../../../client/client.ts';
 import { nodeFetch } from '../../../../client/node-fetch.ts';
 import { type ClusterFile, parseHostPort } from '../../../../config/cluster-file.ts';
+import { BACKUP_FOLDER } from '../../../backup/series.ts';
 import type { Context } from '../../../command.ts';
 import { removeSteps, SETTINGS_FOLDER } from '../../files.ts';
 import type { Programs } from '../../programs.ts';
@@ -12,7 +13,7 @@ import { readRecord, RECORD_PATH, recordSteps } from '../../record.ts';
 import { hasJournal } from '../../service-data.ts';
 import { joinPlans, planOf, setupRefusal, type StepPlan } from '../../steps.ts';
 import { Admin } from '../admin.ts';
-import { BACKUP_FOLDER, backupRemovalSteps } from '../backups.ts';
+import { backupRemovalSteps } from '../backups.ts';
 import {
   ENDPOINT_TIMEOUT_MS,
   isThisService,

@@ -3,10 +3,9 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { type SiteFacts, siteFactsOf } from '../../../../compose/backup-facts.ts';
 import { emptyReducers } from '../../../../compose/offline.ts';
 import { loadBackup, type LoadedBackup } from '../../../../migration/restore.ts';
-import { isFolder, seriesIn } from '../../../backup/series.ts';
+import { BACKUP_FOLDER, isFolder, seriesIn } from '../../../backup/series.ts';
 import { flagError } from '../../../parse/input.ts';
 import { setupRefusal } from '../../steps.ts';
-import { BACKUP_FOLDER } from '../backups.ts';
 
 export interface Backup extends LoadedBackup, SiteFacts {
   /** The folder in which to look for the copies of the CA and the admin token. */

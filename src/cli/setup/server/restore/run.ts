@@ -1,9 +1,9 @@
+import { BACKUP_FOLDER } from '../../../backup/series.ts';
 import type { Context } from '../../../command.ts';
 import { printable } from '../../../output/printable.ts';
 import type { Programs } from '../../programs.ts';
 import type { SetupProgress } from '../../progress.ts';
 import { planOf } from '../../steps.ts';
-import { BACKUP_FOLDER } from '../backups.ts';
 import { goalOf, planServer, planStart, publicUrlOf } from '../plan.ts';
 import { adviceOnHosts, nearbyUrlOf, waitForOwnHost } from './next-steps.ts';
 import { planRecovery } from './plan.ts';
