@@ -12,6 +12,7 @@ export const LAYERS = {
   'claim.ts': { imports: [] },
   'marks.ts': { imports: [] },
   'plural.ts': { imports: [] },
+  'remedy.ts': { imports: [] },
   'retry.ts': { imports: [] },
   'shell-quote.ts': { imports: [] },
   'time-limits.ts': { imports: [] },
@@ -293,7 +294,7 @@ export const LAYERS = {
 };
 
 /** The files that every part may import. They import nothing themselves. */
-export const BASICS = ['plural.ts', 'time-units.ts'];
+export const BASICS = ['plural.ts', 'remedy.ts', 'time-units.ts'];
 
 /** The files that a part may import from a neighbor in its own layer. */
 export const NEIGHBORS = {

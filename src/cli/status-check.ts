@@ -1,5 +1,6 @@
 // `ippool status --check`, which is silent unless a person must act, so that cron can mail its output.
 import { ATTENTION_SEVERITIES } from '../client/attention.ts';
+import { remedyText, type WithRemedy } from '../remedy.ts';
 import type { Context } from './command.ts';
 import { targetOf } from './connect/target.ts';
 import { checkUpkeep, UPKEEP_KINDS } from './doctor/upkeep.ts';
@@ -9,11 +10,10 @@ import { printable } from './output/printable.ts';
 import { flagError } from './parse/input.ts';
 import { alarmsOf, readSite } from './site-state.ts';
 
-interface Alarm {
+interface Alarm extends WithRemedy {
   readonly kind: string;
   readonly severity: string;
   readonly problem: string;
-  readonly remedy: string;
 }
 
 /** A row names at most this many hosts. */
@@ -28,7 +28,7 @@ export async function checkStatus(context: Context): Promise<number> {
   if (unknown !== undefined) throw flagError('ignore', `has no code ${unknown}; the codes are ${kinds.join(', ')}`);
   const service = await client();
   const alarms: Alarm[] = [];
-  for (const { kind, level, about, what, remedy = 'ippool doctor' } of await checkUpkeep(service.server, env))
+  for (const { kind, level, about, what, remedy } of await checkUpkeep(service.server, env))
     if (level !== 'ok' && !ignored.includes(kind))
       alarms.push({ kind, severity: level === 'problem' ? 'error' : 'warning', problem: `${about}: ${what}`, remedy });
   try {
@@ -39,18 +39,19 @@ export async function checkStatus(context: Context): Promise<number> {
         kind: 'not_ready',
         severity: 'error',
         problem: `ippool is not ready: ${reason}`,
-        remedy: 'ippool doctor',
+        command: 'ippool doctor',
       });
       return EXIT_TRY_AGAIN;
     }
     if (reading.refusal) throw reading.refusal;
-    for (const { kind, severity, problem, advice, command, count, subjects = [] } of alarmsOf(reading, ignored)) {
+    for (const { kind, severity, problem, remedy, command, count, subjects = [] } of alarmsOf(reading, ignored)) {
       const names = count === subjects.length && count <= MAX_NAMED ? ` (${subjects.join(', ')})` : '';
       alarms.push({
         kind,
         severity,
         problem: problem + names,
-        remedy: advice === undefined ? command : `${advice}: ${command}`,
+        remedy,
+        command,
       });
     }
     return alarms.length === 0 ? 0 : 1;
@@ -61,6 +62,8 @@ export async function checkStatus(context: Context): Promise<number> {
 
 async function print({ out }: Context, alarms: readonly Alarm[]): Promise<void> {
   if (out.isJson && alarms.length > 0) await out.json(alarms);
-  for (const { kind, severity, problem, remedy } of out.isJson ? [] : alarms)
-    await out.line(`${wrap(printable(`${severity} ${kind}: ${problem}`), 2, out.columns)}\n  → ${printable(remedy)}`);
+  for (const { kind, severity, problem, ...advice } of out.isJson ? [] : alarms)
+    await out.line(
+      `${wrap(printable(`${severity} ${kind}: ${problem}`), 2, out.columns)}\n  → ${printable(remedyText(advice) ?? '')}`,
+    );
 }

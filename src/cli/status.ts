@@ -57,8 +57,8 @@ export async function showStatus({ input, out, env, client }: Context): Promise<
   if (summary && !out.isJson && (ready || attention.length > 0)) {
     await out.line(attention.length === 0 ? '\nNothing needs attention.' : '\nNeeds attention:');
     const names = new AdvisedNames(service);
-    for (const { severity, problem, advice, command } of attention) {
-      const text = `${isForPeople ? `${severity}: ` : ''}${problem}${advice === undefined ? '' : `. ${advice}`}`;
+    for (const { severity, problem, remedy, command } of attention) {
+      const text = `${isForPeople ? `${severity}: ` : ''}${problem}${remedy === undefined ? '' : `. ${remedy}`}`;
       await out.line(
         `  ${wrap(printable(text), 2, out.columns)}\n    → ${isForPeople ? await names.apply(command) : command}`,
       );

@@ -2,6 +2,7 @@
 import { NEARLY_FULL } from '../api/percent.ts';
 import { survivalOf } from '../api/survival.ts';
 import { hostMeantBy } from '../net/host-name.ts';
+import type { WithRemedy } from '../remedy.ts';
 import { shellWord } from '../shell-quote.ts';
 import { DAY_MS } from '../time-units.ts';
 import type { HealthReport, Host, Summary } from './client.ts';
@@ -38,13 +39,10 @@ export const ATTENTION_SEVERITIES = {
 export type AttentionKind = keyof typeof ATTENTION_SEVERITIES;
 
 /** Something that an operator should look at. */
-export interface Attention {
+export interface Attention extends WithRemedy {
   readonly kind: AttentionKind;
   readonly severity: AttentionSeverity;
   readonly problem: string;
-  /** What to do, if the command does not speak for itself. */
-  readonly advice?: string;
-  /** The command that solves the problem or shows more. */
   readonly command: string;
   /** How many things have the problem, if that is known. */
   readonly count?: number | undefined;
@@ -156,8 +154,8 @@ function conflictAttention({ address_conflicts = [] }: Summary): Unrated[] {
 }
 
 function errorAttention({ errors = [] }: Summary): Unrated[] {
-  return errors.flatMap(({ rule: kind, problem, remedy: advice, command }) =>
-    kind === 'disputed_address' || kind === 'duplicate_mac' ? { kind, problem, advice, command } : [],
+  return errors.flatMap(({ rule: kind, problem, remedy, command }) =>
+    kind === 'disputed_address' || kind === 'duplicate_mac' ? { kind, problem, remedy, command } : [],
   );
 }
 

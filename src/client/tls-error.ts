@@ -15,9 +15,12 @@ type HandshakeError = NodeJS.ErrnoException & { readonly cert?: PeerCertificate 
 export class TlsError extends Error {
   override readonly name = 'TlsError';
   readonly fault: Fault;
+  /** The end of the message, after a colon. */
+  readonly remedy: string | undefined;
 
-  constructor(fault: Fault, message: string) {
-    super(message);
+  constructor(fault: Fault, problem: string, remedy?: string) {
+    super(remedy === undefined ? problem : `${problem}: ${remedy}`);
+    this.remedy = remedy;
     this.fault = fault;
   }
 }
@@ -36,41 +39,50 @@ export function explainTls(error: HandshakeError, url: URL, tls: ClientTls): Err
   const { code = '', message } = error;
   const isPlain = /wrong version number|packet length too long/.test(message);
   const fault = isPlain ? 'plain' : FAULTS.find(([, codes]) => codes.test(code))?.[0];
-  return fault === undefined ? error : new TlsError(fault, messageOf(fault, error, url, tls));
+  return fault === undefined ? error : new TlsError(fault, ...messageOf(fault, error, url, tls));
 }
 
-function messageOf(fault: Fault, error: HandshakeError, { host, hostname }: URL, tls: ClientTls): string {
+function messageOf(
+  fault: Fault,
+  error: HandshakeError,
+  { host, hostname }: URL,
+  tls: ClientTls,
+): [problem: string, remedy?: string] {
   const { files = {}, trustRemedy = 'use the certificate of its CA' } = tls;
   switch (fault) {
     case 'name': {
       const names = error.cert?.subjectaltname?.replaceAll(/(?:DNS|IP Address):/g, '') ?? 'another name';
-      return `its certificate is for ${names}, not for ${hostname}: use a name that it covers, or add ${hostname} to it`;
+      return [
+        `its certificate is for ${names}, not for ${hostname}`,
+        `use a name that it covers, or add ${hostname} to it`,
+      ];
     }
     case 'dates': {
       const authority = files.ca === undefined ? '' : `, or the CA in ${files.ca},`;
-      const problem = error.code === 'CERT_HAS_EXPIRED' ? 'has expired: renew it, or' : 'is not valid yet:';
-      return `the certificate of ${hostname}${authority} ${problem} check the clocks of both machines`;
+      const [problem, renew] =
+        error.code === 'CERT_HAS_EXPIRED' ? ['has expired', 'renew it, or '] : ['is not valid yet', ''];
+      return [`the certificate of ${hostname}${authority} ${problem}`, `${renew}check the clocks of both machines`];
     }
     case 'untrusted': {
       if (files.ca !== undefined && !String(tls.ca).includes('CERTIFICATE-----'))
-        return `${files.ca} contains no certificate in PEM format: ${trustRemedy}`;
+        return [`${files.ca} contains no certificate in PEM format`, trustRemedy];
       const authority = files.ca === undefined ? 'any known CA' : `the CA in ${files.ca}`;
       const [reason = ''] = error.message.split(';'); // Node appends advice about its own flags
-      return `the certificate of ${hostname} cannot be verified with ${authority} (${reason}): ${trustRemedy}`;
+      return [`the certificate of ${hostname} cannot be verified with ${authority} (${reason})`, trustRemedy];
     }
     case 'plain':
-      return `${host} does not use TLS: check the port, or write http:// instead of https://`;
+      return [`${host} does not use TLS`, 'check the port, or write http:// instead of https://'];
     case 'client_refused':
       return files.cert === undefined
-        ? `${hostname} requires a client certificate: provide one, with its key`
-        : `${hostname} refuses the client certificate in ${files.cert}: use a valid one from a CA that it trusts`;
+        ? [`${hostname} requires a client certificate`, 'provide one, with its key']
+        : [`${hostname} refuses the client certificate in ${files.cert}`, 'use a valid one from a CA that it trusts'];
     case 'client_files': {
       const { cert = 'the client certificate', key = 'the key' } = files;
       if (String(error.code).endsWith('_MISMATCH'))
-        return `${key} does not match ${cert}: use the key of that certificate`;
+        return [`${key} does not match ${cert}`, 'use the key of that certificate'];
       return String(error.code).includes('_PEM_')
-        ? `${cert} must contain a certificate in PEM format`
-        : `${key} must contain a key in PEM format, without a passphrase`;
+        ? [`${cert} must contain a certificate in PEM format`]
+        : [`${key} must contain a key in PEM format, without a passphrase`];
     }
   }
 }

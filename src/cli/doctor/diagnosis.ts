@@ -1,13 +1,14 @@
+import type { WithRemedy } from '../../remedy.ts';
+
 /** How urgently an operator must act: not at all (`ok`), soon (`warning`), or now (`problem`). `unknown` means that it was not checked. */
 export type DiagnosisLevel = 'ok' | 'unknown' | 'warning' | 'problem';
 
-export interface Diagnosis {
+/** With the level `ok`, a remedy is only a suggestion. */
+export interface Diagnosis extends WithRemedy {
   readonly about: string;
   readonly level: DiagnosisLevel;
   /** Describes the state that was found, including any measured value. */
   readonly what: string;
-  /** What the operator should do, if anything. With the level `ok`, it is only a suggestion. */
-  readonly remedy?: string;
 }
 
 export const ok = (about: string, what: string): Diagnosis => ({ about, level: 'ok', what });

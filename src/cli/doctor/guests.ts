@@ -3,6 +3,7 @@ import type { Binding } from '../../agent/settings.ts';
 import type { AgentStatus } from '../../agent/status.ts';
 import { discover } from '../../dnsmasq/discover.ts';
 import { plural } from '../../plural.ts';
+import { reportedProblem } from '../../remedy.ts';
 import { checksumUnit, hasChecksumRule, needsChecksums } from '../setup/checksums.ts';
 import { appArmorMode, appArmorSteps, seLinuxChanges } from '../setup/confinement.ts';
 import type { Programs } from '../setup/programs.ts';
@@ -50,8 +51,8 @@ export function diagnosePorts({ ports }: AgentStatus): Diagnosis[] {
   if (ports.checked === 0) return [unknown(about, 'no running guest has a port to check')];
   if (ports.faults.length === 0) return [ok(about, `checked ${plural(ports.checked, 'port')}: no guest is cut off`)];
   return ports.faults.map(({ text }) => {
-    const [cause = '', ...remedy] = text.split('. ');
-    return problem(about, cause, remedy.join('. '));
+    const { cause, remedy = '' } = reportedProblem(text);
+    return problem(about, cause, remedy);
   });
 }
 

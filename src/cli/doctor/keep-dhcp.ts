@@ -18,9 +18,9 @@ export async function checkKeepDhcp(
   const what = `${bridge}: other DHCP servers can answer the VMs`;
   const obstacle = await obstacleOn({ bridge }, programs);
   if (obstacle !== undefined) {
-    const [cause = '', ...remedy] = obstacle.split('. ');
+    const { cause, remedy } = obstacle;
     const otherwise = `switch the other server off, and ${repair} --no-keep-dhcp`;
-    return [warning(ABOUT, `${what}: ${cause}`, `${remedy.join('. ')}, or ${otherwise}`)];
+    return [warning(ABOUT, `${what}: ${cause}`, `${remedy}, or ${otherwise}`)];
   }
   if (!status) return [unknown(ABOUT, `${bridge}: only the agent can check --keep-dhcp`)];
   const replies = status.agent.bindings.find((each) => each.dnsmasq === dnsmasq)?.keep_dhcp;

@@ -1,5 +1,6 @@
 import colors from 'picocolors';
 import { plural } from '../../plural.ts';
+import { remedyText } from '../../remedy.ts';
 import type { Output } from '../output/output.ts';
 import { printable } from '../output/printable.ts';
 import { wrap } from '../help/wrap.ts';
@@ -19,7 +20,8 @@ export async function printDiagnoses(out: Output, findings: readonly Diagnosis[]
   };
   const width = Math.max(...findings.map(({ about }) => about.length));
   const indent = LEVEL_WIDTH + width + 4;
-  for (const { about, level, what, remedy } of findings) {
+  for (const { about, level, what, ...advice } of findings) {
+    const remedy = remedyText(advice);
     const name = `${paint[level](level.padEnd(LEVEL_WIDTH))}  ${about.padEnd(width)}`;
     await out.line(`${name}  ${wrap(printable(what), indent, columns)}`);
     if (remedy !== undefined) await out.line(`${' '.repeat(indent)}→ ${wrap(printable(remedy), indent + 2, columns)}`);

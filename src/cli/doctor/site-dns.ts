@@ -1,6 +1,7 @@
 import type { Client, DnsZone } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
 import { plural } from '../../plural.ts';
+import { reportedProblem } from '../../remedy.ts';
 import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
 
 const ABOUT = 'DNS';
@@ -42,8 +43,7 @@ function diagnose({ zone, names, lag_seconds, error, failed_names, problems }: D
   return [ok(ABOUT, `${zone}: ${plural(names, 'name')}, ${Math.round(lag_seconds)} s behind`), ...found];
 }
 
-/** Splits a message into its first sentence, which is the cause, and the rest, which is the remedy. */
 function causeAndRemedy(text: string): [string, string] {
-  const [cause = '', ...rest] = text.split('. ');
-  return [cause, rest.join('. ').replace(/^\w/, (letter) => letter.toLowerCase()) || 'see the log of the service'];
+  const { cause, remedy = 'see the log of the service' } = reportedProblem(text);
+  return [cause, remedy.replace(/^\w/, (letter) => letter.toLowerCase())];
 }

@@ -52,7 +52,9 @@ export async function filterOf(
   const filter = setup.defaultFilters?.get(label) ?? 'report';
   if (!wanted) return obstacle === undefined && filter !== 'off' ? { filter } : {};
   if (obstacle !== undefined)
-    throw setupRefusal(`The port filter cannot work on ${label}: ${obstacle}, or omit --filter`);
+    throw setupRefusal(
+      `The port filter cannot work on ${label}: ${obstacle.cause}. ${obstacle.remedy}, or omit --filter`,
+    );
   if (wanted === 'enforce' && known?.filter !== 'enforce' && !input.on('force'))
     await refuseAffected(segment, former, setup);
   return { filter: wanted };
@@ -99,13 +101,17 @@ export function filterRemovalSteps({ state_dir }: AgentSettings, programs: Progr
 export async function obstacleOn(
   { bridge }: Pick<SetupSegment, 'bridge'>,
   programs: Programs,
-): Promise<string | undefined> {
-  if (programs.find('nft') === undefined) return 'nft is not installed. Install the package nftables';
+): Promise<{ readonly cause: string; readonly remedy: string } | undefined> {
+  if (programs.find('nft') === undefined)
+    return { cause: 'nft is not installed', remedy: 'Install the package nftables' };
   if ((await readHostInterfaces(programs)).some(({ name, isOpenVswitch }) => name === bridge && isOpenVswitch))
-    return 'Open vSwitch bypasses nftables. Use a Linux bridge';
+    return { cause: 'Open vSwitch bypasses nftables', remedy: 'Use a Linux bridge' };
   return new Nftables(programs.environment.PATH).check().then(
     () => undefined,
-    (error: unknown) => `${(error as Error).message}. Use nft 1.0.6 or later and a kernel with nftables for bridges`,
+    (error: unknown) => ({
+      cause: (error as Error).message,
+      remedy: 'Use nft 1.0.6 or later and a kernel with nftables for bridges',
+    }),
   );
 }
 

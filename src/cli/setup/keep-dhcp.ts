@@ -32,6 +32,6 @@ export async function keepDhcpNotes(segment: SetupSegment, programs: Programs): 
   const obstacle = segment.keep_dhcp && (await obstacleOn(segment, programs));
   if (obstacle === undefined) return [];
   return [
-    `The other DHCP server can still answer new VMs on ${bindingLabelOf(segment)}: ${obstacle}, or switch that server off.`,
+    `The other DHCP server can still answer new VMs on ${bindingLabelOf(segment)}: ${obstacle.cause}. ${obstacle.remedy}, or switch that server off.`,
   ];
 }

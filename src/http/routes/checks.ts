@@ -43,7 +43,12 @@ export function checkHandlers({ checks, recommendations, verification }: Service
     'GET /api/v1/verify': async (ctx) => {
       const verified = await verification.run(scopeOf(ctx));
       const { conflicts, replicas = null, bySeverity: _, ...counts } = verified;
-      const all = conflicts.map(({ object = null, ...conflict }) => ({ ...conflict, object }));
+      const all = conflicts.map(({ kind, severity, problem, remedy, object = null }) => ({
+        kind,
+        severity,
+        problem: remedy === undefined ? problem : `${problem}. ${remedy}`,
+        object,
+      }));
       respondJson(ctx, 200, { conflicts: all, ...counts, replicas });
     },
   };

@@ -1,5 +1,6 @@
 import type { WHY_OPERATIONS } from '../../api/operations/why.ts';
 import type { Chain } from '../../api/schemas/why.ts';
+import { remedyText } from '../../remedy.ts';
 import type { UseCases } from '../../service/use-cases.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
@@ -13,7 +14,12 @@ export function whyHandlers({ chains }: Pick<UseCases, 'chains'>): Handlers<type
       respondJson(ctx, 200, {
         vm_id: vmId,
         broken: links.find(({ status }) => status === 'broken')?.link ?? null,
-        links: links.map(({ link, status, text, remedy = null }) => ({ link, status, text, remedy })),
+        links: links.map(({ link, status, text, ...advice }) => ({
+          link,
+          status,
+          text,
+          remedy: remedyText(advice) ?? null,
+        })),
         refused_start: refusal
           ? {
               at: new Date(refusal.at).toISOString(),

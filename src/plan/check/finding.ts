@@ -7,6 +7,7 @@
 
 import type { Network } from '../../pool/network/network.ts';
 import type { Block } from '../../pool/tree/tree.ts';
+import type { WithRemedy } from '../../remedy.ts';
 
 /** The most severe first. */
 export const CHECK_SEVERITIES = ['error', 'warning', 'info'] as const;
@@ -46,7 +47,7 @@ export interface FindingSubject {
 }
 
 /** Something that an operator should look at. */
-export interface CheckFinding {
+export interface CheckFinding extends WithRemedy {
   /** Stays the same for as long as the problem lasts. */
   readonly id: string;
   readonly rule: RuleName;
@@ -55,7 +56,6 @@ export interface CheckFinding {
   readonly objects: readonly FindingSubject[];
   readonly problem: string;
   readonly remedy: string;
-  /** A CLI command that helps. Words in capitals are placeholders that the user must fill in. */
   readonly command: string;
   /** The facts that the finding is based on, without numbers that change constantly. */
   readonly facts: string;

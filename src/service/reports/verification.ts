@@ -5,6 +5,7 @@ import { checkConsistency } from '../../pool/rules/consistency.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { networkStatusOf } from '../../pool/network/network-status.ts';
 import { isSameVm } from '../../pool/owner/normalize.ts';
+import type { WithRemedy } from '../../remedy.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import { DAY_MS } from '../../time-units.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
@@ -22,7 +23,7 @@ export const CONFLICT_SEVERITIES = {
 } as const;
 export type ConflictKind = keyof typeof CONFLICT_SEVERITIES;
 
-export interface FoundConflict {
+export interface FoundConflict extends WithRemedy {
   readonly kind: ConflictKind;
   readonly severity: (typeof CONFLICT_SEVERITIES)[ConflictKind];
   /** Undefined if the conflict concerns the whole service. */
@@ -80,7 +81,7 @@ export class Verification {
     const view = await slicer.run(visibility.view(scope, (network) => ({ network, count: network.count })));
     const found = new Map<ConflictKind, FoundConflict[]>();
     const bySeverity = { high: 0, medium: 0, low: 0 };
-    const add = (kind: ConflictKind, object: FindingSubject | undefined, problem: string) => {
+    const add: Add = (kind, object, problem, remedy) => {
       bySeverity[CONFLICT_SEVERITIES[kind]]++;
       const known = found.get(kind) ?? [];
       found.set(kind, known);
@@ -90,6 +91,7 @@ export class Verification {
           severity: CONFLICT_SEVERITIES[kind],
           object,
           problem: `${object?.at ?? 'This node'} ${problem}`,
+          remedy,
         });
     };
     let [networks, allocations, compared] = [0, 0, 0];
@@ -128,7 +130,7 @@ export class Verification {
     if (this.#hasOverdueLease(network))
       add('overdue_lease', subjectOf(network), `has a lease that expired at ${new Date(next).toISOString()}`);
     for (const dispute of disputesIn(network))
-      add('duplicate_allocation', spanOf(network, dispute), `${dispute.problem}. ${dispute.remedy}`);
+      add('duplicate_allocation', spanOf(network, dispute), dispute.problem, dispute.remedy);
     for (const reservation of network.reservations.values()) {
       const { id, kind, first, last, expires_at, created_at } = reservation;
       const isPermanent = kind === 'host' || kind === 'former_end';
@@ -172,7 +174,7 @@ export class Verification {
   }
 }
 
-type Add = (kind: ConflictKind, object: FindingSubject | undefined, problem: string) => void;
+type Add = (kind: ConflictKind, object: FindingSubject | undefined, problem: string, remedy?: string) => void;
 
 function spanOf(network: Network, { first, last }: { readonly first: bigint; readonly last: bigint }): FindingSubject {
   const at = first === last ? network.ipAt(first) : `${network.ipAt(first)}-${network.ipAt(last)}`;

@@ -13,7 +13,7 @@ import { isLeftToRouter } from '../holds/idle-addresses.ts';
 import { findWrongLease } from '../hosts/other-leases.ts';
 import {
   ago,
-  brokenBy,
+  ASK_OPERATOR,
   brokenLink,
   ifUnrepaired,
   type LinkFinding,
@@ -145,8 +145,9 @@ export function secondGuestLink({ hosts, statuses }: Sources, subject: WhySubjec
       problems.some((text) => text.startsWith(`VM ${id} probably runs on both `));
     if (!isRunning || statuses.statusOf(scope, other).status !== 'online') continue;
     const move = command('vm move', vm.id, '--to', name, '--force');
-    const message = `The VM belongs to ${host}, but still runs on ${name}. If it runs on both hosts, stop one guest. To keep the one on ${name}, also run ${move}`;
-    return brokenBy(scope, message, 'The VM also runs on another host');
+    if (isLimited(scope)) return brokenLink('The VM also runs on another host', ASK_OPERATOR);
+    const remedy = `If it runs on both hosts, stop one guest. To keep the one on ${name}, also run ${move}`;
+    return brokenLink(`The VM belongs to ${host}, but still runs on ${name}`, remedy);
   }
   return undefined;
 }

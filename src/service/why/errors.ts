@@ -16,7 +16,7 @@ export function errorLinks(
     if (!isOfMac && objects[0]?.at !== ip) continue;
     links[isOfMac ? 'mac' : 'allocation'] =
       scope.host === undefined
-        ? brokenLink(problem, `${remedy}: ${command}`)
+        ? { ...brokenLink(problem, remedy), command }
         : brokenLink(`Another VM also claims ${isOfMac ? `the MAC ${mac ?? ''}` : ip}`, ASK_OPERATOR);
   }
   return links;

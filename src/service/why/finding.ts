@@ -1,3 +1,4 @@
+import { reportedProblem, type WithRemedy } from '../../remedy.ts';
 import { DAY_SECONDS, HOUR_SECONDS } from '../../time-units.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 
@@ -6,11 +7,10 @@ export const LINKS = ['allocation', 'mac', 'host', 'agent', 'dnsmasq', 'start', 
 export type LinkName = (typeof LINKS)[number];
 
 /** The state of one link. */
-export interface LinkFinding {
+export interface LinkFinding extends WithRemedy {
   /** `skipped` means that the VM does not need this link now. */
   readonly status: 'ok' | 'broken' | 'unknown' | 'skipped';
   readonly text: string;
-  readonly remedy?: string | undefined;
 }
 
 export type LinkFindings = Partial<Record<LinkName, LinkFinding>>;
@@ -23,13 +23,13 @@ export const brokenLink = (text: string, remedy: string): LinkFinding => ({ stat
 export const ASK_OPERATOR = 'Ask the operator of ippool: a token without limits shows the cause';
 
 /**
- * Turns a message of the form "Cause. Remedy" into the finding for a broken link. The message may name paths and other VMs, so a limited
+ * Turns a reported problem into the finding for a broken link. The message may name paths and other VMs, so a limited
  * token gets only the summary.
  */
 export function brokenBy(scope: Scope, message: string, summary: string): LinkFinding {
   if (isLimited(scope)) return brokenLink(summary, ASK_OPERATOR);
-  const [cause = '', ...rest] = message.split('. ');
-  return rest.length > 0 ? brokenLink(cause, rest.join('. ')) : brokenLink(summary, message);
+  const { cause, remedy } = reportedProblem(message);
+  return remedy === undefined ? brokenLink(summary, message) : brokenLink(cause, remedy);
 }
 
 /** Words the remedy for a fault that was last seen a while ago, and may already be repaired. */

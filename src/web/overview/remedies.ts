@@ -59,7 +59,7 @@ function rowOf(item: Attention, selection: FacetSelection): ProblemRow | undefin
   };
   const ofCheck: ProblemRow = {
     problem,
-    advice: `${item.advice ?? ''}:`,
+    advice: `${item.remedy ?? ''}:`,
     command,
     link: ['View checks', linkTo('health')],
   };

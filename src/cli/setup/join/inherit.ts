@@ -91,7 +91,7 @@ async function possibleFilter(
   if (obstacle !== undefined)
     return {
       filter: 'off',
-      note: `The other hosts have a port filter, but here it is off: ${obstacle}, and then run: ${command}`,
+      note: `The other hosts have a port filter, but here it is off: ${obstacle.cause}. ${obstacle.remedy}, and then run: ${command}`,
     };
   if (wanted === 'report' || !(await hypervisor.existingVms(segment)).some(({ isRunning }) => isRunning))
     return { filter: wanted };
