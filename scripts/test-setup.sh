@@ -31,7 +31,7 @@ install_all() {
       strace systemd util-linux)
   fi
   for package in buildah chromium-headless-shell docker-compose fish fonts-dejavu-core gcc golang-go libc6-dev lintian man-db mandoc \
-    shellcheck slowhttptest spin valgrind zsh; do
+    runc shellcheck slowhttptest spin valgrind zsh; do
     if is_needed "$package"; then packages+=("$package"); fi
   done
   install_packages "${packages[@]}"

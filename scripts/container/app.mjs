@@ -15,6 +15,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
+import { buildSync } from 'esbuild';
 import { ROOT } from '../bundle.mjs';
 import { resetTimes } from './files.mjs';
 
@@ -34,7 +35,16 @@ const program = join(root, 'usr/bin', name);
 writeFileSync(program, `#!/usr/bin/node --max-semi-space-size=4\nimport('../lib/${name}/dist/main.js');\n`);
 chmodSync(program, 0o755);
 for (const alias of Object.keys(bin)) if (alias !== name) symlinkSync(name, join(root, 'usr/bin', alias));
-copyFileSync(join(ROOT, 'scripts/container/healthcheck.sh'), join(root, 'usr/bin/healthcheck'));
+const healthcheck = join(root, 'usr/bin/healthcheck');
+buildSync({
+  entryPoints: [join(ROOT, 'scripts/container/healthcheck.ts')],
+  outfile: healthcheck,
+  bundle: true,
+  platform: 'node',
+  // Each thread counts toward the container's limit on processes.
+  banner: { js: '#!/usr/bin/node --v8-pool-size=1' },
+});
+chmodSync(healthcheck, 0o755);
 
 const documents = join(root, 'usr/share/doc', name);
 mkdirSync(documents, { recursive: true });

@@ -17,27 +17,37 @@ export function serverOfContainer(pid = 1): string | undefined {
   try {
     if (!/(?:^|[/\0])ippool\0/.test(readFileSync(`/proc/${pid}/cmdline`, 'utf8'))) return undefined;
     const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean);
-    const urls = listeningUrls();
-    const own = [String(pid), ...children].flatMap(socketsOf).flatMap((inode) => urls.get(inode) ?? []);
-    // Only the API can have a Unix socket, and the server opens the API's port before the port of the metrics.
-    return own.find((url) => url.startsWith('unix:')) ?? own[0];
+    return serverOfProcesses([String(pid), ...children]);
   } catch {
-    return undefined; // not Linux, or the process belongs to another user
+    return undefined; // not Linux
   }
+}
+
+/** Returns the URL of the API among the sockets on which these processes listen. Its scheme is `http` even if the server uses TLS. */
+export function serverOfProcesses(pids: readonly string[]): string | undefined {
+  const urls = listeningUrls();
+  const own = pids.flatMap(socketsOf).flatMap((inode) => urls.get(inode) ?? []);
+  // Only the API can have a Unix socket, and the server opens the API's port before the port of the metrics.
+  return own.find((url) => url.startsWith('unix:')) ?? own[0];
 }
 
 /** The inodes of the sockets of a process, in the order of their file descriptors. */
 function socketsOf(pid: string): string[] {
-  const folder = `/proc/${pid}/fd`;
-  return readdirSync(folder)
-    .sort((a, b) => Number(a) - Number(b))
-    .flatMap((fd) => {
-      try {
-        return /^socket:\[(\d+)\]$/.exec(readlinkSync(`${folder}/${fd}`))?.[1] ?? [];
-      } catch {
-        return []; // closed meanwhile
-      }
-    });
+  return descriptorsOf(pid).flatMap((fd) => {
+    try {
+      return /^socket:\[(\d+)\]$/.exec(readlinkSync(`/proc/${pid}/fd/${fd}`))?.[1] ?? [];
+    } catch {
+      return []; // closed meanwhile
+    }
+  });
+}
+
+function descriptorsOf(pid: string): string[] {
+  try {
+    return readdirSync(`/proc/${pid}/fd`).sort((a, b) => Number(a) - Number(b));
+  } catch {
+    return []; // the process has ended, or belongs to another user
+  }
 }
 
 /** The URL of each listening socket, by its inode. */

@@ -1,43 +1,107 @@
+import assert from 'node:assert/strict';
+import { type ChildProcess, execFile } from 'node:child_process';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { basename, join } from 'node:path';
+import { removeAbandonedV1 } from '../support/cgroup.ts';
+import { keepOutput } from '../support/evidence.ts';
+import { LIMIT_MS } from '../support/limit.ts';
+import { until } from '../support/until.ts';
 import type { ImageConfig } from './buildah.ts';
+import type { RunOptions } from './run-options.ts';
 
-/** What config/compose.yaml asks of a runtime. */
-export interface Restrictions {
-  /** Processes and threads. */
-  readonly pids: number;
+interface Output {
+  readonly code: number | null;
+  readonly stdout: string;
+  readonly stderr: string;
 }
 
-/**
- * Turns a command of an image into one that runs it as Docker would with config/compose.yaml: as process 1 of namespaces
- * of its own, the root read-only, one volume, the user of the image, no capability, no way to new privileges. Only the
- * network is the host's, for want of a bridge. The mounts go with the namespace, that with its first process, and that
- * with the process that this starts: a change of user clears what --kill-child asks for, so LEAVE_ROOT asks again.
- *
- * @param root   root folder of the image
- * @param volume host folder in the place of the image's volume
- */
-export function boxed(
-  { User = '0:0', WorkingDir = '', Volumes = {} }: ImageConfig,
-  root: string,
-  volume: string,
-  { pids }: Restrictions,
-  command: readonly string[],
-): [string, ...string[]] {
-  const [uid = '', gid = ''] = User.split(':');
-  const [place = ''] = Object.keys(Volumes);
-  const isolation = ['--mount', '--propagation', 'private', '--pid', '--fork', '--kill-child=SIGKILL'];
-  const settings = [root, volume, place, uid, gid, WorkingDir || '/', String(pids)];
-  return ['unshare', ...isolation, 'sh', '-euc', ENTER, 'box', ...settings, ...command];
+interface BoxOptions extends RunOptions {
+  readonly image: ImageConfig;
+  /** The unpacked image. */
+  readonly root: string;
+  /** The host's folder for the image's volume. */
+  readonly volume: string;
 }
 
-/**
- * Turns a command into one that runs inside a box, as `docker exec` does.
- *
- * @param pid process 1 of the box, as this host numbers it
- */
-export function inBox({ User = '0:0' }: ImageConfig, pid: number, command: readonly string[]): [string, ...string[]] {
-  const [uid = '', gid = ''] = User.split(':');
-  const where = ['--target', String(pid), '--mount', '--pid', '--root', '--wd'];
-  return ['nsenter', ...where, '--setuid', uid, '--setgid', gid, ...command];
+/** A container under runc, the runtime of Docker. Its network has only a loopback interface. */
+export class Box {
+  /** Resolves when process 1 has ended. */
+  readonly exited: Promise<Output>;
+  /** Its name is also that of the container and of its control groups. */
+  readonly #bundle = mkdtempSync(join(tmpdir(), `ippool-test-${process.pid}-`));
+  readonly #id = basename(this.#bundle);
+  readonly #image: ImageConfig;
+  readonly #runtime: ChildProcess;
+  #log = '';
+
+  /** Starts the image's entry point. */
+  constructor(options: BoxOptions) {
+    removeAbandonedV1();
+    this.#image = options.image;
+    writeFileSync(join(this.#bundle, 'config.json'), JSON.stringify(specOf(options)));
+    const running = this.#runc(['run', '--bundle', this.#bundle, '--pid-file', this.#pidFile('init'), this.#id], 0);
+    [this.exited, this.#runtime] = [running, running.child];
+    keepOutput(running.child, 'ippool');
+    running.child.stdout?.on('data', (text: string) => (this.#log += text));
+  }
+
+  /** The host's ID of process 1. */
+  get pid(): number {
+    return Number(readFileSync(this.#pidFile('init'), 'utf8'));
+  }
+
+  /** The host's ID of the latest command of {@link exec}. Throws until that command has started. */
+  get execPid(): number {
+    return Number(readFileSync(this.#pidFile('exec'), 'utf8'));
+  }
+
+  async untilReady(): Promise<void> {
+    await until(
+      () => (this.#log.includes('"ready on ') && existsSync(this.#pidFile('init'))) || this.#runtime.exitCode !== null,
+    );
+    if (this.#runtime.exitCode !== null) assert.fail((await this.exited).stderr);
+  }
+
+  /** Runs a command as `docker exec` does. */
+  exec(command: readonly string[]): Promise<Output> {
+    rmSync(this.#pidFile('exec'), { force: true });
+    return this.#runc(['exec', '--pid-file', this.#pidFile('exec'), this.#id, ...command]);
+  }
+
+  /** Runs a program of the host in the container's network, and returns its output. It must succeed. */
+  async inNetwork(...command: readonly string[]): Promise<string> {
+    const { code, stdout, stderr } = await collect('nsenter', ['--target', String(this.pid), '--net', ...command]);
+    assert.equal(code, 0, stdout + stderr);
+    return stdout;
+  }
+
+  /** The container's IDs of all its processes. Unlike `runc ps`, this includes zombies. */
+  processes(): number[] {
+    return readdirSync(`/proc/${this.pid}/root/proc`).map(Number).filter(Number.isInteger);
+  }
+
+  /** Sends the image's stop signal, and returns the exit code. */
+  async stop(): Promise<number | null> {
+    await this.#runc(['kill', this.#id, this.#image.StopSignal ?? 'SIGTERM']);
+    await until(() => this.#runtime.exitCode !== null);
+    return this.#runtime.exitCode;
+  }
+
+  /** Kills the container if it still runs. runc then removes its control groups. */
+  async remove(): Promise<void> {
+    await this.#runc(['kill', this.#id, 'SIGKILL']);
+    await this.exited;
+    rmSync(this.#bundle, { recursive: true });
+  }
+
+  #pidFile(name: string): string {
+    return join(this.#bundle, `${name}.pid`);
+  }
+
+  #runc(args: readonly string[], timeout?: number): ReturnType<typeof collect> {
+    return collect('runc', ['--root', join(this.#bundle, 'state'), ...args], timeout);
+  }
 }
 
 /** The variables of an image, as an object. */
@@ -47,32 +111,46 @@ export function environmentOf({ Env = [] }: ImageConfig): Record<string, string>
   );
 }
 
-/** Runs with the tools of this host: an image may have none. */
-const LEAVE_ROOT = `
-import ctypes, os, sys, warnings  # what execvp imports is out of reach after chroot
-root, workdir, uid, gid, *command = sys.argv[1:]
-prctl = ctypes.CDLL(None).prctl
-os.chroot(root)
-os.chdir(workdir)
-for capability in range(64):
-    prctl(24, capability, 0, 0, 0)  # PR_CAPBSET_DROP
-os.setgroups([])
-os.setgid(int(gid))
-os.setuid(int(uid))
-prctl(38, 1, 0, 0, 0)  # PR_SET_NO_NEW_PRIVS
-prctl(1, 9, 0, 0, 0)  # PR_SET_PDEATHSIG: SIGKILL
-os.execvp(command[0], command)
-`;
+/** Returns the container's config.json, as the OCI runtime specification defines it. */
+function specOf({ image, root, volume, ...options }: BoxOptions): object {
+  const [uid, gid] = (image.User ?? '0:0').split(':').map(Number);
+  const capabilities = options.capabilities.map((name) => `CAP_${name}`);
+  return {
+    ociVersion: '1.0.2',
+    root: { path: root, readonly: options.isReadOnly },
+    process: {
+      user: { uid, gid },
+      cwd: join('/', image.WorkingDir ?? ''),
+      args: [...(image.Entrypoint ?? []), ...options.args],
+      env: Object.entries({ ...environmentOf(image), ...options.env }).map((entry) => entry.join('=')),
+      capabilities: { bounding: capabilities, effective: capabilities, permitted: capabilities },
+      noNewPrivileges: options.noNewPrivileges,
+    },
+    mounts: [
+      { destination: '/proc', type: 'proc', source: 'proc' },
+      { destination: '/dev', type: 'tmpfs', source: 'tmpfs', options: ['mode=755'] },
+      { destination: '/sys', type: 'sysfs', source: 'sysfs', options: ['ro'] },
+      { destination: '/sys/fs/cgroup', type: 'cgroup', source: 'cgroup', options: ['ro'] },
+      { destination: Object.keys(image.Volumes ?? {})[0], type: 'bind', source: volume, options: ['bind'] },
+    ],
+    linux: {
+      namespaces: ['cgroup', 'ipc', 'mount', 'network', 'pid', 'uts'].map((type) => ({ type })),
+      resources: { pids: { limit: options.pids ?? -1 } },
+    },
+  };
+}
 
-const ENTER = `
-  root=$1 volume=$2 place=$3 uid=$4 gid=$5 workdir=$6 pids=$7
-  shift 7
-  mkdir -p "$root/dev" "$root/proc"
-  mount --bind "$root" "$root"
-  mount --rbind /dev "$root/dev"
-  mount -t proc proc "$root/proc"
-  mount --bind "$volume" "$root$place"
-  mount -o remount,bind,ro "$root"
-  ulimit -p "$pids"
-  exec /usr/bin/python3 -c '${LEAVE_ROOT}' "$root" "$workdir" "$uid" "$gid" "$@"
-`;
+/** @param timeout in milliseconds; 0 means no limit */
+function collect(
+  program: string,
+  args: readonly string[],
+  timeout = LIMIT_MS,
+): Promise<Output> & { child: ChildProcess } {
+  let child!: ChildProcess;
+  const output = new Promise<Output>((resolve) => {
+    child = execFile(program, args, { env: { PATH: process.env.PATH }, timeout }, (_, stdout, stderr) => {
+      resolve({ code: child.exitCode, stdout, stderr });
+    });
+  });
+  return Object.assign(output, { child });
+}

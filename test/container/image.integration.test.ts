@@ -1,50 +1,48 @@
 import assert from 'node:assert/strict';
-import { execFile, execFileSync } from 'node:child_process';
-import { chmod, chown, lstat, mkdir, readdir, readFile, rm, stat } from 'node:fs/promises';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { chmodSync } from 'node:fs';
+import { chown, copyFile, lstat, mkdir, readdir, readFile, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { Spec, Validation } from '@cyclonedx/cyclonedx-library';
-import { nodeFetch } from '../../src/client/node-fetch.ts';
-import { freePort } from '../config-files/hook-run.ts';
 import { makeCertificates } from '../support/programs/certificates.ts';
-import { readCompose } from '../support/compose-file.ts';
-import { LIMIT_MS } from '../support/limit.ts';
-import { type Exit, type Server, startServer } from '../support/server.ts';
+import { LIMIT_MS, RAISED_LIMITS_ENV } from '../support/limit.ts';
 import { missingTools } from '../support/programs/tools.ts';
-import { eventually } from '../support/until.ts';
-import { boxed, environmentOf, inBox, type Restrictions } from './box.ts';
+import { sized } from '../support/size.ts';
+import { eventually, until } from '../support/until.ts';
+import { Box, environmentOf } from './box.ts';
 import { type Buildah, createBuildah, type ImageConfig } from './buildah.ts';
 import { buildImage, SOURCE } from './build.ts';
+import { composeOptions, readmeOptions, type RunOptions } from './run-options.ts';
 
-/** As in config/compose.yaml. */
-const STOP_MS = 10_000;
+/** The number of health checks for each of four containers. */
+const CHECKS = sized(50, 200);
+const SOCKET = ['--socket', '/var/lib/ippool/ippool.sock'];
 
 const tools = {
   buildah: 'buildah',
   busybox: 'busybox-static',
-  unshare: 'util-linux',
+  curl: 'curl',
   nsenter: 'util-linux',
-  python3: 'python3',
+  runc: 'runc',
+  ss: 'iproute2',
   'docker-compose': 'docker-compose',
 };
-const skip = missingTools(tools) || (process.getuid?.() !== 0 && 'mounting needs root');
+const skip = missingTools(tools) || (process.getuid?.() !== 0 && 'runc needs root');
 
 describe('the image of the Dockerfile', { skip }, () => {
   let buildah: Buildah;
   let image: ImageConfig;
   /** Root folder of a container of it. */
   let root: string;
-  let limits: Restrictions;
-  let composed: Readonly<Record<string, string>>;
+  let composed: RunOptions;
 
   before(async () => {
     buildah = await createBuildah();
     const name = await buildImage(buildah);
     image = await buildah.config(name);
     root = await buildah.unpack(name);
-    const { ippool } = await readCompose(join(SOURCE, 'config/compose.yaml'));
-    limits = { pids: ippool?.pids_limit ?? 0 };
-    composed = ippool?.environment ?? {};
+    composed = await composeOptions();
   });
   after(() => buildah.remove());
 
@@ -121,18 +119,17 @@ describe('the image of the Dockerfile', { skip }, () => {
     const first = await start(t, volume);
     const given = await allocate(first, 'vm-1');
     assert.equal(given.status, 201);
-    assert.deepEqual(await terminate(first), { code: 0, signal: null });
+    assert.equal(await first.stop(), 0);
 
     const second = await start(t, volume);
     const again = await allocate(second, 'vm-1');
     assert.deepEqual(again, { ...given, status: 200 });
-    assert.deepEqual(await terminate(second), { code: 0, signal: null });
+    assert.equal(await second.stop(), 0);
   });
 
   it('needs nothing that config/compose.yaml takes away', async (t) => {
     const server = await start(t, await newVolume('strict'));
-    const process = await hostPid(server);
-    const status = await readFile(`/proc/${process}/status`, 'utf8');
+    const status = await readFile(`/proc/${server.pid}/status`, 'utf8');
     const [uid = '', gid = ''] = (image.User ?? '').split(':');
     assert.match(status, new RegExp(`^Uid:\\s+${uid}\\s+${uid}\\s`, 'm'));
     assert.match(status, new RegExp(`^Gid:\\s+${gid}\\s+${gid}\\s`, 'm'));
@@ -141,75 +138,86 @@ describe('the image of the Dockerfile', { skip }, () => {
     assert.match(status, /^CapBnd:\s+0+$/m);
     assert.match(status, /^NoNewPrivs:\s+1$/m);
     assert.match(status, /^NSpid:\s+\d+\s+1$/m); // process 1 gets no signal that it has no handler for
-    const mounts = await readFile(`/proc/${process}/mountinfo`, 'utf8');
+    const mounts = await readFile(`/proc/${server.pid}/mountinfo`, 'utf8');
     assert.match(mounts, /^\d+ \d+ \S+ \S+ \/ ro[, ]/m);
-    assert.match(
-      await readFile(`/proc/${process}/limits`, 'utf8'),
-      new RegExp(`^Max processes\\s+${limits.pids} `, 'm'),
-    );
+    const limit = await server.exec(['cat', '/sys/fs/cgroup/pids/pids.max', '/sys/fs/cgroup/pids.max']); // version 1 or 2
+    assert.equal(Number(limit.stdout), composed.pids);
     assert.equal((await allocate(server, 'vm-1')).status, 201);
   });
 
-  it('is checked by a script that finds the address of --host and --port, and notices that the server no longer responds', async (t) => {
+  it('has a health check that times out before the next one begins', () => {
     const { Test, Interval = 0, Timeout = 0 } = image.Healthcheck ?? {};
     assert.deepEqual(Test, ['CMD', 'healthcheck']);
     assert.ok(Interval <= 30e9 && Timeout <= 5e9 && Timeout < Interval);
-    const server = await start(t, await newVolume('checked'), ['--host', '127.0.0.2']); // at --port 0, a free one
-    await untilHealthy(server);
-    process.kill(await hostPid(server), 'SIGSTOP');
-    assert.equal((await exec(server, ['healthcheck'])).code, 1);
   });
 
-  it('is checked in the same way on the socket of --socket', async (t) => {
-    const server = await start(t, await newVolume('socket'), ['--socket', '/var/lib/ippool/ippool.sock']);
-    await untilHealthy(server);
-    process.kill(await hostPid(server), 'SIGSTOP');
-    assert.equal((await exec(server, ['healthcheck'])).code, 1);
-  });
+  const checked: Record<string, (volume: string) => RunOptions> = {
+    'at the address of --host and --port': () => ({ ...composed, args: ['--host', '127.0.0.2', '--port', '0'] }),
+    'on a socket': () => ({ ...composed, args: SOCKET }),
+    'over TLS': (volume) => {
+      makeCertificates(volume);
+      chmodSync(join(volume, 'key.pem'), 0o644);
+      const files = ['--tls-cert', '/var/lib/ippool/cert.pem', '--tls-key', '/var/lib/ippool/key.pem'];
+      return { ...composed, args: [...files, '--data', '/var/lib/ippool/data'] };
+    },
+    "under the README's docker run": readmeOptions,
+  };
+  for (const [how, optionsFor] of Object.entries(checked)) {
+    it(`leaves no process behind after health checks ${how}, even if they hang or are killed`, async (t) => {
+      const volume = await newVolume(how);
+      const server = create(t, volume, optionsFor(volume));
+      await server.untilReady();
+      for (let count = 1; count <= CHECKS; count++) {
+        await untilHealthy(server);
+        assert.deepEqual(server.processes(), [1], `after check ${count}: ${server.processes().join(' ')}`);
+      }
 
-  it('is checked in the same way over TLS', async (t) => {
-    const volume = await newVolume('tls');
-    makeCertificates(volume);
-    await chmod(join(volume, 'key.pem'), 0o644);
-    const files = ['--tls-cert', '/var/lib/ippool/cert.pem', '--tls-key', '/var/lib/ippool/key.pem'];
-    const server = await start(t, volume, [...files, '--data', '/var/lib/ippool/data']);
-    await untilHealthy(server);
-    process.kill(await hostPid(server), 'SIGSTOP');
-    assert.equal((await exec(server, ['healthcheck'])).code, 1);
-  });
+      process.kill(server.pid, 'SIGSTOP');
+      assert.equal((await server.exec(['healthcheck'])).code, 1);
+      assert.deepEqual(server.processes(), [1]);
+      await killWaitingCheck(server);
+      assert.deepEqual(server.processes(), [1]);
+      process.kill(server.pid, 'SIGCONT');
+      await untilHealthy(server);
+    });
+  }
 
   it('keeps the CA of --tls-auto in the volume, where its command line finds it', async (t) => {
     const volume = await newVolume('tls-auto');
     const auto = { IPPOOL_TLS_AUTO: 'true', IPPOOL_TLS_NAME: 'ippool.example.com' };
     const first = await start(t, volume, [], auto);
     await untilHealthy(first);
-    const created = await exec(first, 'env IPPOOL_TLS_AUTO=true ippool token create admin --role admin -q'.split(' '));
+    const created = await first.exec('env IPPOOL_TLS_AUTO=true ippool token create admin --role admin -q'.split(' '));
     assert.equal(created.code, 0, created.stderr);
-    const request = nodeFetch(undefined, { ca: await readFile(join(volume, 'tls/ca.pem')) });
-    await terminate(first);
+    const ca = join(buildah.folder, 'first-ca.pem');
+    await copyFile(join(volume, 'tls/ca.pem'), ca);
+    await first.stop();
 
-    const { port } = new URL((await start(t, volume, [], auto)).url);
-    // Node checks the certificate against the name in `Host`.
-    const headers = { host: auto.IPPOOL_TLS_NAME, authorization: `Bearer ${created.stdout.trim()}` };
-    const response = await request(`https://127.0.0.1:${port}/api/v1/networks`, { method: 'GET', headers });
-    assert.equal(response.status, 200, await response.text());
+    const second = await start(t, volume, [], auto);
+    const flags = ['--cacert', ca, '--oauth2-bearer', created.stdout.trim(), '--connect-to', '::127.0.0.1:8080'];
+    const networks = await second.inNetwork(
+      'curl',
+      '-sSf',
+      ...flags,
+      `https://${auto.IPPOOL_TLS_NAME}/api/v1/networks`,
+    );
+    assert.match(networks, /"172\.16\.0\.0\/24"/);
   });
 
   it('is checked without the proxy of the environment, and not on the port of the metrics', async (t) => {
     const volume = await newVolume('metrics');
-    const proxy = `http://127.0.0.1:${await freePort()}`;
+    const proxy = 'http://127.0.0.1:3128';
     const withProxy = ['env', `http_proxy=${proxy}`, `HTTPS_PROXY=${proxy}`, 'NODE_USE_ENV_PROXY=1'];
-    for (const args of [[], ['--host', '::'], ['--host', '::1'], ['--socket', '/var/lib/ippool/ippool.sock']]) {
-      const server = await start(t, volume, ['--metrics-port', `127.0.0.1:${await freePort()}`, ...args]);
+    for (const args of [[], ['--host', '::'], ['--host', '::1'], SOCKET]) {
+      const server = await start(t, volume, ['--metrics-port', '127.0.0.1:9090', ...args]);
       await untilHealthy(server, withProxy, args.join(' '));
-      await terminate(server);
+      await server.stop();
     }
   });
 
   it('names a file that root has left in the volume, and the command that repairs it', async (t) => {
     const volume = await newVolume('foreign-file');
-    await terminate(await start(t, volume));
-    const [program, ...args] = boxed(image, root, volume, limits, ['ippool', '--port', '0']);
+    await (await start(t, volume)).stop();
     for (const name of [
       'LOCK',
       ...(await readdir(volume))
@@ -218,7 +226,7 @@ describe('the image of the Dockerfile', { skip }, () => {
         .slice(-1),
     ]) {
       await chown(join(volume, name), 0, 0);
-      const { code, stderr } = await collect(program, args, environmentOf(image));
+      const { code, stderr } = await create(t, volume, composed).exited;
       assert.equal(code, 74, stderr);
       assert.ok(stderr.includes(`/var/lib/ippool/${name} belongs to root`), stderr);
       assert.ok(stderr.includes(`chown -R ${image.User} /var/lib/ippool`), stderr);
@@ -228,37 +236,37 @@ describe('the image of the Dockerfile', { skip }, () => {
   });
 
   it('has the command line, time zones, and the certificates of public authorities', async (t) => {
-    const server = await start(t, await newVolume('used'));
-    await allocate(server, 'vm-1');
-    const { stdout, stderr } = await exec(server, ['ippool', 'list', '--json']); // though a flag sets the port
+    const server = await start(t, await newVolume('used'), ['--port', '8081']);
+    await allocate(server, 'vm-1', 8081);
+    const { stdout, stderr } = await server.exec(['ippool', 'list', '--json']); // though a flag sets the port
     assert.match(stdout, /"vm-1"/, stderr);
     const script = `[new Date(0).getHours(), require('tls').rootCertificates.length > 99, require('os').userInfo().username]`;
-    const { stdout: known } = await exec(server, ['env', 'TZ=Asia/Tokyo', 'node', '-p', script]);
+    const { stdout: known } = await server.exec(['env', 'TZ=Asia/Tokyo', 'node', '-p', script]);
     assert.equal(known.trim(), "[ 9, true, 'ippool' ]");
   });
 
   it('uses its compile cache, and limits the young generation', async (t) => {
     const server = await start(t, await newVolume('cached'));
-    assert.match(await readFile(`/proc/${await hostPid(server)}/cmdline`, 'utf8'), /--max-semi-space-size=4/);
-    const { stderr } = await exec(server, ['env', 'NODE_DEBUG_NATIVE=COMPILE_CACHE', 'ippool', 'list']);
+    assert.match(await readFile(`/proc/${server.pid}/cmdline`, 'utf8'), /--max-semi-space-size=4/);
+    const { stderr } = await server.exec(['env', 'NODE_DEBUG_NATIVE=COMPILE_CACHE', 'ippool', 'list']);
     assert.match(stderr, /connection-\w+\.js was accepted/);
   });
 
   it('runs ippool by each path that a script may use', async (t) => {
     const server = await start(t, await newVolume('paths'));
     for (const command of [['/bin/ippool'], ['/usr/bin/ipam'], ['node', '/usr/bin/ippool']]) {
-      assert.match((await exec(server, [...command, 'version'])).stdout, /^ippool, /, command.join(' '));
+      assert.match((await server.exec([...command, 'version'])).stdout, /^ippool, /, command.join(' '));
     }
   });
 
   it('names the cause when the root file system has no /dev/null', async () => {
     await rm(join(root, 'dev'), { recursive: true, force: true });
-    const { code, stderr } = await collect(
-      '/usr/sbin/chroot',
-      [root, 'ippool', '--port', '0', '--data', '/tmp/data'],
-      environmentOf(image),
-    );
-    assert.equal(code, 74);
+    const { status, stderr } = spawnSync('/usr/sbin/chroot', [root, 'ippool', '--port', '0', '--data', '/tmp/data'], {
+      env: environmentOf(image),
+      encoding: 'utf8',
+      timeout: LIMIT_MS,
+    });
+    assert.equal(status, 74);
     assert.match(stderr, /\/dev\/null does not exist/);
   });
 
@@ -271,61 +279,45 @@ describe('the image of the Dockerfile', { skip }, () => {
     return volume;
   }
 
-  async function start(t: TestContext, volume: string, args: readonly string[] = [], env = {}): Promise<Server> {
-    const server = await startServer({
-      args,
-      command: boxed(image, root, volume, limits, image.Entrypoint ?? []),
-      env: { ...environmentOf(image), ...composed, ...env },
-    });
-    t.after(() => server.kill('SIGKILL'));
-    return server;
+  function create(t: TestContext, volume: string, options: RunOptions): Box {
+    const box = new Box({ image, root, volume, ...options, env: { ...RAISED_LIMITS_ENV, ...options.env } });
+    t.after(() => box.remove());
+    return box;
   }
 
-  /** Repeats the check, as a container runtime does: it gives up after a second or two, which a busy machine may exceed. */
-  function untilHealthy(server: Server, prefix: readonly string[] = [], message?: string): Promise<void> {
-    return eventually(async () => assert.equal((await exec(server, [...prefix, 'healthcheck'])).code, 0, message), {
-      everyMs: 250,
-    });
-  }
-
-  /** Runs a command as `docker exec` does. */
-  async function exec(server: Server, command: readonly string[]): Promise<Output> {
-    const [program, ...args] = inBox(image, await hostPid(server), command);
-    return collect(program, args, { ...environmentOf(image), ...composed });
+  /** Starts a container as config/compose.yaml does, and waits until it is ready. */
+  async function start(t: TestContext, volume: string, args: readonly string[] = [], env = {}): Promise<Box> {
+    const box = create(t, volume, { ...composed, args: [...composed.args, ...args], env: { ...composed.env, ...env } });
+    await box.untilReady();
+    return box;
   }
 });
 
-interface Output {
-  readonly code: number | null;
-  readonly stdout: string;
-  readonly stderr: string;
-}
-
-function collect(program: string, args: readonly string[], env: Readonly<Record<string, string>>): Promise<Output> {
-  return new Promise((resolve) => {
-    const child = execFile(program, args, { env, timeout: LIMIT_MS }, (_, stdout, stderr) => {
-      resolve({ code: child.exitCode, stdout, stderr });
-    });
+/** Repeats the check, as Docker does: it gives up after two seconds, which a busy machine may exceed. */
+function untilHealthy(server: Box, prefix: readonly string[] = [], message?: string): Promise<void> {
+  return eventually(async () => assert.equal((await server.exec([...prefix, 'healthcheck'])).code, 0, message), {
+    everyMs: 250,
   });
 }
 
-async function allocate(server: Server, vmId: string): Promise<{ status: number; body: unknown }> {
-  const answer = await fetch(`http://127.0.0.1:${new URL(server.url).port}/api/v1/ip/allocate`, {
-    method: 'POST',
-    headers: { 'content-type': 'application/json' },
-    body: JSON.stringify({ vm_id: vmId }),
+/** Kills a check while it waits for a stopped server, as Docker does at the timeout. Tries again if the check gives up first. */
+function killWaitingCheck(server: Box): Promise<void> {
+  return eventually(async () => {
+    // The output has the length of each listener's queue, which grows when the check connects.
+    const queues = () => server.inNetwork('ss', '--listening', '--numeric', '--tcp', '--unix');
+    const earlier = await queues();
+    const check = server.exec(['healthcheck']);
+    try {
+      await until(async () => (await queues()) !== earlier);
+      process.kill(server.execPid, 'SIGKILL');
+    } finally {
+      assert.equal((await check).code, 137);
+    }
   });
-  return { status: answer.status, body: await answer.json() };
 }
 
-/** Stops as a container runtime does: SIGTERM to process 1, and SIGKILL to one that does not care. */
-async function terminate(server: Server): Promise<Exit> {
-  process.kill(await hostPid(server), 'SIGTERM'); // unshare ignores it, and ends with the code of that one
-  const late = setTimeout(() => void server.kill('SIGKILL'), STOP_MS);
-  return server.exited.finally(() => clearTimeout(late));
-}
-
-/** Process 1 of the box, as this host numbers it. */
-async function hostPid({ pid }: Server): Promise<number> {
-  return Number((await readFile(`/proc/${pid}/task/${pid}/children`, 'utf8')).trim());
+async function allocate(server: Box, vmId: string, port = 8080): Promise<{ status: number; body: unknown }> {
+  const flags = ['-sS', '--write-out', '%{http_code}', '--json', JSON.stringify({ vm_id: vmId })];
+  const output = await server.inNetwork('curl', ...flags, `http://127.0.0.1:${port}/api/v1/ip/allocate`);
+  return { status: Number(output.slice(-3)), body: JSON.parse(output.slice(0, -3)) };
 }

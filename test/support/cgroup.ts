@@ -33,6 +33,16 @@ export class Cgroup {
   }
 }
 
+/** Removes the groups that a killed runc has left in the hierarchies of version 1. */
+export function removeAbandonedV1(): void {
+  for (const [, controllers = '', own = ''] of readFileSync('/proc/self/cgroup', 'utf8').matchAll(
+    /^\d+:(?:name=)?([^:]+):(.*)$/gm,
+  )) {
+    const parent = join('/sys/fs/cgroup', controllers, own);
+    if (existsSync(parent)) removeAbandoned(parent);
+  }
+}
+
 /** A process that is killed cannot remove its own groups. */
 function removeAbandoned(parent: string): void {
   for (const name of readdirSync(parent)) {
