@@ -5,7 +5,6 @@
 # one etcd member on each of three machines.
 
 x-ippool: &ippool
-  build: ..
   image: ippool
   read_only: true
   cap_drop:
@@ -52,6 +51,8 @@ x-etcd-environment: &etcd-environment
 services:
   ippool-1:
     <<: *ippool
+    # Only one service builds the image, because parallel builds of one tag can fail. The other nodes depend on it for the image.
+    build: ..
     environment:
       <<: *ippool-environment
       IPPOOL_NODE_ID: ippool-1
@@ -60,6 +61,7 @@ services:
       - '127.0.0.1:8081:8080'
   ippool-2:
     <<: *ippool
+    depends_on: [ippool-1, etcd-1, etcd-2, etcd-3]
     environment:
       <<: *ippool-environment
       IPPOOL_NODE_ID: ippool-2
@@ -68,6 +70,7 @@ services:
       - '127.0.0.1:8082:8080'
   ippool-3:
     <<: *ippool
+    depends_on: [ippool-1, etcd-1, etcd-2, etcd-3]
     environment:
       <<: *ippool-environment
       IPPOOL_NODE_ID: ippool-3

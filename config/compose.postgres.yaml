@@ -6,7 +6,6 @@
 # see docs/operate/postgres.md.
 
 x-image: &image
-  build: ..
   image: ippool
   read_only: true
   cap_drop:
@@ -63,6 +62,8 @@ services:
   # Creates the tables at every start, or brings them to the version of the image. The nodes may only call their functions.
   tables:
     <<: *image
+    # Only one service builds the image, because parallel builds of one tag can fail.
+    build: ..
     command: [db, migrate, --postgres, 'postgresql://owner@postgres/ippool', --grant, ippool]
     environment:
       PGPASSWORD: ${OWNER_PASSWORD:?}

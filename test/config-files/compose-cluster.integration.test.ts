@@ -19,6 +19,16 @@ describe('config/compose.cluster.yaml', { skip: missingTools({ 'docker-compose':
     assert.deepEqual(Object.keys(services).sort(), [...MEMBERS, ...NODES, 'nginx'].sort());
   });
 
+  it('builds the image once, in the first service that needs it', () => {
+    assert.deepEqual(
+      Object.keys(services).filter((name) => services[name]?.build),
+      ['ippool-1'],
+    );
+    for (const name of NODES) assert.equal(services[name]?.image, services['ippool-1']?.image);
+    // Otherwise, docker-compose 1 tries to pull the image before it has built it.
+    for (const name of NODES.slice(1)) assert.ok(services[name]?.depends_on?.['ippool-1'], name);
+  });
+
   it('is what docker-compose finds in examples/cluster, the folder of go-ipam', () => {
     const cwd = fileURLToPath(new URL('../../examples/cluster', import.meta.url));
     const names = execFileSync('docker-compose', ['config', '--services'], { cwd, encoding: 'utf8' });
@@ -66,7 +76,8 @@ describe('config/compose.cluster.yaml', { skip: missingTools({ 'docker-compose':
   });
 
   it('stops the nodes before etcd, so that they sign off, and a new start finds their names free', () => {
-    for (const name of NODES) assert.deepEqual(Object.keys(services[name]?.depends_on ?? {}), MEMBERS);
+    for (const name of NODES)
+      for (const member of MEMBERS) assert.ok(services[name]?.depends_on?.[member], `${name} needs ${member}`);
   });
 
   it('restricts the nodes to what they need', () => {

@@ -33,6 +33,14 @@ describe('config/compose.postgres.yaml', { skip: missing }, () => {
     assert.equal(services.postgres?.ports, undefined);
   });
 
+  it('builds the image once, in the first service that needs it', () => {
+    assert.deepEqual(
+      Object.keys(services).filter((name) => services[name]?.build),
+      ['tables'],
+    );
+    for (const name of NODES) assert.equal(services[name]?.image, services.tables?.image);
+  });
+
   it('starts the nodes after the tables, and these after the database', () => {
     const [healthy, done] = [{ condition: 'service_healthy' }, { condition: 'service_completed_successfully' }];
     for (const name of NODES) assert.deepEqual(services[name]?.depends_on, { postgres: healthy, tables: done });
