@@ -1,14 +1,15 @@
 #!/bin/sh
 # Runs a VMM, such as Firecracker or QEMU, with a tap and an address from ippool, and releases both when the VM ends.
 #
-#   vm-run.sh run ID [--bridge BRIDGE] [--keep] [--take-over] -- COMMAND…
+#   vm-run.sh run ID [--bridge BRIDGE] [--user USER] [--keep] [--take-over] -- COMMAND…
 #   vm-run.sh reap      cleans up after the VMs of this host that have ended unnoticed; run it at boot and from a timer
 #
 # --bridge     the tap joins this bridge. Without it, the network must have a subnet for each VM, and the tap gets the gateway.
+# --user       this user, by name or number, owns the tap, for a VMM that gives up root before it opens the tap
 # --keep       the address stays allocated, for a VM that will resume
 # --take-over  start the VM even if its allocation names another host
 #
-# COMMAND gets VM_TAP, VM_MAC, VM_IP, VM_PREFIX_LENGTH, VM_GATEWAY, VM_INDEX, and VM_KERNEL_IP (the kernel parameter ip=…).
+# COMMAND gets VM_TAP, VM_MAC, VM_IP, VM_PREFIX_LENGTH, VM_GATEWAY, VM_MTU, VM_INDEX, and VM_KERNEL_IP (the kernel parameter ip=…).
 #
 # IPPOOL_URL      URL of ippool, default http://127.0.0.1:8080
 # IPPOOL_CACERT   PEM file with the authority of an https URL; default: those of the system
@@ -38,6 +39,10 @@ say() {
   printf 'ippool: %s\n' "$1" >&2
 }
 
+warn() {
+  say "warning: $1"
+}
+
 fail() {
   say "$1"
   exit "${2:-$failure}"
@@ -45,7 +50,7 @@ fail() {
 
 usage() {
   [ $# -eq 0 ] || say "$1"
-  fail 'usage: vm-run.sh run ID [--bridge BRIDGE] [--keep] [--take-over] -- COMMAND... | vm-run.sh reap' 2
+  fail 'usage: vm-run.sh run ID [--bridge BRIDGE] [--user USER] [--keep] [--take-over] -- COMMAND... | vm-run.sh reap' 2
 }
 
 # The service
@@ -186,9 +191,9 @@ allocate() {
     409:host_mismatch) fail "$id runs on host $(member host "$body"): use another ID, or add --take-over once it has stopped there" ;;
     *) refused ;;
   esac
-  texts warnings | while read -r warning; do say "warning: $warning"; done
+  texts warnings | while read -r warning; do warn "$warning"; done
   VM_TAP=$tap VM_MAC=$(member mac "$body") VM_IP=$(member ip "$body") VM_INDEX=$(member index "$body")
-  VM_GATEWAY=$(member gateway "$body") VM_PREFIX_LENGTH=$(member prefix_length "$body")
+  VM_GATEWAY=$(member gateway "$body") VM_PREFIX_LENGTH=$(member prefix_length "$body") VM_MTU=$(member mtu "$body")
   subnet=$(member subnet "$body") lifetime=$(member lifetime "$body")
   case $VM_IP in '' | *[!0-9a-f.:]*) fail "the response from $url is not from ippool" ;; esac
   if [ "$status" = 201 ] || [ "$lifetime" = run ]; then ip=$VM_IP; fi
@@ -210,7 +215,7 @@ kernel_ip() {
   case $VM_IP in *:*) return ;; esac
   request "vms/$id/config?format=kernel-ip&family=4"
   case $status:$body in "200:ip=$VM_IP:"*) printf %s "$body" && return ;; esac
-  say "warning: VM_KERNEL_IP has no DNS servers, because ippool cannot tell them for $id. See: ippool vm show $id"
+  warn "VM_KERNEL_IP has no DNS servers, because ippool cannot tell them for $id. See: ippool vm show $id"
   mask=$((0xffffffff << (32 - VM_PREFIX_LENGTH)))
   printf 'ip=%s::%s:%d.%d.%d.%d:::off' "$VM_IP" "$VM_GATEWAY" \
     $((mask >> 24 & 255)) $((mask >> 16 & 255)) $((mask >> 8 & 255)) $((mask & 255))
@@ -232,6 +237,15 @@ delete_other_tap() {
   lock wait && delete_tap
 }
 
+# The tap of a bridge has the bridge's MTU even if the guest's is lower, because a bridge takes the lowest MTU of its ports.
+choose_mtu() {
+  VM_MTU=${VM_MTU:-${bridge_mtu:-1500}}
+  if [ -n "$bridge" ] && [ "$VM_MTU" -gt "$bridge_mtu" ]; then
+    warn "the network $network has the MTU $VM_MTU, but $id gets the $bridge_mtu of $bridge: give the network and the bridge the same MTU"
+    VM_MTU=$bridge_mtu
+  fi
+}
+
 make_tap() {
   # A shared network's gateway is on a bridge or a router, so a tap must not take that address.
   [ -n "$subnet$bridge" ] || fail "the VMs of the network $network share one subnet: add --bridge, or use a network with --subnet-length"
@@ -239,8 +253,8 @@ make_tap() {
   [ -z "$subnet" ] || vacate_subnet
   # A bridge without a MAC of its own takes the lowest of its ports, so the tap's is high. It stays the same for a VM that resumes.
   tap_mac=$(printf %.10s "${tap#vm-}" | sed 's/../:&/g; s/^/fe/')
-  ip tuntap add dev "$tap" mode tap || fail "cannot create the tap $tap"
-  ip link set dev "$tap" address "$tap_mac" alias "$id" ${bridge:+mtu "$mtu" master "$bridge"} up || fail "cannot set up the tap $tap"
+  ip tuntap add dev "$tap" mode tap ${user:+user "$user"} || fail "cannot create the tap $tap"
+  ip link set dev "$tap" address "$tap_mac" alias "$id" mtu "${bridge_mtu:-$VM_MTU}" ${bridge:+master "$bridge"} up || fail "cannot set up the tap $tap"
   [ -n "$bridge" ] || ip address add "$VM_GATEWAY/$VM_PREFIX_LENGTH" dev "$tap" || fail "cannot add $VM_GATEWAY to the tap $tap"
   look
   expect_vmm
@@ -258,9 +272,14 @@ forward() {
 
 # Becomes the command. It runs in the background, because a shell handles no signal while it waits for a command in the foreground.
 start() {
+  # env would take a path such as ./v=1/vmm for a variable.
+  case $1 in
+    [./]*=*) set -- sh -c 'exec "$@"' sh "$@" ;;
+    *=*) if command -v "$1" >/dev/null; then set -- sh -c 'exec "$@"' sh "$@"; fi ;;
+  esac
   # The shell makes a background command ignore these signals, and read from /dev/null.
   if env --default-signal=INT true 2>/dev/null; then set -- env --default-signal=INT,QUIT -- "$@"; fi
-  export VM_TAP VM_MAC VM_IP VM_PREFIX_LENGTH VM_GATEWAY VM_INDEX VM_KERNEL_IP
+  export VM_TAP VM_MAC VM_IP VM_PREFIX_LENGTH VM_GATEWAY VM_MTU VM_INDEX VM_KERNEL_IP
   unset IPPOOL_TOKEN
   exec "$@" <&8 8<&-
 }
@@ -280,7 +299,7 @@ finish() {
 }
 
 run() {
-  failure=125 bridge='' wanted=run take_over=false network=${IPPOOL_NETWORK:-default} ip='' lifetime=''
+  failure=125 bridge='' bridge_mtu='' user='' wanted=run take_over=false network=${IPPOOL_NETWORK:-default} ip='' lifetime=''
   [ "${IPPOOL_RELEASE:-}" != never ] || wanted=kept
   id=${1:-}
   case $id in
@@ -291,6 +310,8 @@ run() {
     case ${1---} in
       --bridge) case ${2:-} in '' | -*) usage '--bridge needs the name of a bridge' ;; *) bridge=$2 && shift ;; esac ;;
       --bridge=?*) bridge=${1#*=} ;;
+      --user) case ${2:-} in '' | -*) usage '--user needs the name or number of a user' ;; *) user=$2 && shift ;; esac ;;
+      --user=?*) user=${1#*=} ;;
       --keep) wanted=kept ;;
       --take-over) take_over=true ;;
       --) break ;;
@@ -303,10 +324,11 @@ run() {
   case $network in *,*) fail "IPPOOL_NETWORK is $network: vm-run.sh takes only one network" 2 ;; esac
   [ -z "${IPPOOL_NIC:-}" ] || fail "IPPOOL_NIC is $IPPOOL_NIC: unset it, because vm-run.sh gives a VM only one NIC" 2
   prepare
+  case $user in *[!0-9]*) id -u -- "$user" >/dev/null 2>&1 || fail "the user \"$user\" does not exist: create it, or give --user a number" ;; esac
   if [ -n "$bridge" ]; then
     link=$(ip -json -details link show dev "$bridge" 2>/dev/null) || true
     [ "$(member info_kind "$link")" = bridge ] || fail "$bridge is not a Linux bridge of this host: create it first"
-    mtu=$(member mtu "$link")
+    bridge_mtu=$(member mtu "$link")
   fi
 
   tap=$(tap_of "$id")
@@ -327,6 +349,7 @@ run() {
   allocate
   [ -z "$ip$lifetime" ] || refuse_lease
   VM_KERNEL_IP=$(kernel_ip)
+  choose_mtu
   make_tap
   [ "$wanted" = run ] || ip=''
   { command exec 8<&0; } 2>/dev/null || exec 8</dev/null

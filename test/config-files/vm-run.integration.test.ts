@@ -14,7 +14,8 @@ const API = 'http://127.0.0.1:8080/api/v1';
 const SERVE = 'ippool serve --network 10.200.0.0/25 --subnet-length 30';
 const NETDEV = 'tap,id=net,ifname=$VM_TAP,script=no,downscript=no';
 /** A paused QEMU without a machine, which only opens the tap. */
-const VMM = `exec qemu-system-x86_64 -S -machine none -nodefaults -display none -netdev ${NETDEV} "$@"`;
+const VMM_FLAGS = `-S -machine none -nodefaults -display none -netdev ${NETDEV}`;
+const VMM = `exec qemu-system-x86_64 ${VMM_FLAGS} "$@"`;
 /** Detaches itself and closes the lock that it has inherited, as Firecracker's jailer does. */
 const DETACHED = 'sh -c \'exec vmm -daemonize -pidfile qemu.pid "$@" 9>&-\' sh';
 /** Ends at once, after it has opened the tap. */
@@ -114,6 +115,7 @@ describe('config/vm-run.sh', { skip }, () => {
         `VM_IP=${ip}`,
         `VM_KERNEL_IP=ip=${ip}::${gateway}:255.255.255.252:::off`,
         `VM_MAC=${mac}`,
+        'VM_MTU=1500',
         'VM_PREFIX_LENGTH=30',
         `VM_TAP=${tap}`,
       ],
@@ -335,6 +337,42 @@ describe('config/vm-run.sh', { skip }, () => {
     assert.match(await run(line), /^ip=10\.1\.0\.\d+::10\.1\.0\.1:255\.255\.255\.0:::off\n/);
   });
 
+  it("gives the tap and the command the network's MTU, within that of a bridge", async () => {
+    await api('POST', 'networks', { name: 'tunneled', cidr: '10.4.0.0/24', subnet_length: 30, mtu: 1400 });
+    await api('POST', 'networks', { name: 'narrow', cidr: '10.4.1.0/24', mtu: 1300 });
+    await api('POST', 'networks', { name: 'jumbo', cidr: '10.4.2.0/24', mtu: 9000 });
+    const show = `sh -c 'echo $VM_MTU $(ip link show $VM_TAP | grep -o "mtu [0-9]*") >&2; exit 3'`;
+    for (const [network, flags, output] of [
+      ['tunneled', '', /^1400 mtu 1400\n$/],
+      ['shared', '--bridge br0', /^1400 mtu 1400\n$/],
+      ['narrow', '--bridge br0', /^1300 mtu 1400\n$/],
+      ['jumbo', '--bridge br0', /warning: .* MTU 9000, .*br0.*\n1400 mtu 1400\n$/],
+    ] as const) {
+      await assertRefused(`IPPOOL_NETWORK=${network} vm-run.sh run a ${flags} -- ${show}`, 3, output);
+    }
+  });
+
+  it('lets the user of --user open the tap, and no other', async () => {
+    // Like Firecracker's jailer, this makes a device for the user, and gives up root before the VMM starts.
+    write(
+      'jailer',
+      `mount -t tmpfs none /dev/net; mknod -m 666 /dev/net/tun c 10 200
+      echo quit | setpriv --reuid 65534 --regid 65534 --clear-groups sh -c "$(cat bin/qemu-system-x86_64)" qemu ${VMM_FLAGS} -monitor stdio`,
+    );
+    const jailed = (flag: string) => `vm-run.sh run a ${flag} -- unshare --mount sh -e jailer`;
+    await run(`${jailed('--user nobody')}; ${jailed('--user=65534')}`);
+    await assertRefused(jailed('--user 12345'), 1, /Operation not permitted/);
+    await assertNothingLeft();
+  });
+
+  it('runs a command whose path contains "=", and accepts variables before a command', async () => {
+    await run(`mkdir v=1; printf '#!/bin/sh\\necho "vmm $*" >&2; exit 3\\n' > v=1/vmm; chmod +x v=1/vmm`);
+    for (const path of ['./v=1/vmm', 'v=1/vmm', '"$PWD/v=1/vmm"'])
+      await assertRefused(`vm-run.sh run a -- ${path} echo X`, 3, /^vmm echo X\n$/);
+    await assertRefused('vm-run.sh run a -- ./v=2/vmm echo X', 127, /v=2\/vmm/);
+    await assertRefused("vm-run.sh run a -- CODE=4 sh -c 'exit $CODE'", 4, /^$/);
+  });
+
   for (const shell of ['sh', 'bash']) {
     it(`passes on input, signals, and the exit code under ${shell}`, async () => {
       const script = `${shell} ${quoted(VM_RUN)} run a --`;
@@ -360,6 +398,8 @@ describe('config/vm-run.sh', { skip }, () => {
       ["IPPOOL_HOST='a b' vm-run.sh reap", 2, /set IPPOOL_HOST/],
       ['IPPOOL_NIC=eth1 vm-run.sh run a -- true', 2, /IPPOOL_NIC/],
       [`busybox sh ${quoted(VM_RUN)} reap`, 1, /install iproute2/], // that shell prefers its own ip
+      ['vm-run.sh run a --user -- true', 2, /--user needs/],
+      ["vm-run.sh run a --user 'no one' -- true", 125, /"no one" does not exist/],
       ['vm-run.sh run stats -- true', 125, /vm_id/],
       ['vm-run.sh run a --bridge lo -- true', 125, /lo is not a Linux bridge/],
       ['vm-run.sh run a --bridge br0 -- true', 125, /omit --bridge/],
