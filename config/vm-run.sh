@@ -157,9 +157,9 @@ look() {
   case $link in *'"LOWER_UP"'*) state=open ;; esac
 }
 
-# Notes that the tap has not been opened yet, and starts the time that the VMM has for it.
+# Notes that the tap has not been opened yet, and starts the time that the VMM has for it. The second line is for vacate_address.
 expect_vmm() {
-  echo "$mark $(($(seconds_since_boot) + open_seconds))" >"$locks/$tap"
+  printf '%s\n' "$mark $(($(seconds_since_boot) + open_seconds))" "$VM_IP $bridge" >"$locks/$tap"
 }
 
 seconds_since_boot() {
@@ -225,16 +225,68 @@ kernel_ip() {
 vacate_subnet() {
   other=$(member dev "$(ip -json route show exact "$subnet")")
   case $other in
-    '') return ;;
-    vm-*) if (delete_other_tap "$other"); then return; fi ;;
+    '') ;;
+    vm-*) vacate_tap "$other" "$subnet" ;;
+    *) fail "$subnet is already in use on $other: exclude it from the network $network" ;;
   esac
-  fail "$subnet is already in use on $other: stop the VM that has it, or exclude it from the network $network"
+}
+
+# The same for an address on a bridge. Another bridge may have the same address, in another VRF.
+vacate_address() {
+  [ -z "$(ip -oneline address show dev "$bridge" to "$VM_IP" 2>/dev/null)" ] ||
+    fail "$VM_IP is this host's address on $bridge: exclude it from the network $network"
+  files=$(grep -lsxF "$VM_IP $bridge" "$locks"/vm-*) || true
+  for file in $files; do vacate_tap "${file##*/}" "$VM_IP"; done
+}
+
+# vacate_tap TAP ADDRESS: deletes the tap of another VM, or fails if that VM is alive.
+vacate_tap() {
+  link=$(ip -json link show dev "$1" 2>/dev/null) || return 0
+  if (delete_other_tap "$1"); then return; fi
+  owner=$(member ifalias "$link")
+  fail "$2 is already in use on $1${owner:+ by the VM $owner}, but ippool has no record of that. If ippool has started with the wrong data folder, restart it with the right one. Otherwise, stop that VM"
 }
 
 # Call it in a subshell, because it replaces $tap and the lock.
 delete_other_tap() {
   tap=$1
   lock wait && delete_tap
+}
+
+# The tap would take all traffic for its subnet, so the subnet must not contain an address that this host depends on.
+check_overlaps() {
+  while read -r interface address role; do
+    [ -n "$address" ] || continue
+    if contains "$subnet" "$address"; then
+      fail "$subnet contains ${address%/*}, which is $role on $interface: exclude $subnet from the network $network, or use another network"
+    elif contains "$address" "$subnet"; then
+      warn "$subnet overlaps $address on $interface, so machines there cannot reach $id without proxy ARP. Unless you use that, choose another network"
+    fi
+  done <<EOF
+$(host_addresses 2>/dev/null)
+EOF
+}
+
+# Prints "INTERFACE ADDRESS/LENGTH ROLE" for this host's next hops, peers, and own IPv4 addresses. `ip` warns on stderr whenever the tap
+# of another VM changes meanwhile.
+host_addresses() {
+  ip -4 route show table all | sed -En 's|.* via ([0-9.]+) dev ([^ ]+).*|\2 \1/32 a next hop|p' | sort -u
+  ip -4 -oneline address show | while read -r _ interface _ address keyword peer _; do
+    if [ "$keyword" = peer ]; then
+      printf '%s\n' "$interface $peer the peer"
+      address=$address/32
+    fi
+    printf '%s\n' "$interface $address this host's address"
+  done
+}
+
+# contains CIDR OTHER: succeeds if an IPv4 subnet contains the address of another CIDR.
+contains() {
+  IFS=./
+  # shellcheck disable=SC2086 # splits each CIDR into five numbers
+  set -- $1 $2
+  unset IFS
+  [ $(((($1 ^ $6) << 24 | ($2 ^ $7) << 16 | ($3 ^ $8) << 8 | ($4 ^ $9)) >> (32 - $5))) -eq 0 ]
 }
 
 # The tap of a bridge has the bridge's MTU even if the guest's is lower, because a bridge takes the lowest MTU of its ports.
@@ -250,7 +302,12 @@ make_tap() {
   # A shared network's gateway is on a bridge or a router, so a tap must not take that address.
   [ -n "$subnet$bridge" ] || fail "the VMs of the network $network share one subnet: add --bridge, or use a network with --subnet-length"
   [ -z "$subnet" ] || [ -z "$bridge" ] || fail "the network $network has a subnet for each VM: omit --bridge"
-  [ -z "$subnet" ] || vacate_subnet
+  if [ -n "$subnet" ]; then
+    vacate_subnet
+    check_overlaps
+  else
+    vacate_address
+  fi
   # A bridge without a MAC of its own takes the lowest of its ports, so the tap's is high. It stays the same for a VM that resumes.
   tap_mac=$(printf %.10s "${tap#vm-}" | sed 's/../:&/g; s/^/fe/')
   ip tuntap add dev "$tap" mode tap ${user:+user "$user"} || fail "cannot create the tap $tap"
@@ -336,6 +393,7 @@ run() {
   look
   [ "$state" != unopened ] || fail "$id may still be starting: its VMM has $open_seconds seconds to open the tap. If it has failed, run: ip link delete $tap"
   if [ "$state" = open ] || ! delete_tap; then fail "$id is already running on this host: its tap $tap is open"; fi
+  : >"$locks/$tap" # forgets the address of the previous run
   flock -s 9
 
   # Closing file 9 gives up this process's share of the lock. A VMM that has inherited the file still holds it.

@@ -373,6 +373,67 @@ describe('config/vm-run.sh', { skip }, () => {
     await assertRefused("vm-run.sh run a -- CODE=4 sh -c 'exit $CODE'", 4, /^$/);
   });
 
+  it('refuses the address of a running guest on a bridge after ippool has restarted in another folder', async (t) => {
+    const serveIn = async (folder: string) => {
+      await host.crash();
+      await run(`mkdir -p ${folder}; rm ippool.log`);
+      await host.serve(`env -C ${folder} ippool serve`);
+      await until('grep "ready on" ippool.log');
+      return run('cat ippool.log');
+    };
+    t.after(async () => {
+      await host.crash();
+      await host.serve(SERVE);
+    });
+    await serveIn('first');
+    await run(`vm-run.sh run a --bridge br0 -- ${DETACHED}`);
+    assert.match(await serveIn('second'), /created a new data folder at \/\S+\/second\/ippool-data/);
+    const line = `vm-run.sh run b --bridge br0 -- ${BRIEF}`;
+    await assertRefused(line, 125, /172\.16\.0\.2 is already in use on vm-\w+ by the VM a,.*data folder/);
+    assert.deepEqual([await allocated(), await taps()], [[], ['a']]);
+    await run('ip link add br1 up type bridge');
+    await assertRefused("vm-run.sh run b --bridge br1 -- sh -c 'echo $VM_IP >&2; exit 3'", 3, /^172\.16\.0\.2\n$/);
+
+    // Both remedies work.
+    assert.doesNotMatch(await serveIn('first'), /new data folder/);
+    await run(line);
+    await serveIn('second');
+    await kill('qemu');
+    await run(line);
+    assert.deepEqual(await taps(), []);
+  });
+
+  it('refuses a subnet with an address or a next hop of the host, and warns about another overlap', async (t) => {
+    await api('POST', 'networks', { name: 'lan', cidr: '172.16.0.0/24', subnet_length: 30, strategy: 'lowest' });
+    await run('ip link add lan0 up type bridge');
+    t.after(() => run('ip link delete lan0'));
+    const line = 'IPPOOL_NETWORK=lan vm-run.sh run a -- false';
+    const lan = 'ip address add 172.16.5.10/16 dev lan0';
+    for (const [setup, message] of [
+      ['ip address add 172.16.0.2/16 dev lan0', /172\.16\.0\.2, which is this host's address on lan0/],
+      ['ip address add 192.0.2.1 peer 172.16.0.3 dev lan0', /172\.16\.0\.3, which is the peer on lan0/],
+      [
+        `${lan}; ip route add default table 7 nexthop via 172.16.0.2 nexthop via 172.16.9.9`,
+        /0\.2, which is a next hop on lan0/,
+      ],
+      [`${lan}; ip route add default via 172.16.0.1`, /172\.16\.0\.1, which is a next hop on lan0/],
+    ] as const) {
+      await run(`ip address flush dev lan0; ${setup}`);
+      await assertRefused(line, 125, message);
+      await assertNothingLeft();
+    }
+    await run('ippool network update lan --exclude 172.16.0.0/30');
+    await assertRefused(line, 1, /^ippool: warning: 172\.16\.0\.4\/30 overlaps 172\.16\.5\.10\/16 on lan0.*\n$/);
+    await assertRefused('vm-run.sh run a -- false', 1, /^$/);
+
+    await api('POST', 'networks', { name: 'bridged', cidr: '172.16.5.8/29', gateway: '172.16.5.9' });
+    await assertRefused(
+      'IPPOOL_NETWORK=bridged vm-run.sh run a --bridge lan0 -- true',
+      125,
+      /172\.16\.5\.10 is this host's address on lan0/,
+    );
+  });
+
   for (const shell of ['sh', 'bash']) {
     it(`passes on input, signals, and the exit code under ${shell}`, async () => {
       const script = `${shell} ${quoted(VM_RUN)} run a --`;

@@ -192,7 +192,10 @@ export class Journal implements Store {
     await storeCorrections(replay, this.#log, this.#options);
     this.#committed = endOf(this.#log);
     this.#compaction.tidy();
-    log('info', { dir, records: this.#log.seq, ms: now() - started }, 'journal opened');
+    const message = found.last
+      ? 'journal opened'
+      : `created a new data folder at ${dir}. If you expected existing data, check --data`;
+    log('info', { dir, records: this.#log.seq, ms: now() - started }, message);
   }
 
   /** Runs one piece of work at a time; commits that arrive meanwhile start when it ends. */
