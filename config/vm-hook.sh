@@ -57,6 +57,17 @@ usage() {
   fail 'usage: vm-hook.sh start|migrate-begin|migrate-end VM_ID [HOSTNAME] | vm-hook.sh stop|destroy VM_ID [IP]' 2
 }
 
+# Warns about defaults that are probably not what the user wants.
+check_defaults() {
+  if [ -z "${IPPOOL_URL:-}" ] && [ "${IPPOOL_SERVER:-$url}" != "$url" ]; then
+    warn "this script ignores IPPOOL_SERVER, and uses $url: set IPPOOL_URL to choose the service"
+  fi
+  case ${url#*://}/ in 127.* | localhost[:/]* | '[::1]'*) return ;; esac
+  case ${IPPOOL_HOST:-}:$host in
+    :localhost | :localhost.*) warn "hosts that share the name $host can release each other's addresses: set IPPOOL_HOST to a unique name" ;;
+  esac
+}
+
 # request METHOD PATH [BODY]: sets $status and $body. Every request can safely be repeated, so a lost response is no reason
 # to fail. curl waits 1, 2, 4 … seconds between attempts, or as long as Retry-After says.
 request() {
@@ -217,6 +228,7 @@ case $seconds in '' | 0* | *[!0-9]*) fail "IPPOOL_SECONDS is $seconds: it must b
 case ${IPPOOL_RELEASE:-destroy} in destroy | stop | never) ;; *) fail "IPPOOL_RELEASE is $IPPOOL_RELEASE: it must be destroy, stop, or never" 2 ;; esac
 case $# in 2 | 3 | 4) ;; *) usage ;; esac
 [ -n "$2" ] || usage
+check_defaults
 response=$(mktemp)
 trap 'rm -f "$response"' EXIT
 trap 'exit 1' HUP INT TERM

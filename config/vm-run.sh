@@ -55,6 +55,17 @@ usage() {
 
 # The service
 
+# Warns about defaults that are probably not what the user wants.
+check_defaults() {
+  if [ -z "${IPPOOL_URL:-}" ] && [ "${IPPOOL_SERVER:-$url}" != "$url" ]; then
+    warn "this script ignores IPPOOL_SERVER, and uses $url: set IPPOOL_URL to choose the service"
+  fi
+  case ${url#*://}/ in 127.* | localhost[:/]* | '[::1]'*) return ;; esac
+  case ${IPPOOL_HOST:-}:$host in
+    :localhost | :localhost.*) warn "hosts that share the name $host can release each other's addresses: set IPPOOL_HOST to a unique name" ;;
+  esac
+}
+
 # request PATH [FLAG…]: sets $status and $body. It calls curl as vm-hook.sh does, where the flags are explained.
 request() {
   path=$1
@@ -115,6 +126,7 @@ release() {
 # The lock and the tap
 
 prepare() {
+  check_defaults
   for program in curl flock ip sha256sum; do
     command -v $program >/dev/null || fail "$program is not on the PATH: install it"
   done

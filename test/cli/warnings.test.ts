@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { ippool } from './in-process.ts';
+import { ippool, startService } from './in-process.ts';
 
 const STALE = '110 - "Response is Stale"';
 
@@ -44,5 +44,24 @@ describe('a warning of the service', () => {
     const { code, stderr } = await ippool(['network', 'add', '169.254.0.0/16', '--db', db]);
     assert.equal(code, 0);
     assert.match(stderr, /^Warning: 169\.254\.0\.0\/16 overlaps [^\n]+\n$/);
+  });
+});
+
+describe('IPPOOL_URL, which only the hook scripts read', () => {
+  it('causes a warning if the command uses another service that the user has not named', async (t) => {
+    const service = await startService();
+    t.after(() => service.stop());
+    const { url } = service;
+    const env = { IPPOOL_PORT: new URL(url).port, IPPOOL_URL: `${url}/other` };
+    const { code, stdout, stderr } = await ippool(['list', '-o', 'name'], { env });
+    assert.deepEqual([code, stdout], [0, '']);
+    assert.equal(
+      stderr,
+      `Warning: This command ignores IPPOOL_URL, and uses ${url}: set IPPOOL_SERVER to choose the service\n`,
+    );
+
+    assert.equal((await ippool(['list', '--json', '--server', url], { env })).stderr, '');
+    for (const more of [{ IPPOOL_SERVER: url }, { IPPOOL_URL: `${url}/` }])
+      assert.equal((await ippool(['list', '--json'], { env: { ...env, ...more } })).stderr, '');
   });
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { after, afterEach, before, describe, it } from 'node:test';
 import { Host } from '../dnsmasq/host.ts';
 import { installQemu, missingQemu } from '../dnsmasq/qemu.ts';
@@ -10,8 +10,10 @@ import { missingProgram } from '../support/programs/tools.ts';
 import { installVmRun, VM_RUN } from './vm-run.ts';
 
 const API = 'http://127.0.0.1:8080/api/v1';
+/** The same service, at an address of the test's host that does not look local. */
+const REMOTE = 'http://198.51.100.1:8080';
 /** 32 subnets. */
-const SERVE = 'ippool serve --network 10.200.0.0/25 --subnet-length 30';
+const SERVE = 'ippool serve --network 10.200.0.0/25 --subnet-length 30 --host 0.0.0.0 --insecure-no-auth';
 const NETDEV = 'tap,id=net,ifname=$VM_TAP,script=no,downscript=no';
 /** A paused QEMU without a machine, which only opens the tap. */
 const VMM_FLAGS = `-S -machine none -nodefaults -display none -netdev ${NETDEV}`;
@@ -93,7 +95,7 @@ describe('config/vm-run.sh', { skip }, () => {
       gateway: '10.1.0.1',
       dns_servers: ['10.1.0.53'],
     });
-    await run('ip link add br0 up type bridge; ip link set br0 mtu 1400');
+    await run('ip link add br0 up type bridge; ip link set br0 mtu 1400; ip address add 198.51.100.1/32 dev lo');
   });
   after(() => host.machine.stop());
   afterEach(async () => {
@@ -433,6 +435,29 @@ describe('config/vm-run.sh', { skip }, () => {
       /172\.16\.5\.10 is this host's address on lan0/,
     );
   });
+
+  for (const [script, words] of [
+    ['vm-run.sh', 'reap'],
+    ['vm-run.sh', 'run a -- false'],
+    ['vm-hook.sh', 'destroy a'],
+  ] as const) {
+    it(`warns in ${script} ${words} about IPPOOL_SERVER, and about the default host name with a remote service`, async () => {
+      const warningsWith = async (variables: string) => {
+        const line = `hostname localhost.localdomain; ${variables} ${quoted(join(dirname(VM_RUN), script))} ${words}`;
+        return (await host.machine.run(`unshare --uts sh -c ${quoted(line)}`)).stderr;
+      };
+      assert.equal(await warningsWith(''), '');
+      assert.match(
+        await warningsWith(`IPPOOL_SERVER=${REMOTE}`),
+        /^ippool: warning: .*IPPOOL_SERVER.*:8080: set IPPOOL_URL.*\n$/,
+      );
+      assert.match(
+        await warningsWith(`IPPOOL_URL=${REMOTE}`),
+        /^ippool: warning: .*localhost\.localdomain.*set IPPOOL_HOST.*\n$/,
+      );
+      assert.equal(await warningsWith(`IPPOOL_SERVER=${REMOTE} IPPOOL_URL=${REMOTE} IPPOOL_HOST=h1`), '');
+    });
+  }
 
   for (const shell of ['sh', 'bash']) {
     it(`passes on input, signals, and the exit code under ${shell}`, async () => {

@@ -18,7 +18,7 @@ import { clientTls } from './client-tls.ts';
 import type { Command } from '../command.ts';
 import type { Io } from '../io.ts';
 import type { Output, OutputStream } from '../output/output.ts';
-import { chosenBy, targetOf } from './target.ts';
+import { chosenBy, ignoredUrlWarning, targetOf } from './target.ts';
 
 export interface ClientConnection {
   readonly client: Client;
@@ -29,7 +29,7 @@ interface ConnectOptions {
   readonly missingFolder: Command['missingFolder'];
   /** Called when the process must end at once, because the disk failed. */
   readonly fatal: (error: unknown) => void;
-  /** Receives the warnings in responses. */
+  /** Receives the warnings in responses, and those about the choice of the service. */
   readonly onWarning: (text: string) => void;
 }
 
@@ -46,9 +46,12 @@ export async function connect(
   { env, stderr }: Io,
   { missingFolder, fatal, onWarning }: ConnectOptions,
 ): Promise<ClientConnection> {
-  const { server, db, token, actor, login } = targetOf(flags, env);
+  const target = targetOf(flags, env);
+  const { server, db, token, actor, login } = target;
   const traceparent = callersTrace(env);
   if (db === undefined) {
+    const warning = ignoredUrlWarning(target, flags, env);
+    if (warning !== undefined) onWarning(warning);
     const fetch = server.startsWith('unix:') ? undefined : nodeFetch(undefined, clientTls(flags, env, login));
     const options = { server, token, actor, traceparent, strict: true, onWarning };
     // Fail over to the login's other nodes only if the user has named no server, because a user who names a server wants exactly that node.

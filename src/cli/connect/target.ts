@@ -4,7 +4,7 @@ import { setIn } from '../../config/environment.ts';
 import type { Raw } from '../../config/load.ts';
 import { PoolError } from '../../errors.ts';
 import { serverOfContainer } from '../../process/container.ts';
-import { isLoginFor, readLogin, type SavedLogin, usableLogin } from './login.ts';
+import { isLoginFor, isSameServer, readLogin, type SavedLogin, usableLogin } from './login.ts';
 
 /** Where a command finds the service. */
 export interface ConnectionTarget {
@@ -81,6 +81,18 @@ export function targetOf(flags: Raw, env: NodeJS.ProcessEnv): ConnectionTarget {
 export function chosenBy(flags: Raw, env: NodeJS.ProcessEnv): string | undefined {
   const flag = ['server', 'db'].find((name) => flags[name] !== undefined);
   return flag === undefined ? CHOOSING_VARIABLES.find((name) => setIn(env, name) !== undefined) : `--${flag}`;
+}
+
+/** Returns a warning if only IPPOOL_URL, the variable of the hook scripts, names a service, and the command uses another one. */
+export function ignoredUrlWarning(
+  { server, login }: ConnectionTarget,
+  flags: Raw,
+  env: NodeJS.ProcessEnv,
+): string | undefined {
+  const url = setIn(env, 'IPPOOL_URL');
+  if (url === undefined || (flags.server ?? setIn(env, 'IPPOOL_SERVER')) !== undefined) return undefined;
+  if (login ? isLoginFor(login, url) : isSameServer(server, url)) return undefined;
+  return `This command ignores IPPOOL_URL, and uses ${server}: set IPPOOL_SERVER to choose the service`;
 }
 
 /** Whether a URL is a Unix socket or on loopback. */
