@@ -3,27 +3,37 @@ import { describe, it } from 'node:test';
 import { installVmRun } from '../config-files/vm-run.ts';
 import { Host } from '../dnsmasq/host.ts';
 import { installQemu, missingQemu } from '../dnsmasq/qemu.ts';
+import { pageText } from '../support/page.ts';
 import { cached } from '../support/programs/cache.ts';
 import { KERNEL_FLAGS } from '../support/programs/guest.ts';
-import { missingProgram } from '../support/programs/tools.ts';
+import { missingProgram, missingTools } from '../support/programs/tools.ts';
 import { scriptOf } from './guide-script.ts';
 import { followOn } from './terminal.ts';
 
 const PAGE = 'docs/guides/microvms.md';
 
-describe(PAGE, { skip: missingQemu() || missingProgram(() => cached('nftables')) }, () => {
-  it('boots guests on a bridge, in a subnet with NAT, and as a clone', async (t) => {
-    const host = await Host.make(['nft'], ['nftables']);
+const skip = missingQemu() || missingTools({ iptables: 'iptables' }) || missingProgram(() => cached('nftables'));
+
+describe(PAGE, { skip }, () => {
+  it('keeps the default parameters with which Firecracker ends after a panic', () => {
+    assert.match(pageText(PAGE), /"boot_args": ".*reboot=k panic=1 /);
+  });
+
+  it("boots guests on a bridge, with NAT, and as a clone, after the README and sidecar.md and behind Docker's firewall", async (t) => {
+    const host = await Host.make(['nft', 'iptables'], ['nftables']);
     t.after(() => host.machine.stop());
     await installQemu(host);
     installVmRun(host);
-    await host.serve('ippool serve');
+    await host.run('iptables -P FORWARD DROP; sysctl -w net.bridge.bridge-nf-call-iptables=1');
+    const [, flags] = /^npm start -- (.*)/m.exec(pageText('README.md')) ?? [];
+    await host.serve(`ippool serve ${flags}`);
 
     // An emulated guest needs these flags to boot reliably on a busy machine.
-    const script = scriptOf(PAGE).map((step) =>
-      'name' in step ? { ...step, content: step.content.replace('quiet', KERNEL_FLAGS) } : step,
-    );
+    const script = ['README.md', 'docs/start/sidecar.md', PAGE]
+      .flatMap(scriptOf)
+      .map((step) => ('name' in step ? { ...step, content: step.content.replace('quiet', KERNEL_FLAGS) } : step));
     await followOn(host.machine, script);
+    await host.run('ippool release --vm db1');
     const running = async () => (await host.run('ippool list --json | jq -r ".[].vm_id" | sort')).split('\n', 2);
 
     // The outside has no route back to the VMs, so it can answer only masqueraded packets.
@@ -34,6 +44,17 @@ describe(PAGE, { skip: missingQemu() || missingProgram(() => cached('nftables'))
     for (const vm of ['10.200.0.2', '10.200.0.6'])
       await host.machine.until(`${ping(vm, '198.51.100.2')} | grep '1 packets received'`);
     assert.match(await host.run(ping('10.200.0.2', '10.200.0.6')), /0 packets received/);
+
+    // Two ports of the bridge reach each other.
+    await host.run(`for n in 201 202; do
+      ip netns add port$n; ip link add port$n master br0 up type veth peer name eth0 netns port$n
+      nsenter --net=/run/netns/port$n sh -c "ip link set eth0 up; ip address add 172.16.0.$n/24 dev eth0"; done`);
+    await host.machine.until('nsenter --net=/run/netns/port201 ping -c 1 -W 2 172.16.0.202');
+
+    // The clone's VMM, and only it, finds the tap in /sys. It still has the control groups.
+    const sys = '/proc/$(pgrep --newest qemu-system)/root/sys';
+    await host.run(`test -e ${sys}/class/net/tap0; test ! -e /sys/class/net/uplink`);
+    assert.equal(await host.run(`ls ${sys}/fs/cgroup`), await host.run('ls /sys/fs/cgroup'));
 
     // Without its lock, the clone is still known to be alive by its veth pair.
     await host.run('rm /run/ippool-vm-run/*; vm-run.sh reap');

@@ -19,9 +19,9 @@ const PUBLISHED_PORT = `
     else stream.pipeline(socket, net.connect(8081, '127.0.0.1'), socket, () => {});
   }).listen(8080, '127.0.0.1');`;
 
-describe(PAGE, { skip: missingQemu() || missingTools({ jq: 'jq' }) }, () => {
+describe(PAGE, { skip: missingQemu() || missingTools({ iptables: 'iptables', jq: 'jq' }) }, () => {
   it('boots a QEMU guest with its address, releases it, and cleans up after a crash', async (t) => {
-    const host = await Host.make();
+    const host = await Host.make(['iptables']);
     t.after(() => host.machine.stop());
     await installQemu(host);
     const [serve = ''] = /^ippool serve .*/m.exec(unwrappedText(PAGE)) ?? [];
@@ -52,7 +52,7 @@ describe(PAGE, { skip: missingQemu() || missingTools({ jq: 'jq' }) }, () => {
   });
 
   it('starts a VM through a port that resets connections, ignores a proxy, shows errors, and deletes a killed VM', async (t) => {
-    const host = await Host.make();
+    const host = await Host.make(['iptables']);
     t.after(() => host.machine.stop());
     await installQemu(host, '-S');
     const steps = scriptOf(PAGE);
@@ -60,7 +60,7 @@ describe(PAGE, { skip: missingQemu() || missingTools({ jq: 'jq' }) }, () => {
       steps
         .slice(steps.findIndex((step) => ('name' in step ? step.name : step.text).startsWith(first)))
         .slice(0, count);
-    await followOn(host.machine, from('ip link add', 3));
+    await followOn(host.machine, from('ip link add', 4));
 
     await host.machine.start(`ippool serve --port 8081`, 'ippool.log');
     await host.machine.until('curl -sf localhost:8081/readyz');
