@@ -41,6 +41,16 @@ export async function stopProcess(stop: () => Promise<void>, printError: (error:
   }
 }
 
+/**
+ * Ends the process of a finished command once its output is written. gRPC cannot cancel a TLS handshake, and an etcd member that has
+ * started without a quorum never completes one.
+ */
+export function endAfterOutput(): void {
+  setInterval(() => {
+    if (process.stdout.writableLength + process.stderr.writableLength === 0 && !isExitBlocked()) process.exit();
+  }, LINGER_MS).unref();
+}
+
 /** `process.exit` waits for every file operation and name lookup that has begun, and no timer can interrupt it. */
 function isExitBlocked(): boolean {
   return process.getActiveResourcesInfo().some((name) => /^(?:FSReq|CloseReq|GetAddrInfo)/.test(name));

@@ -114,6 +114,9 @@ describe('a cluster that setup has made', { skip: missingEtcd() }, () => {
       await nodes.kill(2);
       await nodes.boot(2);
       await expectSentence(75);
+      // Without an answer from the service, doctor connects to the member, which never completes the handshake.
+      const server = `unix:${join(home, 'missing.sock')}`;
+      assert.equal((await ippool('doctor', '--cluster', '--config', configOf(2), '--server', server)).code, 1);
     });
 
     await t.test('until the other nodes are back', async () => {
