@@ -37,6 +37,8 @@ export function argumentsOf(settings: MemberSettings, { state, members }: Initia
     `--listen-peer-urls=${memberUrlOf(settings, bound(listened))}`,
     `--advertise-client-urls=${client}`,
     `--listen-client-urls=${memberUrlOf(settings, bound(memberClientAddress(file)))}`,
+    // Otherwise, a returning member forces an election. This is the default from etcd 3.5 on.
+    '--pre-vote',
     '--auto-compaction-mode=periodic',
     `--auto-compaction-retention=${HISTORY}`,
     `--quota-backend-bytes=${QUOTA_BYTES}`,
@@ -46,6 +48,15 @@ export function argumentsOf(settings: MemberSettings, { state, members }: Initia
     ...(isAlone ? ['--force-new-cluster'] : []),
     ...(tls ? [...secured('', tls), ...secured('peer-', tls)] : []),
   ];
+}
+
+/**
+ * The environment of etcd. On a node made by setup, a proxy is meant for clouds and webhooks, but etcd would send its peer traffic there.
+ * etcd also refuses a variable that repeats a flag.
+ */
+export function memberEnvironmentOf({ file }: MemberSettings, env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  const isDropped = (name: string) => name === 'ETCD_PRE_VOTE' || (file.tls_auto && /^https?_proxy$/i.test(name));
+  return Object.fromEntries(Object.entries(env).filter(([name]) => !isDropped(name)));
 }
 
 /** The data folder of etcd. */

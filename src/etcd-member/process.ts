@@ -2,8 +2,9 @@ import { type ChildProcessByStdio, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
 import { mkdir } from 'node:fs/promises';
+import { environment } from '../config/environment.ts';
 import { PoolError } from '../errors.ts';
-import { argumentsOf, folderOf } from './arguments.ts';
+import { argumentsOf, folderOf, memberEnvironmentOf } from './arguments.ts';
 import { beginningOf } from './bootstrap.ts';
 import type { MemberSettings } from '../config/member-settings.ts';
 
@@ -86,6 +87,7 @@ export class MemberProcess {
     // Use a separate process group, so that Ctrl-C reaches only ippool, which finishes its requests before it stops etcd.
     const child = spawn('/bin/sh', ['-c', WATCHED, 'ippool-member', ...words], {
       stdio: ['pipe', 'ignore', 'pipe'],
+      env: memberEnvironmentOf(this.#options, environment()),
       detached: true,
     });
     this.#child = child;

@@ -14,6 +14,7 @@ import { runCli } from '../support/cli.ts';
 import { discard, evidenceFolder } from '../support/evidence.ts';
 import { REAL_LIMITS_ENV } from '../support/limit.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
+import { freePorts } from '../support/programs/etcd.ts';
 import { OwnMembers } from '../support/programs/own-members.ts';
 import { startServer } from '../support/server.ts';
 import { eventually, until } from '../support/until.ts';
@@ -46,7 +47,9 @@ describe('a cluster that setup has made', { skip: missingEtcd() }, () => {
     // A single server creates the CA.
     await (await startServer({ args: [...flags, '--memory', '--tls-dir', join(home, 'tls')] })).stop();
     ca = readFileSync(caFile, 'utf8');
-    nodes = await OwnMembers.prepare(3, flags, REAL_LIMITS_ENV);
+    const proxy = `http://127.0.0.1:${(await freePorts(1))[0]}`;
+    const env = { ...REAL_LIMITS_ENV, HTTPS_PROXY: proxy, https_proxy: proxy, ETCD_PRE_VOTE: 'true' };
+    nodes = await OwnMembers.prepare(3, flags, env);
     const initial_members = Object.fromEntries([...nodes.addresses].map(([id, address]) => [`hv${id}`, address]));
     for (const [id, raft_addr] of nodes.addresses) {
       const data_dir = nodes.dataDir(id);
@@ -107,7 +110,9 @@ describe('a cluster that setup has made', { skip: missingEtcd() }, () => {
 
     await t.test('on a node that has lost its peers', async () => {
       await nodes.kill(1, 3);
+      const { term } = await clientOf(2).cluster.status();
       await expectSentence(0);
+      assert.equal((await clientOf(2).cluster.status()).term, term, 'a higher term would force an election later');
     });
 
     await t.test('on a node that has booted alone', async () => {
@@ -124,5 +129,11 @@ describe('a cluster that setup has made', { skip: missingEtcd() }, () => {
       await isComplete();
       assert.notEqual(await host.boot(2), address);
     });
+  });
+
+  // Go never uses a proxy for loopback addresses, so only the environment can show this.
+  it('keeps the proxy from its members', () => {
+    const environment = readFileSync(`/proc/${nodes.processesOf(1).at(-1)}/environ`, 'utf8');
+    assert.deepEqual([/PATH=/.test(environment), /proxy=/i.test(environment)], [true, false]);
   });
 });
