@@ -8,7 +8,7 @@ import type { PoolError } from '../errors.ts';
 import { findLostQuorum, waitsForOthers } from '../etcd-member/bootstrap.ts';
 import { EtcdMembership } from '../etcd-member/membership.ts';
 import { MemberProcess } from '../etcd-member/process.ts';
-import { SpaceWatch } from '../etcd-member/space-watch.ts';
+import { SPACE_ADVICE, SpaceWatch } from '../etcd-member/space-watch.ts';
 import { thisProcess } from '../process/process-identity.ts';
 import { notify, notifyBeforeExit } from '../process/systemd.ts';
 import { sleep } from '../retry.ts';
@@ -196,6 +196,16 @@ export class EtcdNode {
       log('warn', {}, `the etcd member of this node is not ready yet: ${reason}`);
     });
     this.#hasLeader = true;
+    await this.#waitForSpace(this.#endpoint);
+  }
+
+  /** A node must write in order to start. If it gave up, its member would end too, and the remedy needs that member. */
+  async #waitForSpace(endpoint: string): Promise<void> {
+    if (!(await this.#membership.isFull(endpoint))) return;
+    const text = `The database is full; ${SPACE_ADVICE}`;
+    this.#options.log('warn', {}, text);
+    this.#reportStarted(text);
+    while (!this.#closed.signal.aborted && (await this.#membership.isFull(endpoint))) await sleep(TEND_MS);
   }
 
   /** Probes the other members whenever the store does not work. */
@@ -215,13 +225,17 @@ export class EtcdNode {
    * which systemd starts after it.
    */
   async #releaseBoot(member: MemberSettings): Promise<void> {
-    const { config, log, clock } = this.#options;
+    const { clock } = this.#options;
     const lateAt = clock() + ELECTION_MS;
     while (this.#isStarting && !(await waitsForOthers(member, !this.#hasLeader && clock() > lateAt)))
       await sleep(QUORUM_CHECK_MS);
-    if (!this.#isStarting) return;
+    if (this.#isStarting) this.#reportStarted('Waiting for a majority of the nodes');
+  }
+
+  #reportStarted(status: string): void {
+    const { config, log } = this.#options;
     const warn = (facts: object, message: string) => log('warn', facts, message);
-    notify(config.notifySocket, { warn }, 'READY=1', 'STATUS=Waiting for a majority of the nodes');
+    notify(config.notifySocket, { warn }, 'READY=1', `STATUS=${status}`);
   }
 
   /** Called when the node accepts requests. Starts to watch the members. */

@@ -134,6 +134,12 @@ export class EtcdMembership implements Membership {
     }
   }
 
+  /** Whether the cluster refuses changes because a member's database is full. False if the member at the URL does not respond. */
+  async isFull(url: string): Promise<boolean> {
+    const status = await new MemberCalls(this.#client(url)).status().catch(nothing);
+    return status?.errors.some((error) => error.includes('alarm:NOSPACE')) ?? false;
+  }
+
   async #state(url: string, isHopeless: (error: EngineError) => boolean): Promise<Response | undefined> {
     try {
       const status = await new MemberCalls(this.#client(url)).status();

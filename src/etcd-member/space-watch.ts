@@ -1,5 +1,7 @@
 import { isNearlyFull, type Membership } from '../store/membership.ts';
 
+export const SPACE_ADVICE = 'see "Size of the database" in docs/operate/etcd.md';
+
 /** Logs a warning when a member's database nears its quota, and again for each further percentage point. */
 export class SpaceWatch {
   readonly #membership: Pick<Membership, 'cluster'>;
@@ -23,7 +25,7 @@ export class SpaceWatch {
         const facts = { node, bytes, bytes_in_use: bytesInUse, quota_bytes: quota };
         const remedy = isNearlyFull({ ...state, bytes: bytesInUse })
           ? 'give etcd a larger quota, or keep less history (--audit-retention)'
-          : 'defragment it (etcdctl defrag)';
+          : `defragment it; ${SPACE_ADVICE}`;
         this.#log('warn', facts, `the etcd database on node ${node} has reached ${percent}% of its quota: ${remedy}`);
       }
       this.#warned.set(id, isNearlyFull(state) ? percent : 0);

@@ -1,5 +1,6 @@
 // Three nodes as setup configures them, with real members on loopback. Each test continues from the one before.
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
@@ -13,16 +14,20 @@ import { Hypervisor, withoutProcess } from '../agent/site.ts';
 import { runCli } from '../support/cli.ts';
 import { discard, evidenceFolder } from '../support/evidence.ts';
 import { REAL_LIMITS_ENV } from '../support/limit.ts';
-import { missingEtcd } from '../support/programs/etcd-binary.ts';
+import { cached } from '../support/programs/cache.ts';
+import { etcdBinary, missingEtcd } from '../support/programs/etcd-binary.ts';
 import { freePorts } from '../support/programs/etcd.ts';
 import { OwnMembers } from '../support/programs/own-members.ts';
+import { missingProgram, missingTools } from '../support/programs/tools.ts';
 import { startServer } from '../support/server.ts';
 import { eventually, until } from '../support/until.ts';
 
 const SENTENCE =
   /hv2 reaches only 1 of 3 nodes\W+Start hv1 or hv3, or repair the network\. Recover only if both are off for good/;
 
-describe('a cluster that setup has made', { skip: missingEtcd() }, () => {
+const skip = missingEtcd() || missingTools({ jq: 'jq' }) || missingProgram(() => cached('etcdctl'));
+
+describe('a cluster that setup has made', { skip }, () => {
   const home = evidenceFolder('ippool-outages-');
   const [token, caFile] = [newSecret(), join(home, 'tls/ca.pem')];
   let nodes: OwnMembers;
@@ -50,6 +55,10 @@ describe('a cluster that setup has made', { skip: missingEtcd() }, () => {
     const proxy = `http://127.0.0.1:${(await freePorts(1))[0]}`;
     const env = { ...REAL_LIMITS_ENV, HTTPS_PROXY: proxy, https_proxy: proxy, ETCD_PRE_VOTE: 'true' };
     nodes = await OwnMembers.prepare(3, flags, env);
+    nodes.binary = join(home, 'etcd');
+    writeFileSync(nodes.binary, `#!/bin/sh\nexec ${etcdBinary()} "$@" --quota-backend-bytes=8000000\n`, {
+      mode: 0o755,
+    });
     const initial_members = Object.fromEntries([...nodes.addresses].map(([id, address]) => [`hv${id}`, address]));
     for (const [id, raft_addr] of nodes.addresses) {
       const data_dir = nodes.dataDir(id);
@@ -135,5 +144,25 @@ describe('a cluster that setup has made', { skip: missingEtcd() }, () => {
   it('keeps the proxy from its members', () => {
     const environment = readFileSync(`/proc/${nodes.processesOf(1).at(-1)}/environ`, 'utf8');
     assert.deepEqual([/PATH=/.test(environment), /proxy=/i.test(environment)], [true, false]);
+  });
+
+  it("waits with a full database until the manual's remedy has freed space", async () => {
+    const manual = readFileSync('docs/operate/etcd.md', 'utf8');
+    const [, variables, remedy] = /((?:export ETCDCTL.*\n)+)([^`]*)/.exec(manual)!;
+    const runOn = (id: number, script: string) => {
+      const port = Number(nodes.addresses.get(id)!.split(':')[1]) + 1000;
+      const own = variables.replace('8380', String(port)).replaceAll('/var/lib/ippool', nodes.dataDir(id));
+      const env = { PATH: `${join(cached('etcdctl'), 'usr/bin')}:${process.env.PATH}` };
+      return spawnSync('sh', ['-c', own + script], { env, encoding: 'utf8' });
+    };
+    const fill = 'yes | head -c 1000000 | etcdctl put junk';
+    await until('the database is full', () => runOn(1, fill).stderr.includes('database space exceeded'));
+    await nodes.kill(3);
+    await nodes.boot(3);
+    await until('hv3 waits', () => nodes.node(3).stdout().includes('The database is full'));
+
+    for (const id of [1, 2, 3]) assert.equal(runOn(id, remedy).status, 0);
+    assert.equal(runOn(3, 'etcdctl alarm disarm').status, 0);
+    await eventually(() => clientOf(3).ip.allocate({ vm_id: 'after-defrag' }));
   });
 });

@@ -1,4 +1,5 @@
 import type { Config } from '../../config/config.ts';
+import { SPACE_ADVICE } from '../../etcd-member/space-watch.ts';
 import { sizeText } from '../output/size.ts';
 import { type Diagnosis, ok, problem, warning } from './diagnosis.ts';
 
@@ -20,18 +21,9 @@ export async function checkDatabase(config: Config, now: () => number): Promise<
         const size = sizeText(bytes);
         if (leader === undefined)
           return problem(about, `${address} has no leader`, 'start more members: a majority must be running');
-        if (alarms.length > 0)
-          return problem(
-            about,
-            `${address} has the alarm ${alarms.join(', ')}`,
-            'see "Size of the database" in docs/operate/etcd.md',
-          );
+        if (alarms.length > 0) return problem(about, `${address} has the alarm ${alarms.join(', ')}`, SPACE_ADVICE);
         if (quota !== undefined && bytes > NEARLY_FULL * quota)
-          return warning(
-            about,
-            `${address} has ${size} of ${sizeText(quota)}`,
-            'etcdctl defrag --cluster, or a larger quota',
-          );
+          return warning(about, `${address} has ${size} of ${sizeText(quota)}`, `defragment it; ${SPACE_ADVICE}`);
         return ok(about, `${address}, version ${version}, ${size}${isLearner ? ', catching up' : ''}`);
       });
       const nodes = await membership.nodes();

@@ -15,6 +15,8 @@ export class OwnMembers {
   readonly folder = evidenceFolder('ippool-members-');
   /** raft_addr by node. */
   readonly addresses = new Map<number, string>();
+  /** The program that the nodes run as etcd. */
+  binary = etcdBinary();
   readonly #nodes = new Map<number, Server>();
   /** Appended to the arguments of every start. */
   readonly #args: readonly string[];
@@ -51,7 +53,7 @@ export class OwnMembers {
   /** @param flags replace the flags of every start */
   async start(id: number, flags = this.#args, options: ServerOptions = {}): Promise<Server> {
     const config = join(this.dataDir(id), 'cluster.json');
-    const args = ['--cluster', '--config', config, '--etcd-binary', etcdBinary(), ...flags];
+    const args = ['--cluster', '--config', config, '--etcd-binary', this.binary, ...flags];
     const node = await startServer({ command: [process.execPath, MAIN, 'serve'], args, env: this.#env, ...options });
     this.#nodes.set(id, node);
     return node;
