@@ -25,6 +25,15 @@ function withOwnMembers({ members }: ClusterStatus): Survival {
   const voters = members.filter(({ role }) => role !== 'learner');
   const down = voters.filter(({ healthy }) => !healthy).map(({ node_id }) => node_id);
   const [working, needed] = [voters.length - down.length, Math.floor(voters.length / 2) + 1];
+  // Count from each node's point of view, so that no node promises what another denies.
+  const isolated = voters.find(
+    ({ cannot_reach = [] }) => voters.length - new Set([...down, ...cannot_reach]).size <= needed,
+  );
+  if (working > needed && isolated)
+    return {
+      survives: false,
+      text: `${isolated.node_id} cannot reach ${isolated.cannot_reach?.join(', ') ?? ''}; repair the network`,
+    };
   if (working > needed)
     return { survives: true, text: `${working} of ${voters.length} nodes work, and ${needed} are needed` };
   if (voters.length > 2) {

@@ -5,7 +5,7 @@ import { memberEndpointOf } from '../config/cluster-settings.ts';
 import type { MemberSettings } from '../config/member-settings.ts';
 import type { Tls } from '../config/tls.ts';
 import type { PoolError } from '../errors.ts';
-import { findLostQuorum, waitsForOthers } from '../etcd-member/bootstrap.ts';
+import { findLostQuorum, probeVoters, waitsForOthers } from '../etcd-member/bootstrap.ts';
 import { EtcdMembership } from '../etcd-member/membership.ts';
 import { MemberProcess } from '../etcd-member/process.ts';
 import { SPACE_ADVICE, SpaceWatch } from '../etcd-member/space-watch.ts';
@@ -18,7 +18,7 @@ import { EtcdEngine } from '../store/etcd/engine.ts';
 import { type ClusterSource, ClusterState } from '../migration/cluster-state.ts';
 import { EtcdConversion } from '../migration/convert-etcd.ts';
 import { LegacyEtcd } from '../migration/legacy-etcd.ts';
-import type { Membership } from '../store/membership.ts';
+import type { LiveNode, Membership } from '../store/membership.ts';
 import type { ReplicatedStore } from '../store/replicated-store.ts';
 import { retryAtStart } from '../store/replicated/retry.ts';
 import { packageVersion } from '../process/version.ts';
@@ -136,6 +136,7 @@ export class EtcdNode {
   #timer: NodeJS.Timeout | undefined;
   #stopRenewals: (() => void) | undefined;
   #lostQuorum: LostQuorum | undefined;
+  #unreached: LiveNode['unreached'];
   #isStarting = true;
   #hasLeader = false;
 
@@ -245,6 +246,7 @@ export class EtcdNode {
     const tend = async () => {
       if (this.#endpoint !== undefined && turn % STATE_TURNS === 0)
         this.#own = await this.#membership.state(this.#endpoint);
+      if (turn % STATE_TURNS === 1) void this.#findUnreached().catch(() => undefined);
       if (turn++ % SPACE_TURNS === 0) await this.#space.poll();
       await this.cluster.tend();
     };
@@ -255,9 +257,19 @@ export class EtcdNode {
     if (member) await noteApiUrl(member.file.data_dir, url);
   }
 
+  /** Reads the nodes before it probes them, so that a node that is just returning is not reported. */
+  async #findUnreached(): Promise<void> {
+    const { member, timeLimits } = this.#options.config;
+    if (!member) return;
+    const nodes = await this.#membership.nodes();
+    const { missing } = await probeVoters(member, timeLimits.peerMs);
+    const unreached = nodes.flatMap(({ node, process }) => (missing.includes(node) ? { node, process } : []));
+    this.#unreached = unreached.length > 0 ? unreached : undefined;
+  }
+
   /** Returns the information that this node publishes to the other nodes. */
   facts(url: string): object {
-    return { url, version: packageVersion(), member: this.#own };
+    return { url, version: packageVersion(), member: this.#own, unreached: this.#unreached };
   }
 
   /** Call this after the store is closed, because closing the store still needs the member. */

@@ -53,6 +53,8 @@ export interface LiveNode {
   readonly clock: number;
   /** Identifies the process on its machine; see process/process-identity.ts. */
   readonly process: string;
+  /** The running nodes whose members this node does not reach. An entry is outdated once that node has another process. */
+  readonly unreached?: readonly Pick<LiveNode, 'node' | 'process'>[];
 }
 
 /** Lists and changes the members. When the store does not respond, `promote` returns false and the others throw `store_unavailable`. */

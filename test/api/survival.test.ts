@@ -29,6 +29,16 @@ describe('the loss of a node', () => {
       assert.deepEqual([describeSurvival(survival), survival.isPair === true], [text, states === 'uu']);
     });
 
+  it('is not promised while another node reaches too few', () => {
+    const withCut = (states: string) => {
+      const cluster = clusterOf(states);
+      cluster.members[1].cannot_reach = ['hv3'];
+      return survivalOf(cluster);
+    };
+    assert.deepEqual(withCut('uuu'), { survives: false, text: 'hv2 cannot reach hv3; repair the network' });
+    assert.deepEqual([withCut('uuuuu').survives, withCut('uuuud').survives], [true, false]);
+  });
+
   it('is survived by two nodes whose database is elsewhere', () => {
     const survives = (states: string) => survivalOf(clusterOf(states, 'client')).survives;
     assert.deepEqual([survives('uu'), survives('ud')], [true, false]);

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { connectAgent } from '../../src/agent/connect.ts';
 import { refusalOf } from '../../src/agent/hooks/refusal.ts';
+import { survivalOf } from '../../src/api/survival.ts';
 import { saveLogin } from '../../src/cli/connect/login.ts';
 import { Client } from '../../src/client/client.ts';
 import { nodeFetch } from '../../src/client/node-fetch.ts';
@@ -164,5 +165,23 @@ describe('a cluster that setup has made', { skip }, () => {
     for (const id of [1, 2, 3]) assert.equal(runOn(id, remedy).status, 0);
     assert.equal(runOn(3, 'etcdctl alarm disarm').status, 0);
     await eventually(() => clientOf(3).ip.allocate({ vm_id: 'after-defrag' }));
+  });
+
+  it("promises on no node to survive a loss while a node's address has changed", async () => {
+    const survivalOn = async (id: number) => survivalOf(await clientOf(id).cluster.status());
+    const file = JSON.parse(readFileSync(configOf(3), 'utf8'));
+    const restartAt = async (raft_addr: string) => {
+      await nodes.kill(3);
+      writeFileSync(
+        configOf(3),
+        JSON.stringify({ ...file, raft_addr, initial_members: { ...file.initial_members, hv3: raft_addr } }),
+      );
+      await nodes.boot(3);
+    };
+    await restartAt(`127.0.0.1:${(await freePorts(1))[0]}`);
+    await eventually(async () => assert.match((await survivalOn(3)).text, /hv[12] cannot reach hv3/));
+    for (const id of [1, 2]) assert.equal((await survivalOn(id)).survives, false);
+    await restartAt(file.raft_addr);
+    await eventually(async () => assert.ok((await survivalOn(3)).survives));
   });
 });

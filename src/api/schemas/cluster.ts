@@ -35,6 +35,12 @@ const ClusterMember = Type.Object({
   is_leader: Type.Boolean(),
   responds: Type.Boolean({ description: 'whether the member responds; false within 3 s after its process is killed' }),
   healthy: Type.Boolean({ description: 'whether the member responds, has a leader, and has no alarm' }),
+  cannot_reach: Type.Optional(
+    Type.Array(NodeName, {
+      description:
+        "the running nodes that this member's node did not reach a few seconds ago; empty for the answering node",
+    }),
+  ),
   version: Type.Union([Type.String(), Type.Null()], Unknown),
   raft_index: Count,
   applied_index: Count,

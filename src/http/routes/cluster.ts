@@ -42,7 +42,15 @@ export function clusterHandlers(
 }
 
 /** Converts the state of a cluster to the body of a response. */
-export function viewCluster({ cluster, node, own, leader, members, nodes = [] }: ClusterOverview): ClusterStatus {
+export function viewCluster({
+  cluster,
+  node,
+  own,
+  leader,
+  members,
+  nodes = [],
+  unreached,
+}: ClusterOverview): ClusterStatus {
   const known = members.flatMap(({ state }) => state ?? []);
   const commit = leader?.state?.index ?? Math.max(0, ...known.map(({ index }) => index));
   const roleOf = (member: ClusterOverview['members'][number]) =>
@@ -68,6 +76,7 @@ export function viewCluster({ cluster, node, own, leader, members, nodes = [] }:
       is_leader: member === leader,
       responds: member.responds,
       healthy: member.state?.leader !== undefined && member.state.alarms.length === 0,
+      cannot_reach: (unreached.get(member.node) ?? []).map(idOf),
       version: member.state?.version ?? null,
       raft_index: member.state?.index ?? null,
       applied_index: member.state?.applied ?? null,

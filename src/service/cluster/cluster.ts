@@ -42,6 +42,8 @@ export interface ClusterOverview {
   readonly members: readonly ProbedMember[];
   /** The processes that are alive, sorted by node. Undefined if that cannot be determined at the moment. */
   readonly nodes: readonly LiveNode[] | undefined;
+  /** For each other node, the running nodes that it has reported as unreachable. */
+  readonly unreached: ReadonlyMap<string, readonly string[]>;
 }
 
 /** {@link Cluster.tend} looks for learners that this node did not add only once in this many calls. */
@@ -70,7 +72,8 @@ export class Cluster {
       own: members.find((member) => member.node === node),
       leader: leaderOf(members),
       members,
-      nodes: nodes?.filter((live) => members.find((member) => member.node === live.node)?.responds !== false),
+      unreached: unreachedByOthers(nodes?.registered ?? [], node),
+      nodes: nodes?.alive.filter((live) => members.find((member) => member.node === live.node)?.responds !== false),
     };
   }
 
@@ -161,11 +164,11 @@ export class Cluster {
     return { id, members: (await Promise.all(probed)).sort(byNode) };
   }
 
-  async #nodes(): Promise<LiveNode[]> {
+  async #nodes(): Promise<{ registered: readonly LiveNode[]; alive: LiveNode[] }> {
     const { membership, probe, node: own } = this.#options;
     const nodes = await membership.nodes();
     const alive = await Promise.all(nodes.map(async (live) => live.node === own || (await probe.node(live))));
-    return nodes.filter((_, index) => alive[index]).sort(byNode);
+    return { registered: nodes, alive: nodes.filter((_, index) => alive[index]).sort(byNode) };
   }
 
   /**
@@ -183,6 +186,13 @@ export class Cluster {
   async #allRespond(): Promise<boolean> {
     return (await this.#members()).members.every(({ responds }) => responds);
   }
+}
+
+function unreachedByOthers(nodes: readonly LiveNode[], own: string): Map<string, string[]> {
+  const currentIn = ({ unreached = [] }: LiveNode) =>
+    nodes.filter((live) => unreached.some(({ node, process }) => node === live.node && process === live.process));
+  const others = nodes.filter(({ node }) => node !== own);
+  return new Map(others.map((live) => [live.node, currentIn(live).map(({ node }) => node)]));
 }
 
 /** Repeats an idempotent call while the store is unavailable, as it is during the election that follows the removal of its leader. */
