@@ -6,6 +6,7 @@ import type { MemberSettings } from '../config/member-settings.ts';
 import type { Tls } from '../config/tls.ts';
 import type { PoolError } from '../errors.ts';
 import { findLostQuorum, probeVoters, waitsForOthers } from '../etcd-member/bootstrap.ts';
+import { requireMemberData } from '../etcd-member/lost-data.ts';
 import { EtcdMembership } from '../etcd-member/membership.ts';
 import { MemberProcess } from '../etcd-member/process.ts';
 import { SPACE_ADVICE, SpaceWatch } from '../etcd-member/space-watch.ts';
@@ -186,6 +187,7 @@ export class EtcdNode {
   async #startMember(): Promise<void> {
     const { config, log, now } = this.#options;
     if (!config.member || !this.#member || this.#endpoint === undefined) return;
+    requireMemberData(config.member);
     if (config.member.authorityDir !== undefined) {
       const { keepMemberCertificate } = await import('./member-tls.ts');
       this.#stopRenewals = await keepMemberCertificate(config.member, (...entry) => log('warn', ...entry), now);

@@ -6,6 +6,7 @@ import { environment } from '../config/environment.ts';
 import { PoolError } from '../errors.ts';
 import { argumentsOf, folderOf, memberEnvironmentOf } from './arguments.ts';
 import { beginningOf } from './bootstrap.ts';
+import { lostDataError } from './lost-data.ts';
 import type { MemberSettings } from '../config/member-settings.ts';
 
 /*
@@ -32,6 +33,9 @@ const MAX_MESSAGES = 100;
 const EXIT_NO_COMMAND: readonly number[] = [126, 127];
 /** The message that etcd logs before it exits once it has been removed from the cluster, and at every later start with the same data. */
 const REMOVED = /^server error: the member has been permanently removed/;
+/** The messages with which etcd exits if the other members remember more of this member than its folder has. */
+const DATA_LOST =
+  /Was the raft log corrupted, truncated, or lost|has already been bootstrapped|couldn't find local name/;
 
 /**
  * A shell script that runs etcd and watches a pipe from ippool. A line on the pipe stops etcd with SIGTERM. The end of the pipe, which
@@ -60,6 +64,7 @@ export class MemberProcess {
   #ended: Promise<void> = Promise.resolve();
   #isStopping = false;
   #isRemoved = false;
+  #hasLostData = false;
   /** The last message of etcd, usually the reason for its exit. */
   #lastMessage = '';
   /** When each message was last logged. */
@@ -130,6 +135,7 @@ export class MemberProcess {
     if (message === '') return;
     this.#lastMessage = message;
     this.#isRemoved ||= REMOVED.test(message);
+    this.#hasLostData ||= DATA_LOST.test(message);
     // etcd may repeat a message ten times a second, so skip the repeats for ten seconds.
     const now = this.#options.clock();
     if (now - (this.#loggedAt.get(message) ?? -REPEAT_MS) < REPEAT_MS) return;
@@ -153,6 +159,10 @@ export class MemberProcess {
         : `to add it again, delete ${folderOf(this.#options)} and follow the steps for a new node`;
       const facts = { node_id: file.node_id };
       fatal(new PoolError('node_removed', `this node was removed from the cluster: ${remedy}`, facts));
+      return;
+    }
+    if (this.#hasLostData) {
+      fatal(lostDataError(this.#options));
       return;
     }
     const why = this.#lastMessage === '' ? '' : `: ${this.#lastMessage}`;

@@ -1,7 +1,7 @@
 // Three nodes as setup configures them, with real members on loopback. Each test continues from the one before.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { connectAgent } from '../../src/agent/connect.ts';
@@ -183,5 +183,31 @@ describe('a cluster that setup has made', { skip }, () => {
     for (const id of [1, 2]) assert.equal((await survivalOn(id)).survives, false);
     await restartAt(file.raft_addr);
     await eventually(async () => assert.ok((await survivalOn(3)).survives));
+  });
+
+  it('says how a node returns whose data is lost or older', async () => {
+    // Only a leader that stays in office remembers how far a follower had got.
+    const id = (await clientOf(2).cluster.status()).leader_id === 'hv3' ? 1 : 3;
+    const [data, older, newest] = ['etcd', 'older', 'newest'].map((name) => join(nodes.dataDir(id), name));
+    const advice = new RegExp(`exited with 70: .*remove-node hv${id}.*--join`);
+    await nodes.kill(id);
+    cpSync(data, older, { recursive: true });
+    await nodes.start(id);
+    await nodes.kill(id);
+    renameSync(data, newest);
+    renameSync(older, data);
+    await assert.rejects(nodes.start(id), advice);
+
+    const text = readFileSync(configOf(id), 'utf8');
+    const joined = { join: true, initial_members: { hv2: nodes.addresses.get(2) } };
+    const first = { join: false, initial_members: {}, enable_single_node: true };
+    for (const origin of [joined, first]) {
+      rmSync(data, { recursive: true });
+      writeFileSync(configOf(id), JSON.stringify({ ...JSON.parse(text), ...origin }));
+      await assert.rejects(nodes.start(id), advice);
+    }
+    writeFileSync(configOf(id), text);
+    renameSync(newest, data);
+    await nodes.start(id);
   });
 });
