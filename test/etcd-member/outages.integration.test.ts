@@ -68,7 +68,7 @@ describe('a cluster that setup has made', { skip }, () => {
       const file = { node_id: `hv${id}`, cluster_id: 7, raft_addr, data_dir, initial_members, tls_auto: true };
       writeFileSync(configOf(id), JSON.stringify({ ...file, join: id > 1 }));
     }
-    await Promise.all([1, 2, 3].map((id) => nodes.start(id)));
+    await Promise.all((await freePorts(3)).map((port, index) => nodes.start(index + 1, flags, { port })));
     await isComplete();
     saveLogin({ server: nodes.node(2).url, token, ca }, { HOME: home });
     assert.equal((await ippool('network', 'add', '10.9.0.0/24', '--name', 'lan', '--unique-mac')).code, 0);
@@ -209,5 +209,12 @@ describe('a cluster that setup has made', { skip }, () => {
     writeFileSync(configOf(id), text);
     renameSync(newest, data);
     await nodes.start(id);
+  });
+
+  it('reports the removal of the node that was asked', async () => {
+    await isComplete();
+    const { code, text } = await ippool('cluster', 'remove-node', 'hv2');
+    assert.deepEqual([code, text], [0, 'Node hv2 removed\n']);
+    assert.equal((await nodes.node(2).exited).code, 0);
   });
 });

@@ -3,9 +3,10 @@ import { knownServers } from '../../../../agent/nodes.ts';
 import { serversOf } from '../../../../agent/settings.ts';
 import { Client, type ClusterStatus } from '../../../../client/client.ts';
 import { nodeFetch } from '../../../../client/node-fetch.ts';
-import { type ClusterFile, parseHostPort } from '../../../../config/cluster-file.ts';
 import { BACKUP_FOLDER } from '../../../backup/series.ts';
+import type { ClusterFile } from '../../../../config/cluster-file.ts';
 import type { Context } from '../../../command.ts';
+import { otherNodeUrls } from '../../../connect/cluster-node.ts';
 import { removeSteps, SETTINGS_FOLDER } from '../../files.ts';
 import type { Programs } from '../../programs.ts';
 import type { SetupProgress } from '../../progress.ts';
@@ -20,7 +21,6 @@ import {
   PUBLIC_CA_PATH,
   type ServiceEndpoint,
   serviceEndpointOf,
-  serviceUrlOf,
 } from '../endpoint.ts';
 import { planRedirection, readAgent } from '../local-agent.ts';
 import { loginStep, logoutStep, rootLogin } from '../root-login.ts';
@@ -123,7 +123,7 @@ async function planDeparture(departure: Departure, { env, out }: Context, progra
   const { node, cluster, settings, endpoint } = departure;
   const { unit, users } = settings;
   const { server, ...record } = readRecord();
-  const urls = cluster ? otherUrls(cluster.status) : [];
+  const urls = cluster ? otherNodeUrls(cluster.status) : [];
   const [url] = urls;
   const ca = endpoint.ca();
   const remaining = url === undefined ? undefined : { url, ca: () => ca };
@@ -179,14 +179,4 @@ async function planAgent(urls: readonly string[], port: number, programs: Progra
 function clientAt({ url, ca }: ServiceEndpoint, { secret }: Admin): Client {
   const fetch = nodeFetch(undefined, { ca: ca() });
   return new Client({ server: url, token: secret, actor: 'root', fetch, timeout: ENDPOINT_TIMEOUT_MS, strict: true });
-}
-
-/** Returns the URL of each other node that answers. A node that listens on every address is reached at the address of its member. */
-function otherUrls({ node_id: own, members, clients }: ClusterStatus): string[] {
-  return clients.flatMap(({ node_id, api_url }) => {
-    const host = parseHostPort(members.find((member) => member.node_id === node_id)?.raft_addr ?? '')?.host;
-    if (node_id === own || host === undefined) return [];
-    const { hostname, port } = new URL(api_url);
-    return ['0.0.0.0', '[::]'].includes(hostname) ? serviceUrlOf('https', host, Number(port)) : api_url;
-  });
 }
