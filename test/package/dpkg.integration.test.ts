@@ -104,6 +104,15 @@ describe('the Debian package', { skip }, () => {
     });
   }
 
+  it('refuses its removal on a node whose service is stopped', async () => {
+    await setOnly('setup.json', '{"segments":[]}');
+    await succeed(`printf '# %s of the cluster node.\\n' Begin End > /etc/default/ippool`);
+    const { code, stderr } = await attempt(REMOVE);
+    await succeed('rm /etc/default/ippool');
+    assert.equal(code, 1);
+    assert.match(stderr, /is a node.*setup server --undo/);
+  });
+
   it('enables the same units again when it is reinstalled', async () => {
     await setOnly('setup.json', '{"segments":[]}');
     assert.equal(await succeed(`${REMOVE} >&2; ${ENABLED}`), '');

@@ -35,6 +35,9 @@ if [ -n "$hooks" ]; then
   exit 1
 fi
 
+# A stopped node still counts toward its cluster's quorum.
+if grep -qs '^# Begin of the cluster node' /etc/default/ippool; then /usr/bin/ippool setup check-removal; fi
+
 command -v systemctl >/dev/null || exit 0
 if [ -d /run/systemd/system ] && systemctl --quiet is-active ippool.service; then /usr/bin/ippool setup check-removal; fi
 

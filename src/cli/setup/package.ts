@@ -21,7 +21,7 @@ const REMEDY = 'Undo the setup on those hosts first. To remove the package anywa
 export async function checkRemoval({ env, out }: Context): Promise<number> {
   if (isNode())
     throw setupRefusal(
-      'This machine is a node of a cluster. First run: ippool setup server --undo. To remove the package anyway, first run: systemctl stop ippool',
+      'This machine is a node of a cluster. First run: ippool setup server --undo. If the cluster has no quorum, add --force',
     );
   let admin: Admin;
   try {

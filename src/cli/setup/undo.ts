@@ -2,6 +2,7 @@ import { existsSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { DEFAULT_SETTINGS_FILE } from '../../agent/settings.ts';
 import { STATE_FILES } from '../../agent/state-folder.ts';
+import { describeLostQuorum } from '../../api/lost-quorum.ts';
 import { type Network, Unreachable } from '../../client/client.ts';
 import { shellWord } from '../../shell-quote.ts';
 import { readAgentStatus } from './agent-status.ts';
@@ -54,9 +55,10 @@ export async function planUndo(setup: Setup): Promise<StepPlan> {
     disconnections.push(planOf(await checksumRemovalSteps(segment, programs)));
   }
   const folders = planOf(removeSteps(...removed.map((segment) => bindingOf(segment).dnsmasq)));
-  const networks = await service.networks();
+  const isPartial = bindings.length > 0 || segments.length > 0;
+  const networks = (await outageOf(service, setup.input.on('force') && !isPartial)) ?? (await service.networks());
 
-  if (bindings.length > 0 || segments.length > 0) {
+  if (isPartial) {
     if (networks instanceof Unreachable) throw networks;
     const rest = await planSegments(setup, { ...record, segments }, { ...service.settings, bindings }, networks);
     return joinPlans(...disconnections, rest, await planNetworkRemoval(removed, networks, service), folders);
@@ -82,6 +84,21 @@ export async function planUndo(setup: Setup): Promise<StepPlan> {
     planOf(stateRemovalSteps(service.settings.state_dir)),
     planOf(removeSteps(JOIN_KEY_PATH, TOKEN_PATH, CA_PATH, DEFAULT_SETTINGS_FILE)),
     planOf(recordRemovalSteps(record)),
+  );
+}
+
+/**
+ * Treats a cluster that cannot store changes as unreachable. It may still answer reads, so the undo would otherwise fail halfway.
+ *
+ * @throws PoolError if the cluster has no quorum, and the undo is not forced
+ */
+async function outageOf({ client }: Service, isForced: boolean): Promise<Unreachable | undefined> {
+  const health = await client.health().catch(() => undefined); // the next request reports the failure
+  if (!health?.cluster_mode || health.status === 'healthy') return undefined;
+  if (isForced) return new Unreachable(client.server, 'the cluster is not ready');
+  if (!health.lost_quorum) return undefined;
+  throw setupRefusal(
+    `${describeLostQuorum(health.lost_quorum)}. To undo this host's whole setup without the cluster, pass only --undo --force`,
   );
 }
 

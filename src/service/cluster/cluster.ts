@@ -232,6 +232,6 @@ function refuseLoss(members: readonly ProbedMember[], leaving: ProbedMember): vo
   const why =
     rest.length === 0
       ? `Node ${leaving.node} is the only voting member`
-      : `Without node ${leaving.node} the cluster would lose its quorum: of the ${rest.length} others, ${down.join(', ')} cannot be reached`;
+      : `Without node ${leaving.node} the cluster would lose its quorum: of the ${rest.length} others, ${down.join(', ')} cannot be reached. Start or remove the unreachable nodes first`;
   throw new PoolError('quorum_at_risk', `${why}. Nothing was changed`, { node_id: leaving.node, needed, down });
 }

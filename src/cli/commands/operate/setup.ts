@@ -46,7 +46,7 @@ const ADOPTION_FLAGS = [
 const FORCE_FLAG = {
   name: 'force',
   kind: 'switch',
-  help: 'With --undo or --filter enforce: go on although VMs may lose traffic',
+  help: 'With --undo or --filter enforce: go on although VMs may lose traffic, or a quorum is lost',
 } as const;
 
 const HOST_FLAGS = [

@@ -81,13 +81,17 @@ export async function planReconnection(endpoint: ServiceEndpoint, programs: Prog
 }
 
 /** Plans the agent's move to other nodes of the same cluster, which have the same CA and tokens. */
-export async function planRedirection(urls: readonly string[], programs: Programs): Promise<StepPlan> {
+export async function planRedirection(
+  urls: readonly string[],
+  programs: Programs,
+  { mustConnect = true } = {},
+): Promise<StepPlan> {
   const isRunning = await agentUnit(programs).shouldRun();
   const run = async () => {
     const [url = '', ...others] = urls;
     writeSettings({ ...readSettings(), server: others.length > 0 ? [...urls] : url });
     await restartRunningAgent(programs);
-    if (isRunning) await connectionStep(readSettings()).run();
+    if (isRunning && mustConnect) await connectionStep(readSettings()).run();
   };
   return planOf([{ text: `Connect the agent to ${urls.join(' and ')}`, run }]);
 }

@@ -161,7 +161,7 @@ async function planDeparture(departure: Departure, { env, out }: Context, progra
 
 /**
  * Gives this host's agent the URLs of the other nodes, if its settings name this node. If `urls` is empty, the URLs that the agent has
- * learned are used.
+ * learned are used, although those nodes may be off.
  */
 async function planAgent(urls: readonly string[], port: number, programs: Programs): Promise<StepPlan> {
   const elsewhere = async (list: readonly string[]) => {
@@ -171,7 +171,7 @@ async function planAgent(urls: readonly string[], port: number, programs: Progra
   const agent = readAgent();
   if (!agent || (await elsewhere(serversOf(agent))).length === serversOf(agent).length) return planOf([]);
   const others = urls.length > 0 ? urls : await elsewhere(knownServers(agent));
-  if (others.length > 0) return planRedirection(others, programs);
+  if (others.length > 0) return planRedirection(others, programs, { mustConnect: urls.length > 0 });
   const command = `ippool setup ${agent.hypervisor ?? 'libvirt'} --server URL`;
   return { steps: [], notes: [`Give this host's agent the URL of another node: ${command}`] };
 }
