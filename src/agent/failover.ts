@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { type LostQuorum, lostQuorumIn } from '../api/lost-quorum.ts';
 import { bodyWithLostQuorum, fetchFailureOf } from '../client/errors.ts';
 import type { Fetch, FetchInit, FetchResponse } from '../client/fetch.ts';
+import { SIGN_OF_LIFE_MS } from '../client/node-choice.ts';
 import { apiErrorOf } from '../client/response.ts';
 import type { DnsmasqLog } from '../dnsmasq/keeper.ts';
 import { sleep } from '../retry.ts';
@@ -9,8 +10,6 @@ import { CONFLICT } from './refusals.ts';
 
 /** How long one node may take to respond: twice as long as a node waits for its store. Milliseconds. */
 const ATTEMPT_MS = 5000;
-/** How long the other nodes may take to show that they run, once a node has reported a lost quorum. Milliseconds. */
-const SIGN_OF_LIFE_MS = 1500;
 /** How many rounds of attempts a request gets while etcd may be electing a new leader, and the pause between them in milliseconds. */
 const [ELECTION_ROUNDS, ELECTION_PAUSE_MS] = [6, 1000] as const;
 /**

@@ -244,6 +244,7 @@ export type Liveness = Static<typeof Liveness>;
 export const Readiness = Type.Object({
   status: Type.Union([Type.Literal('ready'), Type.Literal('not ready')]),
   checks: Type.Record(Type.String(), Type.String(), { description: 'each condition, with "ok" or the problem' }),
+  lost_quorum: Type.Optional(LostQuorum),
   loading: Type.Optional(
     Type.Object(
       { read_bytes: Type.Integer(), total_bytes: Type.Integer() },

@@ -1,10 +1,14 @@
 // Chooses the node of a cluster for a caller whose changes must not be repeated, such as a command.
+import type { Readiness } from '../api/schema.ts';
 import { sleep } from '../retry.ts';
 import type { Fetch, FetchInit, FetchResponse } from './fetch.ts';
+import { parsed } from './response.ts';
 
 /** How long the preferred URL has to answer before the others are asked too; milliseconds. */
 const HEAD_START_MS = 500;
 const PROBE_MS = 5000;
+/** How long the other nodes may take to show that they run, once a node has reported a lost quorum. Milliseconds. */
+export const SIGN_OF_LIFE_MS = 1500;
 const UNAVAILABLE = 503;
 
 /**
@@ -85,8 +89,9 @@ export async function probeUrls(urls: readonly string[], fetch: Fetch): Promise<
     done.signal.throwIfAborted();
     try {
       const response = await fetch(`${url}/readyz`, { method: 'GET', headers: {}, signal: done.signal });
-      await response.text();
+      const readiness = parsed(await response.text()) as Readiness | undefined;
       answering.add(url);
+      if (readiness?.lost_quorum) void sleep(SIGN_OF_LIFE_MS, done.signal).then(() => done.abort());
       if (!response.ok) throw new Error(`${url} is not ready`);
       return url;
     } catch (error) {

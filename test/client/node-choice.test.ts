@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import { describe, it } from 'node:test';
-import { NodeChoice } from '../../src/client/node-choice.ts';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { NodeChoice, SIGN_OF_LIFE_MS } from '../../src/client/node-choice.ts';
 import { toResponse } from '../../src/client/node-fetch.ts';
 
-type State = 'ready' | 'not ready' | 'down' | 'silent';
+type State = 'ready' | 'not ready' | 'alone, not ready' | 'down' | 'silent';
 
 /** Two nodes in memory. `sent` lists the requests other than probes. */
 function clusterOf(states: { a: State; b: State }) {
@@ -17,7 +18,8 @@ function clusterOf(states: { a: State; b: State }) {
     if (states[hostname] === 'silent') await new Promise((resolve) => signal?.addEventListener('abort', resolve));
     if (!states[hostname].endsWith('ready')) throw new Error(`${hostname} does not answer`);
     const statusCode = states[hostname] === 'ready' ? 200 : 503;
-    return toResponse({ statusCode, statusMessage: '', headers: {} }, Readable.from([], { objectMode: false }));
+    const body = states[hostname].startsWith('alone') ? '{"lost_quorum":{"reached":1,"total":2}}' : '{}';
+    return toResponse({ statusCode, statusMessage: '', headers: {} }, Readable.from([body], { objectMode: false }));
   });
   const send = async (method: string) => (await choice.fetch('/api', { method, headers: {} })).status;
   return { states, sent, probed, send };
@@ -53,6 +55,16 @@ describe('a command with several nodes', () => {
     assert.deepEqual([await send('GET'), sent, probed], [503, ['GET b'], ['a', 'b']]);
     states.a = 'ready';
     assert.equal(await send('GET'), 200);
+  });
+
+  it('waits only briefly for a silent node once another has reported a lost quorum', async (t) => {
+    t.mock.timers.enable({ apis: ['setTimeout'] });
+    const { sent, probed, send } = clusterOf({ a: 'alone, not ready', b: 'silent' });
+    void send('GET');
+    while (probed.length < 2) await nextTurn();
+    t.mock.timers.tick(SIGN_OF_LIFE_MS);
+    await nextTurn();
+    assert.deepEqual(sent, ['GET a']);
   });
 
   it("fails with the preferred node's error if none answers, and finds a node that returns", async () => {

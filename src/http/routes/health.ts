@@ -41,9 +41,15 @@ export function healthHandlers(
   const respondReadiness = (ctx: Context) => {
     if (!health.ready) ctx.set('Retry-After', '1');
     const { checks, progress } = health;
+    const { lost_quorum } = health.summary;
     const status = health.ready ? 'ready' : 'not ready';
     const loading = progress && { read_bytes: progress.done, total_bytes: progress.total };
-    respondJson(ctx, health.ready ? 200 : 503, { status, checks, ...(loading && { loading }) } satisfies Readiness);
+    respondJson(ctx, health.ready ? 200 : 503, {
+      status,
+      checks,
+      ...(lost_quorum && { lost_quorum }),
+      ...(loading && { loading }),
+    } satisfies Readiness);
   };
   return {
     'GET /livez': (ctx) => {
