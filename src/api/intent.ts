@@ -26,9 +26,9 @@ const NEUTRAL_VALUES: ReadonlyMap<string, string> = new Map([
 /** In a change, these names only record who makes it and why, so they can be ignored. In a list request, they are filters. */
 const ANNOTATIONS: ReadonlySet<string> = new Set(['reason', 'source', 'user', 'actor', 'request_id', 'trace_id']);
 
-const queryNamesOf = ({ parameters = [] }: Pick<Operation, 'parameters'>) =>
+export const queryNamesOf = ({ parameters = [] }: Pick<Operation, 'parameters'>): string[] =>
   parameters.flatMap(({ in: place, name }) => (place === 'query' ? name : []));
-const bodyNamesOf = ({ body }: Pick<Operation, 'body'>) =>
+export const bodyNamesOf = ({ body }: Pick<Operation, 'body'>): string[] =>
   Object.keys((body as { properties?: object } | undefined)?.properties ?? {});
 
 const PARAMETERS: ReadonlySet<string> = new Set(Object.values(OPERATIONS_BY_ID).flatMap(queryNamesOf));

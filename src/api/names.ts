@@ -16,7 +16,8 @@ import { checker, type Validated } from './validate.ts';
 // affect the result (see intent.ts).
 //
 // Adding a field to a lenient call never breaks a request that worked before (see established-names.ts). A name similar to the new field is
-// still ignored, and so is the field itself if its value is invalid, unless the client asks for strict handling.
+// still ignored, and so is the field itself if its value is invalid, unless the client asks for strict handling. A quoted number or
+// boolean takes effect instead, because its meaning is plain.
 
 /** A field or query parameter that had no effect. */
 export interface Ignored {
@@ -27,6 +28,9 @@ export interface Ignored {
   readonly suggestion?: string | undefined;
   /** For a known name: what is wrong with its value. */
   readonly problem?: string;
+  readonly isInUrl?: boolean;
+  /** What to send instead; see ignored-remedies.ts. */
+  readonly remedy?: string | undefined;
 }
 
 /** Whether a lenient call refuses every invalid value. The terms are those of RFC 7240. */
@@ -135,9 +139,12 @@ function ruleFor(all: Members | undefined, operation: Declared): StepwiseRule {
       if (problemOf) {
         const problem = isLenient && handling !== 'strict' ? problemOf(member) : undefined;
         if (problem === undefined) continue;
-        ignored.push({ path, problem });
         yield DESCRIPTION;
-      } else {
+        object[name] = unquoted(member);
+        if (object[name] !== member && problemOf(object[name]) === undefined) continue;
+        ignored.push({ path, problem });
+      } else if (name !== 'warnings') {
+        // Any response may have `warnings`, so that name is dropped silently.
         refuseDryRun(name, member, declared, path);
         const isDefault = isEmpty(member) || (name === 'status' && member === 'active');
         const isReturned = returned.has(name) && (isSentBack || isDefault || !refusedMembers.includes(name));
@@ -150,6 +157,13 @@ function ruleFor(all: Members | undefined, operation: Declared): StepwiseRule {
     }
     return ignored;
   };
+}
+
+/** Returns the number or boolean that a text such as `30` or `False` spells, and any other value unchanged. */
+function unquoted(value: unknown): unknown {
+  if (typeof value !== 'string') return value;
+  if (/^(?:true|false)$/i.test(value)) return value.toLowerCase() === 'true';
+  return /^-?\d+(?:\.\d+)?$/.test(value) ? Number(value) : value;
 }
 
 /** A call that refuses all unknown names has no clients that send them, so all of its names count as established. */

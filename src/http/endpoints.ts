@@ -2,6 +2,7 @@ import { Readable } from 'node:stream';
 import type { Context } from 'koa';
 import { type EndpointId, type InputOf, listEndpoints, type OperationId } from '../api/endpoints.ts';
 import { essentialNames } from '../api/essential-names.ts';
+import { withRemedies } from '../api/ignored-remedies.ts';
 import { IF_MATCH, type Operation, type Operations } from '../api/operations/operation.ts';
 import { PoolError } from '../errors.ts';
 import { type Ignored, stepwiseMemberRule, strayMemberRule, parameterRule } from '../api/names.ts';
@@ -27,7 +28,7 @@ import { addWarnings } from './warning.ts';
  * and validated the parameters and the body. So a handler only converts its input, calls a use case with `scopeOf(ctx)`, and responds.
  */
 
-type Handler<Input> = (ctx: Context, input: Input & { readonly ignored: readonly Ignored[] }) => unknown;
+type Handler<Input> = (ctx: Context, input: Input) => unknown;
 
 /** One handler per endpoint of a table. The compiler reports a missing one. */
 export type Handlers<Table> = { readonly [Id in EndpointId<Table>]: Handler<InputOf<Table, Id>> };
@@ -74,12 +75,12 @@ export function createRouter<Table extends Operations>(
       const unknown: string[] = [];
       const params = parsePath(texts);
       const query = parseQuery(ctx.querystring, unknown);
-      const ignored = unknown.map((name): Ignored => ({ path: name }));
+      const ignored = unknown.map((name): Ignored => ({ path: name, isInUrl: true }));
       const read = await readBody(ctx, query, ignored);
-      const input = { params, ignored, query: read.query, body: read.body };
+      const input = { params, query: read.query, body: read.body };
       // While the body was on its way, a token may have been revoked, or the first one created.
       if (hasBody(ctx) && needsCaller) ctx.state.scope = untilAbandoned(ctx, await caller.identify());
-      if (ignored.length > 0) ctx.set('Warning', ignoredNames.add(id, ignored));
+      if (ignored.length > 0) ignoredNames.report(ctx, operationId, withRemedies(operationId, ignored));
       ctx.state.addNames = addNames?.(operationId, input, ctx);
       const recheck = () => caller.watch(ctx.res, scopeOf(ctx));
       if (needsCaller) ctx.res.once(WAITS, recheck);

@@ -1,6 +1,8 @@
 import type { IncomingMessage } from 'node:http';
+import type { Context } from 'koa';
 import { type Handling, type Ignored, MAX_IGNORED_NAMES } from '../api/names.ts';
 import type { HttpLog } from './error-handler.ts';
+import { describeIgnored, ignoredOf, printableFieldName } from './ignored-warnings.ts';
 import { warningOf } from './warning.ts';
 
 /** Maximum number of distinct names that are counted separately. Further names share one counter. */
@@ -8,7 +10,7 @@ const MAX_NAMES = 1000;
 
 /**
  * Tracks the names in requests that were ignored instead of refused (see api/names.ts). They are reported to the client in a `Warning`
- * header and to the operator in the log, and are counted for /api/v1/health.
+ * header and in the body, and to the operator in the log, and are counted for /api/v1/health.
  */
 export class IgnoredNames {
   readonly #log: HttpLog;
@@ -35,7 +37,7 @@ export class IgnoredNames {
    */
   add(endpoint: string, ignored: readonly Ignored[]): string[] {
     for (const { path } of ignored.slice(0, MAX_IGNORED_NAMES)) {
-      const name = printable(path);
+      const name = printableFieldName(path);
       const key = `${endpoint} ${name.replaceAll(/\[\d+\]/g, '[]')}`;
       const counted = this.#counts.has(key) || this.#counts.size < MAX_NAMES ? key : 'others';
       const count = (this.#counts.get(counted) ?? 0) + 1;
@@ -46,30 +48,15 @@ export class IgnoredNames {
     }
     return describeIgnored(ignored).map((text) => warningOf(text.replaceAll('"', "'")));
   }
-}
 
-/** Returns one sentence that lists the unknown names, and one sentence for each of the first ten invalid values. */
-export function describeIgnored(ignored: readonly Ignored[]): string[] {
-  const unknown = ignored.filter(({ problem }) => problem === undefined);
-  const shown = unknown
-    .slice(0, MAX_IGNORED_NAMES)
-    .map(({ path, suggestion }) => `${printable(path)}${suggestion ? ` (did you mean ${suggestion}?)` : ''}`);
-  const more = unknown.length > shown.length ? ` and ${unknown.length - shown.length} more` : '';
-  const invalid = ignored.flatMap(({ path, problem }) =>
-    problem === undefined ? [] : `${problem}. The field ${path} was ignored`,
-  );
-  return [
-    ...(shown.length > 0 ? [`Unknown names are ignored: ${shown.join(', ')}${more}`] : []),
-    ...invalid.slice(0, MAX_IGNORED_NAMES),
-  ];
+  /** Like {@link add}, for a route of Koa: sets the headers, and keeps the names for the body. */
+  report(ctx: Context, endpoint: string, ignored: readonly Ignored[]): void {
+    ctx.append('Warning', this.add(endpoint, ignored));
+    ctx.state.ignored = [...(ignoredOf(ctx) ?? []), ...ignored];
+  }
 }
 
 /** Returns the handling of unknown names that the `Prefer` header requests (RFC 7240, section 4.4). */
 export function handlingOf({ headers }: IncomingMessage): Handling {
   return /\bhandling\s*=\s*"?strict\b/i.test(String(headers.prefer ?? '')) ? 'strict' : 'lenient';
-}
-
-/** Shortens a name and makes it safe for a `Warning` header, by replacing quotes and other unusual characters with `?`. */
-function printable(name: string): string {
-  return name.slice(0, 64).replaceAll(/[^\w.[\]-]/g, '?');
 }

@@ -2,6 +2,7 @@ import { pipeline, Readable } from 'node:stream';
 import type { Context, Middleware } from 'koa';
 import { nextSlice, TimeSlicer } from '../time-slicer.ts';
 import type { AddNames } from './dotmac-names.ts';
+import { ignoredOf, withIgnored } from './ignored-warnings.ts';
 
 export const JSON_TYPE = 'application/json; charset=utf-8';
 
@@ -17,8 +18,9 @@ export function respondJson(ctx: Context, status: number, value: object): void {
 }
 
 function withNames(ctx: Context, status: number, value: object): unknown {
-  const addNames = status < 400 ? (ctx.state.addNames as AddNames | undefined) : undefined;
-  return addNames ? addNames(value) : value;
+  if (status >= 400) return value;
+  const addNames = ctx.state.addNames as AddNames | undefined;
+  return withIgnored(addNames ? addNames(value) : value, ignoredOf(ctx));
 }
 
 /**

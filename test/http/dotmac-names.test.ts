@@ -19,7 +19,9 @@ async function start() {
   const network_id = String(network.body.network_id);
   const request = { tenant_id: 'tenant_123', network_id };
   const device = { ...request, assigned_to: 'customer_device_1', mac_address: '00:11:22:33:44:55', lease_time: 86_400 };
-  return { ...site, network: network.body, network_id, request, device };
+  const { warnings, ...added } = network.body;
+  assert.deepEqual(warnings, ['Unknown names are ignored: enable_planning, custom_fields']);
+  return { ...site, network: added, network_id, request, device };
 }
 
 describe("DotMac's documented calls", () => {

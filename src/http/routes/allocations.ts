@@ -36,6 +36,7 @@ import type { Handlers } from '../endpoints.ts';
 import type { HttpLog } from '../error-handler.ts';
 import { tagsAndLabels } from '../requests/own-names.ts';
 import { parseCursor, respondList, pageRequestOf } from '../pagination.ts';
+import { ignoredOf } from '../ignored-warnings.ts';
 import { respondEmpty, respondEntries, respondJson, respondParts } from '../respond.ts';
 import { SameMacs } from '../same-macs.ts';
 import { warnOfStrangers } from '../stranger-warning.ts';
@@ -159,7 +160,7 @@ export function allocationHandlers(
         add(outcomes);
       ctx.state.refusals = response.refusals;
       sameMacs.report(ctx);
-      respondParts(ctx, 200, response.parts());
+      respondParts(ctx, 200, response.parts(ignoredOf(ctx)));
     },
 
     'GET /api/v1/allocations': async (ctx, { query }) => {

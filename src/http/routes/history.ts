@@ -11,6 +11,7 @@ import { isMove, type Recorded, resourceOf, type HistoryService } from '../../se
 import { DEFAULT_GRACE_SECONDS, type MissingAllocation, type Reclaim } from '../../service/allocations/reclaim.ts';
 import { reclaimWarningsOf } from '../../service/allocations/reclaim-doubts.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
+import { ignoredOf, withIgnored } from '../ignored-warnings.ts';
 import { encodeInParts, respondParts } from '../respond.ts';
 import { auditText } from '../../api/audit-text.ts';
 import { parseCursor, respondList, pageRequestOf, toSlices } from '../pagination.ts';
@@ -90,13 +91,14 @@ export function historyHandlers(
       addWarnings(ctx, ...warnings);
       const released = (await new TimeSlicer().filter(missing, (one) => one.released)).length;
       const before = JSON.stringify({ dry_run, checked } satisfies Partial<ReconcileResponse>);
-      const after = JSON.stringify({
+      const summary = {
         released,
         ...(withoutHost !== undefined && { without_host: withoutHost }),
         ...(unlistedHosts.length > 0 && { unlisted_hosts: [...unlistedHosts] }),
         ...(unsafe === undefined ? {} : { unsafe }),
         ...(warnings.length > 0 && { warnings }),
-      } satisfies Partial<ReconcileResponse>);
+      } satisfies Partial<ReconcileResponse>;
+      const after = JSON.stringify(withIgnored(summary, ignoredOf(ctx)));
       const entries = await encodeInParts(missing, (one) => viewMissing(one, ids.of(one)));
       const [head, tail] = [`${before.slice(0, -1)},"missing":[`, `],${after.slice(1)}`];
       respondParts(ctx, 200, [Buffer.from(head), ...entries, Buffer.from(tail)]);

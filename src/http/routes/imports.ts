@@ -70,7 +70,7 @@ export function importHandlers(
         throw new PoolError('import_refused', `Nothing was imported: ${rows} refused`, { refused });
       }
       if (!dryRun) accountCount = await accounts.restore(scope, accountSpecs, false);
-      if (ignored.size > 0) ctx.append('Warning', ignoredNames.add('POST /api/v1/import', [...ignored.values()]));
+      if (ignored.size > 0) ignoredNames.report(ctx, 'POST /api/v1/import', [...ignored.values()]);
       warnOfUse(ctx, cidrsOf(body));
       new SameMacs(log).add(withMac).report(ctx);
       respondJson(ctx, 200, {

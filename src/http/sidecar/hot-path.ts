@@ -3,6 +3,7 @@ import type { OperationId } from '../../api/endpoints.ts';
 import { vmIdField } from '../../api/fields.ts';
 import { BODY_LIMIT } from '../../api/limits.ts';
 import { AllocateRequest, ROUTE_WORDS } from '../../api/schema.ts';
+import { withRemedies } from '../../api/ignored-remedies.ts';
 import { type Ignored, memberRule } from '../../api/names.ts';
 import { IP_OPERATIONS } from '../../api/operations/ip.ts';
 import { checker } from '../../api/validate.ts';
@@ -14,8 +15,8 @@ import type { AppOptions } from '../app-options.ts';
 import { Caller } from '../caller.ts';
 import { logFailure, traced } from '../error-handler.ts';
 import { errorBody, errorHead, toPoolError } from '../errors.ts';
+import { withIgnored } from '../ignored-warnings.ts';
 import { type Reply, SidecarCalls } from './hook-calls.ts';
-import { withWarnings } from './ignored-fields.ts';
 import { takeVrf } from '../requests/body-vrf.ts';
 import { type Body, checkedBody } from '../requests/json.ts';
 import { hasPlainBody, readPlainBody, takePlainBody } from '../requests/plain-body.ts';
@@ -93,12 +94,16 @@ export function hotPath(options: AppOptions, regular: Handler): Handler {
       ignored = ignoredIn(value);
       return checkAllocate(value);
     });
-    if (ignored.length > 0) headers.Warning = ignoredNames.add('POST /api/v1/ip/allocate', ignored);
+    if (ignored.length > 0) {
+      ignored = withRemedies(allocate.operation, ignored);
+      headers.Warning = ignoredNames.add(allocate.operation, ignored);
+    }
     const wait = waitOf(response, body.wait);
     if (wait) response.once(WAITS, () => caller.watch(response, scope));
     let reply = await calls.allocate(scope, DEFAULT_NETWORK_ID, body, vrf, wait);
     if (reply.warnings) for (const text of reply.warnings) addWarning(headers, text);
-    if (ignored.length > 0 || reply.warnings) reply = { ...reply, body: withWarnings(reply, ignored) };
+    if (ignored.length > 0 || reply.warnings)
+      reply = { ...reply, body: withIgnored({ ...reply.body, warnings: reply.warnings }, ignored) };
     const ofGuest = body.hostname || body.mac ? useCases.guestWarnings.of(scope) : undefined;
     if (ofGuest) for (const text of await ofGuest) addWarning(headers, text);
     // `caller.scope` is replaced when a waiting request is identified again, so this returns the scope that made the commit.

@@ -8,7 +8,6 @@ import { formatListPosition, parseListPosition } from '../../service/allocations
 import { DEFAULT_NETWORK_ID, type Networks } from '../../service/networks/networks.ts';
 import { respondJson } from '../respond.ts';
 import { ALL_NETWORKS, type HookServices, SidecarCalls, viewReleased } from './hook-calls.ts';
-import { withWarnings } from './ignored-fields.ts';
 import { parseCursor, respondList, pageRequestOf } from '../pagination.ts';
 import { scopeOf } from '../access.ts';
 import { Views } from '../views/view.ts';
@@ -29,12 +28,12 @@ export function ipHandlers(services: Services): Handlers<typeof IP_OPERATIONS> {
   const calls = new SidecarCalls(services);
 
   return {
-    'POST /api/v1/ip/allocate': async (ctx, { query, body, ignored }) => {
+    'POST /api/v1/ip/allocate': async (ctx, { query, body }) => {
       const { network = DEFAULT_NETWORK_ID, vrf } = query;
       const wait = waitOf(ctx.res, body.wait);
       const reply = await calls.allocate(scopeOf(ctx), network, body, vrf, wait);
       addWarnings(ctx, ...(reply.warnings ?? []));
-      respondJson(ctx, reply.status, withWarnings(reply, ignored));
+      respondJson(ctx, reply.status, { ...reply.body, warnings: reply.warnings });
     },
 
     'DELETE /api/v1/ip/release/{vm_id}': async (ctx, { params, query }) => {

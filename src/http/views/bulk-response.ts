@@ -1,7 +1,9 @@
+import type { Ignored } from '../../api/names.ts';
 import type { BulkResponse } from '../../api/schemas/allocations.ts';
 import type { AllocationOutcome } from '../../service/allocations/allocations.ts';
 import type { PoolError } from '../../errors.ts';
 import { errorBody, STATUS } from '../errors.ts';
+import { withIgnored } from '../ignored-warnings.ts';
 import type { Serializable, Views } from './view.ts';
 
 type Result = Serializable<Omit<BulkResponse['results'][number], 'allocation'>> & { readonly allocation?: object };
@@ -39,9 +41,9 @@ export class BulkBody {
     return [...this.#exhausted.values()];
   }
 
-  parts(): Buffer[] {
+  parts(ignored?: readonly Ignored[]): Buffer[] {
     const counts = { created: this.#created, existing: this.#existing, failed: this.#failed };
-    const head = `${JSON.stringify(counts).slice(0, -1)},"results":[`;
+    const head = `${JSON.stringify(withIgnored(counts, ignored)).slice(0, -1)},"results":[`;
     return [Buffer.from(head), ...this.#results, Buffer.from(']}')];
   }
 

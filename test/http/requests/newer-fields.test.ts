@@ -27,6 +27,11 @@ describe('a newer field of a lenient call', () => {
     ['post', 'allocations', { network, ptr: true }, /ptr is invalid/],
     ['post', 'allocations', { network, ptr_name: 'a.test', aliases: 'www' }, /ptr_name.*aliases is invalid/],
     ['post', 'allocations/bulk', { requests: [{ network, ptr: true }] }, /requests\[0\]\.ptr was ignored/],
+    ['post', 'reconcile', { live: ['a'], allow_empty: 'maybe' }, /allow_empty was ignored/],
+    ['post', 'ip/allocate', { vm_id: 'a', ip_address: '172.16.0.9' }, /ip_address was ignored: send it as ip/],
+    ['post', 'ip/allocate', { vm_id: 'a', mac_address: 'auto' }, /mac_address was ignored: send it as mac/],
+    ['post', 'ip/allocate?ip=172.16.0.9', { vm_id: 'a' }, /ip was ignored: write ip in the body, not in the URL/],
+    ['post', 'ip/allocate?ip_address=172.16.0.9', { vm_id: 'a' }, /ip_address was ignored: write ip in the body/],
     ['post', 'import', { networks: [{ cidr, ntp_server: 'a', boot_server: 'b' }] }, /ntp_server.*boot_server/],
     ['post', 'import', { allocations: [{ ip: '172.16.0.9', ptr: true }] }, /ptr is invalid/],
   ];
@@ -35,9 +40,38 @@ describe('a newer field of a lenient call', () => {
       const response = await (await start())[method](`/api/v1/${path}`).send(body);
       assert.ok(response.ok, response.text);
       assert.match(response.get('Warning') ?? '', warning);
-      assert.doesNotMatch(response.text, /"(?:ntp_|boot_|search_|ptr|aliases)/);
+      const { warnings, ...result } = response.body;
+      assert.match(warnings.join(), warning);
+      assert.doesNotMatch(JSON.stringify(result), /"(?:ntp_|boot_|search_|ptr|aliases)/);
     });
   }
+
+  it('takes effect if it is a quoted number or boolean', async () => {
+    const api = await start();
+    const post = (path: string, body: object) => api.post(`/api/v1/${path}`).send(body);
+    const { body } = await post('networks', { cidr, subnet_length: '30' });
+    assert.deepEqual([body.subnet_length, body.warnings], [30, undefined]);
+    await post('import', { networks: [{ cidr: '10.2.0.0/24', name: 'row', subnet_length: '30' }] }).expect(200);
+    assert.equal((await api.get('/api/v1/networks/row')).body.subnet_length, 30);
+
+    await post('ip/allocate', { vm_id: 'a', host: 'hv1' });
+    for (const [path, take_over] of Object.entries({ 'ip/allocate': 'false', 'ip/allocate?network=default': 'False' }))
+      assert.equal((await post(path, { vm_id: 'a', host: 'hv2', take_over })).body.code, 'host_mismatch');
+    await post('reconcile', { live: [], host: 'hv1', allow_empty: 'true', dry_run: false }).expect(200);
+  });
+
+  it('stays a text if the field takes one', async () => {
+    const { body } = await (await start()).post('/api/v1/networks').send({ cidr, boot_file: '30' });
+    assert.equal(body.boot_file, '30');
+  });
+
+  it('leaves warnings in the response that may be sent back with it', async () => {
+    const api = await start();
+    const { body } = await api.post('/api/v1/networks').send({ cidr, color: 'red' });
+    assert.deepEqual(body.warnings, ['Unknown names are ignored: color']);
+    const again = await api.patch(`/api/v1/networks/${body.id}`).send(body).expect(200);
+    assert.equal(again.body.warnings, undefined);
+  });
 
   it('must be valid for a client that prefers strict handling', async () => {
     const strict = (await start()).post('/api/v1/allocations').set('Prefer', 'wait=5, handling=strict');
