@@ -1,9 +1,11 @@
 import { PoolError } from '../../errors.ts';
 import { formatCidr, parseCidr } from '../../net/cidr.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
+import { plural } from '../../plural.ts';
 import { type Deletion, isDeletion } from '../../pool/network/deleted.ts';
 import { decideRestoreDeleted } from '../../pool/decide/restore-deleted.ts';
 import type { IpAllocated, IpReleased, PoolEvent } from '../../pool/events/events.ts';
+import type { Network } from '../../pool/network/network.ts';
 import { isPoolEvent } from '../../pool/reducer.ts';
 import { violation } from '../../pool/rules/invariants.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
@@ -48,7 +50,7 @@ export class DeletedNetworks {
    * cool-downs. If it already exists, it is returned, so the request is idempotent.
    *
    * @param text ID, name, or CIDR; if several deletions match, the latest is restored
-   * @throws PoolError `network_not_found`, `history_incomplete`, `quota_exceeded`; as {@link decideRestoreDeleted}; `forbidden` as for adding a network
+   * @throws PoolError `network_not_found`, `history_incomplete`, `quota_exceeded`, `network_in_use`; as {@link decideRestoreDeleted}; `forbidden` as for adding a network
    */
   async restore(scope: Scope, text: string, vrf?: string): Promise<Block> {
     const { transactions, visibility } = this.#core;
@@ -58,10 +60,11 @@ export class DeletedNetworks {
       ? await this.#begin(scope, deletion, () => networkNotFoundError(text, vrf))
       : visibility.resolveBlock(scope, text, vrf);
     const missing = await this.#missingIn(block.id);
-    await this.#complete(scope, block.id, missing).catch((error: unknown) => {
+    const lost = await this.#complete(scope, block.id, missing).catch((error: unknown) => {
       const progress = `Network ${block.id} is restored, but not all of its allocations are: repeat the restore to continue`;
       throw asIncomplete(error, progress);
     });
+    if (lost.length > 0) throw lostError(block, lost);
     // The restore has happened even if another request has deleted the network again since.
     const current = visibility.findBlock(scope, block.id, block.vrf);
     return current?.id === block.id ? current : block;
@@ -120,28 +123,39 @@ export class DeletedNetworks {
     );
   }
 
-  /** Continues a restore that takes several commits, even after an interruption. */
-  async #complete(scope: Scope, id: string, missing: readonly ReleasedEvent[]): Promise<void> {
+  /**
+   * Continues a restore that takes several commits, even after an interruption.
+   *
+   * @returns the allocations that no longer fit, because another request has reshaped the network or taken their addresses
+   */
+  async #complete(scope: Scope, id: string, missing: readonly ReleasedEvent[]): Promise<IpReleased[]> {
     const { pool, transactions, visibility, batch } = this.#core;
+    const lost: IpReleased[] = [];
     for (let at = 0; at < missing.length; at += batch) {
-      await transactions.commitExclusive(
+      const some = missing.slice(at, at + batch);
+      const left = await transactions.commitExclusive(
         scope,
         () => this.#accessFor(scope, id, pool.find(id)?.vrf),
         (origin) => {
           const network = pool.find(id);
-          if (!network) return { events: [], result: undefined };
+          const due = [...restorableOf(some, origin)];
+          // A new deletion would have released them anyway.
+          if (!network) return { events: [], result: this.#find(scope, id) ? [] : due };
           visibility.requireVrf(scope, network.vrf);
           const state = addressSpaceOf([networkAdded(network)]); // a scratch copy, so that no address is restored twice
           const isMissing = (event: ReleasedEvent) =>
             event.type === 'ip_released' ||
             (network.offsetOf(event.ip) !== undefined && coolingAgain(network, event, origin) !== undefined);
-          const events = [...state.networks].flatMap((each) => {
-            return fitting(state, each, missing.slice(at, at + batch).filter(isMissing), origin);
-          });
-          return { events: events.filter((event) => violation(pool, event) === undefined), result: undefined };
+          const events = [...state.networks]
+            .flatMap((each) => fitting(state, each, some.filter(isMissing), origin))
+            .filter((event) => violation(pool, event) === undefined);
+          const restored = new Set(events.flatMap(({ type, ip }) => (type === 'ip_allocated' ? ip : [])));
+          return { events, result: due.filter((event) => !restored.has(event.ip) && !isBack(network, event)) };
         },
       );
+      lost.push(...left);
     }
+    return lost;
   }
 
   /** Returns the network to close during a restore, or ALL if a quota applies, because allocations elsewhere may count against it too. */
@@ -156,13 +170,14 @@ export class DeletedNetworks {
     for await (const { id, event } of this.#core.history.search({ network, types })) {
       if (!isPoolEvent(event)) return [];
       if (event.type === 'ip_allocated') again.add(keyOf(event));
-      else if (event.type === 'network_removed')
-        return !isDeletion(event)
-          ? []
-          : (await this.#releasedBy(event, id)).filter(
-              (released) => released.type === 'ip_remembered' || !again.has(keyOf(released)),
-            );
-      else if (event.type !== 'network_added' || !event.restored) return [];
+      else if (event.type === 'network_removed') {
+        if (!isDeletion(event)) return [];
+        const released = await this.#releasedBy(event, id);
+        const latest = new Set(restorableOf(released, event));
+        return released.filter(
+          (each) => each.type === 'ip_remembered' || (latest.has(each) && !again.has(keyOf(each))),
+        );
+      } else if (event.type !== 'network_added' || !event.restored) return [];
     }
     return [];
   }
@@ -200,6 +215,21 @@ export class DeletedNetworks {
     const cooling = await coolingAtDeletion(history, deletion, transactions.now(), after);
     return [...cooling, ...released.map(({ event }) => event)];
   }
+}
+
+/** Whether a released allocation's owner has an address again, or another request has restored the allocation. */
+function isBack(network: Network, release: IpReleased): boolean {
+  const offset = network.offsetOf(release.ip);
+  const holder = offset === undefined ? undefined : network.byOffset(offset);
+  return (
+    network.byOwner(release) !== undefined || (holder?.vm_id === '' && holder.allocated_at === release.allocated_at)
+  );
+}
+
+function lostError({ id, cidrText }: Block, lost: readonly IpReleased[]): unknown {
+  const text = `Find the released addresses with ippool list --all --cidr ${cidrText}, and allocate them again before new VMs start`;
+  const progress = `Network ${id} changed while it was being restored, so ${plural(lost.length, 'allocation is', 'allocations are')} missing, such as ${lost[0]?.ip}`;
+  return asIncomplete(new PoolError('network_in_use', text), progress, { network: id, lost: lost.length });
 }
 
 /** How many networks an error lists at most. */

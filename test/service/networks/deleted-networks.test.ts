@@ -82,6 +82,46 @@ describe('a restore that takes several commits', () => {
     assert.deepEqual([(await restore()).status, pool.find('old')?.count], [200, 3]);
   });
 
+  type Site = Awaited<ReturnType<typeof start>>;
+  const INTERRUPTIONS: Record<string, (site: Site) => Promise<{ status: number; text: string }>> = {
+    'is merged into another': async ({ networks, post }) => {
+      await networks.add(SCOPE, { cidr: parseCidr('10.1.1.0/24') ?? assert.fail(), vrf: 'blue' }, 'next');
+      await networks.update(SCOPE, 'next', { drain: true });
+      return post('/networks/next/merge', { prefix_length: 23 });
+    },
+    'gives one of the addresses to another VM': async ({ networks, post }) => {
+      await networks.update(SCOPE, 'old', { drain: false });
+      return post('/allocations', { network: 'old', vm_id: 'new', ip: '10.1.0.1' });
+    },
+  };
+  for (const [name, interrupt] of Object.entries(INTERRUPTIONS)) {
+    it(`says which allocations are lost if the network ${name} meanwhile`, async (t) => {
+      const site = await start(t);
+      site.afterFirstCommit(async () => {
+        const { status, text } = await interrupt(site);
+        assert.ok(status < 300, text);
+      });
+      const { status, body } = await site.restore();
+      assert.deepEqual([status, body.details.is_incomplete, body.details.lost], [409, true, 1]);
+      assert.match(body.error, /such as 10\.1\.0\.1\. .* ippool list --all --cidr 10\.1\.0\.0\/24/);
+      const listed = (await site.get('/allocations?all=true&cidr=10.1.0.0/24')).body;
+      assert.equal(listed.find(({ vm_id }) => vm_id === 'a').status, 'released');
+    });
+  }
+
+  it('says that it is incomplete if a split has put an address into another network meanwhile', async (t) => {
+    const { networks, allocations, tokens, post, afterFirstCommit, restore } = await start(t);
+    await restore();
+    await tokens.setTenant(SCOPE, { name: 'acme', vrfs: ['blue'], networks: [], addresses: 6 });
+    await networks.update(SCOPE, 'old', { drain: false });
+    for (const ip of ['10.1.0.201', '10.1.0.202', '10.1.0.203'])
+      await allocations.allocate(SCOPE, requestOf(`vm-${ip}`, { network: 'old', ip }));
+    await networks.update(SCOPE, 'old', { drain: true });
+    await networks.remove(SCOPE, 'old', true);
+    afterFirstCommit(() => post('/networks/old/split', { prefix_length: 25 }));
+    assert.deepEqual((await restore()).body.details, { network: 'old', lost: 1, is_incomplete: true });
+  });
+
   it('succeeds if another request deletes the network again meanwhile', async (t) => {
     const { networks, afterFirstCommit, restore } = await start(t);
     afterFirstCommit(() => networks.remove(SCOPE, 'old', true));
