@@ -27,6 +27,7 @@ export function toCluster(dir: string, cluster: ClusterState, registry: Reducers
  *
  * @param registry the event families that may be in the cluster; their state is not used
  * @param created milliseconds since 1970
+ * @param onNoHistory called before anything is written, unless the history is copied too
  * @throws PoolError `data_mismatch` when the folder has data already, or the cluster has none; `data_locked` while nodes run
  */
 export async function fromCluster(
@@ -34,8 +35,10 @@ export async function fromCluster(
   dir: string,
   registry: Reducers,
   created: number,
+  onNoHistory?: () => void,
 ): Promise<StateSummary> {
   const { reducers, past } = await stateOf(cluster, registry);
+  if (!past) onNoHistory?.();
   const summary = stateSummaryOf(reducers);
   await cluster.refuseLive(); // a node may have started meanwhile
   await createDataFolder(dir, reducers.snapshot(), new Date(created).toISOString(), past && { past });
@@ -48,8 +51,10 @@ export async function betweenClusters(
   from: ClusterSource,
   to: ClusterState,
   registry: Reducers,
+  onNoHistory?: () => void,
 ): Promise<StateSummary> {
   const { reducers, past } = await stateOf(from, registry);
+  if (!past) onNoHistory?.();
   return copy(reducers, to, async () => {
     if (past) await to.writeHistory(past);
     await from.refuseLive();

@@ -14,6 +14,8 @@ import { startServer } from '../support/server.ts';
 import { COUNTS, exported, fill } from './full-folder.ts';
 
 // About 10 s.
+const NO_HISTORY = /^Warning: The history .* not moved.* ippool backup and ippool restore/;
+
 describe('ippool migrate', { skip: missingEtcd() }, () => {
   const folder = mkdtempSync(join(tmpdir(), 'ippool-migrate-'));
   const source = join(folder, 'source');
@@ -52,12 +54,14 @@ describe('ippool migrate', { skip: missingEtcd() }, () => {
     const { code, stderr } = await there(source);
     assert.equal(code, 78);
     assert.match(stderr, /--etcd-prefix/);
+    assert.match(stderr, NO_HISTORY, 'the warning comes before the copy');
   });
 
   it('moves the state back, and prints the same checksums', async () => {
     const { code, stdout, stderr } = await back(join(folder, 'back'));
     assert.equal(code, 0, stderr);
     assert.ok(stdout.includes(moved.allocationsSum), stdout);
+    assert.match(stderr, NO_HISTORY);
     assert.ok(stdout.includes(moved.othersSum), stdout);
     assert.equal((await runCli(['journal', 'verify', join(folder, 'back')])).code, 0);
     const [before, after] = await Promise.all([exported(source), exported(join(folder, 'back'))]);
