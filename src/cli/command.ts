@@ -17,6 +17,8 @@ export interface Command {
   readonly operandCompletes?: Completed;
   /** The only values that the operand accepts. */
   readonly operandChoices?: readonly string[];
+  /** The error for a surplus operand, if users probably mean another command. */
+  readonly surplusOperandError?: string;
   /** Hides the command from the help text. Such a command is called only by ippool's own scripts and units. */
   readonly isHidden?: true;
   /** A one-line description that begins with a verb. */

@@ -45,6 +45,7 @@ describe('exit code 2 means a wrong command line:', () => {
     ['list --server http://127.0.0.1:2 --db x', /--db/],
     ['history', /history 192/],
     ['audit --since 12', /--since/],
+    ['cluster join s3cret', /^(?!.*s3cret).*ippool setup server --join SECRET/],
     ['reconcile', /--live/],
     ['reconcile --live no-such-file', /no-such-file/],
     ['import', /needs <file>/],

@@ -144,7 +144,8 @@ function canonicalFlag({ name, kind, allowsEmpty }: Flag, value: string | undefi
   throw flagError(name, `is a switch and takes no value: ${value}`);
 }
 
-function checkOperands(operands: readonly string[], { words, operand = '', examples = [], isHidden }: Command): void {
+function checkOperands(operands: readonly string[], command: Command): void {
+  const { words, operand = '', examples = [], isHidden, surplusOperandError } = command;
   const declared = operand.split(' ').filter((name) => name !== '');
   const missing = declared.slice(operands.length).find((name) => name.startsWith('<'));
   if (missing !== undefined) {
@@ -158,7 +159,8 @@ function checkOperands(operands: readonly string[], { words, operand = '', examp
     });
   }
   const extra = operand.endsWith('...') ? undefined : operands[declared.length];
-  if (extra !== undefined) throw new PoolError('usage', `Unexpected argument ${extra}: see ippool ${words} --help`);
+  if (extra !== undefined)
+    throw new PoolError('usage', surplusOperandError ?? `Unexpected argument ${extra}: see ippool ${words} --help`);
 }
 
 function unknownFlagError(name: string, command: Command): PoolError {

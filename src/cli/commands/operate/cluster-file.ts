@@ -52,7 +52,9 @@ export const clusterInit: Command = {
 export const clusterJoin: Command = {
   words: 'cluster join',
   group: 'Cluster',
-  help: 'Write cluster.json for another node of a cluster',
+  help: 'Write cluster.json for another node by hand; with a secret, use setup server --join',
+  surplusOperandError:
+    'ippool cluster join takes no argument. To join with the secret of an invitation, run: ippool setup server --join SECRET',
   flags: FLAGS,
   examples: ['cluster join --node-id 2 --raft-addr host2:5002 --initial-members 1:host1:5001,2:host2:5002'],
   isLocal: true,
