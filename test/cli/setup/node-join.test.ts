@@ -52,6 +52,13 @@ describe("the version of a new node's etcd", () => {
     assert.match(compare('3.5.16', '3.5.16', '3.4.23').join(), /node hv2 has 3\.4\.23.*upgrade/);
   });
 
+  it('names the patch release that 3.5 needs beside 3.6', () => {
+    assert.throws(() => compare('3.6.1', '3.5.26', '3.5.16'), /Node hv2 has etcd 3\.5\.16.*3\.5\.26 or later/);
+    assert.throws(() => compare('3.5.19', '3.5.26', '3.6.1'), /This machine has etcd 3\.5\.19.*3\.5\.26 or later/);
+    assert.match(compare('3.6.1', '3.5.20').join(), /Node hv1 has etcd 3\.5\.20.*3\.5\.26 or later/);
+    assert.match(compare('3.6.1', '3.5.26').join(), /That works/);
+  });
+
   it('is refused if it is older, further ahead, or cannot be compared', () => {
     assert.throws(
       () => compare('3.4.23', '3.5.16'),

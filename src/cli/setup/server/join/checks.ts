@@ -40,11 +40,40 @@ export function compareEtcd(own: string, members: readonly Pick<Member, 'node_id
   if (!oldest) throw setupRefusal("The nodes have not reported etcd's version yet. Try again in a few seconds");
   const ahead = minorOf(own) - minorOf(oldest.version);
   const facts = `This machine has etcd ${own}, and node ${oldest.node_id} has ${oldest.version}`;
-  if (ahead === 0) return [];
+  const notes = ahead === 0 || ahead === 1 ? checkPatchReleases(own, known) : [];
+  if (ahead === 0 || notes.length > 0) return notes;
   if (ahead === 1) return [`${facts}. That works, but upgrade the older one soon.`];
   throw setupRefusal(
     `${facts}, so they cannot form a cluster. Install etcd ${oldest.version.replace(/\.\d+$/, '')} here`,
   );
+}
+
+/**
+ * Checks the members with etcd 3.5 in a cluster that also has 3.6. Before 3.5.20, etcd does not store a learner's promotion where 3.6 reads
+ * it, so 3.6 takes voters for learners or does not start (etcd's issue 19557). Later releases repair such data (issue 20793), and etcd's
+ * upgrade guide lists further fixes up to 3.5.26.
+ */
+function checkPatchReleases(
+  own: string,
+  members: readonly { node_id: Member['node_id']; version: string }[],
+): string[] {
+  const all = [
+    { name: 'This machine', version: own },
+    ...members.map(({ node_id, version }) => ({ name: `Node ${node_id}`, version })),
+  ];
+  if (!all.some(({ version }) => version.startsWith('3.6.'))) return [];
+  const before = (patch: number) => all.find(({ version }) => Number(/^3\.5\.(\d+)/.exec(version)?.[1]) < patch);
+  const [broken, old] = [before(20), before(26)];
+  const upgrade = 'every etcd 3.5 to 3.5.26 or later';
+  if (broken) {
+    const otherwise = own.startsWith('3.6.') ? ', or install etcd 3.5 here' : '';
+    throw setupRefusal(
+      `${broken.name} has etcd ${broken.version}, and releases before 3.5.20 do not work beside etcd 3.6. First upgrade ${upgrade}${otherwise}`,
+    );
+  }
+  return old
+    ? [`${old.name} has etcd ${old.version}, which has known faults beside etcd 3.6. Upgrade ${upgrade} now.`]
+    : [];
 }
 
 /** Returns a number that grows by one with each minor version. */
