@@ -88,6 +88,10 @@ async function carryOut(setup: Setup, context: Context): Promise<number> {
   for (const { reason, commands } of await seLinuxChanges(setup.programs))
     out.warn(`SELinux is enforcing: ${reason}. This should help, but is untested: ${commands}`);
   let plan = await planSetup(setup);
+  if (setup.service.isLoginRefused)
+    out.warn(
+      `The service does not accept root's login, so setup uses the agent's token. To log in again, run: ippool login ${setup.service.client.server}`,
+    );
   // If nothing needs to change, skip even the notes of `plan.first`: scripts recognize that case by the first line of the output.
   if (plan.first.steps.length + plan.steps.length > 0) await progress.run(plan.first);
   if (plan.first.steps.length > 0 && !input.on('dry-run')) plan = await planSetup(setup);

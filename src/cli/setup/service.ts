@@ -40,7 +40,9 @@ export class Service {
   readonly join: HostJoin | undefined;
   /** Whether the user has named a server that the agent has dropped, because it was no longer a node. */
   readonly #namesFormerNode: boolean;
-  readonly #token: string | undefined;
+  #token: string | undefined;
+  /** `refused` once the service has rejected the token of the user's login, as after the restore of an older backup. */
+  #login: 'unused' | 'used' | 'refused';
   #options: ConstructorParameters<typeof Client>[0];
 
   /** @throws PoolError `usage` */
@@ -92,6 +94,11 @@ export class Service {
     this.hostSecret = secretIn(input.text('token-file'));
     const givenToken = input.text('token') ?? setIn(env, 'IPPOOL_TOKEN');
     this.#token = givenToken ?? this.hostSecret ?? token ?? this.storedSecret;
+    this.#login = token !== undefined && (joining ?? givenToken ?? this.hostSecret) === undefined ? 'used' : 'unused';
+  }
+
+  get isLoginRefused(): boolean {
+    return this.#login === 'refused';
   }
 
   /** A client with the join's current secret, or else the token that the user has passed or logged in with, or else the agent's token. */
@@ -132,7 +139,10 @@ export class Service {
     return new Client({ ...this.#options, token, strict: true });
   }
 
-  /** Lists the networks that the user can see. If no ippool responds, it returns the error instead of throwing it. */
+  /**
+   * Lists the networks that the user can see. If no ippool responds, it returns the error instead of throwing it. If the service does not
+   * know the user's login, this and all further requests use the agent's token.
+   */
   async networks(): Promise<Network[] | Unreachable> {
     try {
       const networks: unknown = await this.client.networks.list();
@@ -141,6 +151,11 @@ export class Service {
         : new Unreachable(this.client.server, 'another web server answers there');
     } catch (error) {
       if (error instanceof Unreachable) return error;
+      if (error instanceof ApiError && error.status === 401 && this.#login === 'used' && this.storedSecret) {
+        this.#login = 'refused';
+        this.#token = this.storedSecret;
+        return this.networks();
+      }
       if (error instanceof ApiError && error.code === 'unknown')
         return new Unreachable(this.client.server, `another web server answers there, with the status ${error.status}`);
       throw error;

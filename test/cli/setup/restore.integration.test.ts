@@ -81,6 +81,15 @@ describe('ippool setup server --restore', { skip: missingHypervisor() }, () => {
     await hv2.run('ippool token list');
   });
 
+  it("uses the agent's token if the service does not know root's login, but not instead of a given token", async () => {
+    const secret = (await server.run('ippool token create later --role admin --quiet')).trim();
+    await hv2.run(`echo ${secret} | ippool login https://10.1.0.13:9000 --cacert copies/tls/ca.pem`);
+    await server.run('ippool token revoke later');
+    const reconnect = 'ippool setup libvirt --server https://10.1.0.13:9000';
+    assert.match(await hv2.run(`${reconnect} 2>&1`), /does not accept root's login, so setup uses the agent's token/);
+    await assertFails(hv2, `IPPOOL_TOKEN=${secret} ${reconnect}`, /Set IPPOOL_TOKEN to an admin token/);
+  });
+
   it('never restores over the newer data when it is repeated', async () => {
     for (const folder of ['copies', '/var/lib/ippool-backups']) {
       const { steps, awaited_hosts } = JSON.parse(await server.run(`${RESTORE} ${folder} --json`));
