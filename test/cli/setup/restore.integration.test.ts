@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { mac } from '../../libvirt/checks.ts';
 import { assertFails } from '../../proxmox/node.ts';
+import { etcdBinary, missingEtcd } from '../../support/programs/etcd-binary.ts';
 import { Hypervisor, missingHypervisor, nicXml } from '../../support/programs/hypervisor.ts';
 
 const RESTORE = 'ippool setup server --restore';
@@ -120,5 +121,21 @@ describe('ippool setup server --restore', { skip: missingHypervisor() }, () => {
       rm -r copies/admin.token /etc/ippool/admin.token .config`);
     assert.match(await server.run(`${RESTORE} copies --force`), /Create the token admin-2[^]*kept in/);
     await server.machine.until('ippool list --network lan | grep 10.1.0.102');
+  });
+
+  it("is the remedy when ippool restore refuses a node's data folder", { skip: missingEtcd() }, async () => {
+    await server.run(`echo IPPOOL_ETCD_BINARY=${etcdBinary()} >> /etc/default/ippool; ippool setup server --cluster
+      systemctl start ippool-backup; ippool network add 10.2.0.0/24 --name mistake; systemctl stop ippool`);
+    const { code, stderr } = await server.machine.run(
+      'ippool restore /var/lib/ippool-backups --data /var/lib/ippool --replace',
+    );
+    const [remedy] = /ippool setup server --restore \S+\.gz/.exec(stderr) ?? assert.fail(stderr);
+    assert.equal(code, 78);
+    await server.run(remedy);
+    const networks = JSON.parse(await server.run('ippool network list --json'));
+    assert.deepEqual(
+      networks.map(({ name }) => name),
+      ['', 'lan'],
+    );
   });
 });

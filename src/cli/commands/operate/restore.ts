@@ -1,4 +1,6 @@
+import { existsSync } from 'node:fs';
 import { PoolError } from '../../../errors.ts';
+import { shellWord } from '../../../shell-quote.ts';
 import { DATABASES } from '../../backup/source.ts';
 import type { Command } from '../../command.ts';
 import { databaseConfigOf, NODE_FLAGS, databaseNameOf, type DataLocation, locationsOf } from '../../database.ts';
@@ -79,6 +81,7 @@ export const restore: Command = {
       throw new PoolError('usage', text, { field: '--replace' });
     }
     return withFile(named, async (file, path) => {
+      if (place?.kind === 'folder') await refuseNodeFolder(place.value, file === path ? file : 'FILE');
       const loaded = await loadBackup(path, emptyReducers(), file);
       const { head, counts, summary } = loaded;
       const now = Date.now();
@@ -117,3 +120,13 @@ export const restore: Command = {
     });
   },
 };
+
+/** Refuses to restore a journal to the data folder of a node, which would never read it. */
+async function refuseNodeFolder(folder: string, file: string): Promise<void> {
+  // Spare other machines the cost of loading setup.
+  if (!existsSync('/etc/ippool/cluster.json')) return;
+  const { isNodeFolder } = await import('../../setup/server/node/node.ts');
+  if (!isNodeFolder(folder)) return;
+  const text = `Nothing was restored: this machine is a cluster node, and keeps its data in etcd. To take the whole service back to this backup, stop ippool on every node, and run here: ippool setup server --restore ${shellWord(file)}`;
+  throw new PoolError('data_mismatch', text, { field: '--db' });
+}

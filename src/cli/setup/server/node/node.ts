@@ -7,7 +7,7 @@
  * move.ts copies the data in both directions.
  */
 
-import { existsSync, mkdirSync, renameSync } from 'node:fs';
+import { existsSync, mkdirSync, realpathSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { CA_FOLDER, MEMBER_CERTIFICATE } from '../../../../config/auto-tls.ts';
 import { clusterBackend } from '../../../../config/cluster-backend.ts';
@@ -45,6 +45,12 @@ export interface NewNode {
 /** Whether setup has made this machine a node. */
 export function isNode(): boolean {
   return ANY_BLOCK.test(readTextIfExists(SERVICE_ENV_FILE) ?? '');
+}
+
+/** Whether a folder is the data folder of this machine's node. Only root can read the settings that tell. */
+export function isNodeFolder(folder: string): boolean {
+  const own = process.getuid?.() === 0 && isNode() ? readNode()?.data_dir : undefined;
+  return own !== undefined && [own, folder].every(existsSync) && realpathSync(own) === realpathSync(folder);
 }
 
 /** Adds or removes the block. Lines that the user has added inside it stay. */
