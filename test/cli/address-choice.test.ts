@@ -42,6 +42,16 @@ async function start(t: TestContext, lines: readonly string[] = [], network = '1
   };
 }
 
+it("grants a wish for the VM's own cooling address in a full network", async (t) => {
+  const { allocate, run } = await start(t, ['network add 10.0.2.0/30 --name tiny --gateway none --cooldown 1h']);
+  const wish = { network: 'tiny', vm_id: 'alder' };
+  await allocate({ ...wish, ip: '10.0.2.1' });
+  await run('release 10.0.2.1');
+  await allocate({ ...wish, ip: '10.0.2.2' });
+  await run('allocation claim 10.0.2.2 --vm birch --force');
+  assert.equal((await allocate({ ...wish, ip: '10.0.2.1' })).ip, '10.0.2.1');
+});
+
 describe('a sticky address', () => {
   it('goes to a new VM only after those that have been free for longer', async (t) => {
     const { allocate, release } = await start(t, [], '10.0.1.0/29');

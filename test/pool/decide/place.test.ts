@@ -26,6 +26,18 @@ describe('decideAllocate, the choice of a place', () => {
     assert.equal(setting.allocate(network, 'd'), '10.0.0.24');
   });
 
+  it('skips a reserved address with another fixed MAC, and fails only if the reservation has no other', () => {
+    const setting = new Setting();
+    const network = setting.add('n', '10.0.0.0/28', {
+      meta: { fixed_macs: { '10.0.0.4': '52:54:00:00:00:04', '10.0.0.8': '52:54:00:00:00:08' } },
+    });
+    const attributes = { mac: '52:54:00:00:00:01' };
+    setting.reserve(network, 'r4', '10.0.0.4-10.0.0.5', 'a/eth0');
+    setting.reserve(network, 'r8', '10.0.0.8', 'b/eth0');
+    assert.equal(setting.allocate(network, 'a/eth0', { attributes }), '10.0.0.5');
+    assert.equal(refusalOf(() => setting.decide(network, 'b/eth0', { attributes })).code, 'address_reserved');
+  });
+
   it('skips the gateway, exclusions, and the broadcast address in a reservation', () => {
     const setting = new Setting();
     const network = setting.add('n', '10.0.0.0/28', { gateway: '10.0.0.4', excluded: rangesOf(['10.0.0.9']) });

@@ -16,8 +16,13 @@ export function reservedAddress(network: Network, need: Need, now: number): bigi
   const wanted = all.filter((span) => !isReplaced(span));
   const ofNic = wanted.filter(({ reservation }) => reservation.owner?.nic === need.owner.nic);
   const ofVm = wanted.filter((span) => !ofNic.includes(span));
-  // An address with another fixed MAC is left for the NIC that has that MAC.
-  return availableIn(network, ofNic, need, now) ?? availableIn(network, ofVm, need, now, need.macChoice?.findObstacle);
+  const otherMac = need.macChoice?.findObstacle;
+  return (
+    availableIn(network, ofNic, need, now, otherMac) ??
+    // If the NIC's own addresses all have other fixed MACs, the request is refused. Those of the VM are left for its other NICs.
+    availableIn(network, ofNic, need, now) ??
+    availableIn(network, ofVm, need, now, otherMac)
+  );
 }
 
 /** Returns the address that the owner had before a user replaced it, if that is still reserved for it. */

@@ -22,11 +22,13 @@ export function findPlace(network: Network, need: Need, strategy: SearchStrategy
     placeIfAny(own, need) ??
     unusedPlace(network, need, strategy) ??
     placeIfAny(formerAddress(network, need, now), need);
-  if (!usual) throw exhaustedError(network, need, now);
+
   // A wish that agrees with the usual choice changes nothing. Any other wish yields to a reservation, but not to the rows below it.
   const { wish } = need;
-  const isWished = wish !== undefined && wish !== usual.offset && whyNotWished(network, wish, need, now) === undefined;
-  return isWished ? offsetsFrom(wish, need) : usual;
+  if (wish !== undefined && wish !== usual?.offset && whyNotWished(network, wish, need, now) === undefined)
+    return offsetsFrom(wish, need);
+  if (!usual) throw exhaustedError(network, need, now);
+  return usual;
 }
 
 /**
