@@ -36,7 +36,7 @@ import { ALL, ownerLockKey } from '../core/inflight.ts';
 import { allocationAfter, decidePart, decideRequest, partOf } from './allocation-request.ts';
 import type { RequestedAllocation, AllocationResult, RequestPart, NetworkReference } from './request-types.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
-import { isDual, requestPartsOf, lockKeysOf, lockKeysOfPart, withIndex } from './request-parts.ts';
+import { demandsFirst, isDual, requestPartsOf, lockKeysOf, lockKeysOfPart, withIndex } from './request-parts.ts';
 import type { Core } from '../core/core.ts';
 import { decideMacWish } from './wishes.ts';
 
@@ -162,7 +162,7 @@ export class Allocations {
     const macVerdict = isOneNic
       ? decideMacWish(parts, (part) => decideRequest(this.#core, part, undefined, origin))
       : undefined;
-    for (const part of isOneNic ? fixedMacsFirst(parts) : parts) {
+    for (const part of isOneNic ? fixedMacsFirst(parts) : demandsFirst(parts)) {
       const decision = this.#decide(macVerdict ? { ...part, macVerdict } : part, mac, origin, parts.length);
       earmark(decision.events);
       if (isOneNic) mac ??= decision.result.allocation.attributes.mac;

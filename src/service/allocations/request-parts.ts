@@ -50,6 +50,11 @@ function refuseImpossible(parts: readonly RequestPart[], field: string): void {
   for (const [network, count] of counts) refuseTooMany(network, count, field);
 }
 
+/** Puts the requests that name their address first, so that it is not chosen for another request of the group. */
+export function demandsFirst(parts: readonly RequestPart[]): RequestPart[] {
+  return [...parts].sort((a, b) => Number(a.request.ip === undefined) - Number(b.request.ip === undefined));
+}
+
 /** Adds the index of a request to its error. */
 export function withIndex(error: unknown, index: number): unknown {
   if (!(error instanceof PoolError)) return error;

@@ -176,7 +176,7 @@ export class ImportDraft {
       if (details.field === 'mac') {
         throw new PoolError(
           'mac_taken',
-          `mac ${attributes.mac ?? ''} is already used by another VM in an earlier row`,
+          `mac ${attributes.mac ?? ''} is already used by another VM in this import`,
           details,
         );
       }
@@ -199,6 +199,20 @@ export class ImportDraft {
       field: 'ip',
     });
   }
+}
+
+/**
+ * Returns a test for the rows that are decided last, because they name no address and must not get that of a later row. The rows of one
+ * owner stay in their order, which determines the names of its NICs.
+ */
+export function waitsForDemands(): (row: ImportRow) => boolean {
+  const waiting = new Set<string | undefined>();
+  return ({ list, row }) => {
+    if (list === 'networks' || row instanceof PoolError) return false;
+    const owner = ownerKey(row.owner);
+    if (row.ip === undefined && owner !== undefined) waiting.add(owner);
+    return row.ip === undefined || waiting.has(owner);
+  };
 }
 
 /**

@@ -38,6 +38,12 @@ export interface ImportSummary {
 
 export type RowOutcome = 'new' | 'changed' | 'unchanged' | { readonly leftOut: string };
 
+/** Restores the order within each list, because rows may be decided in another. */
+function inOrder<T extends Refused | LeftOut>(rows: readonly T[]): T[] {
+  const lists = [...new Set(rows.map(({ list }) => list))];
+  return [...rows].sort((a, b) => lists.indexOf(a.list) - lists.indexOf(b.list) || a.index - b.index);
+}
+
 /** Records the outcome of each row of an import. */
 export class ImportReport {
   readonly #counts = { networks: 0, reservations: 0, allocations: 0, released: 0 };
@@ -55,8 +61,8 @@ export class ImportReport {
     return {
       ...(this.hasRefused ? none : { ...this.#counts, changed: this.#changed }),
       unchanged: this.#unchanged,
-      leftOut: this.#leftOut,
-      refused: this.#refused,
+      leftOut: inOrder(this.#leftOut),
+      refused: inOrder(this.#refused),
     };
   }
 

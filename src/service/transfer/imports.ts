@@ -10,7 +10,7 @@
 import { PoolError } from '../../errors.ts';
 import type { Origin, PoolEvent } from '../../pool/events/events.ts';
 import type { Decision, Earmark } from '../core/decision.ts';
-import { ImportDraft, type ImportRow } from './import-draft.ts';
+import { ImportDraft, type ImportRow, waitsForDemands } from './import-draft.ts';
 import type { ImportSummary } from './import-report.ts';
 import { asIncomplete } from '../core/incomplete.ts';
 import { ALL } from '../core/inflight.ts';
@@ -60,6 +60,8 @@ interface Listed {
 interface Run<R> {
   readonly scope: Scope;
   readonly draftOf: (origin: Origin, earmark?: Earmark) => Draft<R>;
+  /** Whether a row is decided after the others. It is called once for each row, in order. */
+  readonly mustWait?: (row: R) => boolean;
   /** The allocations with a MAC from all commits so far. */
   readonly withMac: LocatedAllocation[];
 }
@@ -87,7 +89,7 @@ export class Imports {
   import(scope: Scope, rows: Iterable<ImportRow>, dryRun: boolean): Promise<CompletedImport> {
     const draftOf = (origin: Origin, earmark?: Earmark) =>
       new ImportDraft({ ...this.#options, scope, origin, earmark });
-    return this.#run({ scope, draftOf, withMac: [] }, rows, dryRun);
+    return this.#run({ scope, draftOf, withMac: [], mustWait: waitsForDemands() }, rows, dryRun);
   }
 
   /** Restores the records of an export as they were. @throws PoolError as {@link import} */
@@ -99,12 +101,13 @@ export class Imports {
   }
 
   async #run<R extends Listed>(run: Run<R>, all: Iterable<R>, dryRun: boolean): Promise<CompletedImport> {
-    const rows: R[] = [];
+    const [early, late]: [R[], R[]] = [[], []];
     const slicer = new TimeSlicer(run.scope.isAbandoned);
     for (const row of all) {
-      rows.push(row); // the iterator validates each row as it yields it
+      (run.mustWait?.(row) ? late : early).push(row); // the iterator validates each row as it yields it
       if (slicer.isDue(costOf(row))) await slicer.pause();
     }
+    const rows = early.concat(late);
     const { atOnce } = this.#options;
     const isWhole = atOnce === undefined;
     // A cluster only checks the whole import here, and then commits it part by part.

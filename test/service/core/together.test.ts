@@ -122,6 +122,12 @@ describe('allocations.allocateAll', () => {
     assert.deepEqual(allocated.map(ipOf), ['10.0.0.2', '10.0.0.3']);
   });
 
+  it('chooses no address that a later request demands', async () => {
+    const { askAll, durable } = await startService();
+    const allocated = await durable(askAll(requestOf('a'), requestOf('b', { ip: '10.0.0.2' })));
+    assert.deepEqual(allocated.map(ipOf), ['10.0.0.3', '10.0.0.2']);
+  });
+
   it('refuses a duplicate address, also while others allocate', async () => {
     const { askAll, ask, store, commit, network } = await startService();
     assert.equal(

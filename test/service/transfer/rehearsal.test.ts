@@ -66,6 +66,14 @@ describe('the dry run of an import', () => {
     assert.deepEqual(reasonsOf(await dryRun), ['ip 10.0.3.232 is in an earlier row']);
   });
 
+  it('chooses no address that a later row names', async () => {
+    const { imports, durable, visible } = await startService();
+    const rows = listed([requestOf('new'), requestOf('old', { ip: '10.0.0.2' })]);
+    assert.deepEqual(reasonsOf(await imports.import(SCOPE, rows, true)), []);
+    await durable(imports.import(SCOPE, rows, false));
+    assert.deepEqual(visible(), ['old', 'new']);
+  });
+
   it('names an address or a MAC of an earlier row without waiting for a change in flight', async () => {
     const { imports, allocate, commit } = await startService('10.0.0.0/24', { unique_mac: true });
     const allocated = allocate('hook');
@@ -76,7 +84,7 @@ describe('the dry run of an import', () => {
     ]);
     assert.deepEqual(reasonsOf(await imports.import(SCOPE, rows, true)), [
       'ip 10.0.0.11 is taken by an earlier row',
-      `mac ${macOf(1)} is already used by another VM in an earlier row`,
+      `mac ${macOf(1)} is already used by another VM in this import`,
     ]);
     commit().succeed();
     await allocated;
