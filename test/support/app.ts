@@ -29,6 +29,7 @@ import { Applier } from '../../src/service/core/applier.ts';
 import { Clock } from '../../src/service/core/clock.ts';
 import type { Feed } from '../../src/service/core/feed.ts';
 import { Health } from '../../src/service/core/health.ts';
+import type { SearchOrigin } from '../../src/service/core/search-origin.ts';
 import { type BackgroundTasks, type UseCases, type UseCasesOptions, useCases } from '../../src/service/use-cases.ts';
 import { MemoryStore } from '../../src/store/memory.ts';
 import type { Reducers } from '../../src/store/reducers.ts';
@@ -45,6 +46,9 @@ export interface AppOptions extends Omit<NetworkSpec, 'cidr'> {
   /** 172.16.0.0/24 by default. */
   readonly cidr?: string;
   readonly store?: Store;
+  /** Creates a store that keeps the whole state, such as a journal. The network `default` is then not added. */
+  readonly storeOf?: (reducers: Reducers) => Store;
+  readonly searchOrigin?: SearchOrigin;
   /** Its state, if the store has to know it: a shared one tests changes against it. */
   readonly pool?: AddressSpace;
   /** If somebody else has to know them. */
@@ -121,7 +125,9 @@ export interface TestApp
 /** The application in this process, wired as compose.ts does it, but with a simulated clock and random source. */
 export async function createTestApp(options: AppOptions = {}): Promise<TestApp> {
   const {
-    store = new MemoryStore(),
+    store: givenStore,
+    storeOf,
+    searchOrigin,
     pool = new AddressSpace(),
     tokens = new TokenTable(),
     plans = new PlanTable(),
@@ -156,14 +162,15 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
   const proposalTable = new ProposalTable();
   const hosts = new HostTable();
   const reducers = reducersOf(pool, tokens, system, plans, observed, records, proposalTable, hosts);
+  const store = storeOf?.(reducers) ?? givenStore ?? new MemoryStore();
   const feed = feedOf(store);
-  const applier = new Applier(reducers);
+  const applier = new Applier(reducers, searchOrigin);
   await store.open(applier.deliverTo({ publish: (delivered) => feed.publish(delivered) }, store.backlog));
   const cidr = parseCidr(options.cidr ?? '172.16.0.0/24');
   if (!cidr) throw new Error(`${options.cidr ?? ''} is not a network`);
   const gateway = request.gateway === undefined ? { family: cidr.family, value: firstHost(cidr) } : request.gateway;
   const origin = { at: NOW, actor: 'test', request_id: 'start' };
-  if (!pool.find('default')) {
+  if (!storeOf && !pool.find('default')) {
     for (const event of decideAddNetwork(pool, 'default', { ...request, cidr, gateway }, origin)) pool.apply(event);
   }
   const log: LogLine[] = [];

@@ -1,0 +1,161 @@
+// The first two tables of "Which address a request gets" in docs/reference/allocations.md.
+import {
+  allocationsIn,
+  isSameOwner,
+  isSameVm,
+  type Model,
+  type Network,
+  type Owner,
+  type Period,
+  type Pool,
+  Refusal,
+  type Reservation,
+} from './state.ts';
+
+export interface Want extends Owner {
+  readonly network: string;
+  /** The demanded address. */
+  readonly ip?: string;
+  readonly wish?: string;
+  readonly pool?: string;
+  readonly mac?: string;
+  readonly floating?: boolean;
+  readonly outside_ranges?: boolean;
+  /** The addresses that the other NICs of a declaration demand. */
+  readonly leftOut?: readonly string[];
+}
+
+export const ROWS = [
+  'demanded',
+  'reserved',
+  'wished',
+  'fixed',
+  'previous',
+  'free',
+  'sticky',
+  'cooling',
+  'former',
+] as const;
+export type Row = (typeof ROWS)[number];
+
+/** Rows 2 to 10. @throws Refusal */
+export function addressFor(model: Model, network: Network, want: Want): { ip: string; row: Row } {
+  if (want.ip !== undefined) {
+    const code = refusalOf(model, network, want, want.ip);
+    if (code) throw new Refusal(code);
+    return { ip: want.ip, row: 'demanded' };
+  }
+  const pool = network.pools.find(({ name }) => name === want.pool)!;
+  const offered = (want.pool ? pool : network).ips.filter((ip) => !want.leftOut?.includes(ip));
+  const allowedIn = (state: Network) =>
+    offered.filter((ip) => !refusalOf(model, state, { ...want, outside_ranges: false }, ip));
+  const allowed = allowedIn(network);
+
+  const isOpen = (ip: string) => pool.ips.includes(ip) && !network.servers.includes(ip) && !reservationAt(network, ip);
+  const open = allowed.filter(isOpen);
+  const idle = open.filter((ip) => endOf(network.cooling, ip) === 0);
+  const free = idle.filter((ip) => endOf(network.sticky, ip) === 0);
+  const previous = previousOf(network, want);
+  const unannounced = allowed.filter((ip) => !network.servers.includes(ip) || reservationAt(network, ip));
+  const fixed = unannounced.find((ip) => want.mac && network.fixedMacs[ip] === want.mac);
+  const held = network.ips.find((ip) => isHeldFor(network, ip, want) && reservationAt(network, ip)!.nic === want.nic);
+  const reserved = (matches: (reservation: Reservation) => boolean) => {
+    const ips = allowed.filter((ip) => [reservationAt(network, ip)].some((each) => each && matches(each)));
+    const usual = ips.find((ip) => ip === previous) ?? ips[0];
+    return ips.find((ip) => ip === want.wish && usual !== fixed) ?? usual;
+  };
+  const ofNic = (matches: (reservation: Reservation) => boolean) => {
+    const isOwn = (each?: Reservation) => each !== undefined && isSameOwner(each, want) && matches(each);
+    const found = reserved(isOwn);
+    if (!found && allowedIn({ ...network, fixedMacs: {} }).some((ip) => isOwn(reservationAt(network, ip))))
+      throw new Refusal('address_reserved');
+    return found;
+  };
+  const hasFormer = network.reservations.some((each) => each.kind === 'former_address' && isSameOwner(each, want));
+  const rows: Partial<Record<Row, () => string | undefined>> = {
+    reserved: () => ofNic(({ kind }) => kind !== 'former_address') ?? reserved(({ kind }) => kind === 'user'),
+    wished: () => open.find((ip) => ip === want.wish && !fixed && (endOf(network.sticky, ip) === 0 || ip === previous)),
+    fixed: () => fixed,
+    previous: () =>
+      unannounced.find((ip) => ip === previous && (hasFormer || pool.ips.includes(ip))) ??
+      offered.find(
+        (ip) =>
+          ip === (previous ?? held) &&
+          network.outsideRanges.includes(ip) &&
+          !refusalOf(model, network, { ...want, outside_ranges: true }, ip),
+      ),
+    free: () =>
+      pool.strategy === 'random' || (model.isCluster && pool.strategy !== 'lowest')
+        ? model.anyOf(free)
+        : nextOf(pool, free),
+    sticky: () => firstToEnd(network.sticky, idle)[0],
+    cooling: () => {
+      const cooling = network.policy === 'oldest' ? allowedIn({ ...network, cooling: [] }).filter(isOpen) : [];
+      return model.anyOf(firstToEnd(network.cooling, cooling));
+    },
+    former: () => ofNic(({ kind }) => kind === 'former_address'),
+  };
+  for (const row of ROWS) {
+    const ip = rows[row]?.();
+    if (ip === undefined) continue;
+    if (row === 'free' || (row === 'wished' && !rows.previous!() && ip === nextOf(pool, free))) pool.lastChoice = ip;
+    return { ip, row };
+  }
+  throw new Refusal('pool_exhausted');
+}
+
+/** "Who may have an address": the error of the first state that refuses the request. */
+function refusalOf(model: Model, network: Network, want: Want, ip: string): string | undefined {
+  const reservation = reservationAt(network, ip);
+  const demandsHeld = want.ip === ip && isHeldFor(network, ip, want);
+  const isForAnyNic =
+    demandsHeld || (reservation?.kind === 'user' && reservation.nic === '' && isSameVm(reservation, want));
+  const cooling = network.cooling.find((each) => each.ip === ip);
+  const mayEndCooldown = (last: Owner) =>
+    isSameOwner(last, want) || (isForAnyNic && isSameVm(last, want)) || (want.floating && last.nic === want.nic);
+  if (network.allocations.some((each) => each.ip === ip)) return 'address_taken';
+  if (cooling && !mayEndCooldown(cooling)) return 'address_taken';
+  if (network.excluded.includes(ip)) return 'address_reserved';
+  if (network.outsideRanges.includes(ip) && (!(want.outside_ranges || demandsHeld) || network.hasSubnets))
+    return 'address_reserved';
+  const isOwn = network.outsideRanges.includes(ip) ? isSameVm : isSameOwner;
+  if (reservation && !isOwn(reservation, want) && !isForAnyNic) return 'address_reserved';
+  return fitsMac(model, want, network.fixedMacs[ip]) ? undefined : 'address_reserved';
+}
+
+function isHeldFor(network: Network, ip: string, vm: Owner): boolean {
+  const reservation = reservationAt(network, ip);
+  return reservation?.kind === 'hold' && isSameVm(reservation, vm);
+}
+
+function fitsMac(model: Model, want: Want, fixed: string | undefined): boolean {
+  if (fixed === undefined) return true;
+  if (want.mac) return want.mac === fixed;
+  return !allocationsIn(model).some((each) => each.mac === fixed);
+}
+
+/** A hold takes precedence over the reservation around it. */
+export function reservationAt({ reservations }: Network, ip: string): Reservation | undefined {
+  const found = reservations.filter(({ ips }) => ips.includes(ip));
+  return found.find(({ kind }) => kind === 'hold') ?? found[0];
+}
+
+function previousOf({ previous, sticky, cooling }: Network, owner: Owner): string | undefined {
+  const last = previous.find((each) => isSameOwner(each, owner));
+  return [...sticky, ...cooling].find((each) => each.ip === last?.ip && isSameOwner(each, owner))?.ip;
+}
+
+/** The choice of `lowest` or `round-robin`. */
+function nextOf({ strategy, ips, cursor }: Pool, free: readonly string[]): string | undefined {
+  return free.find((ip) => strategy === 'round-robin' && ips.indexOf(ip) > ips.indexOf(cursor!)) ?? free[0];
+}
+
+/** When the last period of an address ends; 0 if it has none. */
+function endOf(periods: readonly Period[], ip: string): number {
+  return Math.max(0, ...periods.filter((period) => period.ip === ip).map(({ until }) => until));
+}
+
+function firstToEnd(periods: readonly Period[], ips: readonly string[]): string[] {
+  const first = Math.min(...ips.map((ip) => endOf(periods, ip)));
+  return ips.filter((ip) => endOf(periods, ip) === first);
+}
