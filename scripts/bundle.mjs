@@ -1,8 +1,8 @@
 // @ts-check
 // Runs esbuild on the sources, and describes the packages that end up in dist/.
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { builtinModules, createRequire } from 'node:module';
-import { basename, join, relative } from 'node:path';
+import { basename, dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { componentOf, writeBom } from './container/files.mjs';
@@ -73,14 +73,21 @@ const COMMON = {
     'suggestion',
     'vm-id',
   ],
-  cli: ['cli', 'stop'],
-  collections: ['span', 'steps'],
+  cli: ['allocation', 'cli', 'connect/connection', 'help/wrap', 'host-flag', 'setting-flags', 'stop'],
+  collections: ['bisect', 'span', 'steps'],
   config: ['auto-tls', 'cluster-backend', 'input-file', 'node-folder', 'succession'],
   drift: ['action'],
   net: ['cidr', 'hex', 'host-name', 'mac', 'netmask', 'placement', 'range', 'reverse-name', 'subnets', 'vrf'],
-  pool: ['allocation/allocation', 'network/network-status', 'network/ranges', 'owner/nic-name', 'owner/uuid'],
+  pool: [
+    'allocation/allocation',
+    'network/network-status',
+    'network/ranges',
+    'owner/nic-name',
+    'owner/uuid',
+    'reservation/reservation-kind',
+  ],
   process: ['replace-file'],
-  provider: ['error', 'present'],
+  provider: ['error', 'present', 'secret-setting', 'setting'],
 };
 /** Files whose `import()` calls run only in a process that has already loaded the whole service. */
 const IN_SERVICE = /^src\/(?:compose\/(?:compose|limits|tracing)\.ts|http\/)/;
@@ -118,22 +125,55 @@ const commonCode = {
   },
 };
 
+/** Packages that build tables or compile patterns when they are loaded, with the functions that their importers call. */
+const LAZY = {
+  'fast-string-truncated-width': ['default'],
+  'mime-types': ['contentType', 'lookup'],
+  qs: ['parse'],
+};
+
 /**
- * Koa's packages bring several copies of the table of media types, which every start loads. Copies of the same version become one.
+ * Runs each package of {@link LAZY} at the first call of one of its functions, which many processes never make.
  *
  * @type {import('esbuild').Plugin}
  */
-const mediaTypes = {
-  name: 'media-types',
-  setup({ onResolve }) {
-    const copies = Object.entries(lockedPackages()).filter(([folder]) => folder.endsWith('node_modules/mime-types'));
-    onResolve({ filter: /^mime-types$/ }, ({ importer }) => {
-      const { version } = createRequire(importer)('mime-types/package.json');
-      const [folder] = copies.find(([, copy]) => copy.version === version) ?? [];
-      return folder === undefined ? undefined : { path: createRequire(importer).resolve(join(ROOT, folder)) };
-    });
+const lazyPackages = {
+  name: 'lazy-packages',
+  setup({ onResolve, onLoad }) {
+    for (const [name, functions] of Object.entries(LAZY)) {
+      const filter = new RegExp(`^${name}$`);
+      onResolve({ filter, namespace: 'file' }, ({ importer }) => ({
+        namespace: 'lazy',
+        path: name,
+        suffix: `?${relative(ROOT, importer)}`,
+        pluginData: importer,
+      }));
+      onLoad({ filter, namespace: 'lazy' }, ({ pluginData: importer }) => {
+        const file = JSON.stringify(firstCopyOf(name, importer));
+        const lines = functions.map(
+          (each) =>
+            `const _${each} = (...args) => (real ??= require(${file})).${each}(...args); export { _${each} as ${each} };`,
+        );
+        return { contents: ['let real;', ...lines].join('\n'), resolveDir: ROOT };
+      });
+    }
   },
 };
+
+/**
+ * Resolves a package to the first copy of the importer's version. Koa's packages bring several copies of the table of media types.
+ *
+ * @param {string} name @param {string} importer @returns {string}
+ */
+function firstCopyOf(name, importer) {
+  const file = relative(ROOT, createRequire(importer).resolve(name));
+  const [own = ''] = PACKAGE.exec(file) ?? [];
+  const locked = lockedPackages();
+  const first = Object.keys(locked).find(
+    (folder) => folder.endsWith(`node_modules/${name}`) && locked[folder]?.version === locked[own]?.version,
+  );
+  return join(ROOT, file.replace(own, first ?? own));
+}
 
 /**
  * Leaves the large tables of media types and character sets in files of their own, which are read when a package requires them.
@@ -189,7 +229,7 @@ export async function bundle() {
     plugins: [
       builtins,
       commonCode,
-      mediaTypes,
+      lazyPackages,
       tables,
       {
         name: 'console',
@@ -203,9 +243,33 @@ export async function bundle() {
     ],
     logLevel: 'warning',
   });
-  const inputs = [...Object.keys(metafile.inputs).filter((path) => !path.startsWith('builtin:')), ...inConsole];
+  dropRepeatedImports(metafile.outputs);
+  const inputs = [...Object.keys(metafile.inputs).filter((path) => !/^(?:builtin|lazy):/.test(path)), ...inConsole];
   const folders = inputs.flatMap((path) => PACKAGE.exec(path)?.[0] ?? []);
   return [...new Set(folders)].map(packageIn).sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/**
+ * esbuild lets an entry point import every file that it needs, even indirectly, and Node.js resolves each of those imports anew. This
+ * removes the imports that bind no name, and whose file an earlier import has already run. Spaces keep the source maps valid.
+ *
+ * @param {import('esbuild').Metafile['outputs']} outputs
+ */
+function dropRepeatedImports(outputs) {
+  /** @param {string} file @returns {string[]} */
+  const importsOf = (file) =>
+    (outputs[file]?.imports ?? []).flatMap(({ path, kind }) => (kind === 'import-statement' ? path : []));
+  for (const file of Object.keys(outputs).filter((each) => outputs[each]?.entryPoint)) {
+    /** @type {Set<string>} */
+    const reached = new Set();
+    let code = readFileSync(join(ROOT, file), 'utf8');
+    for (const imported of importsOf(file)) {
+      const statement = `import"./${relative(dirname(file), imported)}";`;
+      if (reached.has(imported)) code = code.replace(statement, ' '.repeat(statement.length));
+      else for (const each of reached.add(imported)) for (const next of importsOf(each)) reached.add(next);
+    }
+    writeFileSync(join(ROOT, file), code);
+  }
 }
 
 /** The license of each package, which has to be wherever its code is. @param {readonly Package[]} packages */

@@ -1,7 +1,6 @@
 // Replaces a file atomically: a reader sees the old or the new content, even after a crash. The new content is synced before it gets the
 // file's name. If the replacement must survive a power failure, call `syncFolder` afterwards.
 import { renameSync, rmSync, writeFileSync } from 'node:fs';
-import { open, rename, rm } from 'node:fs/promises';
 
 interface ReplaceOptions {
   /** The mode of the new file, before the umask is applied. The default is 0o666. */
@@ -21,6 +20,8 @@ export async function replaceFile(
   text: string,
   { mode, isShared, owner }: ReplaceOptions & { readonly owner?: Owner | undefined } = {},
 ): Promise<void> {
+  // Every command loads this file, but few of them need this module.
+  const { open, rename, rm } = process.getBuiltinModule('node:fs/promises');
   const temporary = temporaryPath(path, isShared);
   await rm(temporary, { force: true }); // a leftover may have a wider mode, or be a link
   try {

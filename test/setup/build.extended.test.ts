@@ -91,6 +91,14 @@ describe('the compiled server', () => {
     assert.ok(!sources.includes('compose/offline.ts'), 'the tools that verify and repair a data folder are loaded');
   });
 
+  it('runs no package that only some requests need', async () => {
+    const { started } = await loadedByPlainStart();
+    assert.deepEqual(
+      started.filter((name) => ['koa', 'mime-types', 'qs'].includes(name)),
+      ['koa'],
+    );
+  });
+
   it('loads no Redis client for the rate limits that the image has by default', async () => {
     const { packages } = await loadedByPlainStart('--limits', 'shared');
     assert.ok(packages.includes('rate-limiter-flexible'));
@@ -104,7 +112,7 @@ describe('a compiled command', () => {
     t.after(() => server.stop());
     const args = [MAIN, 'list', '--server', server.url];
     const { files } = await loadedBy((env) => execFileSync(process.execPath, args, { env, stdio: 'pipe' }));
-    assert.ok(files.length <= 30, `${files.length} files; see COMMON in scripts/bundle.mjs`);
+    assert.ok(files.length <= 18, `${files.length} files; see COMMON in scripts/bundle.mjs`);
   });
 });
 

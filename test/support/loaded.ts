@@ -11,8 +11,15 @@ export interface Loaded {
   /** What the files were compiled from, relative to src/. */
   readonly sources: readonly string[];
   readonly packages: readonly string[];
+  /** The packages in CommonJS whose code has run. */
+  readonly started: readonly string[];
   /** Such as `node:http`. */
   readonly builtins: readonly string[];
+}
+
+interface Script {
+  readonly url: string;
+  readonly functions: readonly { readonly functionName: string; readonly ranges: readonly { count: number }[] }[];
 }
 
 /** Reads V8's coverage report and the source maps. @param run runs one process to its end, with these variables */
@@ -21,16 +28,18 @@ export async function loadedBy(run: (env: Record<string, string>) => unknown): P
   try {
     await run({ NODE_V8_COVERAGE: folder });
     const [report = ''] = readdirSync(folder);
-    const { result } = JSON.parse(readFileSync(join(folder, report), 'utf8')) as { result: { url: string }[] };
+    const { result } = JSON.parse(readFileSync(join(folder, report), 'utf8')) as { result: Script[] };
     const urls = result.map(({ url }) => url);
     const files = urls.filter((url) => /^file:.*\/dist\/.*\.js$/.test(url)).map((url) => fileURLToPath(url));
     const inputs = files.flatMap(inputsOf);
-    const packages = inputs.flatMap((path) => /^\..*node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(path)?.[1] ?? []);
+    const called = result.flatMap(({ functions }) => functions.filter(({ ranges }) => ranges[0]?.count));
     return {
       files,
       bytes: files.reduce((sum, file) => sum + statSync(file).size, 0),
       sources: inputs.flatMap((path) => /^(?:\.\.\/)+src\/(.*)/.exec(path)?.[1] ?? []),
-      packages: [...new Set(packages)].sort(),
+      packages: packagesOf(inputs),
+      // esbuild wraps each such file in a function that is named after its path.
+      started: packagesOf(called.map(({ functionName }) => functionName)),
       builtins: urls.filter((url) => url.startsWith('node:')),
     };
   } finally {
@@ -53,6 +62,10 @@ export function loadedByPlainStart(...args: string[]): Promise<Loaded> {
       await server.stop();
     }
   });
+}
+
+function packagesOf(paths: readonly string[]): string[] {
+  return [...new Set(paths.flatMap((path) => /^[^:]*node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(path)?.[1] ?? []))].sort();
 }
 
 function inputsOf(file: string): string[] {

@@ -1,4 +1,5 @@
 import measure from 'fast-string-truncated-width';
+import { isAscii } from './printable.ts';
 
 export interface OutputColumn<T> {
   /** The CSV header and the value for --sort. It is usually also the name of the field in JSON. */
@@ -123,8 +124,4 @@ const WHOLE = { index: 0, truncated: false } as const;
 
 export function widthOf(text: string): number {
   return isAscii(text) ? text.length : measure(text).width;
-}
-
-function isAscii(text: string): boolean {
-  return /^[ -~]*$/.test(text);
 }
