@@ -109,6 +109,17 @@ describe('the files of a release, built with Node 24 under umask 077', { skip },
     assert.match(stderr, /cli-\w+\.js was accepted/);
   });
 
+  it('have the functions that a command calls in that cache', () => {
+    const cachedBytes = (variables: object): number => {
+      const env = { NODE_DEBUG_NATIVE: 'COMPILE_CACHE', ...variables };
+      const { stderr } = spawnSync(join(folder, 'link'), ['version'], { env, encoding: 'utf8' });
+      return [...stderr.matchAll(/success, size=(\d+)/g)].reduce((sum, [, size]) => sum + Number(size), 0);
+    };
+    const ordinary = { NODE_COMPILE_CACHE: join(folder, 'ordinary-cache') };
+    assert.equal(cachedBytes(ordinary), 0);
+    assert.ok(cachedBytes({}) > 1.2 * cachedBytes(ordinary));
+  });
+
   it('have every unit, with the packaged command', () => {
     const names = readdirSync(join(prefix, 'lib/systemd/system'));
     assert.deepEqual(

@@ -63,10 +63,10 @@ export async function idle(site: Site): Promise<Reading[]> {
     if (!quick) await delay(IDLE_MS);
     const bare = residentMiB(baseline.pid);
     return [
-      { what: 'idle server, MiB', own: residentMiB(server.pid), bare, goal: 1.6 },
-      { what: 'idle server of the image, MiB', own: residentMiB(image.pid), bare, goal: 1.6 },
+      { what: 'idle server, MiB', own: residentMiB(server.pid), bare, goal: 1.5 },
+      { what: 'idle server of the image, MiB', own: residentMiB(image.pid), bare, goal: 1.5 },
       { what: 'idle agent, MiB', own: residentMiB(agent.pid ?? 0), bare, goal: 1.4 },
-      { what: 'start to the first allocation, CPU ms', own: service.cpuMs, bare: baseline.cpuMs, goal: 8 },
+      { what: 'start to the first allocation, CPU ms', own: service.cpuMs, bare: baseline.cpuMs, goal: 4.5 },
     ];
   } finally {
     process.off('exit', kill);
@@ -88,7 +88,7 @@ export async function list(site: Site): Promise<Reading[]> {
   const bare = spreadOf(runs.bare).median;
   return [
     { what: 'ippool list, CPU ms', own: spreadOf(runs.ippool).median, bare, goal: 2 },
-    { what: 'ippool list in the image, CPU ms', own: spreadOf(runs.image).median, bare, goal: 2 },
+    { what: 'ippool list in the image, CPU ms', own: spreadOf(runs.image).median, bare, goal: 1.5 },
   ];
 }
 
