@@ -37,6 +37,14 @@ export async function measureOldAgents(site: Site): Promise<Figures> {
   return figures;
 }
 
+/** The longest wait of a start in milliseconds, while all agents connect to a server that has just started. */
+export async function longestWait(site: Site): Promise<number> {
+  await site.restart();
+  const waits = await site.startsDuring(() => site.connect('current'));
+  site.disconnect();
+  return Math.max(...waits);
+}
+
 /** The service's CPU milliseconds for each start, at ten a second, including all that it does for its agents meanwhile. */
 export async function cpuPerStart(site: Site, ms: number): Promise<number> {
   const before = cpuMicroseconds(site.server.pid);

@@ -4,7 +4,7 @@ import type { Options } from '../options.ts';
 import { Servers } from '../servers.ts';
 import { formatNumber, formatSpread, spreadOf } from '../spread.ts';
 import type { Progress, Suite } from '../suite.ts';
-import { cpuPerStart, type Figures, measureAgents, measureOldAgents } from './scenarios.ts';
+import { cpuPerStart, type Figures, longestWait, measureAgents, measureOldAgents } from './scenarios.ts';
 import { Site, type SiteOptions } from './site.ts';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
@@ -23,7 +23,11 @@ interface Part {
 export const fleet: Suite<readonly Part[]> = {
   async measure(options, progress) {
     const parts: Part[] = [];
-    for (const [name, measure] of Object.entries({ connect: measureConnecting, steady: measureSteady }))
+    for (const [name, measure] of Object.entries({
+      connect: measureConnecting,
+      rush: measureRushes,
+      steady: measureSteady,
+    }))
       if (options.only?.test(name) ?? true) parts.push(await measure(options, progress));
     return parts;
   },
@@ -58,12 +62,27 @@ function measureConnecting(options: Options, progress: Progress): Promise<Part> 
   });
 }
 
+/** The sites take turns, so that one's agents do not take the cores from the other's server. */
+function measureRushes(options: Options, progress: Progress): Promise<Part> {
+  const { many, vms, sizes } = fewAndMany(options);
+  return withSites(options, sizes, async (sites) => {
+    const builds = sites.map((): Figures[] => []);
+    for (let round = 1; round <= options.rounds; round++) {
+      progress(`connecting at once, round ${round} of ${options.rounds}`);
+      for (const [index, [small, large]] of sites.entries()) {
+        const [few, all] = [await longestWait(small!), await longestWait(large!)];
+        builds[index]!.push(comparison(many, few, all));
+      }
+    }
+    return { title: `A start's longest wait while all agents connect, with ${formatNumber(vms, 0)} VMs`, builds };
+  });
+}
+
 /** The servers are mostly idle, so they run at the same time and meet the same noise. */
 function measureSteady(options: Options, progress: Progress): Promise<Part> {
   const { rounds, quick } = options;
-  const [many, vms] = [Math.max(FEW_HOSTS + 1, Math.ceil(options.hosts / 2)), Math.ceil(options.allocations / 5)];
+  const { many, vms, sizes } = fewAndMany(options);
   const ms = quick ? 500 : STEADY_MS;
-  const sizes = [FEW_HOSTS, many].map((hosts) => ({ hosts, real: 0, vms }));
   return withSites(options, sizes, async (sites) => {
     progress('warming up');
     for (const site of sites.flat()) await site.connect('current');
@@ -73,15 +92,25 @@ function measureSteady(options: Options, progress: Progress): Promise<Part> {
       progress(`starting VMs, round ${round} of ${rounds}`);
       for (const [index, pair] of sites.entries()) {
         const [small = 0, large = 0] = await Promise.all(pair.map((site) => cpuPerStart(site, ms)));
-        builds[index]!.push({
-          [`${FEW_HOSTS} hosts, ms`]: small,
-          [`${many} hosts, ms`]: large,
-          [`${many} hosts ÷ ${FEW_HOSTS}`]: large / small,
-        });
+        builds[index]!.push(comparison(many, small, large));
       }
     }
     return { title: `The service's CPU for a start, with ${formatNumber(vms, 0)} VMs`, builds };
   });
+}
+
+/** Two sites with the same VMs: by default 20,000, on 10 hosts and on 500. */
+function fewAndMany(options: Options): { many: number; vms: number; sizes: Omit<SiteOptions, 'build'>[] } {
+  const [many, vms] = [Math.max(FEW_HOSTS + 1, Math.ceil(options.hosts / 2)), Math.ceil(options.allocations / 5)];
+  return { many, vms, sizes: [FEW_HOSTS, many].map((hosts) => ({ hosts, real: 0, vms })) };
+}
+
+function comparison(many: number, fewMs: number, manyMs: number): Figures {
+  return {
+    [`${FEW_HOSTS} hosts, ms`]: fewMs,
+    [`${many} hosts, ms`]: manyMs,
+    [`${many} hosts ÷ ${FEW_HOSTS}`]: manyMs / fewMs,
+  };
 }
 
 /** Opens a site of each size for each build. */
