@@ -65,6 +65,7 @@ export const USAGE = `npm run bench -- [SUITE…] [flags]
   restart    time until ready with many allocations, and idle
   footprint  idle memory, and CPU time of a start and a command, beside bare programs; needs npm run test:setup
   memory     resident memory of a server and of an agent, with more and more VMs; needs npm run test:setup
+  soak       exits with 1 if a server grows in 500 days and a million VMs, or an agent in 20,000 VMs; the agent needs root
   bulk       many allocations in one request
   growth     an export, a dry run, a host's report, and a page of VMs, whose costs must not grow with the site
   tree       carving beside 100,000 networks against allocating, and pages of the tree
@@ -108,8 +109,9 @@ Without a name: ${USUAL.join(', ')}.
   --guests 1000           of proxmox and filter, and in the storm of boot (500), whose network has 40 times as many
   --networks 100000       of tree and isolation, whose requests shrink in proportion
   --only 'GET|split'      a regular expression: the rows that isolation measures; its other tables are 'empty' and 'sizes'.
-                          The tables of fleet are 'connect' and 'steady'. The parts of footprint are 'idle', 'list',
+                          The tables of fleet are 'connect', 'rush', and 'steady'. The parts of footprint are 'idle', 'list',
                           'peak', and 'koa', each with the version of Node.js, as in 'idle on 24'.
+                          The parts of soak are 'server' and 'agent'.
                           The cases of growth are 'export', 'import', 'hosts', and 'vms'.
                           The parts of history are 'journal', 'etcd', 'PostgreSQL', and 'disk'.
                           The parts of peers are 'calls', with one process for each call, and 'connections'

@@ -309,6 +309,18 @@ describe('bench', { concurrency: 2 }, () => {
     assertTable(stdout, { heading: 'CPU time of a request', rows, columns: 4 });
   });
 
+  for (const { part, heading, counts, skip } of [
+    { part: 'server', heading: 'A server after 500 days', counts: ['metric series', 'files on disk'], skip: false },
+    { part: 'agent', heading: 'An agent after', counts: ['files on disk'], skip: missingHypervisor() },
+  ]) {
+    it(`ages the ${part}, and none of its counts grows`, { skip }, async () => {
+      const { code, stdout, stderr } = await bench('soak', '--only', part, '--quick', '--markdown');
+      assert.equal(code, 0, stdout + stderr);
+      const steady = rowsOf(stdout, heading).flatMap((row) => (row.at(-1) === 'ok' ? row[0] : []));
+      assert.deepEqual(steady, ['open files', 'processes', ...counts]);
+    });
+  }
+
   it('names an invalid argument', async () => {
     const { code, stdout, stderr } = await bench('--rounds', 'many');
     assert.equal(code, 2);
@@ -386,11 +398,8 @@ describe('bench', { concurrency: 2 }, () => {
     const rows = rowsOf(stdout, 'Connecting 4 agents');
     assert.equal(rows.length, 16);
     for (const [name, cell] of rows) assert.match(cell, /^\d/, name);
-    assertTable(stdout, {
-      heading: "The service's CPU",
-      rows: ['10 hosts, ms', '11 hosts, ms', '11 hosts ÷ 10'],
-      columns: 2,
-    });
+    for (const heading of ["A start's longest wait", "The service's CPU"])
+      assertTable(stdout, { heading, rows: ['10 hosts, ms', '11 hosts, ms', '11 hosts ÷ 10'], columns: 2 });
   });
 
   it('measures the cost of the port filter', async () => {

@@ -8,6 +8,7 @@ const SUITES = {
   restart: async () => (await import('./restart/suite.ts')).restart,
   footprint: async () => (await import('./footprint/suite.ts')).footprint,
   memory: async () => (await import('./memory/suite.ts')).memory,
+  soak: async () => (await import('./soak/suite.ts')).soak,
   bulk: async () => (await import('./bulk/suite.ts')).bulk,
   import: async () => (await import('./import/suite.ts')).importSuite,
   growth: async () => (await import('./growth/suite.ts')).growth,

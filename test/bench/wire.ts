@@ -1,4 +1,5 @@
 import { connect, type Socket } from 'node:net';
+import { connect as connectTls } from 'node:tls';
 import { LIMIT_MS } from '../support/limit.ts';
 
 const HEAD_END = '\r\n\r\n';
@@ -28,11 +29,13 @@ export class Wire {
     socket.setTimeout(timeoutMs, () => socket.destroy(new Error(`no answer within ${timeoutMs} ms`)));
   }
 
-  static open(url: URL, timeoutMs = LIMIT_MS): Promise<Wire> {
+  /** @param ca the CA of a server with TLS */
+  static open(url: URL, timeoutMs = LIMIT_MS, ca?: Buffer): Promise<Wire> {
     return new Promise((resolve, reject) => {
-      const socket = connect({ host: url.hostname, port: Number(url.port), noDelay: true });
+      const address = { host: url.hostname, port: Number(url.port) };
+      const socket = (ca ? connectTls({ ...address, ca }) : connect(address)).setNoDelay();
       socket.once('error', reject);
-      socket.once('connect', () => resolve(new Wire(socket, url.host, timeoutMs)));
+      socket.once(ca ? 'secureConnect' : 'connect', () => resolve(new Wire(socket, url.host, timeoutMs)));
     });
   }
 

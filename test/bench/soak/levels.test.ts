@@ -1,0 +1,25 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { PERIODS, type Reading, trendsOf } from './levels.ts';
+
+function verdictsOf(size: 'quick' | 'full', readingOf: (period: number) => Reading, fullAfter: Reading = {}): string[] {
+  const readings = Array.from({ length: PERIODS }, (_, index) => readingOf(index + 1));
+  return trendsOf({ title: '', readings, fullAfter }, size).map(({ verdict }) => verdict);
+}
+
+describe('the verdicts of a soak', () => {
+  const leak = (period: number): Reading => ({ heap: 50 + period, openFiles: 50 + period });
+
+  it('reports a slow leak', () => {
+    assert.deepEqual(verdictsOf('full', leak), ['GROWS', 'GROWS']);
+  });
+
+  it('checks only counts in a quick run', () => {
+    assert.deepEqual(verdictsOf('quick', leak), ['not checked', 'GROWS']);
+  });
+
+  it('allows growth only up to the period in which a limit is reached', () => {
+    const reading = (period: number): Reading => ({ files: Math.min(period, 8), disk: period });
+    assert.deepEqual(verdictsOf('full', reading, { files: 8, disk: 8 }), ['ok', 'GROWS']);
+  });
+});
