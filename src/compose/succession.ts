@@ -13,6 +13,7 @@ import { PoolError } from '../errors.ts';
 import { notify } from '../process/systemd.ts';
 import { toPoolError } from '../http/errors.ts';
 import { RequestIds } from '../http/request-id.ts';
+import { remoteConnectionOf } from '../http/requests/remote-connection.ts';
 import { JSON_TYPE } from '../http/respond.ts';
 import { createRefuser, sendJson } from '../http/send.ts';
 import { listen, listenOnSocket } from '../http/server/server.ts';
@@ -23,6 +24,7 @@ import type { Reducers } from '../store/reducers.ts';
 import type { Store } from '../store/store.ts';
 import { readSuccession, type Successor } from '../succession/file.ts';
 import { CHALLENGE_HEADER, PROOF_HEADER, prove, type SuccessionStatement } from '../succession/proof.ts';
+import { isRound, SuccessionRounds } from '../succession/rounds.ts';
 import { followSuccessor } from '../succession/stepped-down.ts';
 import { replacedError, SuccessorWatch, type WatchedSite } from '../succession/watch.ts';
 import type { Recovery } from '../system/events.ts';
@@ -57,7 +59,7 @@ interface Parts {
 
 /** The hooks that a starting service must call, in this order. */
 export interface SuccessionHooks {
-  /** Adds the service's rank to the responses. */
+  /** Adds the service's rank to the responses, and notices the first request of a remote host. */
   wrap(handler: Handler): Handler;
   /** @throws PoolError `service_replaced` */
   beforeOpen(): Promise<void>;
@@ -66,12 +68,6 @@ export interface SuccessionHooks {
 }
 
 const TICK_MS = 1000;
-const ROUND_TICKS = 60;
-/**
- * The ticks at which the service makes additional checks for a successor. After a power cut, the successor may boot a little later than
- * this machine, so the first checks come sooner.
- */
-const EARLY_ROUNDS: readonly number[] = [2, 5, 10, 20, 40];
 const SELF: Scope = { actor: 'ippool', requestId: 'succession' };
 
 /**
@@ -160,6 +156,7 @@ export async function startReplaceable(
 
 function successionOf(watch: SuccessorWatch, key: KeyObject, options: Options, signal: AbortSignal): SuccessionHooks {
   const { config, log, fatal } = options;
+  const rounds = new SuccessionRounds(() => watch.candidates);
   let health: Health | undefined;
   let isSaved = true;
   const save = async () => {
@@ -172,13 +169,20 @@ function successionOf(watch: SuccessorWatch, key: KeyObject, options: Options, s
     }
   };
   return {
-    wrap: (handler) => announcing(handler, () => watch.statement, key),
+    wrap: (handler) => {
+      const announce = announcing(handler, () => watch.statement, key);
+      return (request, response) => {
+        const connection = rounds.isIsolated && remoteConnectionOf(request.socket);
+        if (connection) rounds.hear(connection.from);
+        return announce(request, response);
+      };
+    },
     beforeOpen: async () => {
       await watch.check();
       // Start the periodic checks for a successor now, because a node without a quorum never opens its store.
-      everyTick(signal, fatal, async (tick) => {
+      everyTick(signal, fatal, async () => {
         await save();
-        if (!isRound(tick)) return;
+        if (!rounds.next()) return;
         const replaced = await watch.poll();
         if (health) health.replacedServices = replaced;
       });
@@ -258,10 +262,6 @@ function refuseAll(successorOf: () => Successor | undefined): Handler {
       successor ? replacedError(successor) : new PoolError('loading', 'Still loading: retry in a moment'),
     );
   };
-}
-
-function isRound(tick: number): boolean {
-  return EARLY_ROUNDS.includes(tick) || tick % ROUND_TICKS === 0;
 }
 
 /** Repeats some work with a pause in between, until the signal is aborted or the work fails. The first tick is 1. */

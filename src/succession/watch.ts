@@ -53,6 +53,11 @@ export class SuccessorWatch {
     return this.#file.own;
   }
 
+  /** The candidates in this machine's succession file. */
+  get candidates(): readonly string[] {
+    return this.#file.candidates;
+  }
+
   get statement(): SuccessionStatement {
     const [{ own }, stored] = [this.#file, this.#site?.recovery()];
     if (stored && stored.rank > (own?.rank ?? 0))

@@ -76,11 +76,13 @@ describe('a service that a recovery has replaced', () => {
     assert.deepEqual(contents(), before);
   });
 
-  it('works as before while nobody answers, and ends when its successor appears', async (t) => {
+  it('works and keeps asking while it hears no host, and ends when its successor appears', async (t) => {
     const { site } = await recovered(t);
     await site.stop(2);
+    const challenges = await serveWithCertificate(t, site, 3);
     await site.start(1);
     await site.client(1).ip.allocate({ vm_id: 'new' });
+    await until('it has asked more often than in the early rounds', () => challenges.length > 10);
     await site.start(2);
     await until('it has found its successor', () => site.fatal.has(1));
     assert.equal(site.fatal.get(1)?.code, 'service_replaced');
