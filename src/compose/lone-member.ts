@@ -27,26 +27,34 @@ import { keepMemberCertificate } from './member-tls.ts';
  * @throws PoolError `usage` if the folder has no etcd data; `data_locked` while the member runs; `member_ended`
  */
 export async function runLoneMember<T>(dir: string, binary: string, work: (url: string) => Promise<T>): Promise<T> {
-  const source = join(dir, 'etcd');
-  const database = join(source, 'member/snap/db');
-  if (!existsSync(database)) {
-    const text = `${dir} is not the data folder of a node with an etcd member: etcd/member/snap/db is missing`;
-    throw new PoolError('usage', text, { field: '--node-data' });
+  const lock = await open(requireDatabase(dir));
+  try {
+    if (!(await flock(lock.fd, 0)))
+      throw new PoolError('data_locked', `The etcd member in ${dir} is running; stop its node first`);
+    return await runMemberPreview(dir, binary, work);
+  } finally {
+    await lock.close();
   }
+}
+
+/** As {@link runLoneMember}, but the node may be running. If its member writes meanwhile, the copy may be outdated or unreadable. */
+export async function runMemberPreview<T>(dir: string, binary: string, work: (url: string) => Promise<T>): Promise<T> {
+  requireDatabase(dir);
   const copy = await mkdtemp(join(tmpdir(), 'ippool-member-'));
   try {
-    const lock = await open(database);
-    try {
-      if (!(await flock(lock.fd, 0)))
-        throw new PoolError('data_locked', `The etcd member in ${dir} is running; stop its node first`);
-      await cp(source, join(copy, 'etcd'), { recursive: true });
-    } finally {
-      await lock.close();
-    }
+    await cp(join(dir, 'etcd'), join(copy, 'etcd'), { recursive: true, dereference: true });
     return await serve(copy, binary, work);
   } finally {
     await rm(copy, { recursive: true, force: true });
   }
+}
+
+/** Returns the path of a member's database. @throws PoolError `usage` if it is missing */
+function requireDatabase(dir: string): string {
+  const database = join(dir, 'etcd/member/snap/db');
+  if (existsSync(database)) return database;
+  const text = `${dir} is not the data folder of a node with an etcd member: etcd/member/snap/db is missing`;
+  throw new PoolError('usage', text, { field: '--node-data' });
 }
 
 /**

@@ -47,6 +47,11 @@ export async function withLoneMember<T>(dir: string, binary: string, work: (url:
   return (await import('./lone-member.ts')).runLoneMember(dir, binary, work);
 }
 
+/** See {@link ./lone-member.ts}. */
+export async function withMemberPreview<T>(dir: string, binary: string, work: (url: string) => Promise<T>): Promise<T> {
+  return (await import('./lone-member.ts')).runMemberPreview(dir, binary, work);
+}
+
 /** Returns the reducers of all event families, each with an empty state. */
 export function emptyReducers(): Reducers {
   return allReducers();

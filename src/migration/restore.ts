@@ -45,6 +45,16 @@ export async function loadBackup(file: string, registry: Reducers, name = file):
   return { ...facts, file, reducers, summary: stateSummaryOf(reducers) };
 }
 
+/** Returns the time of the last change in a backup, in milliseconds since 1970. @throws PoolError as {@link readBackup} */
+export async function latestChangeIn(file: string): Promise<number> {
+  let latest = 0;
+  const state = (events: readonly DomainEvent[]) => {
+    for (const { at = 0 } of events) latest = Math.max(latest, at);
+  };
+  await readBackup(file, { state, history: (commits) => state(commits.flatMap(([, events]) => events)) });
+  return latest;
+}
+
 /**
  * Applies the changes that make a backup's state safe to serve; see {@link Reducers.afterRestore}. Call it before a restore. The backup's
  * `summary` still describes the unchanged file.

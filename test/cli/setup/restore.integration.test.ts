@@ -119,7 +119,10 @@ describe('ippool setup server --restore', { skip: missingHypervisor() }, () => {
   it('replaces damaged data, and creates a new admin token by force', async () => {
     await server.run(`systemctl stop ippool; for file in /var/lib/ippool/journal-*; do echo damage > $file; done
       rm -r copies/admin.token /etc/ippool/admin.token .config`);
-    assert.match(await server.run(`${RESTORE} copies --force`), /Create the token admin-2[^]*kept in/);
+    assert.match(
+      await server.run(`${RESTORE} copies --force`),
+      /Create the token admin-2[^]*kept in[^]*journal is newer than the backup/,
+    );
     await server.machine.until('ippool list --network lan | grep 10.1.0.102');
   });
 

@@ -27,10 +27,13 @@ export function copyToMember(config: Config, data: string): Promise<void> {
 /** @param keepIn the subfolder for a journal that an earlier attempt has left */
 export function copyToJournal(config: Config, { file, binary }: MemberSettings, keepIn: string): Promise<void> {
   const write = (backup: LoadedBackup) => restoreFolder(backup, file.data_dir, Date.now(), keepIn);
-  return withLoneMember(file.data_dir, binary, (url) =>
-    withClusterSource({ ...config, member: undefined, etcd: [url] }, (cluster) =>
-      backupCluster(cluster, emptyReducers(), withHistory(), through(file.data_dir, write)),
-    ),
+  return withLoneMember(file.data_dir, binary, (url) => backUpMember(config, url, through(file.data_dir, write)));
+}
+
+/** Backs up the data of a member that runs alone at a URL, with its history. */
+export function backUpMember(config: Config, url: string, receive: Receive): Promise<void> {
+  return withClusterSource({ ...config, member: undefined, etcd: [url] }, (cluster) =>
+    backupCluster(cluster, emptyReducers(), withHistory(), receive),
   );
 }
 

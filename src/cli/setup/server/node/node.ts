@@ -14,8 +14,7 @@ import { clusterBackend } from '../../../../config/cluster-backend.ts';
 import { checkClusterFile, type ClusterFile, nodeIdOf, readClusterFile } from '../../../../config/cluster-file.ts';
 import { SUCCESSION_FILE } from '../../../../config/succession.ts';
 import { jsonText, readTextIfExists, removeSteps, SETTINGS_FOLDER, writeSteps } from '../../files.ts';
-import { SERVICE_ENV_FILE, serviceUnit } from '../../local-service.ts';
-import type { Programs } from '../../programs.ts';
+import { SERVICE_ENV_FILE } from '../../local-service.ts';
 import { setupRefusal, type SetupStep } from '../../steps.ts';
 import { giveEntryToService } from '../ownership.ts';
 import type { ServiceSettings } from '../settings.ts';
@@ -111,20 +110,12 @@ export function timedName(prefix: string): string {
 }
 
 /**
- * Returns the steps that retire this machine's node: stop the service, remove the node's settings, cluster file, and member certificate,
- * and move its data to a subfolder without deleting it.
- *
- * @param options.withCa whether the CA is moved too, so that a service started later on this machine is not trusted by the hosts
+ * Returns the steps that retire this machine's stopped node: remove its settings, cluster file, and member certificate, and move its data to
+ * a subfolder without deleting it.
  */
-export function retireNodeSteps(programs: Programs, { withCa = false } = {}): SetupStep[] {
+export function retireNodeSteps(): SetupStep[] {
   const node = readNode();
-  if (!node) return [];
-  return [
-    serviceUnit(programs).pauseStep(),
-    ...settingsSteps(),
-    ...retirementSteps(node, withCa),
-    ...removeSteps(CLUSTER_PATH),
-  ];
+  return node ? [...settingsSteps(), ...retirementSteps(node, false), ...removeSteps(CLUSTER_PATH)] : [];
 }
 
 /** Returns the step that removes the node's block from the settings. */
@@ -132,7 +123,11 @@ export function settingsSteps(): SetupStep[] {
   return isNode() ? [{ text: `Remove the node's settings from ${SERVICE_ENV_FILE}`, run: () => setNode(false) }] : [];
 }
 
-/** Returns the step that moves the data of a stopped member aside; see {@link retireNodeSteps}. */
+/**
+ * Returns the step that moves the data of a stopped member aside.
+ *
+ * @param withCa whether the CA is moved too, so that a service started later on this machine is not trusted by the hosts
+ */
 export function retirementSteps({ data_dir }: ClusterFile, withCa: boolean): SetupStep[] {
   const subfolder = timedName('former-node');
   const folder = join(data_dir, subfolder);

@@ -3,13 +3,19 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { type SiteFacts, siteFactsOf } from '../../../../compose/backup-facts.ts';
 import { emptyReducers } from '../../../../compose/offline.ts';
 import { loadBackup, type LoadedBackup } from '../../../../migration/restore.ts';
+import { plural } from '../../../../plural.ts';
 import { BACKUP_FOLDER, isFolder, seriesIn } from '../../../backup/series.ts';
+import { shortAge } from '../../../output/age.ts';
 import { flagError } from '../../../parse/input.ts';
 import { setupRefusal } from '../../steps.ts';
 
 export interface Backup extends LoadedBackup, SiteFacts {
   /** The folder in which to look for the copies of the CA and the admin token. */
   readonly folder: string;
+  /** Whether the user has named this file instead of its folder. */
+  readonly isNamed: boolean;
+  /** The time up to which the file has the changes, in milliseconds since 1970. */
+  readonly asOf: number;
 }
 
 /**
@@ -22,9 +28,24 @@ export async function openBackup(named: string): Promise<Backup> {
   if (named === '' || !existsSync(named))
     throw flagError('restore', `${JSON.stringify(named)} does not exist: name the folder with your copies`);
   const path = resolve(named);
-  const [folder, file] = (await isFolder(path)) ? [path, await newestIn(path)] : [dirname(path), path];
+  if (await isFolder(path)) return readRecoveryFile(await newestIn(path), path);
+  return { ...(await readRecoveryFile(path, dirname(path))), isNamed: true };
+}
+
+/** @param folder see {@link Backup.folder} @throws PoolError */
+export async function readRecoveryFile(file: string, folder: string): Promise<Backup> {
   const loaded = await loadBackup(file, emptyReducers());
-  return { ...loaded, ...siteFactsOf(loaded.reducers, Date.now()), folder };
+  const asOf = Date.parse(loaded.head.created);
+  return { ...loaded, ...siteFactsOf(loaded.reducers, Date.now()), folder, isNamed: false, asOf };
+}
+
+export function describeContent({ summary, asOf }: Backup): string {
+  return `${plural(summary.allocations, 'allocation')} as of ${timeWithAge(asOf)}`;
+}
+
+/** Returns a text such as `2026-01-31T03:00:00Z (9h ago)`. @param time milliseconds since 1970 */
+export function timeWithAge(time: number): string {
+  return `${new Date(time).toISOString().replace(/\.\d+Z$/, 'Z')} (${shortAge(Math.max(0, Date.now() - time))} ago)`;
 }
 
 async function newestIn(folder: string): Promise<string> {

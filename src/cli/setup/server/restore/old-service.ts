@@ -35,7 +35,7 @@ export function knownUrls({ reducers }: Backup, agent: AgentSettings | undefined
  * @throws PoolError
  */
 export async function requireOldServiceGone(
-  { backup, goal, agent }: RecoverySituation,
+  { machines, goal, agent }: RecoverySituation,
   authority: RestoredAuthority | undefined,
   known: readonly string[],
 ): Promise<string[]> {
@@ -58,8 +58,8 @@ export async function requireOldServiceGone(
     (ca) => ca ?? [],
   );
   const ports = new Set([config.port, ...known.map((url) => Number(new URL(url).port)).filter(Boolean)]);
-  const guesses = [...ports].flatMap((port) => guessedUrls(backup, names, port));
-  const urls = await remoteUrls([...known, ...guesses], settings.users.port);
+  const guesses = [...ports].flatMap((port) => guessedUrls([...machines, ...names], port));
+  const urls = await remoteUrls([...known, ...rememberedUrls(config.data), ...guesses], settings.users.port);
   const answers = await Promise.all(urls.map((url) => answerAt(url, cas)));
   const [ready, unready] = [urls[answers.indexOf('ready')], urls[answers.indexOf('unready')]];
   if (ready !== undefined)
@@ -73,13 +73,18 @@ export async function requireOldServiceGone(
   return urls;
 }
 
-/** Guesses further URLs of the old service from the addresses of the backup's hosts, the other cluster nodes, and the service's names. */
-function guessedUrls({ hosts }: Backup, names: readonly string[], port: number): string[] {
+/** Returns the URLs in this machine's succession file, which also has the hosts and nodes that have joined since the backup. */
+function rememberedUrls(data: string): string[] {
+  const { successor, candidates, own } = readSuccession(data);
+  return [...(successor ? [successor.url] : []), ...candidates, ...(own?.replaced ?? [])];
+}
+
+/** Guesses further URLs of the old service from names and addresses, and from the nodes that this one has joined. */
+function guessedUrls(names: readonly string[], port: number): string[] {
   const members = Object.values(readNode()?.initial_members ?? {}).map((address) =>
     urlHostnameOf(`https://${address}`),
   );
-  const all = [...hosts.flatMap(({ addresses = [] }) => addresses), ...members, ...names];
-  return all.map((name) => serviceUrlOf('https', name, port));
+  return [...names, ...members].map((name) => serviceUrlOf('https', name, port));
 }
 
 /** Removes the URLs that lead to this machine's own service. */

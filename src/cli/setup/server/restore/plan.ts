@@ -1,10 +1,11 @@
 /*
- * This folder implements `ippool setup server --restore`. `planRecovery` checks the user's backup and secrets (backup.ts, secrets.ts) and
- * makes sure that the old service is gone (old-service.ts). Its steps stop any service on this machine, and put the files of a single
- * server in place. The ordinary setup then starts that server, and next-steps.ts says what to do about the other hosts.
+ * This folder implements `ippool setup server --restore`. `planRecovery` checks the user's backup and secrets (backup.ts, secrets.ts),
+ * prefers a node's newer data (node-data.ts), and makes sure that the old service is gone (old-service.ts). Its steps stop any service on
+ * this machine, and put the files of a single server in place. The ordinary setup then starts that server, and next-steps.ts says what to
+ * do about the other hosts.
  */
 
-import { existsSync, readdirSync, rmSync } from 'node:fs';
+import { readdirSync, rmSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { forgetNodes } from '../../../../agent/nodes.ts';
 import { DEFAULT_SETTINGS_FILE } from '../../../../agent/settings.ts';
@@ -12,7 +13,6 @@ import { RETIRE_COMMAND } from '../../../../api/succession.ts';
 import { offline } from '../../../../compose/offline.ts';
 import { clusterBackend } from '../../../../config/cluster-backend.ts';
 import { disarm, restoreFolder } from '../../../../migration/restore.ts';
-import { plural } from '../../../../plural.ts';
 import { readSuccession } from '../../../../succession/file.ts';
 import { makeSuccessor } from '../../../../succession/recover.ts';
 import type { Context } from '../../../command.ts';
@@ -22,14 +22,17 @@ import { listenerOn } from '../../listener.ts';
 import { SERVICE_ENV_FILE } from '../../local-service.ts';
 import type { Programs } from '../../programs.ts';
 import { readRecord, recordSteps } from '../../record.ts';
+import { hasJournal } from '../../service-data.ts';
 import { setupRefusal, type SetupStep, type StepPlan } from '../../steps.ts';
 import { requireRunnable } from '../../unit-program.ts';
 import { agentOfLocalService, readAgent } from '../local-agent.ts';
 import { isNode, readNode, retireNodeSteps, timedName } from '../node/node.ts';
 import { giveToService } from '../ownership.ts';
-import { goalOf } from '../plan.ts';
+import { type Goal, goalOf } from '../plan.ts';
 import { ServiceSettings } from '../settings.ts';
-import { type Backup, openBackup } from './backup.ts';
+import { findAuthority } from './authority.ts';
+import { type Backup, describeContent, openBackup, readRecoveryFile, timeWithAge } from './backup.ts';
+import { backupAsSource, chooseSource, type RecoverySource } from './node-data.ts';
 import { knownUrls, remoteUrls, requireOldServiceGone } from './old-service.ts';
 import { type Secrets, secretsOf, secretSteps } from './secrets.ts';
 import type { RecoverySituation } from './situation.ts';
@@ -50,10 +53,9 @@ export interface RecoveryPlan extends StepPlan {
 
 /** @throws PoolError before anything has changed */
 export async function planRecovery(named: string, context: Context, programs: Programs): Promise<RecoveryPlan> {
-  const backup = await openBackup(named);
+  const given = await openBackup(named);
   const agent = readAgent();
-  const formerUrls = knownUrls(backup, agent);
-  const input = withFormerPort(context.input, formerUrls, programs);
+  const input = withFormerPort(context.input, knownUrls(given, agent), programs);
   const goal = await goalOf(input, programs);
   const backend = isNode() ? undefined : clusterBackend(goal.config);
   if (backend)
@@ -61,9 +63,12 @@ export async function planRecovery(named: string, context: Context, programs: Pr
       `The service keeps its data in ${backend.place}. Restore that with ippool restore, or remove the setting from ${SERVICE_ENV_FILE} to recover a single server`,
     );
 
-  const situation = { backup, goal, agent, context, programs };
+  const source = await sourceOf(given, goal, programs);
+  const { chosen: backup, machines } = source;
+  const formerUrls = knownUrls(backup, agent);
+  const situation = { backup, machines, goal, agent, context, programs };
   const recovery = { input, backup, formerUrls };
-  if (await isRestored(situation)) {
+  if (await isRestored(backup, goal)) {
     // An earlier run has restored the backup. If the restored service is stopped, check again that the old service has not come back.
     if (!(await goal.settings.unit.isActive())) await requireOldServiceGone(situation, undefined, formerUrls);
     if (backup.head.created !== restoredTimeOf(goal.config.data))
@@ -75,12 +80,25 @@ export async function planRecovery(named: string, context: Context, programs: Pr
   const secrets = await secretsOf(situation);
   const asked = await requireOldServiceGone(situation, secrets.authority, formerUrls);
   await requireStartable(situation);
-  const { steps, notes } = await planRestore(situation, secrets, await remoteUrls(formerUrls, goal.config.port));
+  const { steps, notes } = await planRestore(
+    situation,
+    source,
+    secrets,
+    await remoteUrls(formerUrls, goal.config.port),
+  );
   return {
     ...recovery,
     steps: [...steps, ...(await handoverSteps(situation, 'new'))],
     notes: [...notes, ...warningsOf(situation, secrets, asked)],
   };
+}
+
+async function sourceOf(backup: Backup, goal: Goal, programs: Programs): Promise<RecoverySource> {
+  if (await isRestored(backup, goal)) return backupAsSource(backup);
+  const { config, settings } = goal;
+  const authority = config.autoTls && (await findAuthority(backup.folder, undefined, programs));
+  const { IPPOOL_ETCD_BINARY: binary = 'etcd' } = settings.environmentWith({});
+  return chooseSource(backup, authority?.certificate, { config, binary });
 }
 
 /**
@@ -101,7 +119,7 @@ function restoredTimeOf(data: string): string | undefined {
 }
 
 /** Whether an earlier run has restored this backup, and its data is still in use. */
-async function isRestored({ backup, goal: { config, settings } }: RecoverySituation): Promise<boolean> {
+async function isRestored(backup: Backup, { config, settings }: Goal): Promise<boolean> {
   const restored = restoredTimeOf(config.data);
   const { own, successor } = readSuccession(config.data);
   if (restored === undefined || !own || successor || readNode()) return false;
@@ -129,42 +147,59 @@ async function requireStartable({ goal: { config, settings }, programs }: Recove
     );
 }
 
-async function planRestore(situation: RecoverySituation, secrets: Secrets, urls: readonly string[]): Promise<StepPlan> {
-  const { backup, goal, programs } = situation;
+async function planRestore(
+  situation: RecoverySituation,
+  source: RecoverySource,
+  secrets: Secrets,
+  urls: readonly string[],
+): Promise<StepPlan> {
+  const { backup, goal } = situation;
   const { data } = goal.config;
   const { unit } = goal.settings;
   const keepIn = timedName('before-restore');
-  const retirement = retireNodeSteps(programs);
-  const stop = retirement.length === 0 && (await unit.shouldRun()) ? [unit.pauseStep()] : [];
-  const hasData = existsSync(data) && readdirSync(data).some((name) => name.startsWith('journal-'));
+  const retirement = retireNodeSteps();
+  const stop = retirement.length > 0 || (await unit.shouldRun()) ? [unit.pauseStep()] : [];
+  let restored = backup;
   const restore = async () => {
     const now = Date.now();
     rmSync(join(data, MARK), { force: true });
-    disarm(backup, now);
-    await restoreFolder(backup, data, now, keepIn);
+    // The plan has seen only a preview of a node's data.
+    if (source.steps.length > 0) restored = await readRecoveryFile(backup.file, backup.folder);
+    disarm(restored, now);
+    await restoreFolder(restored, data, now, keepIn);
   };
   const succeed = async () => {
-    const { reducers, head } = backup;
+    const { reducers, head } = restored;
     await makeSuccessor(data, { reducers, created: Date.parse(head.created), urls, now: Date.now() });
     writeSetupFile(join(data, MARK), `${head.created}\n`);
     giveToService(data);
   };
-  const content = `${plural(backup.summary.allocations, 'allocation')} as of ${backup.head.created.replace(/\.\d+Z$/, 'Z')}`;
   return {
     steps: [
       ...stop,
+      ...source.steps,
       ...retirement,
-      { text: `Restore ${basename(backup.file)}, with ${content}, to ${data}`, run: restore },
+      { text: `Restore ${basename(backup.file)}, with ${describeContent(backup)}, to ${data}`, run: restore },
       ...secretSteps(situation, secrets, join(data, keepIn)),
       { text: 'Mark the service as the successor of the old one', run: succeed },
     ],
     notes: [
-      ...(hasData ? [`The former data of this machine is kept in ${join(data, keepIn)}.`] : []),
+      ...source.notes,
+      ...(hasJournal(data) ? [journalNote(data, keepIn, backup)] : []),
       ...(retirement.length > 0
         ? ['The service is a single server now. To build a new cluster, run: ippool setup server --cluster']
         : []),
     ],
   };
+}
+
+/** Uses the time of the journal's files, because their content may be damaged. */
+function journalNote(data: string, keepIn: string, { asOf }: Backup): string {
+  const journals = readdirSync(data).filter((name) => name.startsWith('journal-'));
+  const written = Math.max(...journals.map((name) => statSync(join(data, name)).mtimeMs));
+  const kept = `The former data of this machine is kept in ${join(data, keepIn)}.`;
+  if (written <= asOf) return kept;
+  return `${kept} Its journal is newer than the backup, but is not restored. It was last written at ${timeWithAge(written)}.`;
 }
 
 /**
@@ -188,7 +223,7 @@ async function handoverSteps(
   return [...steps, { text: `Set the server ${endpoint.url} in ${DEFAULT_SETTINGS_FILE}`, run: point }];
 }
 
-function warningsOf({ agent }: RecoverySituation, { authority }: Secrets, asked: readonly string[]): string[] {
+function warningsOf({ backup, agent }: RecoverySituation, { authority }: Secrets, asked: readonly string[]): string[] {
   const isKnownMachine = agent !== undefined || readRecord().server !== undefined;
   const isFound = authority !== undefined && isKnownMachine;
   return [
@@ -198,6 +233,6 @@ function warningsOf({ agent }: RecoverySituation, { authority }: Secrets, asked:
     ...(isFound
       ? []
       : [`The old service cannot find this one. Before its machine reconnects, run this there: ${RETIRE_COMMAND}`]),
-    'Addresses that were allocated after the backup are free again, except those that an agent registers. See "After a restore" in docs/operate/backup.md.',
+    `Any addresses that were allocated after ${timeWithAge(backup.asOf)} are free again, except those that an agent registers. See "After a restore" in docs/operate/backup.md.`,
   ];
 }

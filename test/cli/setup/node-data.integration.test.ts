@@ -1,0 +1,146 @@
+// A recovery on the first of three nodes, without agents and without systemd. The etcd members are real. Each test continues from the one before.
+import assert from 'node:assert/strict';
+import { cpSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { openAuthority } from '../../../src/auto-tls/authority.ts';
+import { writeBackup } from '../../../src/cli/backup/write.ts';
+import { type Backup, openBackup } from '../../../src/cli/setup/server/restore/backup.ts';
+import { chooseSource } from '../../../src/cli/setup/server/restore/node-data.ts';
+import { requireOldServiceGone } from '../../../src/cli/setup/server/restore/old-service.ts';
+import { runSteps } from '../../../src/cli/setup/steps.ts';
+import { Client } from '../../../src/client/client.ts';
+import { nodeFetch } from '../../../src/client/node-fetch.ts';
+import { type Running, start } from '../../../src/compose/compose.ts';
+import type { Config } from '../../../src/config/config.ts';
+import { loadConfig } from '../../../src/config/load.ts';
+import { formatPosition, POSITION_GAP } from '../../../src/store/position.ts';
+import { readSuccession, writeSuccession } from '../../../src/succession/file.ts';
+import { discard, evidenceFolder } from '../../support/evidence.ts';
+import { RAISED_LIMITS_ENV } from '../../support/limit.ts';
+import { etcdBinary, missingEtcd } from '../../support/programs/etcd-binary.ts';
+import { freePorts } from '../../support/programs/etcd.ts';
+import { until } from '../../support/until.ts';
+
+const NODES = [1, 2, 3];
+
+describe('a recovery on a node', { skip: missingEtcd() }, () => {
+  const folder = evidenceFolder('ippool-node-data-');
+  const [data, copies] = [join(folder, 'hv1'), join(folder, 'copies')];
+  const running = new Map<number, Running>();
+  let config: Config;
+  let backup: Backup;
+  let ca: string;
+
+  const choose = (changes: Partial<Backup> = {}, certificate = ca) =>
+    chooseSource({ ...backup, ...changes }, certificate, { config, binary: etcdBinary() });
+  const stop = async (id: number) => {
+    await running.get(id)?.stop();
+    running.delete(id);
+  };
+  const run = ({ steps }) => runSteps(steps, async () => undefined);
+
+  before(async () => {
+    ca = (await openAuthority(join(copies, 'tls'))).certificate;
+    const [port, ...peerPorts] = await freePorts(4);
+    const initial_members = Object.fromEntries(NODES.map((id) => [id, `127.0.78.${id}:${peerPorts[id - 1]}`]));
+    const launch = async (node_id: number) => {
+      const data_dir = join(folder, `hv${node_id}`);
+      const cluster = join(data_dir, 'cluster.json');
+      cpSync(copies, data_dir, { recursive: true });
+      const raft_addr = initial_members[node_id];
+      writeFileSync(cluster, JSON.stringify({ node_id, cluster_id: 7, raft_addr, data_dir, initial_members }));
+      const place = { cluster, host: `127.0.78.${node_id}`, port: String(port), 'etcd-binary': etcdBinary() };
+      const own = loadConfig(
+        { ...place, 'tls-auto': true, jobs: 'off', network: '10.9.0.0/24' },
+        undefined,
+        RAISED_LIMITS_ENV,
+      );
+      if (node_id === 1) config = { ...own, data };
+      running.set(node_id, await start({ ...own, logLevel: 'silent' }, assert.ifError));
+    };
+    await Promise.all(NODES.map(launch));
+    await until('it knows the other nodes', () => readSuccession(data).candidates.length === 2);
+    const client = new Client({ server: running.get(1)!.url, fetch: nodeFetch(undefined, { ca }) });
+    await client.ip.allocate({ vm_id: 'old' });
+    await writeBackup(join(copies, 'ippool-2026-01-01T03-00-00Z.backup.gz'), client.backup({}));
+    backup = await openBackup(copies);
+    await client.ip.allocate({ vm_id: 'new' });
+  });
+  after(async () => {
+    await Promise.all(NODES.map(stop));
+    discard(folder);
+  });
+
+  it('plans to restore the newer data of a running node, and changes nothing', async () => {
+    const files = readdirSync(data);
+    const { chosen, notes } = await choose();
+    assert.equal(chosen.summary.allocations, 2);
+    assert.ok(chosen.asOf >= backup.asOf && chosen.asOf < Date.parse(chosen.head.created));
+    assert.match(notes.join(), /^ippool-\S+, with 1 allocation as of \S+ \(\w+ ago\), is not restored/);
+    assert.deepEqual(readdirSync(data), files);
+  });
+
+  it('is refused while a node runs that only the backup or the succession file names', async () => {
+    await stop(1);
+    // With another port of its own, the service does not take the loopback addresses for itself.
+    const settings = { unit: { isActive: async () => false }, users: { port: 1 } };
+    for (const [machines, dir] of [
+      [backup.machines, copies],
+      [[], data],
+    ]) {
+      const goal = { config: { ...config, data: dir }, endpoint: { ca: () => ca }, names: [], settings };
+      const refusal = /old service still \w+ at https:\/\/127\.0\.78\.[23]/;
+      await assert.rejects(requireOldServiceGone({ machines, goal }, undefined, []), refusal);
+    }
+    await Promise.all(NODES.map(stop));
+  });
+
+  it("restores a named file, and saves the node's data where its note says", async () => {
+    const source = await choose(await openBackup(backup.file));
+    assert.equal(source.chosen.file, backup.file);
+    await run(source);
+    const [, path] = /with 2 allocations .*named a file.* --restore (\S+)$/.exec(source.notes.join())!;
+    assert.equal((await openBackup(path)).summary.allocations, 2);
+  });
+
+  it('restores the backup if the data is unreadable, unless it is readable after the stop', async () => {
+    const database = join(data, 'etcd/member/snap/db');
+    const sound = readFileSync(database);
+    writeFileSync(database, Buffer.alloc(sound.length, 'damage'));
+    const source = await choose();
+    assert.equal(source.chosen.file, backup.file);
+    assert.match(source.notes.join(), /unreadable/);
+    console.log(source.notes);
+    await run(source);
+    writeFileSync(database, sound);
+    await assert.rejects(run(source), /readable now/);
+  });
+
+  it("reuses the saved copy once etcd's folder has moved", async () => {
+    await run(await choose());
+    renameSync(join(data, 'etcd'), join(data, 'former-node'));
+    const { chosen, steps } = await choose();
+    assert.deepEqual([chosen.summary.allocations, steps], [2, []]);
+  });
+
+  it('compares positions within a cluster, and times with the backup of a single server', async () => {
+    const head = { ...backup.head, position: formatPosition(POSITION_GAP) };
+    for (const [changes, allocations] of [
+      [{ head }, 1],
+      [{ asOf: Date.now() }, 2],
+      [{ memberIds: [], head, asOf: backup.asOf - 1 }, 2],
+      [{ memberIds: [], asOf: Date.now() }, 1],
+    ] as const)
+      assert.equal((await choose(changes)).chosen.summary.allocations, allocations, JSON.stringify(changes));
+  });
+
+  it('restores the backup for another rank, another CA, or a node that has stepped down', async () => {
+    const { certificate } = await openAuthority(join(folder, 'other'));
+    assert.equal((await choose({ rank: 1 })).chosen.file, backup.file);
+    assert.equal((await choose({}, certificate)).chosen.file, backup.file);
+    const successor = { url: 'https://127.0.78.2:8080', recovered_at: 1, rank: 1 };
+    await writeSuccession(data, { successor, candidates: [] });
+    assert.equal((await choose()).chosen.file, backup.file);
+  });
+});
