@@ -14,8 +14,12 @@ import { MemberProcess } from '../etcd-member/process.ts';
 import { flock } from '../process/flock.ts';
 import { EtcdClient } from '../store/etcd/client.ts';
 import { EtcdEngine } from '../store/etcd/engine.ts';
+import { MINUTE_MS } from '../time-units.ts';
 import { etcdTlsOf } from './cluster-node.ts';
 import { keepMemberCertificate } from './member-tls.ts';
+
+/** How long a member may take to load its data and to elect itself. */
+const START_MINUTES = 5;
 
 /**
  * Gives access to the data of a lost cluster by running one node's etcd member alone. The member runs on a temporary copy, so the
@@ -102,14 +106,20 @@ async function run<T>(settings: MemberSettings, tls: Tls | undefined, work: (url
   const now = () => Date.now();
   const client = new EtcdClient({ endpoints: [url], tls, now });
   const membership = new EtcdMembership({ client, engine: new EtcdEngine(client, ''), tls, now });
+  const done = new AbortController();
+  const lateText = `The etcd member has not become ready within ${START_MINUTES} minutes`;
+  const late = setTimeout(() => fatal(new PoolError('member_ended', lateText)), START_MINUTES * MINUTE_MS);
   const served = async () => {
     await member.start();
-    await membership.takesPart(url, () => undefined);
+    await membership.takesPart(url, () => undefined, done.signal);
+    clearTimeout(late);
     return work(url);
   };
   try {
     return await Promise.race([served(), ended]);
   } finally {
+    clearTimeout(late);
+    done.abort();
     membership.close();
     client.close();
     await member.stop();

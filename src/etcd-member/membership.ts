@@ -124,8 +124,9 @@ export class EtcdMembership implements Membership {
    * @param waiting called periodically with the reason for the wait
    * @throws PoolError `store_unavailable` when either side rejects the other's certificate
    */
-  async takesPart(url: string, waiting: (what: string) => void): Promise<void> {
+  async takesPart(url: string, waiting: (what: string) => void, signal?: AbortSignal): Promise<void> {
     for (let attempt = 1; ; attempt++) {
+      signal?.throwIfAborted();
       const response = await this.#state(url, ({ failure }) => failure === 'distrusted');
       if (response?.state.leader !== undefined && !response.isLearner) return;
       const lack = response?.isLearner === true ? 'it is still catching up' : 'it is waiting for the other members';
