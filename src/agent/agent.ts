@@ -208,6 +208,7 @@ export class Agent {
     this.reconciler.close();
     await Promise.all([this.#follower.stop(), this.#keepingUp]);
     await this.records.idle();
+    await this.records.lost.idle();
     await this.filter?.idle();
     await this.book.save();
     await Promise.all(this.book.segments.map(({ keeper }) => keeper.close()));

@@ -114,6 +114,6 @@ function offeredBy(record: VmRecord): readonly DhcpEntry[] {
 }
 
 /** Whether two entries are for the same NIC and address family. DHCP gives a NIC only one address of each family. */
-export function competes(a: DhcpEntry, b: DhcpEntry): boolean {
+export function competes(a: DhcpEntry, b: Pick<DhcpEntry, 'vrf' | 'ip' | 'mac'>): boolean {
   return a.mac === b.mac && a.vrf === b.vrf && a.ip.includes(':') === b.ip.includes(':');
 }

@@ -8,7 +8,7 @@ import { foldVm } from '../pool/owner/uuid.ts';
 import { shellWord } from '../shell-quote.ts';
 import type { AddressBook } from './address-book.ts';
 import { lostOf, withEntries } from './entries.ts';
-import { needlessHolds, unprotectedOf, withPossibleLease } from './memory.ts';
+import { isProtected, needlessHolds, unprotectedOf, withPossibleLease } from './memory.ts';
 import type { Peers } from './peers.ts';
 import {
   includes,
@@ -320,7 +320,11 @@ export class ServiceReconciler {
       // The VM's guest on another host may have leased the address from this dnsmasq. The service passes the hold on to that host.
       record = withView(record, (await this.#requestHold(record, entry)).view);
     }
+    const forfeited = lostOf(record).filter(
+      (entry) => isGivenUp(entry) && isForfeited(record, entry, refusals.get(entry.ip)),
+    );
     record = withEntries(record, this.#options.now(), isGivenUp);
+    for (const entry of forfeited) records.lost.add(record, entry);
     const [lost] = lostOf(record);
     if (!lost) return { record, problem: undefined };
     return { record, problem: problemOfLoss(record, lost, refusals.get(lost.ip), this.#options) };
@@ -365,6 +369,12 @@ export class ServiceReconciler {
 /** Returns the addresses that need a hold, but have none in the restored backup. */
 function lostHoldsOf(record: VmRecord): Remembered[] {
   return record.view.awaited === 'this_host' ? unprotectedOf(record) : [];
+}
+
+/** Whether a refusal costs a domain its address. A VM that has moved to another host keeps its address there. */
+function isForfeited(record: VmRecord, entry: DhcpEntry, refusal: ApiError | undefined): boolean {
+  if (!refusal || refusal.code === 'stale_request' || refusal.code === 'host_mismatch') return false;
+  return (record.state === 'running' || record.state === 'stopped') && !isProtected(record, entry);
 }
 
 function requestedOf({ vrf, ip, mac }: Remembered): VrfAddress & { mac?: string } {

@@ -5,6 +5,7 @@ import type { AddressBook } from './address-book.ts';
 import { UnansweredStarts } from './attempts.ts';
 import { addedOf, hasLostSince, onlyGuarded, withEntries, withoutEntries } from './entries.ts';
 import type { PortFilter } from './filter/filter.ts';
+import { LostAddresses } from './lost-addresses.ts';
 import { withMemory, withPossibleRun } from './memory.ts';
 import { isEmptyRecord, isLive, newRecord, ranHereLast, type VmRecord } from './record.ts';
 import type { ReplyFilter } from './shared-dhcp/reply-filter.ts';
@@ -29,6 +30,7 @@ const EFFECT_OF_UNSAVED = 'Until then, VMs start only with unchanged addresses, 
 /** The VMs of this host: in memory, in the state folder, and in the entries of dnsmasq. */
 export class Records {
   readonly attempts = new UnansweredStarts();
+  readonly lost: LostAddresses;
   readonly #records = new Map<string, VmRecord>();
   readonly #mutexes = new Map<string, Mutex>();
   /** For each record that is newer than its file: the record in the file, and the reason why the write has failed. */
@@ -41,6 +43,7 @@ export class Records {
   constructor(options: RecordsOptions) {
     const { folder, book, hasHypervisor, now } = options;
     this.#options = options;
+    this.lost = new LostAddresses(options);
     this.areChecked = !hasHypervisor;
     for (const saved of folder.readVms()) {
       const resumed = hasHypervisor ? withoutRemovedNics(saved) : saved;
@@ -206,6 +209,7 @@ export class Records {
     if (!isChanged) return record;
     this.#changes++;
     book.changeVm(before, record);
+    this.lost.update(before, record);
     if (replies) await replies.admit(record);
     return record;
   }

@@ -15,7 +15,8 @@ import { refusesMachine } from './refusals.ts';
 import { type AgentSettings, hypervisorOf, isHooked } from './settings.ts';
 
 /** The limits of a report. */
-const [MAX_CONFIRMED, MAX_PROBLEMS, MAX_PROBLEM_LENGTH] = [100, 20, 1000] as const;
+const [MAX_CONFIRMED, MAX_PROBLEM_LENGTH] = [100, 1000] as const;
+export const MAX_REPORTED_PROBLEMS = 20;
 
 /** What a report says about the state of the host. */
 export type HostState = Required<
@@ -44,7 +45,7 @@ interface ReporterOptions {
 }
 
 function withinLimits(problems: readonly string[]): string[] {
-  return problems.slice(0, MAX_PROBLEMS).map((text) => text.slice(0, MAX_PROBLEM_LENGTH));
+  return problems.slice(0, MAX_REPORTED_PROBLEMS).map((text) => text.slice(0, MAX_PROBLEM_LENGTH));
 }
 
 /** Returns the inventory for a service before 0.4.0, which refuses the field `skipped`. A skipped guest stays if it has static addresses. */

@@ -56,10 +56,15 @@ const Networks = Type.Object({
 
 const Owner = Type.Object({ machine: Type.Array(Type.String()), isRefused: Type.Boolean() });
 
+const Lost = Type.Array(
+  Type.Object({ ...PLACE, id: Type.String(), mac: Type.String(), isInUse: Type.Boolean(), at: Type.Number() }),
+);
+
 export const READERS = {
   vm: (content, version) => (version === 1 ? fromVersion1(checked(Record1, content)) : checked(Record2, content)),
   networks: (content) => checked(Networks, content),
   owner: (content) => checked(Owner, content),
+  lost: (content) => checked(Lost, content),
 } as const satisfies Record<string, Reader>;
 
 export function formatFile(content: object & Pick<VmRecord, 'definition'>): string {

@@ -20,6 +20,8 @@ export const STATE_FILES = {
   nodes: 'nodes.json',
   /** The highest rank of a recovered service that the agent has seen; see successor.ts. */
   successor: 'successor.json',
+  /** The addresses that VMs have lost to others; see lost-addresses.ts. */
+  lost: 'lost.json',
   /** A folder with ID.json for each VM, or ID.old; see {@link StateFolder.setOutdated}. */
   vms: 'vms',
   /** A folder in which the hook leaves an empty file, named by UUID, for each forced start that the agent has not served. */
@@ -54,6 +56,22 @@ export interface CacheOwner {
   readonly isRefused: boolean;
   /** Whether an operator has accepted this machine with `ippool force --new-hardware`, and the service has not accepted it yet. */
   readonly isVouched?: true;
+}
+
+/** An address that the pool has taken from a VM without a hold. */
+export interface LostAddress {
+  /** The VM's ID. */
+  readonly id: string;
+  readonly hostname?: string | undefined;
+  readonly vrf: string;
+  readonly ip: string;
+  readonly mac: string;
+  /** Whether the VM's guest may still use the address. */
+  readonly isInUse: boolean;
+  /** The address that the NIC has received instead. */
+  readonly replacement?: string | undefined;
+  /** The time of the last change, in milliseconds since 1970. */
+  readonly at: number;
 }
 
 /** What the agent needs of its state folder. */
@@ -136,6 +154,15 @@ export class StateFolder {
   /** Only one call may run at a time. @throws Error with the remedy */
   writeNetworks(networks: SavedNetworks): Promise<void> {
     return this.#write(STATE_FILES.networks, networks);
+  }
+
+  readLost(): readonly LostAddress[] | undefined {
+    return this.#read(STATE_FILES.lost, 'lost') as LostAddress[] | undefined;
+  }
+
+  /** Only one call may run at a time. @throws Error with the remedy */
+  writeLost(lost: readonly LostAddress[]): Promise<void> {
+    return this.#write(STATE_FILES.lost, lost.length > 0 ? lost : undefined);
   }
 
   /** Lists the forced starts that the hook has noted. `at` is in milliseconds since 1970. */

@@ -14,7 +14,7 @@ import type { Peers } from './peers.ts';
 import type { ServiceReconciler } from './reconciler.ts';
 import type { VmRecord } from './record.ts';
 import type { Records } from './records.ts';
-import type { HostState } from './reporter.ts';
+import { type HostState, MAX_REPORTED_PROBLEMS } from './reporter.ts';
 import { type AgentSettings, isFiltered } from './settings.ts';
 import type { ReplyFilter, ReplyFilterStatus } from './shared-dhcp/reply-filter.ts';
 import type { UnservedNics } from './unserved-nics.ts';
@@ -106,14 +106,15 @@ export class StatusCollector {
   forService(): HostState {
     const { settings, records, book, reconciler, forced, guests, unservedNics, vms } = this.#options;
     const peers = this.#options.peers();
+    const problems = [
+      ...book.segments.flatMap(({ dnsmasqProblems }) => dnsmasqProblems),
+      ...records.problems,
+      ...reconciler.problems,
+      ...forced.problems,
+      ...guests.portProblems,
+    ];
     return {
-      problems: [
-        ...book.segments.flatMap(({ dnsmasqProblems }) => dnsmasqProblems),
-        ...records.problems,
-        ...reconciler.problems,
-        ...forced.problems,
-        ...guests.portProblems,
-      ],
+      problems: [...problems, ...records.lost.problems(MAX_REPORTED_PROBLEMS - problems.length)],
       addresses: this.ownAddresses(),
       subnets: book.segments.flatMap(({ vrf, coverage }) => coverage.map((each) => ({ vrf, ...each }))),
       kept: records.all.flatMap((record) => this.#keptOf(record)),

@@ -117,7 +117,7 @@ export const Host = Type.Object({
     }),
   ),
   guest_problems: Type.Optional(
-    Type.Array(Type.String(), { description: 'those of the problems that concern single Proxmox guests' }),
+    Type.Array(Type.String(), { description: 'those of the problems that concern single guests' }),
   ),
   filter_findings: Type.Optional(ExplainedFindings),
   wrong_leases: Type.Optional(WrongLeases),

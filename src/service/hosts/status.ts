@@ -1,3 +1,4 @@
+import { isAboutLoss } from '../../api/lost-address-words.ts';
 import type { Network } from '../../pool/network/network.ts';
 import type { StoredHostSettings, StoredKeptHold, StoredMissingVm } from '../../system/hosts/events.ts';
 import type { Host } from '../../system/hosts/table.ts';
@@ -29,7 +30,7 @@ export interface HostStatus {
   /** By the ID of a network. */
   readonly settings: ReadonlyMap<string, StoredHostSettings>;
   readonly problems: readonly string[];
-  /** The problems that concern single guests. They name other VMs, so the list is empty for a host's token. */
+  /** The problems that concern single guests. A host's token sees only lost addresses, because the others name other VMs. */
   readonly guestProblems: readonly string[];
   /** Whether its DHCP and DNS are known to match the allocations. */
   readonly isInStep: boolean;
@@ -89,8 +90,8 @@ export function hostStatusOf(
     networks,
     settings: new Map(report.settings?.map(({ network, ...settings }) => [network, settings])),
     problems,
-    guestProblems,
-    isInStep: !death && isOnline && problems.length === 0 && restored_at === undefined,
+    guestProblems: [...guestProblems, ...(death ? [] : report.problems.filter(isAboutLoss))],
+    isInStep: !death && isOnline && problems.every(isAboutLoss) && restored_at === undefined,
     restoredAt: hosts.isAwaited(name) ? restored_at : undefined,
     holdCount: guarded.reduce((sum, { reservationIndex }) => sum + reservationIndex.countHoldsFor(name), 0),
     holds: listHolds ? guarded.flatMap(holdsIn) : undefined,

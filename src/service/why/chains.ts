@@ -22,6 +22,7 @@ import {
   unknownLink,
 } from './finding.ts';
 import { leakLinks } from './leak.ts';
+import { lostAddressLinks } from './lost-addresses.ts';
 import { nameLink } from './name.ts';
 import { withNamesake } from './namesakes.ts';
 import { withOtherAddress } from './other-address.ts';
@@ -77,14 +78,17 @@ export class Chains {
     const refusal = latestRefusal(hosts, scope, vm);
     const configuration = configurationLink(this.#options, scope, vm);
     const filtered = (await filterLinks(this.#options, scope, vm)).map((seen): LinkFindings => ({ seen }));
+    const lost = lostAddressLinks(hosts, scope, vm).map((allocation): LinkFindings => ({ allocation }));
     if (allocations.length === 0) {
       const latest = refusal ?? refusalNamed(hosts, scope, vm.id);
       const allocation =
-        configuration ?? (await withoutAddress(this.#options, scope, { ...reference, vmId: vm.id }, latest));
-      return { vmId: vm.id, links: linksOf([{ allocation }, ...filtered]), refusal: latest };
+        configuration ??
+        lost[0]?.allocation ??
+        (await withoutAddress(this.#options, scope, { ...reference, vmId: vm.id }, latest));
+      return { vmId: vm.id, links: linksOf([{ allocation }, ...lost, ...filtered]), refusal: latest };
     }
     const subjects = subjectsOf(scope, vm, now);
-    const all = [...(await this.#followAll(subjects)), ...filtered];
+    const all = [...(await this.#followAll(subjects)), ...lost, ...filtered];
     if (subjects[0] && all[0]) all[0] = await withNamesake(this.#options.vmDirectory, subjects[0], all[0]);
     if (configuration) all.push({ allocation: configuration });
     const isRunning = all.some(({ start }) => start?.status === 'ok');

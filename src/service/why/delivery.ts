@@ -1,4 +1,5 @@
 // The links from an address to its lease: MAC, host, agent, dnsmasq, start, and lease.
+import { isAboutLoss } from '../../api/lost-address-words.ts';
 import { awaitedRemedy } from '../../api/reconnect-words.ts';
 import { dhcpObstacleOf } from '../../guest/dhcp.ts';
 import { isStartedByScript, resemblesAgent } from '../../pool/allocation/script-hosts.ts';
@@ -144,7 +145,7 @@ function faultOf({ scope, network, ip }: WhySubject, faults: LocalDhcp['faults']
 
 /** Derives a finding from the host's problems, for an older agent that does not report which addresses a problem affects. */
 function fromProblems({ scope }: WhySubject, { report: { problems, networks } }: Host): LinkFinding {
-  const [first] = problems;
+  const first = problems.find((problem) => !isAboutLoss(problem));
   if (first === undefined) return okLink('The agent reports no problem');
   if (networks.length === 1 && first.startsWith('dnsmasq is not running'))
     return brokenBy(scope, first, 'dnsmasq is not running');

@@ -111,7 +111,6 @@ describe('a recovery on a node', { skip: missingEtcd() }, () => {
     const source = await choose();
     assert.equal(source.chosen.file, backup.file);
     assert.match(source.notes.join(), /unreadable/);
-    console.log(source.notes);
     await run(source);
     writeFileSync(database, sound);
     await assert.rejects(run(source), /readable now/);

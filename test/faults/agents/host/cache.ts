@@ -65,6 +65,8 @@ export class Cache {
       writeVm: (id, record) => write(`vms/${id}`, record),
       writeNetworks: (networks) => write('networks', networks),
       writeOwner: (owner) => write('machine', owner),
+      readLost: () => undefined,
+      writeLost: async () => undefined,
       readForced: () => [...this.forced].map(([id, at]) => ({ id, at })),
       removeForced: (id) => durably(() => this.forced.delete(id)),
       close: () => undefined,

@@ -1,0 +1,106 @@
+// A host returns after it was declared dead, with a VM that the pool lacks, as it does after a recovery from an older backup.
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import { ServiceReconciler } from '../../src/agent/reconciler.ts';
+import { newRecord } from '../../src/agent/record.ts';
+import { DAY_MS } from '../../src/time-units.ts';
+import { ippool } from '../cli/in-process.ts';
+import { startLan } from './service.ts';
+import { Hypervisor, withoutProcess } from './site.ts';
+
+const RENUMBERED = /VM vm1 \(web1\) has lost the address 10\.9\.0\.2, .*and has 10\.9\.0\.3 instead/;
+
+async function start(t: TestContext) {
+  const { url, admin, tokenOf, clientWith } = await startLan(t);
+  const warnings: string[] = [];
+  const clock = { aheadMs: 0 };
+  const log = { info: () => undefined, warn: (text: string) => void warnings.push(text) };
+  const hostOf = async (name: string) => {
+    const options = {
+      token: await tokenOf(name),
+      dnsmasqOf: withoutProcess,
+      log,
+      now: () => Date.now() + clock.aheadMs,
+    };
+    return new Hypervisor(t, name, url, options).start();
+  };
+  const [hv1, hv2] = [await hostOf('hv1'), await hostOf('hv2')];
+  await hv1.boot(1);
+  const env = { IPPOOL_TOKEN: (await admin.tokens.create({ name: 'operator', role: 'admin' })).secret };
+  const output = async (...words: string[]) => (await ippool([...words, '--server', url], { env })).stdout;
+  const die = async () => {
+    await hv1.stop();
+    await admin.hosts.declareDead('hv1', { force: true });
+  };
+  const loseAddress = async () => {
+    await die();
+    await admin.vms.delete('vm1');
+    assert.equal(await hv2.boot(2), '10.9.0.2');
+  };
+  /** The outputs of `status` and `why`, and the agents' logs. */
+  const messages = async () => {
+    await hv1.agent.reconciler.reconcile('vm1');
+    await hv1.agent.reporter.report();
+    return [await output('status'), await output('why', 'web1'), warnings.join('\n')];
+  };
+  return { admin, clientWith, hv1, hv2, clock, die, loseAddress, messages };
+}
+
+describe('a VM whose host returns after it was declared dead', () => {
+  it('is named with both addresses for a day, even if the agent restarts before the VM does', async (t) => {
+    const { admin, hv1, clock, loseAddress, messages } = await start(t);
+    await hv1.agent.vms.stopped('vm1');
+    await loseAddress();
+    await hv1.start();
+    for (const text of await messages()) assert.match(text, /has lost the address 10\.9\.0\.2[^]*at its next start/);
+    await hv1.reconnect();
+    assert.equal(await hv1.boot(1), '10.9.0.3');
+    for (const text of await messages()) assert.match(text, RENUMBERED);
+    assert.equal((await admin.hosts.get('hv1')).in_step, true);
+    clock.aheadMs = DAY_MS;
+    for (const text of (await messages()).slice(0, 2)) assert.doesNotMatch(text, /has lost/);
+  });
+
+  it('is named for as long as its guest runs with the old address, but not to a limited token', async (t) => {
+    const { admin, clientWith, hv1, clock, loseAddress, messages } = await start(t);
+    await loseAddress();
+    await hv1.start();
+    await messages();
+    clock.aheadMs = 2 * DAY_MS;
+    for (const text of await messages()) assert.match(text, /10\.9\.0\.2.*may still use it[^]*Stop and start the VM/);
+    const { secret } = await admin.tokens.create({ name: 'lan', role: 'viewer', networks: ['lan'] });
+    assert.doesNotMatch(JSON.stringify(await clientWith(secret).vms.why('vm1')), /has lost/);
+    await hv1.agent.vms.stopped('vm1');
+    await hv1.boot(1);
+    for (const text of await messages()) assert.match(text, RENUMBERED);
+  });
+
+  it('is named if it starts before the agent has compared it with the pool', async (t) => {
+    const { hv1, loseAddress, messages } = await start(t);
+    await hv1.agent.vms.stopped('vm1');
+    await loseAddress();
+    t.mock.method(ServiceReconciler.prototype, 'reconcile', async () => undefined);
+    await hv1.start();
+    assert.equal(await hv1.boot(1), '10.9.0.3');
+    for (const text of await messages()) assert.match(text, RENUMBERED);
+  });
+
+  it('is counted if the report has no room for its name', async (t) => {
+    const { hv1 } = await start(t);
+    const { records } = hv1.agent;
+    const [entry] = records.find('vm1')!.dhcp;
+    for (let number = 10; number < 35; number++) records.lost.add(newRecord(`vm${number}`), entry);
+    const { guest_problems } = await hv1.agent.reporter.report();
+    assert.match(guest_problems[19], /^Further VMs have lost addresses: 6\./);
+  });
+
+  for (const fate of ['is still free', 'has moved with it'])
+    it(`is not named if its address ${fate}`, async (t) => {
+      const { admin, hv1, hv2, die, messages } = await start(t);
+      await hv1.agent.vms.stopped('vm1');
+      await die();
+      await (fate === 'is still free' ? admin.vms.delete('vm1') : hv2.boot(1));
+      await hv1.start();
+      for (const text of await messages()) assert.doesNotMatch(text, /has lost/);
+    });
+});
