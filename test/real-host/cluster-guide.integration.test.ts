@@ -1,4 +1,5 @@
-// Hosts with real systemd follow "Run the service on three hosts". Booting them is expensive, so each test continues from the one before.
+// Hosts with real systemd follow "Run the service on three hosts", and recover from the loss of two nodes. Booting them is expensive, so
+// each test continues from the one before.
 import assert from 'node:assert/strict';
 import { basename } from 'node:path';
 import { after, before, describe, it } from 'node:test';
@@ -10,7 +11,7 @@ import { cached } from '../support/programs/cache.ts';
 import { CHEAPER_STARTS } from '../support/programs/hypervisor.ts';
 import { missingRealHost, RealHost } from './host.ts';
 import { lanFiles, startGuest } from './lan.ts';
-import { commandsIn, complaints, define, failure, lease } from './libvirt.ts';
+import { commandsIn, complaints, define, failure, lease, scriptBelow } from './libvirt.ts';
 import { Switch } from './switch.ts';
 
 const GUEST_IP = '10.1.0.100';
@@ -18,6 +19,13 @@ const GUEST_IP = '10.1.0.100';
 const RENEW = `echo ': > /dhcp.log; killall -USR1 udhcpc; until grep event /dhcp.log; do sleep 1; done' | busybox nc ${GUEST_IP} 23`;
 const BLOCK_HV4 =
   'table ip firewall { chain out { type filter hook output priority 0; ip daddr 10.1.0.14 tcp dport 8080 reject; }; }';
+const ALONE =
+  /hv1 reaches only 1 of 3 nodes\W+Start hv2 or hv3, or repair the network\. Recover only if both are off for good/;
+const OWN_SERVICE = 'curl -s --max-time 20 --cacert /etc/ippool/server-ca.pem https://127.0.0.1:8080';
+const ALLOCATE = 'ippool allocate --network 10.1.0.0/24 --quiet --vm';
+/** Prints every allocation of a VM, and the reservation that a test makes. */
+const CONTENT = `ippool list --network 10.1.0.0/24 --json | jq -r '.[] | select(.vm_id) | .ip + " " + .vm_id' | sort
+  ippool reservation list --json | jq -c '.[] | select(.reason == "printer")'`;
 /** The hosts have no mirror, so they get the unpacked etcd of their Debian release. */
 const STAND_INS: Readonly<Record<string, string>> = {
   'apt install --yes etcd-server': 'cp /srv/etcd/usr/bin/etcd /usr/bin',
@@ -30,6 +38,11 @@ describe('three hypervisors as a cluster', { skip: missingRealHost() }, () => {
   const hosts: Record<string, RealHost> = {};
   /** The address of each VM that has started, by its number. */
   const addresses = new Map([[1, GUEST_IP]]);
+  const recovery = scriptBelow('A cluster without a quorum');
+  /** The VMs of hv2 and hv3 that are newer than the last backup. */
+  let lateVms: number[];
+  /** The output of {@link CONTENT} before the power cut. */
+  let content: string;
   let lan: Switch;
   let hv1: RealHost;
   let hv2: RealHost;
@@ -64,15 +77,21 @@ describe('three hypervisors as a cluster', { skip: missingRealHost() }, () => {
     }
   }
 
+  /** Starts and stops a VM. @returns the address that its guest gets */
+  async function runOnce(host: RealHost, number: number): Promise<string> {
+    await host.run(`virsh start --paused vm${number}`);
+    const address = await lease(host, number, 'br0');
+    await host.run(`virsh destroy vm${number}`);
+    return address;
+  }
+
   /** The first attempt must succeed, and give the VM an address of its own. @returns the VM's number */
   async function startNewVm(host: RealHost): Promise<number> {
     const number = addresses.size + 1;
     await define(host, number, 'bridge', 'br0');
-    await host.run(`virsh start --paused vm${number}`);
-    const address = await lease(host, number, 'br0');
+    const address = await runOnce(host, number);
     assert.ok(address.startsWith('10.1.0.1') && ![...addresses.values()].includes(address), address);
     addresses.set(number, address);
-    await host.run(`virsh destroy vm${number}`);
     return number;
   }
 
@@ -119,6 +138,96 @@ describe('three hypervisors as a cluster', { skip: missingRealHost() }, () => {
       await lan.powerOn(hosts[name]);
       await isComplete(others[0]);
     });
+
+  it('refuse a recovery on the first node while the others work', async () => {
+    await hv1.run('systemctl start ippool-backup; systemctl stop ippool');
+    assert.match(await failure(hv1, recovery), /old service still (?:answers|runs) at https:\/\/10\.1\.0\.1[23]/);
+    await hv1.run('systemctl start ippool');
+    await isComplete(hv1);
+  });
+
+  it('say what to do when only one of them boots after a power cut', async () => {
+    lateVms = [await startNewVm(hv2), await startNewVm(hv3)];
+    addresses.set(addresses.size + 1, (await hv1.run(`${ALLOCATE} script`)).trim());
+    const free = Array.from({ length: 100 }, (_, index) => `10.1.0.${199 - index}`).find(
+      (ip) => ![...addresses.values()].includes(ip),
+    );
+    await hv1.run(`ippool reservation add ${free} --reason printer`);
+    content = await hv1.run(CONTENT);
+    assert.match(content, / script\n[^]*printer/);
+    for (const host of [hv1, hv2, hv3]) await lan.cutPower(host);
+
+    await lan.powerOn(hv1);
+    await hv1.until(`${OWN_SERVICE}/readyz | grep 'reaches only'`);
+    await define(hv1, 99, 'bridge', 'br0');
+    for (const command of [
+      'ippool status',
+      'ippool doctor',
+      'ippool why db1',
+      'ippool cluster status',
+      'virsh start --paused vm99',
+    ])
+      assert.match((await failure(hv1, command)).replaceAll(/\s+/g, ' '), ALONE, command);
+    await hv1.run('virsh undefine vm99');
+  });
+
+  it('recover on that host with everything that it had, even after an interruption', async () => {
+    const state = 'systemctl show -P InvocationID -P ActiveState ippool; ls /var/lib/ippool/';
+    const untouched = await hv1.run(state);
+    const restores = new RegExp(`Restore node-data\\S+ with ${addresses.size} allocations as of \\S+ \\(\\w+ ago`);
+    const plan = await hv1.run(`${recovery} --dry-run`);
+    assert.match(plan, restores);
+    assert.match(plan, new RegExp(`ippool-\\S+ with ${addresses.size - 3} allocations .* is not restored`));
+    assert.equal(await hv1.run(state), untouched);
+
+    // The lock makes the first run fail after it has moved etcd's folder.
+    assert.match(
+      await failure(hv1, `flock /var/lib/ippool/LOCK ${recovery}`),
+      /Move the node's data[^]*repeat the command/,
+    );
+    const output = await hv1.run(recovery);
+    assert.match(output, restores);
+    assert.equal(await hv1.run(CONTENT), content);
+    assert.match(await failure(hv1, `${ALLOCATE} early`), /agents_pending/);
+    // Without --force, the test would have to wait until the hosts count as offline.
+    for (const command of output.match(/ippool host declare-dead \w+/g)!) await hv1.run(`${command} --force`);
+    await startNewVm(hv1);
+    assert.match(await hv1.run(recovery), /^Nothing to do/);
+  });
+
+  it('give no address twice when the others return with a late link, and name a VM that has lost its address', async () => {
+    const [kept, renumbered] = lateVms;
+    const lost = addresses.get(renumbered)!;
+    // The same happens if the surviving node lacks a VM.
+    await hv1.run(`ippool release ${lost}; ${ALLOCATE} newcomer --ip ${lost}`);
+    addresses.set(addresses.size + 1, lost);
+
+    for (const host of [hv2, hv3]) await host.boot();
+    for (const host of [hv2, hv3]) await host.until(`${OWN_SERVICE}/readyz | grep 'reaches only'`);
+    await Promise.all([hv2, hv3].map((host) => lan.plugIn(host)));
+    const ask = `${OWN_SERVICE}/api/v1/ip/allocate --oauth2-bearer $(cat /etc/ippool/admin.token) --json '{"vm_id":"late"}'`;
+    await Promise.all([hv2, hv3].map((host) => host.until(`${ask} | tee -a answers | grep service_replaced`)));
+    for (const host of [hv2, hv3]) {
+      assert.doesNotMatch(await host.run('cat answers'), /"ip":/);
+      await host.run(
+        scriptBelow('Retire the old service', 'docs/operate/replaced-service.md').replace('hv2', '10.1.0.11'),
+      );
+    }
+
+    assert.equal(await runOnce(hv2, kept), addresses.get(kept));
+    const replacement = await runOnce(hv3, renumbered);
+    assert.ok(![...addresses.values()].includes(replacement), replacement);
+    addresses.set(renumbered, replacement);
+    const named = `grep '(vm${renumbered}) has lost the address ${lost}, .* has ${replacement} instead'`;
+    await hv3.until(`journalctl -u ippool-agent | ${named}`);
+    await hv1.until(`ippool status | ${named} || { sleep 3; false; }`);
+    await hv1.run(`ippool why vm${renumbered} | ${named}`);
+  });
+
+  it('become a cluster again', async () => {
+    await followGuide('1. Make the first node', 'When a node fails');
+    for (const host of [hv1, hv2, hv3]) await knows(host, 'hv1 hv2 hv3');
+  });
 
   it('boot alone after a power cut, and start their autostart VMs without the service', async () => {
     const number = await startNewVm(hv2);

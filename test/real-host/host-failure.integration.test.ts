@@ -3,24 +3,15 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { sharedPackage } from '../package/shared.ts';
-import { unwrappedText } from '../support/page.ts';
 import { cached } from '../support/programs/cache.ts';
 import { missingRealHost, RealHost } from './host.ts';
-import { commandsIn, define, failure, lease } from './libvirt.ts';
+import { define, failure, lease, scriptBelow } from './libvirt.ts';
 import { Switch } from './switch.ts';
-
-const GUIDE = 'docs/guides/host-failure.md';
 
 /** Makes a boot wait for the cable, which the test can plug in only once the host runs. */
 const WAIT_FOR_CABLE = `[Service]
 ExecStart=sh -c 'touch /run/wants-cable; until busybox ping -c 1 -W 1 10.1.0.1; do sleep 0.2; done'
 `;
-
-/** The commands of the first block below a heading, as one script. */
-function scriptBelow(heading: string, page = GUIDE, kind: 'sh' | 'shell' = 'shell'): string {
-  const [, section = assert.fail(heading)] = unwrappedText(page).split(`# ${heading}\n`);
-  return commandsIn(section.split(/^#+ /m)[0]!, kind).flat().join('\n');
-}
 
 describe('the hypervisor that survives the host of the service', { skip: missingRealHost() }, () => {
   let lan: Switch;

@@ -1,6 +1,7 @@
 // What the tests do on a real host. Most domains run no system, and a DHCP client with the same MAC stands in for the guest.
 import assert from 'node:assert/strict';
 import { mac } from '../libvirt/checks.ts';
+import { unwrappedText } from '../support/page.ts';
 import { nicXml } from '../support/programs/hypervisor.ts';
 import type { RealHost } from './host.ts';
 
@@ -11,6 +12,16 @@ const UNCONTROLLED = /^(?:Clock|Kernel|Free space|Sync time)/;
 export function commandsIn(text: string, kind: 'sh' | 'shell'): string[][] {
   const blocks = text.matchAll(new RegExp(`^\`\`\`${kind}\\n([^]*?)\\n\`\`\`$`, 'gm'));
   return [...blocks].flatMap(([, block = '']) => block.split(/\n(?!# >)/)).map((command) => command.split('\n# > '));
+}
+
+/** The commands of the first block below a heading, as one script. */
+export function scriptBelow(
+  heading: string,
+  page = 'docs/guides/host-failure.md',
+  kind: 'sh' | 'shell' = 'shell',
+): string {
+  const [, section = assert.fail(heading)] = unwrappedText(page).split(`# ${heading}\n`);
+  return commandsIn(section.split(/^#+ /m)[0]!, kind).flat().join('\n');
 }
 
 /** Defines the domain `vmN`. */
