@@ -177,7 +177,7 @@ describe('three hypervisors as a cluster', { skip: missingRealHost() }, () => {
     const restores = new RegExp(`Restore node-data\\S+ with ${addresses.size} allocations as of \\S+ \\(\\w+ ago`);
     const plan = await hv1.run(`${recovery} --dry-run`);
     assert.match(plan, restores);
-    assert.match(plan, new RegExp(`ippool-\\S+ with ${addresses.size - 3} allocations .* is not restored`));
+    assert.match(plan, new RegExp(`ippool-\\S+ with ${addresses.size - 3} allocations? .* is not restored`));
     assert.equal(await hv1.run(state), untouched);
 
     // The lock makes the first run fail after it has moved etcd's folder.

@@ -116,6 +116,12 @@ describe('a recovery on a node', { skip: missingEtcd() }, () => {
     await assert.rejects(run(source), /readable now/);
   });
 
+  it('does not give the data up because etcd is missing, unless a file is named', async () => {
+    const service = { config, binary: join(folder, 'missing') };
+    await assert.rejects(chooseSource(backup, ca, service), /etcd cannot be run.*name the backup's file/);
+    assert.equal((await chooseSource(await openBackup(backup.file), ca, service)).chosen.file, backup.file);
+  });
+
   it("reuses the saved copy once etcd's folder has moved", async () => {
     await run(await choose());
     renameSync(join(data, 'etcd'), join(data, 'former-node'));

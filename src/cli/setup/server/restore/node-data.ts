@@ -10,12 +10,13 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { withLoneMember, withMemberPreview } from '../../../../compose/offline.ts';
 import type { Config } from '../../../../config/config.ts';
+import { PoolError } from '../../../../errors.ts';
 import { latestChangeIn } from '../../../../migration/restore.ts';
 import { certificatesIn } from '../../../../process/certificates.ts';
 import { shellWord } from '../../../../shell-quote.ts';
 import { readSuccession } from '../../../../succession/file.ts';
 import { writeBackup } from '../../../backup/write.ts';
-import type { SetupStep, StepPlan } from '../../steps.ts';
+import { setupRefusal, type SetupStep, type StepPlan } from '../../steps.ts';
 import { autoCaOf } from '../endpoint.ts';
 import { backUpMember } from '../node/move.ts';
 import { timedName } from '../node/node.ts';
@@ -63,7 +64,11 @@ export async function chooseSource(
   try {
     own = await (hasMember ? preview(backup, service) : readCopy(backup, chosenPath));
   } catch (error) {
-    const note = `This node's data is not restored, because it is unreadable: ${(error as Error).message}`;
+    if (!backup.isNamed) refuseIfAvoidable(error);
+    // etcd's last message is often a line of a stack trace.
+    const hasEnded = error instanceof PoolError && error.code === 'member_ended';
+    const cause = hasEnded ? `etcd does not start with a copy of it in ${tmpdir()}` : (error as Error).message;
+    const note = `This node's data is not restored, because it is unreadable: ${cause}.`;
     return { ...onlyBackup, steps: hasMember ? [retryStep(backup, service)] : [], notes: [note] };
   }
   const machines = [...backup.machines, ...own.machines];
@@ -81,6 +86,20 @@ export async function chooseSource(
   const path = join(data, `${timedName('former-node')}.backup.gz`);
   const note = `This node's data, with ${describeContent(own)}, is not restored, because ${objection}. To use it instead, stop the service afterwards, and run: ippool setup server --restore ${shellWord(path)}`;
   return { chosen: backup, machines, steps: [saveStep(path, service)], notes: [note] };
+}
+
+/** Refuses to give up data that may be sound, if only etcd or temporary space is missing. */
+function refuseIfAvoidable(error: unknown): void {
+  const { message } = error as Error;
+  const refusal = (problem: string) =>
+    setupRefusal(
+      `Cannot read this node's data, because ${problem}. To do without that data, name the backup's file instead of its folder`,
+    );
+  if (error instanceof PoolError && error.details.field === 'etcd-binary')
+    throw refusal('etcd cannot be run. Install it again: apt install etcd-server');
+  // Both Node.js and etcd use these words.
+  if (message.includes('no space left on device'))
+    throw refusal(`${tmpdir()} is full. Set TMPDIR to a folder with more space`);
 }
 
 /** Returns the reason why the backup counts instead of the node's data, if there is one. */
