@@ -2,7 +2,7 @@ import { spanAt } from '../../collections/span.ts';
 import type { Allocation } from '../../pool/allocation/allocation.ts';
 import { type AllocationSpec, needOf } from '../../pool/decide/allocate.ts';
 import { addressStateAt, whyUnavailable } from '../../pool/decide/choice/address-state.ts';
-import { demandIn, isIn, type Need, reservationsOf } from '../../pool/decide/choice/need.ts';
+import { demandIn, isInRegion, type Need, reservationsOf } from '../../pool/decide/choice/need.ts';
 import { allocationOf } from '../../pool/events/event-records.ts';
 import type { IpAllocated } from '../../pool/events/events.ts';
 import type { Network } from '../../pool/network/network.ts';
@@ -44,7 +44,7 @@ function whyPassedOver(network: Network, offset: bigint, allocation: Allocation,
     return isSameVm(state.allocation.vm_id, allocation.vm_id) ? undefined : 'another VM has it';
   if (state.kind === 'cooling') return `it is cooling until ${new Date(state.released.cooling_until).toISOString()}`;
   if (state.kind === 'closed') return whyUnavailable(network, offset, state);
-  if (!isIn(need.pool, span)) return 'it is not in the requested pool';
+  if (!isInRegion(need.pool, span)) return 'it is not in the requested pool';
   if (need.macChoice?.findObstacle(span) !== undefined) return 'it has another fixed MAC';
   return need.size === 1n
     ? `${network.ipAt(allocation.offset)} was kept for this NIC`

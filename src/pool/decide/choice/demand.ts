@@ -8,7 +8,7 @@ import { type AssignableTo, isOnRequest, type Unassignable } from '../../space/a
 import type { NetworkPool } from '../../space/network-pools.ts';
 import { obstacleOutsideRanges, recordsOutsideRanges } from '../outside-ranges.ts';
 import { heldForVm, occupantOf } from './address-state.ts';
-import { assignableFor, isIn, type Need } from './need.ts';
+import { assignableFor, isInRegion, type Need } from './need.ts';
 
 /**
  * Returns the offset of a demanded address.
@@ -78,7 +78,7 @@ function ownOfHost(network: Network, offset: bigint, { owner, standsFor }: Need)
  * the quota of a single pool.
  */
 function refuseBorder(network: Network, span: Span, pool: NetworkPool | undefined): void {
-  if (!network.pools || isIn(pool ?? network.pools.regionAt(span.first), span)) return;
+  if (!network.pools || isInRegion(pool ?? network.pools.regionAt(span.first), span)) return;
   const ip = network.ipAt(span.first);
   const what = span.first === span.last ? `ip ${ip} is` : `ip ${ip} to ${network.ipAt(span.last)} is`;
   const where = pool

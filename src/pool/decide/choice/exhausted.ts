@@ -7,7 +7,7 @@ import type { NetworkPool } from '../../space/network-pools.ts';
 import { type FindObstacle, skipping } from '../../space/skipping.ts';
 import { lowest } from '../../space/strategy.ts';
 import { occupantOf } from './address-state.ts';
-import { isIn, type Need, regionOf } from './need.ts';
+import { isInRegion, type Need, regionOf } from './need.ts';
 import { pickFree } from './unused-addresses.ts';
 
 /** Builds the `pool_exhausted` error. Its message begins with the same words as in other products, because their clients match on them. */
@@ -15,7 +15,7 @@ export function exhaustedError(network: Network, need: Need, now: number): PoolE
   const { owner, size, isPrefix, pool, strangers, macChoice } = need;
   const region = regionOf(network, need);
   const cooling = network.cooldown.cooling;
-  const isHere = ({ offset }: CoolingSpan) => isIn(region, { first: offset, last: offset });
+  const isHere = ({ offset }: CoolingSpan) => isInRegion(region, { first: offset, last: offset });
   const next = cooling > 0n ? network.cooldown.oldest(isHere)?.cooling_until : undefined;
   const hasRoomElsewhere = !pool && region !== undefined && size === 1n && network.free.count > 0n;
   const hasRoom = (findObstacle?: FindObstacle) =>
@@ -53,7 +53,7 @@ function retiredAdvice(network: Network, size: bigint, pool: NetworkPool | undef
   const spare = network.retired.find(({ ip }) => {
     const first = network.offsetOf(ip);
     if (first === undefined || network.assignable.unassignableAt(first) !== 'retired') return false;
-    return isIn(pool, { first, last: first }) && !occupantOf(network, { first, last: first });
+    return isInRegion(pool, { first, last: first }) && !occupantOf(network, { first, last: first });
   });
   return (
     spare &&

@@ -54,7 +54,7 @@ export function regionOf(network: Network, { pool }: Need): AllocationRegion | u
 }
 
 /** Whether the whole span lies in one contiguous part of a region. @param region undefined stands for the whole network */
-export function isIn(region: AllocationRegion | undefined, { first, last }: Span): boolean {
+export function isInRegion(region: AllocationRegion | undefined, { first, last }: Span): boolean {
   if (!region) return true;
   const span = spanAt(region.spans, first);
   return span !== undefined && span.last >= last;

@@ -7,7 +7,7 @@ import type { CoolingSpan } from '../../space/cooling-span.ts';
 import { type FindObstacle } from '../../space/skipping.ts';
 import { obstacleOutsideRanges, recordsOutsideRanges } from '../outside-ranges.ts';
 import { occupantOf } from './address-state.ts';
-import { assignableFor, demandIn, isIn, type Need, regionOf, reservationsOf, spanFrom } from './need.ts';
+import { assignableFor, demandIn, isInRegion, type Need, regionOf, reservationsOf, spanFrom } from './need.ts';
 
 /** Returns an available offset that is reserved or held for the NIC, or else one that is reserved for any NIC of its VM. */
 export function reservedAddress(network: Network, need: Need, now: number): bigint | undefined {
@@ -35,7 +35,9 @@ const isReplaced = ({ reservation }: ReservedSpan): boolean => reservation.kind 
 /** Returns the address whose fixed MAC is the NIC's MAC, if it is available. Like a reserved address, it may be in any pool. */
 export function ofFixedMac(network: Network, need: Need): bigint | undefined {
   const own = need.macChoice?.own;
-  return own !== undefined && isIn(need.pool, spanFrom(own, need)) && isAvailable(network, own, need) ? own : undefined;
+  return own !== undefined && isInRegion(need.pool, spanFrom(own, need)) && isAvailable(network, own, need)
+    ? own
+    : undefined;
 }
 
 /** Returns the address that the owner has released last, if it may have that back. */
@@ -44,7 +46,7 @@ export function previousAddress(network: Network, need: Need, now: number): bigi
   if (previous === undefined) return previousOutsideRanges(network, need, now);
   // If the owner has a former address, a user chose `previous` as the replacement. So accept it outside the default pool too.
   const region = reservationsOf(network, need).some(isReplaced) ? need.pool : regionOf(network, need);
-  const isWelcome = isIn(region, spanFrom(previous, need)) && !isLost(network, need, previous);
+  const isWelcome = isInRegion(region, spanFrom(previous, need)) && !isLost(network, need, previous);
   return isWelcome ? previous : previousOutsideRanges(network, need, now);
 }
 
@@ -78,7 +80,7 @@ function previousOutsideRanges(network: Network, need: Need, now: number): bigin
     assignable.reservedFor(owner).find(({ reservation }) => reservation.kind === 'hold')?.first;
   if (offset === undefined || assignable.unassignableAt(offset) !== 'outside the ranges') return undefined;
   const span = { first: offset, last: offset };
-  if (!recordsOutsideRanges(network) || !isIn(pool, span) || endOfClaim(network, span, need) !== undefined)
+  if (!recordsOutsideRanges(network) || !isInRegion(pool, span) || endOfClaim(network, span, need) !== undefined)
     return undefined;
   if (isLost(network, need, offset) || strangers?.hasSeenOther(network, offset, mac ?? undefined)) return undefined;
   return obstacleOutsideRanges(network, span, need) === undefined ? offset : undefined;

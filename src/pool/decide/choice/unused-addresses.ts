@@ -6,7 +6,7 @@ import type { AllocationRegion } from '../../space/network-pools.ts';
 import { type FindObstacle, skipping } from '../../space/skipping.ts';
 import { pickOne, pickRun, pickWithin, type Searchable, type SearchStrategy } from '../../space/strategy.ts';
 import { occupantOf } from './address-state.ts';
-import { isIn, type Need, regionOf, spanFrom } from './need.ts';
+import { isInRegion, type Need, regionOf, spanFrom } from './need.ts';
 
 /** Returns the strategy's choice among the free addresses that are sticky for nobody. */
 export function freeAddress(
@@ -39,7 +39,7 @@ export function oldestSticky(
     const span = spanFrom(startAt(offset), need);
     if (span.first === anywhere) return undefined; // it fits, even if it begins with the network address, which is never free
     const gap = free.gap(span.first, span.last + 1n);
-    const border = isIn(region, span) ? undefined : spanAt(region?.spans ?? [], offset)?.last;
+    const border = isInRegion(region, span) ? undefined : spanAt(region?.spans ?? [], offset)?.last;
     const obstacle = gap <= span.last ? gap : (border ?? avoid?.(span));
     return obstacle !== undefined && isPrefix ? span.last : obstacle;
   });
@@ -73,7 +73,7 @@ export function pickFree(network: Network, free: Searchable, need: Need, strateg
   if (isPrefix) {
     // The network address is never free, but it may be the first address of a delegated prefix.
     const { first } = space;
-    const isOpen = size > 1n && isIn(region, { first, last: first + size - 1n });
+    const isOpen = size > 1n && isInRegion(region, { first, last: first + size - 1n });
     const isRestFree =
       isOpen && free.next(first + 1n) === first + 1n && free.nextRun(first + 1n, size - 1n) === first + 1n;
     if (isRestFree && assignable.isSpareNetworkAddress && !occupantOf(network, { first, last: first })) return first;

@@ -6,7 +6,7 @@ import { isOnRequest } from '../../space/assignable.ts';
 import { fixedMacAt } from '../fixed-macs.ts';
 import { addressStateAt } from './address-state.ts';
 import { demandedAddress } from './demand.ts';
-import { demandIn, isIn, type Need, regionOf, reservationsOf } from './need.ts';
+import { demandIn, isInRegion, type Need, regionOf, reservationsOf } from './need.ts';
 import { ofFixedMac, reservedAddress } from './own-addresses.ts';
 
 /**
@@ -50,7 +50,7 @@ function whyNotChosen(network: Network, offset: bigint, need: Need, isReserved: 
   if (state.kind === 'closed' && isOnRequest(state.cause))
     return `is or was a router or server of the network; ${howToDemand}`;
   if (state.kind === 'closed' || state.kind === 'reserved') return `is reserved; ${howToDemand}`;
-  if (!isIn(regionOf(network, need), span)) {
+  if (!isInRegion(regionOf(network, need), span)) {
     const name = network.pools?.at(offset)?.settings.name;
     return name === undefined
       ? 'is outside the default pool'
