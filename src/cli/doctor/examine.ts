@@ -87,6 +87,7 @@ export async function examine(
     ...(dir === undefined ? [] : [await checkSync(dir, () => Number(process.hrtime.bigint()) / 1e6)]),
     ...(hasDatabase ? await checkDatabase(config, now) : []),
     ...(await checkSecrets(config, ownEnv)),
+    ...(config.member ? await (await import('./member.ts')).checkOwnMember(config.member, env) : []),
     ...checkCertificates(config, now()),
     ...checkServed(served, config, now()),
     ...(isHypervisor || (findings.length > 0 && variables === undefined)
