@@ -1,11 +1,21 @@
 // The shell commands that the agent's error messages recommend.
 import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
+import type { HostVm } from '../api/schemas/hosts.ts';
+import { DEFAULT_VRF } from '../net/vrf.ts';
 import { shellWord } from '../shell-quote.ts';
 import type { Binding } from './settings.ts';
 
 export const RECOVERY_ADVICE =
   'If the service has failed for good, recover it with ippool setup server --restore FOLDER; see docs/guides/host-failure.md';
+
+/** Returns the command that releases a missing VM. It releases nothing if the VM has started on another host in the meantime. */
+export function deleteVmCommand(id: string, { host, nics }: HostVm['vm']): string {
+  const [vrf = DEFAULT_VRF, another] = new Set(nics.flatMap(({ addresses }) => addresses.map((each) => each.vrf)));
+  const hostFlag = host === null ? '' : ` --host ${shellWord(host)}`;
+  const vrfFlag = vrf === DEFAULT_VRF || another !== undefined ? '' : ` --vrf ${shellWord(vrf)}`;
+  return `ippool vm delete ${shellWord(id)}${hostFlag}${vrfFlag}`;
+}
 
 /** Returns the command that restarts libvirt; guests keep running. @param daemon the one to restart if libvirt runs as separate daemons */
 export function restartLibvirtCommand(daemon: 'virtqemud' | 'virtnetworkd'): string {

@@ -1,7 +1,7 @@
 import type { MissingVm } from '../api/schemas/hosts.ts';
 import type { Vm } from '../client/client.ts';
 import { nearestHostName } from '../net/host-name.ts';
-import { shellWord } from '../shell-quote.ts';
+import { deleteVmCommand } from './commands.ts';
 import type { AddressBook } from './address-book.ts';
 import { withEntries } from './entries.ts';
 import type { FeedFollower } from './follower.ts';
@@ -239,7 +239,7 @@ export class KnownVms {
   }
 }
 
-function missingFromBackup({ id }: VmRecord): MissingVm {
-  const remedy = `A restored backup has brought it back. If it was deleted after that backup, run ippool vm delete ${shellWord(id)}`;
+function missingFromBackup({ id, view }: VmRecord): MissingVm {
+  const remedy = `A restored backup has brought it back. If it was deleted after that backup, run ${deleteVmCommand(id, view.vm)}`;
   return { vm_id: id, remedy };
 }

@@ -390,9 +390,10 @@ function problemOfLoss(
 ): string {
   if (refusal?.code !== 'stale_request' || state !== 'running')
     return `VM ${id} has ${lost.ip} on this host, but the pool does not accept that: ${causeOf(refusal, lost, records.all)}`;
-  const other = typeof refusal.details.host === 'string' ? refusal.details.host : 'another host';
-  const move = `ippool vm move ${shellWord(id)} --to ${shellWord(host)} --force`;
-  return `VM ${id} probably runs on both ${host} and ${other}, which has taken it over. Stop one of the two guests. To keep the one on ${host}, also run ${move}`;
+  const other = typeof refusal.details.host === 'string' ? refusal.details.host : undefined;
+  const from = other === undefined ? '' : ` --from ${shellWord(other)}`;
+  const move = `ippool vm move ${shellWord(id)} --to ${shellWord(host)} --force${from}`;
+  return `VM ${id} probably runs on both ${host} and ${other ?? 'another host'}, which has taken it over. Stop one of the two guests. To keep the one on ${host}, also run ${move}`;
 }
 
 function causeOf(refusal: ApiError | undefined, { vrf, ip, mac }: Remembered, all: readonly VmRecord[]): string {

@@ -72,7 +72,7 @@ const WRITERS: Readonly<Partial<Record<ErrorCode, Writer>>> = {
       : undefined,
   precondition_failed: ({ field }) =>
     field === 'If-Match'
-      ? 'Nothing was changed, because the network was modified in the meantime: get its new ETag for --if-match from ippool network show --json'
+      ? 'Nothing was changed, because the network was modified in the meantime: get its new ETag for --if-match from ippool network show NETWORK --json'
       : undefined,
   host_not_found: ({ host }, command) =>
     command === 'host declare-dead' && typeof host === 'string'

@@ -236,7 +236,7 @@ describe('a terminal of 80 columns', () => {
     const { admin, narrow, piped } = await start(t);
     await admin.vms.set('reports', { host: 'hvv1', nics: [{ name: 'eth0', ...nicOf(1) }] });
     const text = await narrow('why', 'reports');
-    assert.match(text, /^ +ippool vm move reports --to hv1 --force$/m);
+    assert.match(text, /^ +ippool vm move reports --to hv1 --force --from hvv1$/m);
     assert.match(text, /\nFirst problem: Host\. The address is allocated, but may not reach the guest\.\n$/);
     assert.match((await piped('why', 'reports')).stdout, /\nFirst broken link: Host\.\n$/);
     const table = await narrow('check', '--severity', 'info');

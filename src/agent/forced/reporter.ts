@@ -71,7 +71,7 @@ export class ForcedReporter {
         `it may use ${ip}, which belongs to another owner (see ippool search ${ip}). Restart VM ${id} from the hypervisor, without any saved state`,
     );
     if (other_host !== null) {
-      const move = `ippool vm move ${shellWord(id)} --to ${shellWord(host)} --force`;
+      const move = `ippool vm move ${shellWord(id)} --to ${shellWord(host)} --force --from ${shellWord(other_host)}`;
       conflicts.push(
         `its addresses belong to host ${other_host}. If it runs there too, stop it on ${host}; otherwise run ${move}`,
       );

@@ -3,6 +3,7 @@ import { Mutex } from 'async-mutex';
 import type { MissingVm } from '../../api/schemas/hosts.ts';
 import { SetMap } from '../../collections/set-map.ts';
 import type { Agent, KnownVm, LocalVm, VmInspection } from '../agent.ts';
+import { deleteVmCommand } from '../commands.ts';
 import type { GuestPort } from '../filter/filter.ts';
 import { linkable, unlinkedMacs } from '../hooks/links.ts';
 import { isHome, type VmRecord } from '../record.ts';
@@ -384,7 +385,7 @@ export class ProxmoxReconciler {
   }
 }
 
-function missingVmOf({ id: vm_id }: KnownVm): MissingVm {
-  const remedy = `It is kept because most VMs of its node have vanished from /etc/pve at once. To release it, run ippool vm delete ${vm_id}`;
+function missingVmOf({ id: vm_id, vm }: KnownVm): MissingVm {
+  const remedy = `It is kept because most VMs of its node have vanished from /etc/pve at once. To release it, run ${deleteVmCommand(vm_id, vm)}`;
   return { vm_id, remedy };
 }

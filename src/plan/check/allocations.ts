@@ -45,7 +45,10 @@ export class AllocationCheck {
     const [nobody, ...unowned] = this.#firstWith('withoutOwner', parts);
     if (nobody) {
       const problem = `${cidrText} has ${plural(withoutOwner, 'allocation')} without a VM, a host name, or a description`;
-      const remedy = ['Find out who uses them', `ippool allocation edit ${nobody.at} --description WHO`] as const;
+      const remedy = [
+        'Find out who uses them',
+        `ippool allocation edit ${nobody.at} -n ${id} --description WHO`,
+      ] as const;
       found.push(findingOf('no_owner', [nobody, ...unowned], problem, remedy, { key: id }));
     }
     const [endless, ...unleased] = leases > withoutLease ? this.#firstWith('withoutLease', parts) : [];
@@ -53,7 +56,7 @@ export class AllocationCheck {
       const problem = `${cidrText} has ${plural(withoutLease, 'allocation')} without a lease, and ${leases} with one`;
       const remedy = [
         'Give them a lease if they should end',
-        `ippool allocation renew ${endless.at} --ttl 24h`,
+        `ippool allocation renew ${endless.at} -n ${id} --ttl 24h`,
       ] as const;
       found.push(findingOf('no_lease', [endless, ...unleased], problem, remedy, { key: id }));
     }

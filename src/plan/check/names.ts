@@ -1,5 +1,6 @@
 import type { Allocation } from '../../pool/allocation/allocation.ts';
 import type { Network } from '../../pool/network/network.ts';
+import { shellWord } from '../../shell-quote.ts';
 import { type CheckFinding, findingOf, MAX_SUBJECTS, type FindingSubject } from './finding.ts';
 import { dnsNameOf } from './name-hashes.ts';
 import { abbreviateNames } from './allocations.ts';
@@ -45,7 +46,10 @@ export class DuplicateNameCheck {
         continue;
       }
       const problem = `Several VMs of the VRF ${network.vrf} have the DNS name ${name}: ${abbreviateNames([...vms])}`;
-      const remedy = ['Give all but one another name', `ippool allocation edit ${another.at} --hostname NAME`] as const;
+      const remedy = [
+        'Give all but one another name',
+        `ippool allocation edit ${another.at} --vrf ${shellWord(another.vrf)} --hostname NAME`,
+      ] as const;
       yield [findingOf('duplicate_name', [first, another, ...objects.slice(2)], problem, remedy, { key }), network];
     }
   }

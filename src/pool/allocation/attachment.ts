@@ -1,5 +1,6 @@
 import { PoolError } from '../../errors.ts';
 import { markOf, type MarksChange } from '../../marks.ts';
+import { shellWord } from '../../shell-quote.ts';
 import { isOnHost } from '../decide/host.ts';
 import type { Attributes } from '../events/events.ts';
 
@@ -74,6 +75,6 @@ function refuseSecondUser({ vmId, host, key, guest }: Attachment, current: Attri
   }
   const place = user ?? (isOnHost(current, host) ? undefined : current.host);
   if (place === undefined) return;
-  const text = `The address of ${vmId} is in use on ${place}: stop it there, or run ippool vm delete ${vmId} if it no longer runs`;
+  const text = `The address of ${vmId} is in use on ${place}: stop it there. If it no longer runs, find that address with ippool list --vm ${shellWord(vmId)}, and release it`;
   throw new PoolError('host_mismatch', text, { vm_id: vmId });
 }

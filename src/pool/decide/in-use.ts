@@ -55,7 +55,7 @@ export function refuseOrphans(
   if (orphans.length === 0) return;
   const or =
     canKeep && orphansIn().length === 0
-      ? ', or keep them with keep_allocations (ippool network update --keep-allocations)'
+      ? ', or keep them with keep_allocations (ippool network update NETWORK --keep-allocations)'
       : '';
   throw inUseError(
     network,

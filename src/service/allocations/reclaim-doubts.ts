@@ -28,8 +28,9 @@ export function reclaimWarningsOf(doubts: ReclaimDoubts, host = 'HOST'): string[
   const warnings = unlistedHosts.length > 0 ? [unlistedHostsWarning(unlistedHosts)] : [];
   if (elsewhere.vms.size > 0) {
     const { vms, hosts } = elsewhere;
+    const [from = 'HOST'] = hosts.size === 1 ? hosts : [];
     warnings.push(
-      `The listed ${named('VM', vms)} ${inflect(vms.size, 'is', 'are')} recorded for the ${named('host', hosts)}, not for ${host}. If that is this host, repeat with its recorded name. If a VM has moved here, run ippool vm move VM --to ${shellWord(host)} --force`,
+      `The listed ${named('VM', vms)} ${inflect(vms.size, 'is', 'are')} recorded for the ${named('host', hosts)}, not for ${host}. If that is this host, repeat with its recorded name. If a VM has moved here, run ippool vm move VM --to ${shellWord(host)} --force --from ${shellWord(from)}`,
     );
   } else if (hasNoMatch) {
     warnings.push('No allocation was compared with the list: check the name of the host, and the other filters');

@@ -1,3 +1,4 @@
+import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import { addressStateAt, whyUnavailable } from '../../pool/decide/choice/address-state.ts';
 import { recordsOutsideRanges } from '../../pool/decide/outside-ranges.ts';
@@ -37,7 +38,7 @@ export function reservationWarningOf(
   const current = own.find(({ allocation }) => isReservedFor(reservation, allocation))?.allocation;
   if (current) {
     const nic = own.length > 1 ? ` --nic ${shellWord(current.nic || (current.attributes.mac ?? ''))}` : '';
-    const vrf = ofVm.some((each) => each.network.vrf !== network.vrf) ? ` --vrf ${shellWord(network.vrf)}` : '';
+    const vrf = ofVm.some((each) => each.network.vrf !== DEFAULT_VRF) ? ` --vrf ${shellWord(network.vrf)}` : '';
     const command = `ippool vm set ${shellWord(owner.vm_id)} --ip ${ip} --replace${nic}${vrf}`;
     const outside = isOpen ? '' : `, and ${ip} is outside the ranges, so it will not be chosen`;
     return `${owner.vm_id} keeps ${network.ipAt(current.offset)}${outside}. To change its address, run: ${command}`;

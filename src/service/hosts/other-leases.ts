@@ -81,7 +81,8 @@ export function wrongLeaseRemedy(
   const own = network.ipAt(offset);
   if (!network.assignable.isInRanges({ first: offset, last: offset })) {
     const reserve = `Reserve ${own} for ${attributes.mac ?? 'the guest'} in that server, and restart the guest`;
-    const replace = command('vm set', vm_id, '--ip', lease.ip, '--replace', ...vrfFlagOf(network.vrf));
+    const nic = network.ofVm(vm_id).length > 1 ? ['--nic', attributes.mac ?? allocation.nic] : [];
+    const replace = command('vm set', vm_id, '--ip', lease.ip, '--replace', ...nic, ...vrfFlagOf(network.vrf));
     return isUnused(network, lease.ip) ? `${reserve}. Or record the new address: ${replace}` : reserve;
   }
   if (exemptIdsOf(hosts, vm_id, [located]).length > 0)

@@ -57,7 +57,7 @@ function refuseRegistered(hosts: HostTable, restoredAt: number, { local: { name 
     if (allocated_at < restoredAt) continue;
     const text =
       `Host ${host} has also registered ${vm_id} after the restore. If the VM runs there, stop it on ${name}; ` +
-      `otherwise run ippool vm move ${shellWord(vm_id)} --to ${shellWord(name)} --force`;
+      `otherwise run ippool vm move ${shellWord(vm_id)} --to ${shellWord(name)} --force --from ${shellWord(host)}`;
     throw new PoolError('host_mismatch', text, { field: 'host', vm_id, host });
   }
 }

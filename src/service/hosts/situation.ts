@@ -4,7 +4,7 @@ import { hasStarted } from '../../pool/allocation/epoch.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import { isUuid } from '../../pool/owner/uuid.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
-import { command } from '../core/remedy.ts';
+import { command, vrfFlagOf } from '../core/remedy.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Declaration } from '../vms/declaration.ts';
 import { highestEpochOf, isSameAllocation } from '../vms/vm.ts';
@@ -76,7 +76,7 @@ function refuseStranger(
   const isEntered = !isUuid(id) && stored !== undefined && !hasStarted(existing) && !isMadeByHost;
   // After a restore, the host may also take a VM that a user entered, because the user may have moved it to this host after the backup.
   if (knowsMac && (!isEntered || isRestored) && holders.every((holder) => hosts.all.has(holder))) return;
-  const move = command('vm move', id, '--to', name, '--force');
+  const move = command('vm move', id, '--to', name, '--force', ...vrfFlagOf(existing[0]?.network.vrf));
   const text = `This VM has addresses that the token of ${name} cannot take over: assign the VM to ${name} with a token that is not limited to a host (${move})`;
   throw new PoolError('host_mismatch', text, { field: 'vm_id' });
 }

@@ -144,7 +144,7 @@ export function secondGuestLink({ hosts, statuses }: Sources, subject: WhySubjec
       kept.some((each) => each.id === hold?.id && each.by === 'running') ||
       problems.some((text) => text.startsWith(`VM ${id} probably runs on both `));
     if (!isRunning || statuses.statusOf(scope, other).status !== 'online') continue;
-    const move = command('vm move', vm.id, '--to', name, '--force');
+    const move = command('vm move', vm.id, '--to', name, '--force', '--from', host);
     if (isLimited(scope)) return brokenLink('The VM also runs on another host', ASK_OPERATOR);
     const remedy = `If it runs on both hosts, stop one guest. To keep the one on ${name}, also run ${move}`;
     return brokenLink(`The VM belongs to ${host}, but still runs on ${name}`, remedy);

@@ -36,7 +36,9 @@ export function macLink(
 /** Checks the `host` link of an address in a network that agents serve. A limited token does not learn which other hosts exist. */
 export function hostLink({ hosts }: Sources, { scope, vm, network, host: name }: WhySubject): LinkFinding {
   const { id, cidrText } = network;
-  const move = (target = 'HOST', ...flags: string[]) => command('vm move', vm.id, '--to', target, ...flags);
+  // With --from, the command spares a VM that has moved since, and any VM with the same ID on another host.
+  const source = name === undefined ? vrfFlagOf(network.vrf) : ['--from', name];
+  const move = (target = 'HOST', ...flags: string[]) => command('vm move', vm.id, '--to', target, ...flags, ...source);
   if (name === undefined)
     return brokenLink(
       'The VM has no host, so no agent serves it',

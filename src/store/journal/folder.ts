@@ -2,6 +2,7 @@ import { constants, type PathLike } from 'node:fs';
 import { mkdir, open, readdir, rename, unlink } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { PoolError } from '../../errors.ts';
+import { shellWord } from '../../shell-quote.ts';
 import { foreignFileAdvice, syncFolder } from '../../process/folder.ts';
 
 /*
@@ -147,6 +148,6 @@ export function noDataError(dir: string): PoolError {
 
 /** The error for a folder with an interrupted repair, where some files are from before the repair and some from after it. */
 export function interruptedRepairError(dir: string): PoolError {
-  const text = `A repair of ${dir} was interrupted. Nothing was changed. Finish it with: ippool journal repair ${dir}`;
+  const text = `A repair of ${dir} was interrupted. Nothing was changed. Finish it with: ippool journal repair ${shellWord(dir)}`;
   return new PoolError('data_corrupt', text, { file: REPAIR_PLAN, offset: 0, rule: 'generation' });
 }

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { PoolError } from '../../errors.ts';
+import { shellWord } from '../../shell-quote.ts';
 import { plural } from '../../plural.ts';
 import { POSITION_GAP } from '../position.ts';
 import type { Reducers } from '../reducers.ts';
@@ -140,7 +141,7 @@ function refuseLoss(dir: string, { lost, replay }: Salvage, acceptLoss: boolean)
     const some = [...lost.slice(0, 10), ...(lost.length > 10 ? [`and ${lost.length - 10} more`] : [])];
     throw new PoolError(
       'data_corrupt',
-      `${dir} cannot be repaired without loss (${some.join('; ')}). Nothing was changed. Copy the folder; to keep what can be read: ippool journal repair --accept-loss ${dir}`,
+      `${dir} cannot be repaired without loss (${some.join('; ')}). Nothing was changed. Copy the folder; to keep what can be read: ippool journal repair --accept-loss ${shellWord(dir)}`,
       { lost },
     );
   }

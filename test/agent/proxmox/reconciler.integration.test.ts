@@ -178,7 +178,10 @@ describe('a Proxmox VM whose file has vanished', () => {
         await pve1.pass();
         const { missing_vms = [], held_addresses } = await admin.hosts.get('pve1');
         const commands = missing_vms.map(({ remedy }) => /run (.*)/.exec(remedy)?.[1]);
-        assert.deepEqual([commands, held_addresses], [uuids.map((uuid) => `ippool vm delete ${uuidOf(uuid)}`), 0]);
+        assert.deepEqual(
+          [commands, held_addresses],
+          [uuids.map((uuid) => `ippool vm delete ${uuidOf(uuid)} --host pve1`), 0],
+        );
       });
     for (const vmid of [100, 101, 102]) pve1.root.destroy(vmid);
     await lists(1, 2, 3);

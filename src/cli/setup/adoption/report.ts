@@ -50,7 +50,7 @@ export async function printNicFindings(out: Output, findings: readonly NicFindin
 export function conflictError(conflicts: readonly NicFinding[]): PoolError {
   const text =
     `These VMs cannot keep their addresses: ${describeConflicts(conflicts)}. Correct the VM, or the record in ippool ` +
-    '(ippool release ADDRESS removes one that is out of date), or pass --skip VM to set up the bridge without adopting that VM';
+    '(see ippool address ADDRESS, and release it if it is out of date), or pass --skip VM to set up the bridge without adopting that VM';
   return new PoolError('precondition_failed', text, { vms: conflicts.map(adoptionRowOf) });
 }
 

@@ -1,3 +1,4 @@
+import { DEFAULT_VRF } from '../../../net/vrf.ts';
 import { spanAt } from '../../../collections/span.ts';
 import { PoolError } from '../../../errors.ts';
 import { shellWord } from '../../../shell-quote.ts';
@@ -44,7 +45,8 @@ function whyNotChosen(network: Network, offset: bigint, need: Need, isReserved: 
   if (isReserved) return undefined;
   if (strangers?.findSuspected(network, span) !== undefined && strangers.hasSeenOther(network, offset, mac))
     return 'may be used by another device';
-  const replace = `ippool vm set ${shellWord(owner.vm_id)} --ip ${network.ipAt(offset)} --replace`;
+  const vrf = network.vrf === DEFAULT_VRF ? '' : ` --vrf ${shellWord(network.vrf)}`;
+  const replace = `ippool vm set ${shellWord(owner.vm_id)} --ip ${network.ipAt(offset)} --replace${vrf}`;
   const howToDemand = `to demand it, allocate with POST /api/v1/allocations instead, or run: ${replace}`;
   const state = addressStateAt(network, offset, need);
   if (state.kind === 'closed' && isOnRequest(state.cause))

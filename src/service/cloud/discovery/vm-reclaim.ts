@@ -13,7 +13,8 @@ export interface Reclaimed {
   readonly refusal?: string;
 }
 
-const REMEDY = 'if that is right, run ippool reconcile --live FILE --host HOST --apply --force for each host';
+const REMEDY =
+  'to see the missing VMs of a host, run ippool reconcile --live FILE --host HOST --force, and add --apply if they are gone';
 
 /** Reclaims the addresses of deleted VMs after a sync, by passing the VMs that providers list to {@link Reclaim} as the live VMs. */
 export class VmReclaim {

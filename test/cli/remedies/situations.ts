@@ -1,0 +1,631 @@
+// The situations in which a message advises a command that can release, move, or delete.
+import { parseJoinSecret } from '../../../src/api/join-secret.ts';
+import { newSecret } from '../../../src/http/secret.ts';
+import { adoptionSteps } from '../../../src/cli/setup/addresses.ts';
+import type { SetupSegment } from '../../../src/cli/setup/record.ts';
+import { disputeFor } from '../../../src/pool/reservation/disputes.ts';
+import { DAY_MS, HOUR_MS } from '../../../src/time-units.ts';
+import { machineOf, macOf } from '../../service/hosts/site.ts';
+import type { BusySite } from './site.ts';
+
+export interface Situation {
+  readonly title: string;
+  /** The commands to follow, in order, each as `FILE: COMMAND`. The file is the one in src/ that builds the command. */
+  readonly advice: readonly string[];
+  /** Causes the problem. Returns a function that returns the message, or anything else once the problem is gone. */
+  readonly make: (site: BusySite) => Promise<() => Promise<string>>;
+  /** The values that the user puts in for placeholders such as HOST. */
+  readonly values?: Readonly<Record<string, string>>;
+  /** All addresses, networks, and hosts that the advice changes. */
+  readonly changes: readonly string[];
+}
+
+const UUID = '6f1c2a90-3b7d-4e15-9c48-d2a07be5f301';
+/** The addresses of the first VM in `office` and `storage`, and a free one. */
+const [IP, SECOND, FREE] = ['10.1.0.100', '10.2.0.2', '10.1.0.150'];
+const NICS = `--nic eth0,network=office,mac=${macOf(1)} --nic eth1,network=storage,mac=${macOf(2)}`;
+
+const refusalOf = (request: () => Promise<unknown>) => () =>
+  request().then(
+    () => '',
+    ({ message }: Error) => message,
+  );
+const why = ({ printedBy, vrf }: BusySite, id = 'vm1') => printedBy(`why ${id} --vrf ${vrf}`);
+const check =
+  ({ attempt }: BusySite, name: string) =>
+  async () => {
+    const findings = JSON.parse((await attempt('check --severity info --json')).stdout) as {
+      rule: string;
+      command: string;
+    }[];
+    return findings.flatMap(({ rule, command }) => (rule === name ? command : [])).join('\n');
+  };
+
+/** For a message that only the first request prints. The test then relies on `changes` alone. */
+function once(text: string): () => Promise<string> {
+  const texts = [text];
+  return () => Promise.resolve(texts.pop() ?? '');
+}
+
+/** Returns the refusal of a setup that finds the guest web1 on hv1, with this address. */
+function adoption({ admin, vrf }: BusySite, ip: string): () => Promise<string> {
+  const segment = { vrf, networks: [{ cidr: '10.1.0.0/24' }] } as SetupSegment;
+  const used = [{ ip, vm: { id: UUID, name: 'web1', mac: macOf(1) } }];
+  return refusalOf(async () =>
+    adoptionSteps(segment, used, { client: admin, host: 'hv1', networks: await admin.networks.list() }),
+  );
+}
+
+/** Returns the refusal of a machine with these fingerprints, which joins in place of hv1. */
+async function joining(
+  { app, admin, office, hv1, clientWith }: BusySite,
+  machine: string[],
+): Promise<() => Promise<string>> {
+  await hv1.boot();
+  app.pass(HOUR_MS);
+  const { secret } = await admin.hosts.add('hv1', { networks: [office], urls: ['https://ippool.test'] });
+  const hosts = clientWith(parseJoinSecret(secret).token).hosts.as({ version: '1', machine });
+  return refusalOf(() => hosts.join('hv1', { host_secret: newSecret(), setup_secret: newSecret() }));
+}
+
+const MOVES: readonly Situation[] = [
+  {
+    title: 'a VM has no host',
+    advice: ['service/why/placement.ts: vm move'],
+    make: async (site) => {
+      const { run } = site;
+      await run(`vm set vm1 ${NICS}`);
+      return why(site);
+    },
+    values: { HOST: 'hv2' },
+    changes: [IP, SECOND],
+  },
+  {
+    title: "a VM's host is misspelled",
+    advice: ['service/why/placement.ts: vm move'],
+    make: async (site) => {
+      const { run } = site;
+      await run(`vm set vm1 ${NICS} --host HV1.example.org`);
+      return why(site);
+    },
+    values: { HOST: 'hv1' },
+    changes: [IP, SECOND],
+  },
+  {
+    title: "a VM's host is dead",
+    advice: ['service/why/placement.ts: vm move'],
+    make: async (site) => {
+      const { hv1, run } = site;
+      await hv1.boot();
+      await run('host declare-dead hv1 --force');
+      return why(site);
+    },
+    values: { HOST: 'hv2' },
+    changes: [IP, SECOND],
+  },
+  {
+    title: 'check finds a misspelled host',
+    advice: ['plan/check/unknown-hosts.ts: vm move'],
+    make: async (site) => {
+      const { run } = site;
+      await run(`vm set vm1 ${NICS} --host HV1`);
+      return check(site, 'unknown_host');
+    },
+    changes: [IP, SECOND],
+  },
+  {
+    title: 'a host without an agent is declared dead',
+    advice: ['cli/advice.ts: vm move'],
+    make: async ({ run, printedBy }) => {
+      await run(`vm set vm1 ${NICS} --host old`);
+      return once(await printedBy('host declare-dead old')());
+    },
+    values: { HOST: 'hv2' },
+    changes: [IP, SECOND],
+  },
+  {
+    title: 'a VM still runs on its former host',
+    advice: ['service/why/conflicts.ts: vm move'],
+    make: async (site) => {
+      const { hv1, run } = site;
+      await hv1.boot();
+      await run('vm move vm1 --to hv2 --force');
+      await hv1.report({ kept: (await hv1.held(1)).map((id) => ({ id, by: 'running' })) });
+      return why(site);
+    },
+    changes: [IP, SECOND],
+  },
+  {
+    title: 'a guest is entered for another host',
+    advice: ['service/hosts/linking.ts: vm move'],
+    make: async ({ hv1, hv2, run }) => {
+      await run(`vm set vm1 ${NICS} --host hv2`);
+      return refusalOf(async () => {
+        await hv2.confirm(1);
+        await hv1.boot(UUID);
+      });
+    },
+    changes: [IP, SECOND],
+  },
+  {
+    title: 'a host may not take a VM',
+    advice: ['service/hosts/situation.ts: vm move'],
+    make: async ({ hv1, run }) => {
+      await run(`vm set vm1 ${NICS} --host old`);
+      return refusalOf(hv1.boot);
+    },
+    changes: [IP, SECOND],
+  },
+  {
+    title: 'two hosts register a VM after a restore',
+    advice: ['service/hosts/recovery-terms.ts: vm move'],
+    make: async ({ vrf, office, hv1, hv2, restore }) => {
+      restore();
+      const request = { reason: 'recover' as const, nics: [{ mac: macOf(1), vrf, networks: [office], ips: [IP] }] };
+      await hv2.boot(UUID, request);
+      return refusalOf(() => hv1.boot(UUID, request));
+    },
+    changes: [IP],
+  },
+  {
+    title: 'setup finds a guest that is entered for another host',
+    advice: ['cli/setup/addresses.ts: vm move'],
+    make: async (site) => {
+      const { run } = site;
+      await run(`vm set vm1 ${NICS} --host old`);
+      return adoption(site, IP);
+    },
+    changes: [IP, SECOND],
+  },
+  {
+    title: "reconcile is given another host's VM",
+    advice: ['service/allocations/reclaim-doubts.ts: vm move'],
+    make: async ({ vrf, run, printedBy, write }) => {
+      await run(`vm set vm1 ${NICS} --host old`);
+      write('FILE', 'vm1');
+      return printedBy(`reconcile --live FILE --host new --vrf ${vrf}`);
+    },
+    values: { VM: 'vm1' },
+    changes: [IP, SECOND],
+  },
+  {
+    title: 'a host that was declared dead still runs a VM',
+    advice: ['agent/reconciler.ts: vm move'],
+    make: async ({ hv1, run, startAgent }) => {
+      const hv4 = await startAgent();
+      await hv4.boot(1);
+      await hv4.stop();
+      await run('host declare-dead hv4 --force');
+      await hv1.boot();
+      await hv4.start();
+      return () => Promise.resolve(hv4.agent.status().problems.join('\n'));
+    },
+    changes: [IP, SECOND],
+  },
+  {
+    title: "another host's VM was started by force",
+    advice: ['agent/forced/reporter.ts: vm move'],
+    make: async ({ app, hv1, startAgent }) => {
+      const hv4 = await startAgent();
+      await hv4.boot(1);
+      await hv4.agent.vms.stopped('vm1');
+      await hv4.caughtUp();
+      await hv4.cutOff();
+      await hv4.agent.starts.start(hv4.vm(1), { force: true });
+      app.pass(HOUR_MS);
+      await hv1.boot('vm1', { force: true });
+      await hv4.reconnect();
+      return () => Promise.resolve(hv4.agent.status().problems.join('\n'));
+    },
+    changes: [IP, SECOND],
+  },
+];
+
+const REPLACEMENTS: readonly Situation[] = [
+  {
+    title: 'a VM has another address than its reserved one',
+    advice: ['service/allocations/reservation-warning.ts: vm set'],
+    make: async ({ run }) => {
+      await run(`vm set vm1 ${NICS} --nic eth2,network=office`);
+      return once(await run(`reservation add ${FREE} -n office --vm vm1 --nic eth0`));
+    },
+    changes: [IP, FREE],
+  },
+  {
+    title: 'a reservation is outside the ranges',
+    advice: ['service/allocations/reservation-warning.ts: vm set'],
+    make: async ({ run }) => {
+      return once(await run('reservation add 10.1.0.50 -n office --vm vm1'));
+    },
+    changes: ['10.1.0.50'],
+  },
+  {
+    title: 'a wish for an address is refused',
+    advice: ['pool/decide/choice/wish.ts: vm set'],
+    make: async ({ admin, office, run }) => {
+      await run('network update office --sticky 1h');
+      await run(`allocate -n office --vm old --ip ${FREE}`);
+      await run('vm delete old');
+      const { warnings = [] } = await admin.ip.allocate({ vm_id: 'vm1', ip: FREE, network: office });
+      await run('allocate -n storage --vm vm1');
+      return once(warnings.join());
+    },
+    changes: [IP, FREE],
+  },
+  {
+    title: 'the router has given a guest another address',
+    advice: ['service/hosts/other-leases.ts: vm set'],
+    make: async (site) => {
+      const { vrf, hv1, run } = site;
+      await run(`vm set vm1 ${NICS.replace('office', 'office,ip=10.1.0.50')} --nic eth2,network=office --host hv1`);
+      const other_lease = { server: '10.1.0.1', ip: '10.1.0.60' };
+      await hv1.client.hosts.reportGuests('hv1', {
+        addresses: [{ vrf, ip: '10.1.0.50', mac: macOf(1), guest: 'running', lease: 'never', other_lease }],
+      });
+      return why(site);
+    },
+    changes: ['10.1.0.50', '10.1.0.60'],
+  },
+  {
+    title: 'a guest uses its former address',
+    advice: ['service/why/other-address.ts: vm set'],
+    make: async (site) => {
+      const { vrf, hv1, run } = site;
+      await run(`allocate -n office --vm vm1 --nic eth0 --ip ${FREE}`);
+      await run(`release ${FREE} -n office`);
+      await hv1.boot();
+      await hv1.report({ filter: [{ vm_id: 'vm1', kind: 'address', vrf, mac: macOf(1), ip: FREE, blocked: true }] });
+      return why(site);
+    },
+    changes: [IP, FREE],
+  },
+  {
+    title: "an entry without a MAC should replace its guest's address",
+    advice: ['service/why/namesakes.ts: vm delete', 'service/why/namesakes.ts: vm set'],
+    make: async (site) => {
+      const { hv1, run } = site;
+      await hv1.boot(UUID);
+      await run(`allocate -n office --vm web1 --ip ${FREE}`);
+      return why(site, 'web1');
+    },
+    changes: [IP, FREE],
+  },
+  {
+    title: 'an entry without a MAC should be added to its guest',
+    advice: ['service/why/namesakes.ts: allocation claim'],
+    make: async (site) => {
+      const { hv1, run } = site;
+      await hv1.boot(UUID);
+      await run(`allocate -n office --vm web1 --ip ${FREE}`);
+      return why(site, 'web1');
+    },
+    changes: [FREE],
+  },
+  {
+    title: "an address is allocated to a VM's name",
+    advice: ['cli/namesakes.ts: allocation claim'],
+    make: async ({ hv1, run }) => {
+      await hv1.boot(UUID);
+      return once(await run(`allocate -n office --vm web1 --ip ${FREE}`));
+    },
+    changes: [FREE],
+  },
+  {
+    title: "an address is entered for a VM's MAC",
+    advice: [
+      'service/allocations/new-allocation.ts: release',
+      'service/allocations/new-allocation.ts: allocation claim',
+    ],
+    make: async ({ run }) => {
+      await run(`allocate -n office --ip ${FREE} --mac ${macOf(1)}`);
+      return once(await run(`vm set vm1 ${NICS}`));
+    },
+    changes: [IP, FREE],
+  },
+];
+
+const RELEASES: readonly Situation[] = [
+  {
+    title: 'a VM without a host has leaked',
+    advice: ['service/why/leak.ts: release'],
+    make: async (site) => {
+      const { run, write } = site;
+      await run(`vm set vm1 ${NICS}`);
+      write('FILE', 'db\nmail');
+      await run('reconcile --live FILE -n office --force');
+      return why(site);
+    },
+    changes: [IP],
+  },
+  {
+    title: "a host's VM has leaked",
+    advice: ['service/why/leak.ts: reconcile'],
+    make: async (site) => {
+      const { app, run, write } = site;
+      await run(`vm set vm1 ${NICS} --host scripted`);
+      await run('allocate -n storage --vm mail --host scripted');
+      write('FILE', 'mail');
+      await run('reconcile --live FILE --host scripted');
+      app.pass(2 * DAY_MS);
+      return why(site);
+    },
+    changes: [IP, SECOND],
+  },
+  {
+    title: "a guest's MAC has a second entry",
+    advice: ['service/hosts/linking.ts: release'],
+    make: async ({ vrf, office, hv1, run }) => {
+      await hv1.boot(UUID);
+      await run(`vm set entered --nic a,network=office,ip=${FREE},mac=${macOf(3)} --nic b,network=storage`);
+      return refusalOf(() => hv1.boot(UUID, { reason: 'attach', nics: [{ mac: macOf(3), vrf, networks: [office] }] }));
+    },
+    changes: [FREE],
+  },
+  {
+    title: "setup finds a guest at another VM's address",
+    advice: ['cli/setup/addresses.ts: release'],
+    make: async (site) => {
+      const { run } = site;
+      await run('vm set old --nic a,network=office --nic b,network=storage');
+      return adoption(site, IP);
+    },
+    changes: [IP],
+  },
+  {
+    title: 'an import gives a MAC a second address',
+    advice: ['importer/former-addresses.ts: release'],
+    make: async ({ vrf, run, printedBy, write }) => {
+      await run(`allocate -n office --mac ${macOf(1)} --hostname printer`);
+      write('sheet.csv', `Name,IP Address,MAC,VRF\nprinter,${FREE},${macOf(1)},${vrf}`);
+      return printedBy('import sheet.csv --dry-run');
+    },
+    changes: [IP],
+  },
+  {
+    title: "a running guest's address has gone to another VM",
+    advice: ['agent/reconciler.ts: release'],
+    make: async ({ run, startAgent }) => {
+      const hv4 = await startAgent();
+      await hv4.boot(1);
+      await hv4.stop();
+      await run('host declare-dead hv4 --force');
+      await run('vm delete vm1');
+      await run(`vm set old --nic a,network=office,ip=${IP} --nic b,network=storage`);
+      await hv4.start();
+      return () => Promise.resolve(hv4.agent.status().problems.join('\n'));
+    },
+    changes: [IP],
+  },
+  {
+    title: 'a backup has brought back a deleted VM',
+    advice: ['agent/commands.ts: vm delete'],
+    make: async ({ admin, vrf, office, restore, startAgent }) => {
+      const hv4 = await startAgent({ hasHypervisor: true });
+      await hv4.caughtUp();
+      await hv4.inspect();
+      await hv4.stop();
+      await admin.hosts.declareVm('hv4', 'vm1', {
+        reason: 'start',
+        nics: [{ mac: macOf(1), vrf, networks: [office] }],
+      });
+      restore();
+      await hv4.start();
+      return async () => {
+        await hv4.inspect();
+        return hv4.agent.vms.missing.map(({ remedy }) => remedy).join();
+      };
+    },
+    changes: [IP],
+  },
+  {
+    title: 'an allocation has no lease',
+    advice: ['plan/check/allocations.ts: allocation renew'],
+    make: async (site) => {
+      const { run } = site;
+      await run(`vm set vm1 ${NICS}`);
+      for (const ip of ['10.1.0.198', '10.1.0.199']) await run(`renew ${ip} -n office --ttl 1h`);
+      return check(site, 'no_lease');
+    },
+    changes: [IP],
+  },
+];
+
+const DELETIONS: readonly Situation[] = [
+  {
+    title: 'a replaced address stays reserved',
+    advice: ['cli/vm-facts.ts: reservation delete'],
+    make: async ({ run }) => {
+      await run(`vm set vm1 ${NICS}`);
+      return once(await run(`vm set vm1 --ip ${FREE} --replace`));
+    },
+    changes: [IP],
+  },
+  {
+    title: 'a deleted VM has left a former address',
+    advice: ['plan/check/former-addresses.ts: reservation delete'],
+    make: async (site) => {
+      const { run } = site;
+      await run(`vm set vm1 ${NICS}`);
+      await run(`vm set vm1 --ip ${FREE} --replace`);
+      await run('vm delete vm1');
+      return check(site, 'former_address');
+    },
+    changes: [IP],
+  },
+  {
+    title: 'a reservation is unused',
+    advice: ['plan/check/networks.ts: reservation delete'],
+    make: async (site) => {
+      const { app, run } = site;
+      await run(`reservation add ${FREE} -n twin`);
+      await run(`reservation add ${FREE} -n office --vm late`);
+      app.pass(31 * DAY_MS);
+      return check(site, 'old_reservation');
+    },
+    changes: [FREE],
+  },
+  {
+    title: 'an address is disputed',
+    advice: ['pool/reservation/disputes.ts: reservation delete'],
+    make: async (site) => {
+      const { app, vrf, office, run } = site;
+      await run(`vm set vm1 ${NICS}`);
+      const dispute = disputeFor({ ip: IP, vm_id: 'loser', nic: '', allocated_at: app.clock.now });
+      const origin = { at: app.clock.now, actor: 'ippool', request_id: 'correction' };
+      await app.gate.commit([
+        { type: 'reservation_added', network: office, ...(vrf !== 'default' && { vrf }), ...dispute, ...origin },
+      ]);
+      return check(site, 'disputed_address');
+    },
+    changes: [IP],
+  },
+  {
+    title: 'a container is empty',
+    advice: ['plan/check/containers.ts: network delete'],
+    make: async (site) => {
+      const { app, admin, vrf } = site;
+      await admin.networks.add({ kind: 'container', cidr: '10.6.0.0/16', name: 'spare', vrf });
+      app.pass(31 * DAY_MS);
+      return check(site, 'empty_container');
+    },
+    changes: ['spare'],
+  },
+  {
+    title: 'a network has long been deprecated',
+    advice: ['plan/check/networks.ts: network delete'],
+    make: async (site) => {
+      const { app, vrf, run } = site;
+      await run(`network add 10.6.0.0/24 --name old --vrf ${vrf}`);
+      await run('network update old --drain');
+      app.pass(31 * DAY_MS);
+      return check(site, 'long_drain');
+    },
+    changes: ['old'],
+  },
+  {
+    title: 'a network to be deleted has allocations',
+    advice: ['pool/decide/network.ts: network update', 'pool/decide/network.ts: network delete'],
+    make: async ({ admin, vrf, run }) => {
+      await run(`network add 10.6.0.0/24 --name old --vrf ${vrf}`);
+      await run(`vm set vm1 ${NICS} --nic eth2,network=old`);
+      return once(await refusalOf(() => admin.networks.remove('old'))());
+    },
+    changes: ['old'],
+  },
+  {
+    title: 'a network to be decommissioned is not realized',
+    advice: ['service/cloud/realization/decide-change.ts: network delete'],
+    make: async ({ vrf, run, printedBy }) => {
+      await run(`network add 10.6.0.0/24 --name old --vrf ${vrf}`);
+      return printedBy('network decommission old');
+    },
+    changes: ['old'],
+  },
+  {
+    title: 'an update names another VRF',
+    advice: ['pool/decide/network.ts: network move'],
+    make: async ({ admin, vrf, run }) => {
+      await run(`network add 10.6.0.0/24 --name old --vrf ${vrf}`);
+      return refusalOf(() => admin.networks.update('old', { vrf: 'green' }));
+    },
+    values: { VRF: 'green' },
+    changes: ['old'],
+  },
+  {
+    title: 'an earlier renumbering is in the way',
+    advice: ['plan/renumbering/decide.ts: renumber delete'],
+    make: async ({ app, vrf, run, printedBy }) => {
+      await run(`network add 10.6.0.0/24 --name old --vrf ${vrf}`);
+      for (const n of [7, 8]) await run(`network add 10.${n}.0.0/24 --name new${n} --vrf ${vrf}`);
+      await run('allocate -n old --vm vm1');
+      await run('renumber start old --to new7');
+      app.pass(10_000);
+      await app.renumberingJob.run();
+      await run('renumber confirm old --vm-id vm1');
+      app.pass(10_000);
+      await app.renumberingJob.run();
+      return printedBy('renumber start old --to new8');
+    },
+    changes: [],
+  },
+  {
+    title: 'a join secret is not needed',
+    advice: ['cli/commands/host-add.ts: token revoke'],
+    make: async ({ run }) => {
+      return once(await run('host add hv9 --network office --url https://ippool.test'));
+    },
+    changes: ['token join:hv9'],
+  },
+];
+
+const HOSTS: readonly Situation[] = [
+  {
+    title: 'a new machine joins under a known name',
+    advice: ['service/hosts/joins.ts: host replace'],
+    make: (site) => joining(site, ['dmi:99999999']),
+    changes: [],
+  },
+  {
+    title: 'a machine without fingerprints joins under a known name',
+    advice: ['service/hosts/joins.ts: host declare-dead'],
+    make: (site) => joining(site, []),
+    changes: ['hv1'],
+  },
+  {
+    title: 'why finds a host offline',
+    advice: ['service/why/delivery.ts: host declare-dead'],
+    make: async (site) => {
+      const { app, hv1 } = site;
+      await hv1.boot();
+      app.pass(HOUR_MS);
+      return why(site);
+    },
+    changes: ['hv1'],
+  },
+  {
+    title: 'host show finds a host offline',
+    advice: ['cli/commands/host.ts: host declare-dead'],
+    make: async ({ app, hv1, printedBy }) => {
+      await hv1.boot();
+      app.pass(HOUR_MS);
+      return printedBy('host show hv1');
+    },
+    changes: ['hv1'],
+  },
+  {
+    title: 'a host is awaited after a restore',
+    advice: ['api/reconnect-words.ts: host declare-dead'],
+    make: async ({ app, hv1, printedBy, restore }) => {
+      await hv1.boot();
+      restore();
+      app.pass(HOUR_MS);
+      return printedBy('host show hv1');
+    },
+    changes: ['hv1'],
+  },
+  {
+    title: 'a new machine is refused',
+    advice: ['service/hosts/identity.ts: host replace'],
+    make: async ({ app, hv1, agentOf }) => {
+      await hv1.boot();
+      app.pass(HOUR_MS);
+      const successor = await agentOf('hv1', { identity: machineOf(9) });
+      return refusalOf(successor.report);
+    },
+    changes: [],
+  },
+  {
+    title: 'host show finds a refused machine',
+    advice: ['service/hosts/identity.ts: host replace'],
+    make: async ({ app, hv1, printedBy, agentOf }) => {
+      await hv1.boot();
+      app.pass(HOUR_MS);
+      const successor = await agentOf('hv1', { identity: machineOf(9) });
+      await refusalOf(successor.report)();
+      return printedBy('host show hv1');
+    },
+    changes: [],
+  },
+];
+
+export const SITUATIONS: readonly Situation[] = [...MOVES, ...REPLACEMENTS, ...RELEASES, ...DELETIONS, ...HOSTS];
