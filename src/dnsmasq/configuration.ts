@@ -27,6 +27,7 @@ export interface Configuration {
 }
 
 const DEFAULT_FILE = '/etc/dnsmasq.conf';
+const UNTAGGED_RANGE = /^[\da-f.:]+,static\b/i;
 const LONG_NAMES: Readonly<Record<string, string>> = {
   C: 'conf-file',
   7: 'conf-dir',
@@ -113,6 +114,21 @@ export function isDynamicIn(cidr: Cidr, range: string): boolean {
   return (
     first?.family === cidr.family && last !== undefined && first.value <= lastAddress(cidr) && last.value >= cidr.base
   );
+}
+
+/**
+ * Whether the options of a subnet must do without the tag of its range. At a network's first `<host>` entry, libvirt adds a range without a
+ * tag, which dnsmasq prefers to ours. Options without a tag apply to all subnets of their family, so the subnet must be the only one.
+ *
+ * @param ranges the values of `dhcp-range`
+ */
+export function needsUntaggedOptions(cidr: Cidr, ranges: readonly string[]): boolean {
+  if (!ranges.some((range) => UNTAGGED_RANGE.test(range))) return false;
+  const starts = ranges.flatMap((range) => {
+    const [start] = range.split(',').flatMap((field) => parseAddress(field.trim()) ?? []);
+    return start?.family === cidr.family ? start : [];
+  });
+  return starts.length > 1 && starts.every((start) => contains(cidr, start));
 }
 
 /** Whether a static range serves all of a subnet. Without a netmask, an IPv4 range has that of its interface, and an IPv6 range is a /64. */

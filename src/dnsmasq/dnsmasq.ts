@@ -16,6 +16,7 @@ import {
   configurationOf,
   isDynamicIn,
   isStaticFor,
+  needsUntaggedOptions,
   resolverFamiliesOf,
   staticHostsOf,
   systemConfiguration,
@@ -280,6 +281,7 @@ export class Dnsmasq {
   #adaptFilesTo(configuration: Configuration): void {
     const files = this.#files;
     files.omitDefaultResolvers(resolverFamiliesOf(configuration));
+    files.omitTags(files.subnets.filter(({ cidr }) => needsUntaggedOptions(cidr, configuration.ranges)));
     files.allowLabels(allowsLabels(configuration, [files.configPath, files.tagsPath]));
   }
 

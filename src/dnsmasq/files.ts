@@ -38,7 +38,7 @@ import { MacClaims, type MacConflict, type MacSurroundings } from './mac-claims.
 import { NameClaims, type NameFault } from './name-claims.ts';
 import { bootsByHttp, nicOptionLines, optionLines } from './options.ts';
 import { staticHostConflicts } from './static-hosts.ts';
-import { tagsText } from './tags.ts';
+import { tagOf, tagsText } from './tags.ts';
 
 /** A change of the files, and the follow-up that it needs in dnsmasq, such as a reload. */
 export interface DnsmasqChange {
@@ -101,6 +101,7 @@ export class Files {
   /** Whether the last scan found that dnsmasq has a `servers-file` besides ours. */
   #hasOtherServersFile = false;
   #resolverFamilies: readonly Cidr['family'][] = [];
+  #omittedTags: readonly string[] = [];
   /** Whether dnsmasq's configuration allows lease labels. Undefined until a running dnsmasq has been seen. */
   #allowsLabels: boolean | undefined;
   /** Whether leases get labels. After a restart, this is read back from the files. */
@@ -181,6 +182,13 @@ export class Files {
   omitDefaultResolvers(families: readonly Cidr['family'][]): void {
     this.#isAllDirty ||= families.join() !== this.#resolverFamilies.join();
     this.#resolverFamilies = families;
+  }
+
+  /** Writes the options of these subnets without their tags; see `needsUntaggedOptions`. */
+  omitTags(subnets: readonly DnsmasqSubnet[]): void {
+    const tags = subnets.map(({ cidr }) => tagOf(cidr));
+    this.#isAllDirty ||= tags.join() !== this.#omittedTags.join();
+    this.#omittedTags = tags;
   }
 
   /** See {@link ./lease-labels.ts}. Until the first call, the files keep the labels that they have. */
@@ -376,6 +384,7 @@ export class Files {
       nicOptionLines(
         entry,
         this.#formerCidrs.filter((cidr) => overlaps(cidr, entry.subnet.cidr)),
+        this.#tagsOf(entry.subnet),
       );
     return text === this.#options.get(ip) ? [] : [{ folder: this.#options, key: ip, text }];
   }
@@ -395,7 +404,11 @@ export class Files {
 
   #optionLines(subnet: DnsmasqSubnet): string {
     const hasOwnResolvers = this.#resolverFamilies.includes(subnet.cidr.family);
-    return optionLines(hasOwnResolvers ? { ...subnet, other_resolvers: [] } : subnet);
+    return optionLines(hasOwnResolvers ? { ...subnet, other_resolvers: [] } : subnet, this.#tagsOf(subnet));
+  }
+
+  #tagsOf({ cidr }: DnsmasqSubnet): string[] {
+    return [tagOf(cidr)].filter((tag) => !this.#omittedTags.includes(tag));
   }
 
   #dhcpEdit(ip: string, onChange: (change: DnsmasqChange) => void): Edit[] {

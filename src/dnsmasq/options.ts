@@ -22,14 +22,23 @@ export function bootsByHttp({ cidr, boot_file, boot_file_uefi }: DnsmasqSubnet):
   return cidr.family === 4 && /^https?:\/\//i.test(boot_file_uefi ?? boot_file ?? '');
 }
 
-/** The options of all guests in a subnet. */
-export function optionLines(subnet: DnsmasqSubnet): string {
-  return linesOf([tagOf(subnet.cidr)], subnet.cidr.family === 4 ? ipv4Options(subnet) : ipv6Options(subnet));
+/** The options of all guests in a subnet. @param tags select the subnet */
+export function optionLines(subnet: DnsmasqSubnet, tags = [tagOf(subnet.cidr)]): string {
+  return linesOf(tags, subnet.cidr.family === 4 ? ipv4Options(subnet) : ipv6Options(subnet));
 }
 
-/** Returns the options of one NIC, or undefined if it has none. @param formerCidrs old CIDRs by which dnsmasq may still know its subnet */
-export function nicOptionLines(entry: DnsmasqEntry, formerCidrs: readonly Cidr[]): string | undefined {
-  const names = [entry.subnet.cidr, ...formerCidrs].map((cidr) => hostNameLine(entry, cidr));
+/**
+ * Returns the options of one NIC, or undefined if it has none.
+ *
+ * @param formerCidrs old CIDRs by which dnsmasq may still know its subnet
+ * @param tags select its subnet
+ */
+export function nicOptionLines(
+  entry: DnsmasqEntry,
+  formerCidrs: readonly Cidr[],
+  tags = [tagOf(entry.subnet.cidr)],
+): string | undefined {
+  const names = [tags, ...formerCidrs.map((cidr) => [tagOf(cidr)])].map((each) => hostNameLine(entry, each));
   return [defaultRouteLines(entry), ...names].join('') || undefined;
 }
 
@@ -37,14 +46,17 @@ export function nicOptionLines(entry: DnsmasqEntry, formerCidrs: readonly Cidr[]
  * Returns the option that tells a guest its host name, without the network's domain. The name cannot go into the guest's DHCP line, where
  * it would become a DNS name outside the domain.
  */
-function hostNameLine({ subnet, name, aliases, mac = '' }: DnsmasqEntry, cidr: Cidr): string | undefined {
+function hostNameLine(
+  { subnet, name, aliases, mac = '' }: DnsmasqEntry,
+  subnetTags: readonly string[],
+): string | undefined {
   const [given = '', domain, checked] = [dnsName(name), dnsName(subnet.domain), parseMac(mac)];
   if (checked === undefined || subnet.cidr.family === 6) return undefined;
   // Without a domain, dnsmasq sends the first name in `hostsdir` by itself, even if that is an alias.
   const maySendAlias = domain === undefined && aliases !== undefined && aliases.length > 0;
   if (domain === undefined && !given.includes('.') && !maySendAlias) return undefined;
   const short = domain !== undefined && given.endsWith(`.${domain}`) ? given.slice(0, -domain.length - 1) : given;
-  const tags = [tagOf(cidr), ...tagsOfMac(checked)];
+  const tags = [...subnetTags, ...tagsOfMac(checked)];
   if (short !== '' && short.length <= MAX_HOST_NAME_LENGTH) return linesOf(tags, [`12,${quoteForDnsmasq(short)}`]);
   // An empty option stops dnsmasq from sending an alias as the host name, possibly shortened by its own `domain` setting.
   return aliases?.length ? linesOf(tags, ['12']) : undefined;

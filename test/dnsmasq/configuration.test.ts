@@ -3,7 +3,13 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { isDynamicIn, isStaticFor, parseConfiguration, resolverFamiliesOf } from '../../src/dnsmasq/configuration.ts';
+import {
+  isDynamicIn,
+  isStaticFor,
+  needsUntaggedOptions,
+  parseConfiguration,
+  resolverFamiliesOf,
+} from '../../src/dnsmasq/configuration.ts';
 import { configText } from '../../src/dnsmasq/format.ts';
 import { parseLeases } from '../../src/dnsmasq/leases.ts';
 import { parseCidr } from '../../src/net/cidr.ts';
@@ -68,4 +74,16 @@ describe('the families for which a configuration names resolvers', () => {
       assert.deepEqual(resolverFamiliesOf(parseConfiguration(['-C/dev/null', argument])), expected);
     });
   }
+});
+
+describe('needsUntaggedOptions', () => {
+  const [ours, libvirts] = ['set:a,10.0.0.0,static,255.255.255.0,1h', '10.0.0.1,static'];
+  const needs = (cidr: string, ...ranges: string[]) => needsUntaggedOptions(parseCidr(cidr)!, ranges);
+
+  it("is true only if libvirt's range hides that of the family's only subnet", () => {
+    const dualStack = [libvirts, ours, 'set:b,fd00::,static,64,1h'];
+    assert.deepEqual([needs('10.0.0.0/24', ...dualStack), needs('fd00::/64', ...dualStack)], [true, false]);
+    assert.equal(needs('10.0.0.0/24', ours), false);
+    assert.equal(needs('10.0.0.0/24', libvirts, ours, '10.1.0.10,10.1.0.20'), false);
+  });
 });
