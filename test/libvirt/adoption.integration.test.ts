@@ -6,6 +6,7 @@ import { assertRefused, brokenLinks, mac, stateOf } from './checks.ts';
 
 const skip = missingHypervisor();
 const PACKAGE = '/usr/local/lib/node_modules/ippool';
+const SEEN = '192.168.122.10';
 
 describe('ippool setup libvirt --adopt', { skip }, () => {
   let host: Hypervisor;
@@ -23,7 +24,9 @@ describe('ippool setup libvirt --adopt', { skip }, () => {
     await host.run('virsh net-define default.xml; virsh net-start default; virsh net-autostart default');
     for (const [index, name] of ['running', 'stopped', 'fresh'].entries())
       await host.define({ name, nics: nicXml('network', 'default', mac(index + 1)) });
+    // The guest has a lease, but uses another address.
     leased = await host.lease('virbr0', mac(1));
+    await host.run(`ip neighbor flush dev virbr0; ip neighbor add ${SEEN} lladdr ${mac(1)} dev virbr0`);
 
     // The earlier hook has recorded another address than the guest has.
     await host.machine.start('ippool serve --network 192.168.122.0/24', 'ippool.log');
@@ -60,17 +63,19 @@ describe('ippool setup libvirt --adopt', { skip }, () => {
     await host.run('ippool setup libvirt --adopt default');
     assert.match(await host.run('ip -o link show master virbr0'), /vnet/);
     await host.run('virsh start stopped; virsh start fresh');
-    assert.equal(await host.lease('virbr0', mac(1)), leased);
+    assert.equal(await host.lease('virbr0', mac(1)), SEEN);
     assert.equal(await host.lease('virbr0', mac(2)), '192.168.122.20');
     const fresh = await host.lease('virbr0', mac(3));
     const allocations = JSON.parse(await host.run('ippool list --json'));
     assert.deepEqual(Object.fromEntries(allocations.map(({ ip, hostname }) => [ip, hostname])), {
-      [String(leased)]: 'running',
+      [SEEN]: 'running',
       '192.168.122.20': 'stopped',
       [String(fresh)]: 'fresh',
     });
-    assert.deepEqual(await host.resolve('192.168.122.1', 'running'), [leased]);
-    assert.match(await host.run('ippool reservation list --network default'), /192\.168\.122\.100 /);
+    assert.deepEqual(await host.resolve('192.168.122.1', 'running'), [SEEN]);
+    const reservations = JSON.parse(await host.run('ippool reservation list --network default --json'));
+    for (const ip of ['192.168.122.100', leased])
+      assert.equal(reservations.find(({ range }) => range === ip)?.kind, 'preexisting');
     assert.match(await host.run('ippool setup libvirt --adopt default'), /^Nothing to do\./);
     assert.deepEqual(await brokenLinks(host), []);
   });

@@ -84,14 +84,14 @@ export function setupRequestFor(ip: string, source: string, mac = 'an unknown cl
 
 /**
  * Whether a request came from `ippool setup`. Setup cannot send a kind, because older services refuse unknown fields, so the whole
- * request is compared with the one that setup would send.
+ * request is compared with the one that setup would send. Only the length of `ttl` may differ, because libvirt's leases end on time.
  */
 export function isFromSetup(request: Readonly<{ range?: string; reason?: string; ttl?: number }>): boolean {
   const { range = '', reason = '', ttl, ...others } = request;
   const [, source, mac] = SETUP_EVIDENCE.exec(reason) ?? [];
   if (source === undefined || !isOneAddress(range) || Object.keys(others).length > 0) return false;
   const expected = setupRequestFor(range, source, mac);
-  return reason === expected.reason && ttl === expected.ttl;
+  return reason === expected.reason && (ttl === undefined) === (expected.ttl === undefined);
 }
 
 export function isOneAddress(text: string): boolean {

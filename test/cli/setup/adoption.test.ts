@@ -35,7 +35,7 @@ describe('adoptedSegment', () => {
 describe('usedAddresses', () => {
   it('gives each VM the address that it has or would get, and reserves the others', () => {
     const xml = xmlOf('', [1, 2, 9].map((number) => `<host mac="${mac(number)}" ip="10.0.0.1${number}"/>`).join(''));
-    const leases = [1, 2, 4, 8].map((number) => {
+    const leases = [1, 2, 3, 4, 8].map((number) => {
       return {
         'ip-address': `10.0.0.10${number}`,
         'mac-address': mac(number),
@@ -62,8 +62,10 @@ describe('usedAddresses', () => {
       '10.0.0.11': 'forever',
       '10.0.0.19': 'forever',
       '10.0.0.102': 60,
+      '10.0.0.103': 60,
       '10.0.0.108': 60,
     });
-    assert.match(notes[0] ?? '', /^vm4 has no known address/);
+    assert.equal(notes[1], 'vm3 keeps 10.0.0.33 (neighbor), although setup has also found 10.0.0.103 (lease).');
+    assert.match(notes[2] ?? '', /^vm4 has no known address/);
   });
 });

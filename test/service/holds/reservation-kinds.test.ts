@@ -77,6 +77,7 @@ describe('the kind of a reservation', () => {
     const lease = { range, ...WORDINGS.preexisting, ttl: 604_800 };
     for (const [kind, request] of [
       ['preexisting', lease],
+      ['preexisting', { ...lease, ttl: 60 }],
       ['preexisting', { range, reason: 'static host of an unknown client before ippool served the network' }],
       ['user', { ...lease, reason: 'printer of the office before ippool served the network' }],
       ['user', { ...lease, range: '10.9.0.2-10.9.0.3' }],

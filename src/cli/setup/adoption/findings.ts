@@ -1,6 +1,7 @@
 import type { NetworkAllocation } from '../../../client/client.ts';
 import { isInRanges } from '../../../net/range.ts';
 import type { Clue, EvidenceSource, ExistingVm } from './evidence.ts';
+import { rankEvidence } from './ranking.ts';
 import type { AdoptionSubnet } from './subnet.ts';
 
 // Decides which address each NIC has. conflicts.ts decides whether it can keep that address.
@@ -15,16 +16,14 @@ export interface NicFinding {
   /** Other addresses for which the evidence is just as good. */
   readonly alternatives: readonly string[];
   readonly sources: readonly (EvidenceSource | 'ippool')[];
+  /** The weaker evidence for other addresses. */
+  readonly overruled: readonly Clue[];
   /** Whether the address was matched only by the VM's name, and not by its MAC. */
   readonly isByName: boolean;
   /** The allocation with this MAC, or else one without a MAC that has the VM's name. Its address may differ from `ip`. */
   readonly recorded: NetworkAllocation | undefined;
   readonly conflict?: string | undefined;
 }
-
-/** The sources in order of trust. For a running guest, the address in use counts most; for a stopped one, the configured address. */
-const OF_RUNNING: readonly EvidenceSource[] = ['guest agent', 'neighbor', 'ipconfig', 'lease', 'static host'];
-const OF_STOPPED: readonly EvidenceSource[] = ['ipconfig', 'static host', 'lease', 'neighbor'];
 
 export function findAddresses(vms: readonly ExistingVm[], subnet: AdoptionSubnet, all: readonly Clue[]): NicFinding[] {
   const { cidr, fixed } = subnet;
@@ -41,12 +40,10 @@ export function findAddresses(vms: readonly ExistingVm[], subnet: AdoptionSubnet
       const used = isByMac || !isOnlyNic ? ownClues : namedClues;
       const isPlausible = (row: NetworkAllocation) => isOnlyNic || used.some((clue) => clue.ip === row.ip);
       const rows = ownRows.length > 0 ? ownRows : namedRows.filter(isPlausible);
-      const order = vm.isRunning ? OF_RUNNING : OF_STOPPED;
-      const [ip, ...others] = agreed([...order.map((source) => used.filter((clue) => clue.source === source)), rows]);
+      const { ip, others, sources, overruled } = rankEvidence(vm, used, rows);
       const row = rows.find((each) => each.ip === ip);
-      const sources = order.filter((source) => used.some((clue) => clue.source === source && clue.ip === ip));
       return {
-        ...{ vm, mac, subnet, ip },
+        ...{ vm, mac, subnet, ip, overruled },
         alternatives: others.filter((other) => !ownRows.some((each) => each.ip === other)),
         sources: row ? ['ippool', ...sources] : sources,
         isByName: ip !== undefined && !isByMac && row?.vm_id?.toLowerCase() !== vm.id,
@@ -67,17 +64,4 @@ export function isNamedAfter(
     if (!other) return false;
     return [id, own, vmid].includes(other) || other.startsWith(`${own}.`) || own.startsWith(`${other}.`);
   });
-}
-
-/**
- * Returns the addresses of the first non-empty list. Each later list narrows the result to the addresses that both contain, unless they
- * have none in common.
- */
-function agreed(lists: readonly (readonly { readonly ip: string }[])[]): string[] {
-  let candidates: string[] = [];
-  for (const list of lists) {
-    const shared = list.map(({ ip }) => ip).filter((ip) => candidates.length === 0 || candidates.includes(ip));
-    if (shared.length > 0) candidates = [...new Set(shared)];
-  }
-  return candidates;
 }

@@ -8,6 +8,7 @@ import { findNetwork } from '../networks.ts';
 import type { SetupSegment } from '../record.ts';
 import type { Clue } from './evidence.ts';
 import type { NicFinding } from './findings.ts';
+import { overruledNotes } from './ranking.ts';
 import type { AdoptionSite } from './subnet.ts';
 
 /** A finding, as the table and `--json` show it. */
@@ -75,6 +76,7 @@ export function notesOf(
     const names = findingNamesOf(unknown.filter((each) => each.subnet === subnet));
     return `No address in ${subnet.cidr} was found for these VMs, so ippool gives them new ones: ${names}. To keep an address, import it with its MAC, pass the old DHCP server's files with --leases, or find running VMs with --sweep.`;
   });
+  notes.push(...kept.flatMap((finding) => overruledNotes(finding.vm.name, finding)));
   if (unconfirmed.length > 0)
     notes.push(
       `These VMs match an address by name alone, and keep it only with --match-names: ${findingNamesOf(unconfirmed)}.`,

@@ -1,8 +1,11 @@
 import { isInRanges } from '../../../net/range.ts';
+import { setupRequestFor } from '../../../pool/reservation/reservation-kind.ts';
 import { canonicalAddress } from '../../../provider/canonical.ts';
 import { parseNetworkXml } from '../../../provider/libvirt/definition.ts';
 import { DAY_SECONDS } from '../../../time-units.ts';
 import type { UsedAddress } from '../addresses.ts';
+import { type Clue, neighborClues } from '../adoption/evidence.ts';
+import { overruledNotes, rankEvidence } from '../adoption/ranking.ts';
 import type { NewSegment } from '../networks.ts';
 import type { SetupSegment } from '../record.ts';
 import { setupRefusal } from '../steps.ts';
@@ -55,20 +58,14 @@ export interface LibvirtEvidence {
   readonly now: number;
 }
 
-interface Sighting {
-  readonly ip: string;
-  readonly mac: string | undefined;
-  readonly source: 'lease' | 'static host' | 'neighbor';
+interface Sighting extends Clue {
   readonly seconds?: number;
 }
 
 /** How long a neighbor's address is reserved. It may be a guest with a static configuration, or a device that has just left. */
 const NEIGHBOR_SECONDS = DAY_SECONDS;
 
-/**
- * Returns the address of each NIC on a segment, and the other addresses that are in use. For a running VM, its lease takes precedence; for
- * a stopped VM, its static `<host>` entry does, because it would get that address at its next start.
- */
+/** Returns the address of each NIC on a segment, and the other addresses that are in use. */
 export function usedAddresses(
   segment: SetupSegment,
   evidence: LibvirtEvidence,
@@ -78,17 +75,19 @@ export function usedAddresses(
   const neighbors = evidence.neighbors.map((each): Sighting => {
     return { ...each, source: 'neighbor', seconds: NEIGHBOR_SECONDS };
   });
+  const clues = [...hosts, ...leases, ...neighborClues(evidence.neighbors)];
   const used = new Map<string, UsedAddress>();
   const notes: string[] = [];
   // If two NICs claim one address, the running VM keeps it.
   const domains = evidence.domains.toSorted((a, b) => Number(b.isRunning) - Number(a.isRunning));
   for (const domain of domains) {
     const { uuid: id, name, isRunning } = domain;
-    const sightings = isRunning ? [...leases, ...neighbors, ...hosts] : [...hosts, ...leases];
     for (const mac of macsOn(segment, domain)) {
       for (const { cidr } of segment.networks) {
-        const isOwn = (each: Sighting) => each.mac === mac && isInRanges([cidr], each.ip) && !used.has(each.ip);
-        const ip = sightings.find(isOwn)?.ip;
+        const isOwn = (each: Clue) => each.mac === mac && isInRanges([cidr], each.ip) && !used.has(each.ip);
+        const ranked = rankEvidence(domain, clues.filter(isOwn));
+        const { ip } = ranked;
+        notes.push(...overruledNotes(name, ranked));
         if (ip !== undefined) used.set(ip, { ip, vm: { id, name, mac } });
         else if (isRunning)
           notes.push(
@@ -99,7 +98,9 @@ export function usedAddresses(
   }
   for (const { ip, mac = 'an unknown client', source, seconds } of [...hosts, ...leases, ...neighbors]) {
     if (used.has(ip)) continue;
-    used.set(ip, { ip, reason: `${source} of ${mac} before ippool served the network`, seconds });
+    // A lease that never ends is reserved like a static host.
+    const { reason } = setupRequestFor(ip, seconds === undefined ? 'static host' : source, mac);
+    used.set(ip, { ip, reason, seconds });
     if (source === 'static host')
       notes.push(`DHCP no longer serves ${ip} to ${mac}, because no VM on this host uses that static host.`);
   }
