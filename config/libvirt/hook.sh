@@ -197,7 +197,10 @@ force() {
     [ "${row#* }" != "$1" ] || uuid=${row%% *}
   done
   if (load_settings); then load_settings; fi
+  # An agent that kept a copy of the permit could use it for a second start.
+  if { [ -n "$uuid" ] && mkdir -p "$permits" && touch "$permits/$uuid"; } 2>/dev/null; then forced=yes; fi
   post force 10 || body=''
+  forced=''
   [ -n "$uuid" ] || [ "$status" = 200 ] || fail "${body:-libvirt lists no domain named \"$1\". Use a name from virsh list --all, or a UUID}"
   permit "$uuid" "$1"
 }

@@ -159,7 +159,7 @@ export class Agent {
     this.#replies = replies;
     this.#monitor = filter && new FilterMonitor(filter, all);
     this.#status = new StatusCollector({ ...all, settings, monitor: this.#monitor, replies, vms: this.vms });
-    this.#upkeep = new Upkeep(all);
+    this.#upkeep = new Upkeep({ ...all, gate: this.gate });
     this.#observer = new Observer({ ...shared, segments: book.segments.filter(({ binding }) => binding.observe) });
   }
 
@@ -218,8 +218,9 @@ export class Agent {
   async #begin({ now, log }: AgentOptions): Promise<void> {
     if (this.filter) await this.filter.open(this.records.all);
     // Record forced starts before following the feed, which would otherwise take the addresses from a VM that only seems to be stopped.
-    await takeForcedNotes({ folder: this.#folder, book: this.book, records: this.records, now, log }).catch(
-      (error: unknown) => log.warn((error as Error).message),
+    const { book, records, gate } = this;
+    await takeForcedNotes({ folder: this.#folder, book, records, gate, now, log }).catch((error: unknown) =>
+      log.warn((error as Error).message),
     );
     const contacted = new AbortController();
     void this.#follower.start().then(() => contacted.abort());

@@ -6,6 +6,7 @@ import { isOver, withEntries } from './entries.ts';
 import type { FeedFollower } from './follower.ts';
 import { takeForcedNotes } from './forced/notes.ts';
 import type { ForcedReporter } from './forced/reporter.ts';
+import type { StartGate } from './hooks/start-gate.ts';
 import { IdleRounds } from './idle-rounds.ts';
 import { withoutRetired } from './memory.ts';
 import type { ServiceReconciler } from './reconciler.ts';
@@ -29,6 +30,7 @@ interface UpkeepOptions {
   readonly reporter: Reporter;
   readonly reconciler: ServiceReconciler;
   readonly follower: FeedFollower;
+  readonly gate: StartGate;
   readonly claims: Claims;
   readonly forced: ForcedReporter;
   readonly unservedNics: UnservedNics;

@@ -1,5 +1,6 @@
 import type { DnsmasqLog } from '../../dnsmasq/keeper.ts';
 import type { AddressBook } from '../address-book.ts';
+import type { StartGate } from '../hooks/start-gate.ts';
 import type { Records } from '../records.ts';
 import type { AgentFolder } from '../state-folder.ts';
 import { withForcedStart } from '../transitions.ts';
@@ -9,6 +10,7 @@ interface NotesOptions {
   readonly folder: AgentFolder;
   readonly book: AddressBook;
   readonly records: Records;
+  readonly gate: StartGate;
   readonly log: DnsmasqLog;
   /** Milliseconds since 1970. */
   readonly now: () => number;
@@ -20,8 +22,9 @@ interface NotesOptions {
  *
  * @throws PoolError `data_io`; the note then stays
  */
-export async function takeForcedNotes({ folder, book, records, log, now }: NotesOptions): Promise<void> {
+export async function takeForcedNotes({ folder, book, records, gate, log, now }: NotesOptions): Promise<void> {
   for (const { id, at } of folder.readForced()) {
+    gate.endSharedForce(id);
     await records.lock(id, (record) => {
       const running = records.follow(record, runningOnRecord(record, book, now()));
       const macs = record.dhcp.map(({ mac }) => mac);

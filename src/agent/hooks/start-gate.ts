@@ -15,6 +15,7 @@ import type { Ownership } from '../ownership.ts';
 import type { Records } from '../records.ts';
 import type { LocalVm } from '../local-vm.ts';
 import type { Served } from '../starts.ts';
+import type { AgentFolder } from '../state-folder.ts';
 import { Expiring } from './expiring.ts';
 import { type HypervisorTerms, refusalOf } from './refusal.ts';
 
@@ -24,7 +25,15 @@ const FORCE_MINUTES = 5;
 const NEW_HARDWARE =
   'If this host has new hardware and is not a clone, "ippool force --new-hardware" lets all its known VMs start';
 
+interface Permit {
+  /** See {@link HypervisorTerms.vm}. */
+  readonly name: string;
+  /** The VM's ID, if the hook may have a copy of the permit, which it uses up by itself while the agent does not answer. */
+  readonly sharedFor: string | undefined;
+}
+
 interface StartGateOptions {
+  readonly folder: AgentFolder;
   readonly host: string;
   readonly records: Records;
   readonly book: AddressBook;
@@ -41,7 +50,7 @@ export class StartGate {
   /**
    * The VMs whose next start is forced, keyed by {@link HypervisorTerms.vm}. On Proxmox that is the VMID, because copies can share a UUID.
    */
-  readonly #forced = new Expiring<true>(FORCE_MINUTES * MINUTE_MS);
+  readonly #forced = new Expiring<Permit>(FORCE_MINUTES * MINUTE_MS);
   /** The time at which a hook began to wait for an unforced start, by VM ID. */
   readonly #waitingSince = new Map<string, number>();
 
@@ -49,17 +58,24 @@ export class StartGate {
     this.#options = options;
   }
 
-  /** Lets the next start of a VM succeed. */
-  force(id: string): void {
-    this.#forced.set(id, true);
+  /** Lets the next start of a VM succeed. See {@link Permit} for the parameters. */
+  force(name: string, sharedFor?: string): void {
+    this.#forced.set(name, { name, sharedFor });
   }
 
-  endForce(id: string): void {
-    this.#forced.delete(id);
+  endForce(name: string): void {
+    this.#forced.delete(name);
   }
 
-  isForced(id: string): boolean {
-    return this.#forced.get(id) ?? false;
+  /** Call it when the hook has forced a start without the agent, because one permit is for one start. */
+  endSharedForce(id: string): void {
+    for (const { name, sharedFor } of this.#forced.values()) if (sharedFor === id) this.endForce(name);
+  }
+
+  isForced(name: string): boolean {
+    const permit = this.#forced.get(name);
+    if (permit?.sharedFor === undefined) return permit !== undefined;
+    return !this.#options.folder.readForced().some(({ id }) => id === permit.sharedFor);
   }
 
   /** Returns how many milliseconds a hook has waited for a VM, or undefined if no hook is waiting for an unforced start of it. */

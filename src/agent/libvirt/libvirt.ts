@@ -170,9 +170,9 @@ export function connectLibvirt(
       if (known?.vm.nics.length) return renderConfig(known.vm, 'env').text;
       throw new Error(`${body.trim()} has no address on this host. It gets one when it starts on a bound network`);
     },
-    'POST /libvirt/force': async (body) => {
+    'POST /libvirt/force': async (body, _version, hookHasPermit) => {
       const uuid = await uuidOf(body, domains);
-      hooks.force(uuid);
+      if (!hookHasPermit) agent.gate.force(uuid, uuid);
       return agent.gate.forceText(uuid, body.trim());
     },
     'POST /new-hardware': () => agent.gate.acceptHardware(),

@@ -96,7 +96,7 @@ export async function startProxmox({ agent, log }: ProxmoxOptions): Promise<{ cl
       throw new Error(`${guestLabelOf(config)} has no address on this node. See: ippool why ${config.vmid}`);
     }),
     'POST /proxmox/force': command((guest) => {
-      hooks.force(guest);
+      agent.gate.force(guest.config.vmid, guest.id);
       reconciler.wake();
       return agent.gate.forceText(guest.id, `${guest.config.kind} ${guest.config.vmid}`);
     }),

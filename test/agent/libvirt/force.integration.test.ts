@@ -1,8 +1,8 @@
 // `ippool force`. The agents and the service are real; see stand-in.ts for libvirt.
 import assert from 'node:assert/strict';
 import { execFile, spawnSync } from 'node:child_process';
-import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { promisify } from 'node:util';
 import { serveSocket } from '../../../src/agent/hooks/socket.ts';
@@ -46,6 +46,27 @@ async function forceStart(host: LibvirtHost, number: number): Promise<string | u
 }
 
 const servedBy = ({ hv }: LibvirtHost) => hv.lines('dhcp').map((line) => line.split(',')[2]);
+
+describe('a permit that the hook has used while the agent was paused', () => {
+  for (const when of ['before', 'after'] as const) {
+    it(`forces no second start ${when} the agent has taken the hook's note`, async (t) => {
+      const { hv1, hv2 } = await start(t);
+      await hv2.hook('force', uuidOf(1));
+      await hv1.start(1);
+      const note = join(hv2.hv.settings.state_dir, 'forced', uuidOf(1));
+      mkdirSync(dirname(note), { recursive: true });
+      writeFileSync(note, '');
+      if (when === 'after') await eventually(() => assert.ok(!existsSync(note)));
+      await assert.rejects(hv2.start(1), { code: 'host_mismatch' });
+    });
+  }
+
+  it('forces no second start if the hook could leave no note', async (t) => {
+    const { hv2 } = await start(t);
+    await hv2.hook('force', uuidOf(1), true);
+    await assert.rejects(hv2.start(1), { code: 'host_mismatch' });
+  });
+});
 
 describe('a forced start without the service', () => {
   it('gets the address on record, once', async (t) => {

@@ -283,6 +283,12 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
       assert.match((await call('prepare', BOUND)).stderr, /has a syntax error.*ippool force/);
     });
 
+    it('tells the agent that it keeps the permit itself', async () => {
+      await serve((_name, _version, isForced) => String(isForced), ['force']);
+      assert.equal((await force()).stdout, 'true');
+      await call('started', BOUND);
+    });
+
     it('refuses again after five minutes', async () => {
       await force();
       const past = new Date(Date.now() - 301_000);

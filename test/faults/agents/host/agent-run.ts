@@ -18,6 +18,8 @@ export class AgentRun {
   /** Both are undefined while it starts. */
   agent: Agent | undefined;
   routes: Routes | undefined;
+  /** It answers no hook, but keeps its memory. */
+  isDeaf = false;
   /** It crashes just before or after the last of this many writes. */
   writesLeft = Infinity;
   readonly #machine: Machine;

@@ -50,7 +50,7 @@ export function runStartedHook({ permits, usedPermits }: Machine, uuid: string):
 /** `ippool force UUID`. It needs neither the agent nor the service. */
 export async function runForce(machine: Machine, uuid: string): Promise<void> {
   machine.permits.set(uuid, machine.stage.time.now + PERMIT_MS);
-  await post(machine, 'libvirt/force', uuid, 5000);
+  await post(machine, 'libvirt/force', uuid, 5000, { isForced: true });
 }
 
 /** `ippool force --new-hardware`. */
@@ -88,7 +88,7 @@ function post(
     stage.time.after(power, stage.between(5, 30), () => {
       const { run } = machine;
       const handler = run?.routes?.[`POST /${path}`];
-      if (!run || !handler) return resolve(undefined);
+      if (!run || !handler || run.isDeaf) return resolve(undefined);
       const end = (result?: HookResult) => {
         if (!run.hooks.delete(end)) return;
         clearTimeout(timeout);

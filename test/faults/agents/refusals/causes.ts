@@ -19,7 +19,7 @@ type Cause = (start: Start, site: Site, past: Past) => boolean;
 /** A refusal with several causes is counted under the first. */
 export const CAUSES: Readonly<Record<string, Cause>> = {
   'the VM runs on another host': runsElsewhere,
-  'the agent is down': ({ machine }) => !machine.run?.routes,
+  'the agent is down': ({ machine }) => !machine.run?.routes || machine.run.isDeaf,
   'the machine may be a clone': ({ machine }, { contact }) =>
     contact.isStranger(machine) && !contact.isVouchedFor(machine),
   'the VM belongs to another host': (start, site, past) => belongsElsewhere(start.domain.vm.uuid, start, site, past),

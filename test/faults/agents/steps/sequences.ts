@@ -1,6 +1,7 @@
 // Cases that need so many steps in one order that chance alone would hardly ever reach them. The other steps go on meanwhile.
 import { describe } from '../checks.ts';
 import { CATCH_UP_MS } from '../contact.ts';
+import { runForce } from '../host/hook.ts';
 import * as lifecycle from '../libvirt/lifecycle.ts';
 import { enteredIdOf } from '../profile.ts';
 import type { Site, Spot } from '../site.ts';
@@ -56,6 +57,28 @@ function failOverByForce(target: Spot, site: Site): Action | undefined {
     return outcome;
   };
   return { text: `${describe(target)}, while ${former.name} is off`, run };
+}
+
+/** The hook uses a permit without the agent, which has heard of that permit. It must not force the next start too. */
+function forceUnheard(spot: Spot, site: Site): Action | undefined {
+  const { stage, guests } = site;
+  const { machine, domain } = spot;
+  const { run: agentRun } = machine;
+  if (!agentRun?.routes || !isStartable(domain) || guests.some((each) => each.domain.vm === domain.vm))
+    return undefined;
+  const run = async () => {
+    await runForce(machine, domain.vm.uuid);
+    agentRun.isDeaf = true;
+    const outcome = await inOrder(site, [
+      ['start', () => start(site, spot)],
+      ['stop', () => stop(spot)],
+    ]);
+    agentRun.isDeaf = false;
+    if (outcome === 'done' && agentRun.agent?.gate.isForced(domain.vm.uuid))
+      stage.fail('forced twice', `${describe(spot)} still has a permit`, domain.vm.name);
+    return outcome;
+  };
+  return { text: describe(spot), run: () => stage.alone(run) };
 }
 
 /** A backup gives a guest's address to a former owner. Once that allocation is released, only the dispute protects the address. */
@@ -140,6 +163,7 @@ function newVms(site: Site): Spot[] {
 
 export const SEQUENCES: readonly Step[] = [
   step('fail over by force', 1, stopped, failOverByForce),
+  step('force a start that the agent misses', 0.7, stopped, forceUnheard),
   step('dispute an address', 2, newVms, dispute),
   step('restore an older token', 0.7, running, loseToken),
   step('restore older hardware', 0.5, running, loseReplacement),
