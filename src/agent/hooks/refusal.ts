@@ -28,6 +28,8 @@ export interface HypervisorTerms {
   readonly vm: string | undefined;
   /** The verb that deletes a VM. */
   readonly remove: string;
+  /** The command that releases a VM which the hypervisor no longer has, without the VM's ID. */
+  readonly forget?: string;
 }
 
 /**

@@ -5,6 +5,7 @@
  * scripts read.
  */
 
+import { ApiError } from '../../client/client.ts';
 import type { DnsmasqLog } from '../../dnsmasq/keeper.ts';
 import { shellWord } from '../../shell-quote.ts';
 import { MINUTE_MS } from '../../time-units.ts';
@@ -138,8 +139,18 @@ export class StartGate {
   }
 
   #refuse(vm: LocalVm, terms: HypervisorTerms, error: unknown): Error {
-    const refusal = refusalOf(error, terms, this.#options.ownership.isForeign ? NEW_HARDWARE : undefined);
+    const hint = this.#options.ownership.isForeign ? NEW_HARDWARE : this.#forgetHint(vm, terms, error);
+    const refusal = refusalOf(error, terms, hint);
     this.#options.guests.refused(vm, refusal.message);
     return refusal;
+  }
+
+  /** A transient guest that vanishes while the agent is down keeps its MAC, and leaves its user nothing to delete. */
+  #forgetHint(vm: LocalVm, { forget }: HypervisorTerms, error: unknown): string | undefined {
+    if (forget === undefined || !(error instanceof ApiError) || error.code !== 'mac_taken') return undefined;
+    const user = this.#options.records.all.find(
+      ({ id, state, dhcp }) => id !== vm.id && state === 'stopped' && dhcp.some(({ mac }) => mac === error.details.mac),
+    );
+    return user && `If that guest no longer exists, release its MAC with: ${forget} ${user.id}`;
   }
 }

@@ -236,7 +236,7 @@ export class LibvirtHookCalls {
     const vm = localVmOf(domain, this.#agent);
     if (vm.nics.length === 0) return undefined;
     const isIncoming = this.#migrations.get(vm.id)?.isOffline === false;
-    const terms = { vm: isIncoming ? undefined : vm.id, remove: 'undefine' };
+    const terms = { vm: isIncoming ? undefined : vm.id, remove: 'undefine', forget: `${HOOK} forget` };
     return this.#agent.gate.pass(vm, terms, (force) => this.activity.track(vm.id, () => serve(vm, force)));
   }
 }

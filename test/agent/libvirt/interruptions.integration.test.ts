@@ -6,7 +6,7 @@ import { UnansweredStarts } from '../../../src/agent/attempts.ts';
 import { eventually } from '../../support/until.ts';
 import { startLan } from '../service.ts';
 import { LibvirtHost, xmlOf } from './stand-in.ts';
-import { uuidOf } from './xml.ts';
+import { macOf, uuidOf } from './xml.ts';
 
 const IP = '10.9.0.2';
 
@@ -40,11 +40,23 @@ describe('a new transient domain whose start gets no answer', () => {
     });
   }
 
+  it('gives its MAC back by the command in the next refusal, if the agent was killed', async (t) => {
+    const { admin, hv1 } = await start(t);
+    await hv1.hv.agent.records.beginAttempt(uuidOf(1));
+    await hv1.stopAgent();
+    await admin.hosts.declareVm('hv1', uuidOf(1), { reason: 'start', nics: [{ mac: macOf(1), networks: ['lan'] }] });
+    await hv1.startAgent();
+    await hv1.reconciled();
+    await assert.rejects(hv1.start(2, xmlOf(2, [1])), new RegExp(`ippool forget ${uuidOf(1)}`));
+    await hv1.hook('forget', uuidOf(1));
+    assert.equal(await hv1.start(2, xmlOf(2, [1])), IP);
+  });
+
   it('leaves no record once the service has refused it', async (t) => {
     const { hv1 } = await start(t);
     await hv1.start(1);
     await hv1.reconciled(); // the pass after a start rewrites the record through a temporary file
-    await assert.rejects(hv1.hook('prepare', xmlOf(2, [1])), { code: 'mac_taken' });
+    await assert.rejects(hv1.hook('prepare', xmlOf(2, [1])), { code: 'mac_taken', message: /delete that guest/ });
     assert.deepEqual(readdirSync(`${hv1.hv.settings.state_dir}/vms`), [`${uuidOf(1)}.json`]);
   });
 
