@@ -1,12 +1,11 @@
 import { randomUUID } from 'node:crypto';
-import { ApiError } from '../../client/client.ts';
 import type { DomainDefinition } from '../../provider/libvirt/definition.ts';
 import { waitWhile } from '../../retry.ts';
 import type { Agent, LocalVm, Served } from '../agent.ts';
 import { HookActivity } from '../hooks/activity.ts';
+import { asAttempt } from '../hooks/attempt.ts';
 import { Expiring } from '../hooks/expiring.ts';
 import { hasNic } from '../hooks/nics.ts';
-import { refusesStart } from '../refusals.ts';
 import { domainPortsOf, localVmOf } from './nics.ts';
 
 /*
@@ -193,23 +192,8 @@ export class LibvirtHookCalls {
     this.#plugs.delete(`${uuid} ${mac}`);
   }
 
-  /**
-   * Like `#start`, but first records the attempt (see ../attempts.ts). A transient domain vanishes if its start fails, and the agent must
-   * still release any addresses that the service has allocated to it.
-   */
   #attempt(vm: LocalVm, serve: () => Promise<Served>): Promise<Served> {
-    const { records } = this.#agent;
-    return this.#start(vm, async () => {
-      await records.beginAttempt(vm.id);
-      try {
-        const served = await serve();
-        if (!served.isCached) await records.endAttempt(vm.id);
-        return served;
-      } catch (error) {
-        if (error instanceof ApiError && refusesStart(error)) await records.endAttempt(vm.id);
-        throw error;
-      }
-    });
+    return this.#start(vm, () => asAttempt(this.#agent.records, vm.id, serve));
   }
 
   /** Serves a start as an incoming migration if one was announced, and otherwise calls `serve`. */

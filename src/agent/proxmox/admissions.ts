@@ -76,7 +76,7 @@ export class Admissions {
     // Leave a migrating guest alone, because the target node may already have taken over its addresses.
     if (config.options.lock === 'migrate') return undefined;
     if (config.options.hookscript === undefined && gate.isForced(config.vmid)) return 'force';
-    if (!record) return 'start';
+    if (!record || (records.attempts.has(guest.id) && record.dhcp.length === 0)) return 'start';
     const { view, dhcp, hasDeparted, isBorrowed } = record;
     const isSettled = !isBorrowed && view.awaited === undefined && view.vm.migrating_to === null;
     // A guest that a user has deleted in the pool names no host either, but must keep its held addresses until it stops. It is recognized

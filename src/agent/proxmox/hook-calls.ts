@@ -2,6 +2,7 @@ import { ApiError } from '../../client/client.ts';
 import type { WarnAboutGuest } from '../../guest/settings.ts';
 import type { Agent, Served } from '../agent.ts';
 import { HookActivity } from '../hooks/activity.ts';
+import { asAttempt } from '../hooks/attempt.ts';
 import { Expiring } from '../hooks/expiring.ts';
 import { refusalOf } from '../hooks/refusal.ts';
 import { ipconfigArguments } from './cloud-init.ts';
@@ -159,8 +160,10 @@ export class ProxmoxHookCalls {
     const { node, nodes, isQuorate } = cluster;
     const agent = this.#agent;
     if (agent.vms.get(guest.id)?.state === 'incoming') await agent.vms.stopped(guest.id);
+    const start = (takesOver: boolean) =>
+      asAttempt(agent.records, guest.id, () => agent.starts.start(guest, { takesOver, ...options }));
     try {
-      return await agent.starts.start(guest, { takesOver: this.#agent.gate.isForced(guest.config.vmid), ...options });
+      return await start(agent.gate.isForced(guest.config.vmid));
     } catch (error) {
       if (!(error instanceof ApiError) || error.code !== 'host_mismatch') throw error;
       if (!isQuorate || !nodes.some((each) => nodeHostName(each, cluster, agent.settings) === error.details.host))
@@ -174,7 +177,7 @@ export class ProxmoxHookCalls {
         if (!loan || loan.lender !== error.details.host) throw copyError(guest.config, twin);
         await agent.records.lock(guest.id, () => loan.claim());
       }
-      return agent.starts.start(guest, { takesOver: true, ...options });
+      return start(true);
     }
   }
 

@@ -57,6 +57,30 @@ async function start(t: TestContext) {
   return { pve1, nodeOf, addresses, app, admin };
 }
 
+describe('a new Proxmox VM whose start gets no answer', () => {
+  it('gives its address back if it is destroyed before the agent learns of that address', async (t) => {
+    const { pve1, app, addresses } = await start(t);
+    const { handler } = app;
+    app.handler = (request, response) =>
+      handler(
+        request,
+        request.url?.includes('/hosts/pve1/vms/')
+          ? Object.assign(response, { end: () => response.destroy() })
+          : response,
+      );
+    pve1.root.define(101, configOf({ uuid: 2, mac: 2 }));
+    await assert.rejects(pve1.ipconfig('101'), { code: 'store_unavailable' });
+    assert.equal((await addresses(2)).length, 1);
+    pve1.root.destroy(101);
+    await pve1.pass();
+    app.handler = handler;
+    await eventually(async () => {
+      await pve1.pass();
+      await assert.rejects(addresses(2), { code: 'allocation_not_found' });
+    });
+  });
+});
+
 describe('a Proxmox VM with an image of its memory', () => {
   for (const [by, snapshot, config] of [
     ['saved', null, configOf({ more: 'lock: suspended\nvmstate: local:state\n' })],

@@ -39,7 +39,7 @@ export class Cluster {
   readonly admin: Client;
   readonly history: History = [{ at: 0, files: new Map() }];
   readonly nodes: readonly Node[];
-  readonly vms: readonly Vm[];
+  readonly vms: Vm[];
   /** If so, only the first guest has the hookscript. */
   readonly servesAll: boolean;
   backup: Backup | undefined;

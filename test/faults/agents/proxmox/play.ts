@@ -1,7 +1,8 @@
 import { ippool } from '../cli.ts';
+import { UUID_PREFIX } from '../profile.ts';
 import type { Routes } from '../service/routes.ts';
 import type { Stage } from '../stage.ts';
-import { Cluster, STEADY_MS } from './cluster.ts';
+import { Cluster, STEADY_MS, type Vm } from './cluster.ts';
 import { STEPS } from './steps.ts';
 
 /** Plays one seed with a Proxmox cluster. */
@@ -29,6 +30,7 @@ export async function playProxmox(stage: Stage, routes: Routes): Promise<void> {
     await stage.wait(stage.between(2, stage.random.pick([30, 1500, 5000])));
   }
   await heal(cluster);
+  await destroyUnanswered(cluster);
   service.checkReplay();
 }
 
@@ -77,4 +79,24 @@ async function heal(cluster: Cluster): Promise<void> {
   ];
   if (!(await stage.until(() => left().length === 0, 60_000)))
     stage.fail('needless hold', left().join(', '), ...left());
+}
+
+/** A new guest is destroyed after the service has stored its start, but before its node has learned that. Its address must not leak. */
+async function destroyUnanswered(cluster: Cluster): Promise<void> {
+  const { stage, service, nodes, vms } = cluster;
+  const node = stage.random.pick(nodes.filter(({ isOn }) => isOn));
+  const [uuid, mac, hasHook] = [`${UUID_PREFIX}4`, '52:54:00:00:04:00', !cluster.servesAll];
+  const vm: Vm = { name: 'vm4', vmid: '104', kind: 'VM', uuid, mac, hasHook, node };
+  const isStored = () => service.ledger.grantsOf(uuid).length > 0;
+  node.link.unanswered = uuid;
+  vms.push(vm);
+  cluster.move(vm, node);
+  if (hasHook) await node.start(vm).catch(() => undefined);
+  if (await stage.until(isStored, STEADY_MS)) stage.count('destroyed without an answer');
+  if (stage.chance(0.5)) node.crashAgent();
+  node.replica.write(`${vm.vmid}.conf`, undefined);
+  await stage.wait(stage.between(1, 5000));
+  node.link.unanswered = undefined;
+  node.boot();
+  if (!(await stage.until(() => !isStored(), STEADY_MS))) stage.fail('leaked address', `${vm.name} is gone`, vm.name);
 }

@@ -9,6 +9,7 @@ const SEEDS = sized(40, 400);
 it(`keeps the rule in ${SEEDS} seeds of a Proxmox cluster, whose nodes take over VMs without the service`, async () => {
   const counts = await assertSeedsPass(1, SEEDS, playProxmox);
   assert.ok(counts.has('start: taken over without the service'));
+  assert.ok(counts.has('destroyed without an answer'));
   assert.ok(counts.has('restore: done'));
   assert.ok(counts.has('lease without a hook or the service'));
 });

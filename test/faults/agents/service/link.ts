@@ -33,6 +33,8 @@ export class Link {
   weather: Weather = 'fine';
   /** Whether the agent must ask for all names, as one of version 0.1.0 does. */
   refusesDigests = false;
+  /** The ID of a VM about which every answer is lost. */
+  unanswered: string | undefined;
   /** How many names its feeds have carried. */
   sentNames = 0;
   readonly #stage: Stage;
@@ -114,6 +116,8 @@ export class Link {
       const head = { ok: status === 200, status, statusText: '', headers: new Map<string, string>() };
       return caller.respond({ ...head, body: undefined, text: async () => text });
     }
+    if (this.unanswered !== undefined && url.includes(this.unanswered))
+      return this.#arrive(url, sent, { ...caller, respond: () => caller.fail('the connection was reset') }, '');
     // The service answers an unknown method with 405, as an older one answers the POST.
     const init = this.refusesDigests && isFeed(url) && sent.method === 'POST' ? { ...sent, method: 'PATCH' } : sent;
     const fates = ['dropped', 'unanswered', 'delayed', 'delayed', 'repeated', 'answered late'] as const;
