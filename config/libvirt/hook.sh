@@ -234,12 +234,18 @@ esac
 
 # `reconnect` must never fail, because libvirt would kill the guest.
 case $2 in
-  prepare | restore | migrate | release | port-created) ;;
+  prepare | restore | migrate | release | port-created | updated) ;;
   start) has_filter || exit 0 ;;
   started) [ -d "$permits" ] || exit 0 ;;
   *) exit 0 ;;
 esac
 [ -e "$settings" ] || exit 0
+if [ "$2" = updated ]; then
+  # `virsh net-update` may have pinned an address. It succeeds without the agent too, which then finds the pin later.
+  input=''
+  (load_settings && post updated 5)
+  exit 0
+fi
 if [ "$2" = start ]; then
   # The port filter never keeps a guest from starting.
   input=$(read_input)

@@ -2,6 +2,7 @@ import {
   type DisputedAddress,
   type HostReport,
   MAX_KEPT,
+  MAX_PINS,
   MAX_SUBNETS,
   type RegisteredHost,
 } from '../api/schemas/hosts.ts';
@@ -72,6 +73,8 @@ export class Reporter {
   #hasDeadPeer = false;
   /** The host's own addresses, as sent in the last successful report. */
   #addresses: readonly string[] = [];
+  /** The pins of the last successful report, as JSON. */
+  #reportedPins = '[]';
   #inventory: ConfiguredGuest[] | undefined;
   #reportedInventory: ConfiguredGuest[] | undefined;
 
@@ -86,6 +89,10 @@ export class Reporter {
 
   get hasNewInventory(): boolean {
     return this.#inventory !== this.#reportedInventory;
+  }
+
+  get hasNewPins(): boolean {
+    return JSON.stringify(this.#pins()) !== this.#reportedPins;
   }
 
   /** Sets the inventory, the list of guests in the hypervisor's configuration files, which all following reports include. */
@@ -104,12 +111,16 @@ export class Reporter {
   }
 
   /**
-   * Sends a report if this host or a guest may have a new address, which the service might otherwise give to a VM.
+   * Sends a report if this host, a guest, or a pin may have a new address, which the service might otherwise give to the wrong VM.
    *
    * @throws as {@link report}
    */
   async reportNewAddresses(): Promise<void> {
-    if (this.hasNewInventory || this.#options.ownAddresses().some((ip) => !this.#addresses.includes(ip)))
+    if (
+      this.hasNewInventory ||
+      this.hasNewPins ||
+      this.#options.ownAddresses().some((ip) => !this.#addresses.includes(ip))
+    )
       await this.report();
   }
 
@@ -167,13 +178,16 @@ export class Reporter {
       ...(inventory && { inventory: withoutSkipped(inventory) }),
       ...(filter && { filter: filter.map(({ past, ...finding }) => finding) }),
     };
+    const withSettings = {
+      ...withInventory,
+      ...(inventory && { inventory }),
+      ...(filter && { filter }),
+      settings: reportedSettings(this.#options.settings),
+    };
+    const pins = this.#pins();
     const versions = [
-      {
-        ...withInventory,
-        ...(inventory && { inventory }),
-        ...(filter && { filter }),
-        settings: reportedSettings(this.#options.settings),
-      },
+      { ...withSettings, ...(pins.length > 0 && { pins }) },
+      withSettings,
       withInventory,
       withPeers,
       newest,
@@ -188,6 +202,7 @@ export class Reporter {
     await ownership.decide({ isRefused: false });
     this.#addresses = addresses;
     this.#reportedInventory = inventory;
+    this.#reportedPins = JSON.stringify(pins);
     this.#options.peers()?.onReport(response.peers, response.restored_at ?? undefined);
     this.#hasDeadPeer = Object.values(response.peers ?? {}).includes('dead');
     for (const id of confirmed) this.#confirmed.delete(id);
@@ -195,6 +210,13 @@ export class Reporter {
     this.#restoredAt = response.restored_at ?? undefined;
     if ((await book.setNetworks(response.bindings)) || isRestored) onChange();
     return response;
+  }
+
+  #pins(): NonNullable<HostReport['pins']> {
+    return this.#options.book.segments.flatMap((segment, binding) => {
+      const addresses = segment.pins()?.slice(0, MAX_PINS);
+      return addresses ? { binding, addresses } : [];
+    });
   }
 
   /** Returns a warning if a guest's static address is unprotected. It is sent only to a service that is too old to accept the inventory. */

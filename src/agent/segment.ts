@@ -125,6 +125,10 @@ export class Segment {
     return [...this.#dnsmasq.expiries()].map(([ip, expiry]) => [addressKeyOf({ vrf: this.vrf, ip }), expiry]);
   }
 
+  pins(): ReturnType<Dnsmasq['pins']> {
+    return this.#dnsmasq.pins();
+  }
+
   leases(): ReturnType<Dnsmasq['leases']> {
     return this.#dnsmasq.leases().filter(({ ip }) => this.includes({ vrf: this.vrf, ip }));
   }

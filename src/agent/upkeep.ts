@@ -69,7 +69,8 @@ export class Upkeep {
       await this.#options.claims.afterRestore();
       await this.#options.forced.report().catch(() => undefined);
       const current = JSON.stringify(state());
-      if (current === reported && rounds < ROUNDS_PER_REPORT && reporter.restoredAt === undefined) continue;
+      const isReported = current === reported && !reporter.hasNewPins;
+      if (isReported && rounds < ROUNDS_PER_REPORT && reporter.restoredAt === undefined) continue;
       await book.save();
       await reporter.report().then(
         () => ([rounds, reported] = [0, current]),

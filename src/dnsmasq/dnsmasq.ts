@@ -42,6 +42,7 @@ import { LocalNames } from './local-names.ts';
 import type { MacConflict } from './mac-claims.ts';
 import { bootsByHttp } from './options.ts';
 import { defaultPidFile, findDnsmasq, reload } from './process.ts';
+import { type DnsmasqPin, pinsOf } from './static-hosts.ts';
 
 /** How long a pass waits for dnsmasq between two files, in milliseconds. It is short, because a VM's start may wait for the next pass. */
 const CATCH_UP_MS = 500;
@@ -219,6 +220,16 @@ export class Dnsmasq {
   /** Whether our configuration file has not been written yet. */
   get isNew(): boolean {
     return !existsSync(this.#files.configPath);
+  }
+
+  /** Reads the addresses of the static hosts that do not come from ippool. They are unknown while dnsmasq is not running. */
+  pins(): DnsmasqPin[] | undefined {
+    try {
+      const pid = findDnsmasq(this.#pidFile);
+      return pid === undefined ? undefined : pinsOf(staticHostsOf(this.#configurationOf(pid)));
+    } catch {
+      return undefined; // `sync` reports a PID file that cannot be read
+    }
   }
 
   /** When each lease ends, by address. A lease may be missing while dnsmasq writes its file. */

@@ -1,8 +1,24 @@
-import { formatAddress, parseAddress } from '../net/address.ts';
+import { type Address, formatAddress, parseAddress } from '../net/address.ts';
 import { contains, formatCidr } from '../net/cidr.ts';
 import { parseMac } from '../net/mac.ts';
 import type { DnsmasqEntry } from './entry.ts';
 import type { MacClaims, MacConflict } from './mac-claims.ts';
+
+/** An address of a static host. It has no MAC if the host is identified in another way, such as by name. */
+export interface DnsmasqPin {
+  readonly ip: string;
+  readonly mac?: string;
+}
+
+/** @param hosts values of `dhcp-host` */
+export function pinsOf(hosts: readonly string[]): DnsmasqPin[] {
+  return hosts.map(parseHost).flatMap(({ macs, addresses }) =>
+    addresses.flatMap(({ family, value }) => {
+      const ip = formatAddress(family, value);
+      return macs.length === 0 ? { ip } : macs.map((mac) => ({ ip, mac }));
+    }),
+  );
+}
 
 /**
  * Finds the entries that conflict with static hosts which ippool did not write. In such a conflict, dnsmasq gives the guest no lease, or
@@ -12,10 +28,8 @@ import type { MacClaims, MacConflict } from './mac-claims.ts';
  */
 export function staticHostConflicts(hosts: readonly string[], claims: MacClaims): MacConflict[] {
   return hosts.flatMap((host) => {
-    const fields = host.split(',').map((field) => field.replaceAll(/[\s[\]]/g, ''));
-    const macs = fields.flatMap((field) => parseMac(field) ?? []);
-    return fields
-      .flatMap((field) => parseAddress(field) ?? [])
+    const { macs, addresses } = parseHost(host);
+    return addresses
       .flatMap((address) => {
         const ip = formatAddress(address.family, address.value);
         const holder = claims.servedAt(ip);
@@ -25,6 +39,14 @@ export function staticHostConflicts(hosts: readonly string[], claims: MacClaims)
       })
       .map((entry) => conflictOf(host, entry));
   });
+}
+
+function parseHost(host: string): { macs: string[]; addresses: Address[] } {
+  const fields = host.split(',').map((field) => field.replaceAll(/[\s[\]]/g, ''));
+  return {
+    macs: fields.flatMap((field) => parseMac(field) ?? []),
+    addresses: fields.flatMap((field) => parseAddress(field) ?? []),
+  };
 }
 
 function conflictOf(host: string, { ip, mac = '', subnet }: DnsmasqEntry): MacConflict {

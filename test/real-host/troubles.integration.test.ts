@@ -155,22 +155,12 @@ describe('setup and doctor under real systemd', { skip: missingRealHost() }, () 
     );
   });
 
-  it('refuses a start that a static host would keep from its lease', async () => {
+  it('gives a pinned address to its VM, and to no other', async () => {
     await host.run(`virsh net-start default; virsh net-autostart default; ${SETUP} --adopt default`);
-    await addStaticHost(9, '192.168.122.2');
-    await define(host, 2, 'network', 'default');
-    assert.match(await failure(host, 'virsh start --paused vm2'), /static host 52:54:00:00:00:09,192\.168\.122\.2/);
-    assert.match(await complaints(host), /^libvirt: .* static hosts that bypass ippool: 192\.168\.122\.2 /);
-    await host.run(
-      `virsh net-update default delete ip-dhcp-host '<host mac="${mac(9)}"/>' --live --config; virsh start --paused vm2`,
-    );
-  });
-
-  it('moves a static host into ippool', async () => {
-    await define(host, 3, 'network', 'default');
-    await addStaticHost(3, '192.168.122.33');
-    await host.run(`${SETUP}; virsh start --paused vm3`);
-    assert.equal(await lease(host, 3, 'virbr0'), '192.168.122.33');
+    await addStaticHost(3, '192.168.122.2');
+    for (const number of [2, 3]) await define(host, number, 'network', 'default');
+    await host.run('virsh start --paused vm2; virsh start --paused vm3');
+    assert.equal(await lease(host, 3, 'virbr0'), '192.168.122.2');
     assert.equal(await complaints(host), '');
   });
 

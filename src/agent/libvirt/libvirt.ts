@@ -165,6 +165,11 @@ export function connectLibvirt(
       await hooks.start(domain);
       return '';
     }),
+    // `virsh net-update` waits for this, so that no later request gets an address that it has pinned.
+    'POST /libvirt/updated': async () => {
+      if (agent.isConnected) await agent.reporter.reportNewAddresses();
+      return '';
+    },
     'POST /libvirt/show': async (body) => {
       const known = agent.vms.get(await uuidOf(body, domains));
       if (known?.vm.nics.length) return renderConfig(known.vm, 'env').text;

@@ -144,6 +144,23 @@ const SubnetState = Type.Object(
   { description: 'a JSON object such as {"vrf":"default","cidr":"10.0.0.0/23","needs":[]}' },
 );
 
+/** The maximum number of pins that are reported for one binding. */
+export const MAX_PINS = 4096;
+
+const BindingPins = Type.Object(
+  {
+    binding: UnservedNic.properties.binding,
+    addresses: Type.Array(
+      Type.Object(
+        { ip: RequestedPlace.properties.ip, mac: Type.Optional(Mac) },
+        { description: 'a JSON object with ip and mac' },
+      ),
+      { maxItems: MAX_PINS, description: `a list of at most ${MAX_PINS} addresses` },
+    ),
+  },
+  { description: 'a JSON object with binding and addresses' },
+);
+
 export const HostReport = Type.Object(
   {
     bindings: Type.Array(
@@ -206,6 +223,13 @@ export const HostReport = Type.Object(
       Type.Array(ConfiguredGuest, {
         maxItems: INVENTORY_LIMITS.guests,
         description: `a list of at most ${INVENTORY_LIMITS.guests} Proxmox guests: those of this host, and all with static addresses; if omitted, the previous list is kept`,
+      }),
+    ),
+    pins: Type.Optional(
+      Type.Array(BindingPins, {
+        maxItems: 256,
+        description:
+          'a list with the static hosts of each dnsmasq that ippool did not write, at most 256; a binding that is omitted keeps its pins',
       }),
     ),
     filter: Type.Optional(FilterReport),

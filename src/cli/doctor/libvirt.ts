@@ -1,5 +1,4 @@
 import { type AgentSettings, type Binding, isHooked } from '../../agent/settings.ts';
-import { parseNetworkXml } from '../../provider/libvirt/definition.ts';
 import { HOOK_PATHS, isCurrentHook, oldHooks } from '../setup/libvirt/hooks.ts';
 import { Libvirtd, type LibvirtNetwork } from '../setup/libvirt/libvirtd.ts';
 import { ANNOUNCE_DHCPV6, includeOption, networkFactsOf } from '../setup/libvirt/network-xml.ts';
@@ -7,6 +6,7 @@ import type { Programs } from '../setup/programs.ts';
 import { checkBridge, checkHookSettings } from './chain.ts';
 import { type Diagnosis, ok, problem, warning } from './diagnosis.ts';
 import { checkFencedVms } from './fenced-vms.ts';
+import { checkPins } from './pins.ts';
 
 const REPAIR = 'run: ippool setup libvirt';
 
@@ -15,9 +15,10 @@ export async function checkLibvirt(settings: AgentSettings, programs: Programs):
   const bindings = settings.bindings.filter(isHooked);
   if (bindings.length === 0) return [];
   const hooks = checkHooks(settings, programs);
+  const libvirtd = new Libvirtd(programs);
   let networks: LibvirtNetwork[];
   try {
-    networks = await new Libvirtd(programs).networks();
+    networks = await libvirtd.networks();
   } catch (error) {
     return [problem('libvirt', (error as Error).message, 'start libvirtd, or virtqemud and virtnetworkd'), hooks];
   }
@@ -29,7 +30,8 @@ export async function checkLibvirt(settings: AgentSettings, programs: Programs):
     }
     return checkBridge('libvirt', bridge);
   });
-  return [...findings, hooks, ...(await checkFencedVms(settings, new Libvirtd(programs)))];
+  const bound = networks.filter(({ name }) => bindings.some(({ libvirt_network }) => libvirt_network === name));
+  return [...findings, ...(await checkPins(bound, libvirtd)), hooks, ...(await checkFencedVms(settings, libvirtd))];
 }
 
 function checkNetwork(
@@ -49,13 +51,6 @@ function checkNetwork(
       return problem(about, `${when}the dnsmasq of ${label} does not read ${folder}`, REPAIR);
     if (ranges.length > 0)
       return problem(about, `${when}${label} hands out ${ranges.join(', ')} without asking ippool`, REPAIR);
-    const hosts = parseNetworkXml(xml).hosts.map(({ ip }) => ip);
-    if (hosts.length > 0)
-      return problem(
-        about,
-        `${when}${label} has static hosts that bypass ippool: ${hosts.join(', ')}`,
-        `to move them into ippool, ${REPAIR}`,
-      );
     if (networks.some((cidr) => cidr.includes(':')) && !options.includes(ANNOUNCE_DHCPV6))
       return problem(about, `${when}${label} does not tell guests to ask DHCP for their IPv6 addresses`, REPAIR);
   }

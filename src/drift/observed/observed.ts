@@ -20,6 +20,7 @@ import type {
   SyncEvent,
 } from './events.ts';
 import { listingKey, observationKey } from './key.ts';
+import { isPin, PinIndex } from './pins.ts';
 import {
   type KnownListing,
   lastFullSync,
@@ -36,6 +37,7 @@ export type AgentSighting = Sighting & Observation<SightedAddress>;
 
 /** The providers, and what they have reported. */
 export class Observed implements ObservedState {
+  readonly pins = new PinIndex();
   readonly #sources = new Map<string, ProviderSource>();
   readonly #byKey = new Map<string, Sighting>();
   /** The sightings of agents are stored separately, so that a comparison need not visit the many that agree with ippool. */
@@ -188,6 +190,11 @@ export class Observed implements ObservedState {
   }
 
   #index(method: 'add' | 'delete', sighting: Sighting): void {
+    if (isPin(sighting)) {
+      this.pins.change(method, sighting);
+      this.#version++;
+      return;
+    }
     if (sighting.resource.kind !== 'address' || sighting.stale_since !== undefined) return;
     this.#byIp[method](sighting.resource.ip, sighting);
     this.#addresses += method === 'add' ? 1 : -1;

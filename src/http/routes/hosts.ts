@@ -12,12 +12,21 @@ import { agentOf, requestEpochOf } from '../requests/agent-headers.ts';
 import { remoteConnectionOf } from '../requests/remote-connection.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
 import { FeedStreams } from '../streams/feed-streams.ts';
+import type { SightingUseCases } from '../../service/cloud/sightings/use-cases.ts';
 import { dnsGroupsOf } from '../../service/hosts/bindings.ts';
 import { HostVmViews, viewBinding, viewHost } from '../views/host-view.ts';
 
 /** The handlers of hosts and their agents. */
 export function hostHandlers(
-  { hosts, hostVms, fencedGroups, hostFeeds, guestReports, forcedStarts }: HostUseCases,
+  {
+    hosts,
+    hostVms,
+    fencedGroups,
+    hostFeeds,
+    guestReports,
+    forcedStarts,
+    sightingReports,
+  }: HostUseCases & Pick<SightingUseCases, 'sightingReports'>,
   health: Pick<Health, 'phase'>,
 ): Handlers<typeof HOST_OPERATIONS> {
   const view = new HostVmViews();
@@ -76,11 +85,23 @@ export function hostHandlers(
         connection: remoteConnectionOf(ctx.req.socket),
         epoch: requestEpochOf(ctx),
       };
+      const pins = (body.pins ?? []).map(({ binding, addresses }, list) => ({
+        binding,
+        addresses: addresses.map(({ ip, mac }, index) => ({
+          ip: ipField(`pins[${list}].addresses[${index}].ip`, ip),
+          mac: mac === undefined ? undefined : macField(`pins[${list}].addresses[${index}].mac`, mac),
+        })),
+      }));
       const { host, bindings, resolversOf, guardedOf, peers, disputed } = await hosts.report(
         scopeOf(ctx),
         agentOf(ctx, params.host),
         report,
       );
+      const resolved = pins.map(({ binding, addresses }) => ({
+        networks: bindings[binding]?.networks ?? [],
+        addresses,
+      }));
+      await sightingReports.recordPins(scopeOf(ctx), host.name, resolved);
       const dnsGroups = dnsGroupsOf(bindings);
       const views = bindings.map((binding) => viewBinding(binding, resolversOf, guardedOf, dnsGroups));
       const optional = { ...(peers && { peers }), ...(disputed && { disputed: [...disputed] }) };

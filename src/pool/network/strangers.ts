@@ -1,5 +1,6 @@
 import type { Span } from '../../collections/span.ts';
 import type { Network } from './network.ts';
+import type { Pins } from './pins.ts';
 import { skipping } from '../space/skipping.ts';
 import type { Searchable } from '../space/strategy.ts';
 
@@ -30,6 +31,8 @@ export interface Strangers {
   hasSeenOther(network: Network, offset: bigint, mac: string | undefined): boolean;
   /** Returns the names of the hypervisors that have one of their own addresses in the span. */
   hostsIn?(network: Network, span: Span): string[];
+  /** The pinned addresses. `findSuspected` and `findWithheld` find them too. */
+  readonly pins?: Pins | undefined;
   /** The static addresses in the configurations of guests. */
   readonly configured?: {
     /** Returns the offset of a static address in the span, if there is one. */

@@ -113,6 +113,7 @@ export function avoidingDisputes(strangers: Strangers, hosts: HostTable): Strang
       disputesOf(network).some((each) => each.offset === offset && each.mac !== mac) ||
       strangers.hasOtherMac(network, offset, mac),
     hasSeenOther: (network, offset, mac) => strangers.hasSeenOther(network, offset, mac),
+    pins: strangers.pins,
   };
 }
 

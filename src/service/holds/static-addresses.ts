@@ -80,6 +80,7 @@ export function avoidingStatic(strangers: Strangers, hosts: HostTable): Stranger
     findWithheld: (network, span, mac) => findStatic(network, span) ?? strangers.findWithheld(network, span, mac),
     hasOtherMac: (network, offset, mac) => strangers.hasOtherMac(network, offset, mac),
     hasSeenOther: (network, offset, mac) => strangers.hasSeenOther(network, offset, mac),
+    pins: strangers.pins,
     hostsIn: (network, { first, last }) =>
       hosts.namesServing(network.id).filter((name) =>
         hosts.all.get(name)?.report.addresses?.some((ip) => {

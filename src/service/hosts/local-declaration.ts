@@ -7,6 +7,7 @@ import { notForDhcpError } from './bindings.ts';
 import { type LocalRequest, networksOfNics, type ReportedDomain } from './domain.ts';
 import { type DomainVm, vmOf } from './domain-vm.ts';
 import { nameNics } from './nic-names.ts';
+import { refuseUnmetPin } from './pinned-starts.ts';
 import { termsOfRecovery } from './recovery-terms.ts';
 import { situationOf, type VmSituation } from './situation.ts';
 import { refuseAwaited, refuseAwaitedClaim, termsOfAttachment, termsOfMigration, termsOfStart } from './start-terms.ts';
@@ -34,13 +35,22 @@ export function declarationFor(
   const unserved = networksOfNics(domain.nics).find((network) => !isForDhcp(network));
   if (unserved) throw notForDhcpError(unserved);
   const isClaim = request.runningFor !== undefined;
-  if (reason !== 'recover' && !request.force && !isClaim) refuseAwaited(options.hosts, domain);
+  const isCertainToRun = reason === 'recover' || request.force || isClaim;
+  if (!isCertainToRun) refuseAwaited(options.hosts, domain);
   if (reason === 'link') return declarationOfLink(domain, vmOf(options, scope, domain));
   const situation = situationOf(options, scope, domain, request);
   if (isClaim) refuseAwaitedClaim(options.hosts, domain, situation);
   const terms = TERMS_BY_REASON[reason](options, scope, situation);
   const replace = followsConfiguration(options, situation) || undefined;
-  return { ...situation.vm.subject, hostname, nics: nameNics(domain, situation.vm, reason), replace, ...terms };
+  const declaration = {
+    ...situation.vm.subject,
+    hostname,
+    nics: nameNics(domain, situation.vm, reason),
+    replace,
+    ...terms,
+  };
+  if (isCertainToRun) return declaration;
+  return { ...declaration, check: (address) => refuseUnmetPin(options.strangers.pins, domain.local.name, address) };
 }
 
 /**

@@ -4,6 +4,7 @@ import type { CoolingSpan } from '../../pool/space/cooling-span.ts';
 import type { Amount } from '../../pool/table/amount.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { networkStatusOf } from '../../pool/network/network-status.ts';
+import { describePin } from '../../pool/network/pins.ts';
 import type { Reservation } from '../../pool/reservation/reservation.ts';
 import { unsuspectedIn, type Strangers } from '../../pool/network/strangers.ts';
 
@@ -40,8 +41,10 @@ const STATES = {
 export function reportAddress(network: Network, offset: bigint, strangers: Strangers | undefined): AddressDetails {
   const now = addressStateAt(network, offset);
   const isWithheld = strangers?.findWithheld(network, { first: offset, last: offset }, undefined) !== undefined;
+  const pin = strangers?.pins?.at(network, offset)[0];
   const reason =
     whyUnavailable(network, offset, now) ??
+    (pin && `it is ${describePin(pin)}`) ??
     (isWithheld ? 'an unknown device uses it, so it is allocated only if requested explicitly' : undefined) ??
     (network.settings.drain
       ? `the network is ${networkStatusOf(network.settings)} and allows no new allocations`

@@ -2,6 +2,7 @@ import type { MarksChange } from '../../marks.ts';
 import type { VmHostReport } from '../../pool/decide/host.ts';
 import type { Attributes } from '../../pool/events/events.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
+import type { AllocationResult } from '../allocations/request-types.ts';
 import type { NamesChange } from './names.ts';
 import type { VmReference } from './vm.ts';
 
@@ -40,7 +41,7 @@ export interface Declaration extends VmReference {
   /** Returns the marks of a CNI attachment for a listed address, given its current attributes, if any. It may throw to refuse. */
   readonly marksOf?: (current: Attributes | undefined) => MarksChange;
   /** Called with each declared address as it would be committed. It may throw to refuse the declaration. */
-  readonly check?: (address: LocatedAllocation) => void;
+  readonly check?: (address: AllocationResult) => void;
 }
 
 interface Link {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { adoptedSegment, usedAddresses } from '../../../src/cli/setup/libvirt/adoption.ts';
+import { parseNetworkXml } from '../../../src/provider/libvirt/definition.ts';
 
 const mac = (number: number) => `52:54:00:00:00:0${number}`;
 const xmlOf = (outer: string, dhcp = '') => `<network><name>lab</name><bridge name="virbr1"/>${outer}
@@ -48,7 +49,7 @@ describe('usedAddresses', () => {
     });
     const neighbors = [{ ip: '10.0.0.33', mac: mac(3) }];
     const { used, notes } = usedAddresses(adopt(xml), {
-      xml,
+      hosts: parseNetworkXml(xml).hosts,
       leases: JSON.stringify(leases),
       neighbors,
       domains,

@@ -149,9 +149,9 @@ export class Hypervisor {
     await this.run('virsh define domain.xml');
   }
 
-  /** Sends one DISCOVER with this MAC on a bridge, and takes the lease. @returns undefined without an answer */
-  async lease(bridge: string, mac: string, seconds = 20): Promise<string | undefined> {
-    this.write('print-lease', '#!/bin/sh\n[ "$1" != bound ] || echo "$ip"\n');
+  /** Sends one DISCOVER with this MAC on a bridge, and takes the lease. @returns the variables of udhcpc; undefined without an answer */
+  async lease(bridge: string, mac: string, seconds = 20, variables = '$ip'): Promise<string | undefined> {
+    this.write('print-lease', `#!/bin/sh\n[ "$1" != bound ] || echo "${variables}"\n`);
     const client = `ip link set client up; busybox udhcpc -q -n -f -t 1 -T ${seconds} -i client -s ./print-lease || true`;
     const output = await this.run(`chmod +x print-lease; ip netns add client
       ip link add port type veth peer name client address ${mac} netns client; ip link set port master ${bridge} up

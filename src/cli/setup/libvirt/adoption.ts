@@ -1,7 +1,7 @@
 import { isInRanges } from '../../../net/range.ts';
 import { setupRequestFor } from '../../../pool/reservation/reservation-kind.ts';
 import { canonicalAddress } from '../../../provider/canonical.ts';
-import { parseNetworkXml } from '../../../provider/libvirt/definition.ts';
+import { type LibvirtDhcpHost, parseNetworkXml } from '../../../provider/libvirt/definition.ts';
 import { DAY_SECONDS } from '../../../time-units.ts';
 import type { UsedAddress } from '../addresses.ts';
 import { type Clue, neighborClues } from '../adoption/evidence.ts';
@@ -48,8 +48,8 @@ export function adoptedSegment(network: LibvirtNetwork, guests: object): NewSegm
 
 /** The sources that show which addresses of a libvirt network are in use. */
 export interface LibvirtEvidence {
-  /** The XML of the network. */
-  readonly xml: string;
+  /** The `<host>` entries that setup removes from the network. */
+  readonly hosts: readonly LibvirtDhcpHost[];
   /** libvirt's JSON file of leases. */
   readonly leases: string;
   readonly neighbors: readonly { readonly ip: string; readonly mac: string }[];
@@ -71,7 +71,7 @@ export function usedAddresses(
   evidence: LibvirtEvidence,
 ): { used: UsedAddress[]; notes: string[] } {
   const leases = leasesIn(evidence.leases, evidence.now);
-  const hosts = parseNetworkXml(evidence.xml).hosts.map((host): Sighting => ({ ...host, source: 'static host' }));
+  const hosts = evidence.hosts.map((host): Sighting => ({ ...host, source: 'static host' }));
   const neighbors = evidence.neighbors.map((each): Sighting => {
     return { ...each, source: 'neighbor', seconds: NEIGHBOR_SECONDS };
   });

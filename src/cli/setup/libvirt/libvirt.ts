@@ -26,7 +26,7 @@ import { adoptedSegment, macsOn, usedAddresses } from './adoption.ts';
 import { existingLibvirtVms } from './existing-vms.ts';
 import { hookRemovalSteps, planHooks } from './hooks.ts';
 import { Libvirtd, type LibvirtDomain, type LibvirtNetwork } from './libvirtd.ts';
-import { boundXml, includeOption, networkFactsOf, newXml, optionsOf, unboundXml } from './network-xml.ts';
+import { boundXml, includesAgentFiles, networkFactsOf, newXml, optionsOf, unboundXml } from './network-xml.ts';
 import { DEFAULT_NAME, newNetworkSegment } from './new-network.ts';
 
 /** libvirt's part of the setup. */
@@ -113,7 +113,8 @@ export class LibvirtSetup implements Hypervisor {
     steps.push(...(live === undefined ? [start] : []), ...last);
     if (isServed) return { steps, used: [], notes: [] };
     const evidence = {
-      xml: live ?? stored,
+      // The entries of a network that was bound before stay where they are, as pins.
+      hosts: includesAgentFiles(stored, segment) ? [] : parseNetworkXml(live ?? stored).hosts,
       leases: readTextIfExists(bindingOf(segment).leases_file ?? '') ?? '',
       neighbors: await readRecentNeighbors(this.#programs, bridge),
       domains: await this.#libvirtd.domains(),
@@ -212,21 +213,17 @@ export class LibvirtSetup implements Hypervisor {
   }
 }
 
-function isIncluded(xml: string, segment: SetupSegment): boolean {
-  return networkFactsOf(xml).options.includes(includeOption(bindingOf(segment).dnsmasq));
-}
-
 function hasOptions(xml: string, segment: SetupSegment): boolean {
   return optionsOf(segment).every((option) => networkFactsOf(xml).options.includes(option));
 }
 
 function isRestored(xml: string, segment: SetupSegment): boolean {
   return (
-    !isIncluded(xml, segment) &&
+    !includesAgentFiles(xml, segment) &&
     isDeepStrictEqual(networkFactsOf(xml).dhcp, networkFactsOf(unboundXml(xml, segment)).dhcp)
   );
 }
 
 function isBound(xml: string, segment: SetupSegment): boolean {
-  return isIncluded(xml, segment) && !parseNetworkXml(xml).hasDhcp;
+  return includesAgentFiles(xml, segment) && networkFactsOf(xml).ranges.length === 0;
 }

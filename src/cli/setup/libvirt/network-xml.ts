@@ -1,6 +1,7 @@
 // Binds the XML of a libvirt network to the agent's files: https://libvirt.org/formatnetwork.html
 //
-// A bound network has no <dhcp> element. Its dnsmasq includes the agent's ippool.conf, which has the static ranges.
+// A bound network has no DHCP range, but may have the <host> entries that were pinned since. Its dnsmasq includes the agent's
+// ippool.conf, which has the static ranges.
 import { join } from 'node:path';
 import { parseXml, XmlElement, XmlText } from '@rgrove/parse-xml';
 import { formatAddress } from '../../../net/address.ts';
@@ -77,10 +78,20 @@ export function newXml(segment: SetupSegment): string {
   return boundXml(format(root), segment);
 }
 
-/** Removes a network's own DHCP settings from its XML, and makes its dnsmasq read the agent's files. All other settings are kept. */
+/** Whether the dnsmasq of a network reads the agent's files. */
+export function includesAgentFiles(xml: string, segment: SetupSegment): boolean {
+  return networkFactsOf(xml).options.includes(includeOption(bindingOf(segment).dnsmasq));
+}
+
+/**
+ * Removes a network's own DHCP settings from its XML, and makes its dnsmasq read the agent's files. All other settings are kept, and so
+ * are the `<host>` entries that were added after the network was first bound.
+ */
 export function boundXml(xml: string, segment: SetupSegment): string {
   const root = parse(unboundXml(xml, { ...segment, former_dhcp: {} }));
-  for (const ip of below(root, 'ip')) remove(ip, below(ip, 'dhcp'));
+  if (includesAgentFiles(xml, segment))
+    for (const dhcp of below(root, 'ip', 'dhcp')) remove(dhcp, below(dhcp, 'range'));
+  else for (const ip of below(root, 'ip')) remove(ip, below(ip, 'dhcp'));
   root.attributes['xmlns:dnsmasq'] = NAMESPACE;
   const [existing] = below(root, 'dnsmasq:options');
   const options = existing ?? new XmlElement('dnsmasq:options');

@@ -1,6 +1,7 @@
 import { PoolError } from '../../../errors.ts';
 import { countOf } from '../../../net/count.ts';
 import type { Network } from '../../network/network.ts';
+import { unpinCommand } from '../../network/pins.ts';
 import { addedRangeAdvice } from '../../reservation/growth.ts';
 import type { CoolingSpan } from '../../space/cooling-span.ts';
 import type { NetworkPool } from '../../space/network-pools.ts';
@@ -23,9 +24,11 @@ export function exhaustedError(network: Network, need: Need, now: number): PoolE
   const waiting = addedRangeAdvice(network.reservationIndex.fromGrowth) ?? retiredAdvice(network, size, pool);
   let advice = waiting === undefined ? '' : `: ${waiting}`;
   if (strangers && hasRoom(macChoice?.findObstacle))
-    advice = hasRoom((span) => strangers.configured?.find(network, span))
-      ? ': unknown devices use the free addresses; see ippool drift list'
-      : ': the free addresses are static addresses of guests';
+    advice =
+      pinAdvice(network, need) ??
+      (hasRoom((span) => strangers.configured?.find(network, span))
+        ? ': unknown devices use the free addresses; see ippool drift list'
+        : ': the free addresses are static addresses of guests');
   else if (macChoice && hasRoom())
     advice =
       ': the free addresses have fixed MACs; give the NIC one of those MACs, after taking it from any other NIC that has it';
@@ -45,6 +48,18 @@ export function exhaustedError(network: Network, need: Need, now: number): PoolE
       ...(cooling > 0n ? { cooling: countOf(cooling) } : {}),
       ...(next === undefined ? {} : { retry_after: Math.max(1, Math.ceil((next - now) / 1000)) }),
     },
+  );
+}
+
+/** Call it only if every free address has an obstacle, because it visits them one by one. */
+function pinAdvice(network: Network, need: Need): string | undefined {
+  const pinAt = (offset: bigint) => need.strangers?.pins?.at(network, offset)[0];
+  const pinned = skipping(network.free, ({ first }) => (pinAt(first) ? undefined : first));
+  const offset = pickFree(network, pinned, need, lowest);
+  const pin = offset === undefined ? undefined : pinAt(offset);
+  return (
+    pin &&
+    `: free addresses are pinned by static hosts of dnsmasq on ${pin.host}. There, ippool doctor lists the unused ones; remove each with: ${unpinCommand('ADDRESS')}`
   );
 }
 

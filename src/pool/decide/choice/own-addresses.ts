@@ -2,6 +2,7 @@
 import { clipSpans, type Span, spanAt } from '../../../collections/span.ts';
 import { ownerKey } from '../../allocation/allocation.ts';
 import type { Network } from '../../network/network.ts';
+import { rivalPinAt } from '../../network/pins.ts';
 import { type ReservedSpan } from '../../reservation/reservation.ts';
 import type { CoolingSpan } from '../../space/cooling-span.ts';
 import { type FindObstacle } from '../../space/skipping.ts';
@@ -51,12 +52,12 @@ export function previousAddress(network: Network, need: Need, now: number): bigi
 }
 
 /**
- * Whether an owner should not get its previous address back, because the address now has another fixed MAC, or another device uses it. If
- * the request has no MAC, a device that was seen at the address is ignored, because it may be the owner itself.
+ * Whether an owner should not get its previous address back, because the address now has another fixed or pinned MAC, or another device
+ * uses it. If the request has no MAC, a device that was seen at the address is ignored, because it may be the owner itself.
  */
 function isLost(network: Network, { strangers, mac, macChoice, size }: Need, previous: bigint): boolean {
   const span = { first: previous, last: previous + size - 1n };
-  if (macChoice?.findObstacle(span) !== undefined) return true;
+  if (macChoice?.findObstacle(span) !== undefined || rivalPinAt(strangers?.pins, network, previous, mac)) return true;
   if (strangers?.configured?.find(network, span) !== undefined)
     return !strangers.configured.isFor(network, previous, mac ?? undefined);
   return (

@@ -11,13 +11,18 @@ import { demandedAddress } from './demand.ts';
 import { exhaustedError } from './exhausted.ts';
 import { type ChosenOffsets, demandIn, type Need } from './need.ts';
 import { formerAddress, ofFixedMac, previousAddress, reservedAddress } from './own-addresses.ts';
+import { ofPin } from './pinned.ts';
 import { freeAddress, oldestCooling, oldestSticky } from './unused-addresses.ts';
 import { whyNotWished } from './wish.ts';
 
 /** Chooses the addresses for an owner that has none. @throws PoolError `pool_exhausted`, and as {@link demandedAddress} */
 export function findPlace(network: Network, need: Need, strategy: SearchStrategy, now: number): ChosenOffsets {
   if (need.ip !== undefined) return offsetsFrom(demandedAddress(network, need.ip, need), need);
-  const own = reservedAddress(network, need, now) ?? ofFixedMac(network, need) ?? previousAddress(network, need, now);
+  const own =
+    reservedAddress(network, need, now) ??
+    ofFixedMac(network, need) ??
+    ofPin(network, need) ??
+    previousAddress(network, need, now);
   const usual =
     placeIfAny(own, need) ??
     unusedPlace(network, need, strategy) ??

@@ -3,12 +3,14 @@ import { spanAt } from '../../../collections/span.ts';
 import { PoolError } from '../../../errors.ts';
 import { shellWord } from '../../../shell-quote.ts';
 import type { Network } from '../../network/network.ts';
+import { describePin, rivalPinAt } from '../../network/pins.ts';
 import { isOnRequest } from '../../space/assignable.ts';
 import { fixedMacAt } from '../fixed-macs.ts';
 import { addressStateAt } from './address-state.ts';
 import { demandedAddress } from './demand.ts';
 import { demandIn, isInRegion, type Need, regionOf, reservationsOf } from './need.ts';
 import { ofFixedMac, reservedAddress } from './own-addresses.ts';
+import { ofPin } from './pinned.ts';
 
 /**
  * Returns why a request cannot have the address that it wishes for, or undefined if it can. A wish gets only what a demand would get and
@@ -22,6 +24,8 @@ export function whyNotWished(network: Network, wish: bigint, need: Need, now: nu
   const fixed = reserved ?? ofFixedMac(network, need);
   if (fixed !== undefined && mac && mac === fixedMacAt(network, fixed))
     return `the MAC ${mac} belongs to ${network.ipAt(fixed)}`;
+  const pinned = fixed === undefined ? ofPin(network, need) : undefined;
+  if (pinned !== undefined) return `${network.ipAt(pinned)} is pinned to the NIC's MAC`;
   const ip = network.ipAt(wish);
   try {
     demandedAddress(network, ip, need);
@@ -40,6 +44,8 @@ function whyNotChosen(network: Network, offset: bigint, need: Need, isReserved: 
   if (demandIn(span, need) !== undefined) return 'is demanded by another NIC';
   if (macChoice?.findObstacle(span) !== undefined)
     return `has the fixed MAC ${fixedMacAt(network, offset) ?? ''}: give the NIC that MAC, or choose another address`;
+  const pin = rivalPinAt(strangers?.pins, network, offset, mac);
+  if (pin) return `is ${describePin(pin)}`;
   if ((strangers?.findWithheld(network, span, mac) ?? strangers?.configured?.find(network, span)) !== undefined)
     return 'is used by another device';
   if (isReserved) return undefined;

@@ -3,12 +3,14 @@ import { decideSetProvider } from '../../../drift/observed/decide.ts';
 import { PUSH } from '../../../drift/observed/events.ts';
 import { FORGET_MS, SEEN_MS } from '../../../drift/observed/reading.ts';
 import type { Sighting } from '../../../drift/observed/source.ts';
+import { PoolError } from '../../../errors.ts';
 import type { Network } from '../../../pool/network/network.ts';
 import { nextSlice, TimeSlicer } from '../../../time-slicer.ts';
 import type { Scope } from '../../core/scope.ts';
 import { forget, listingEventsOf } from './edits.ts';
 import { Intake, type SeenDevice, type SightedDevice, type SightedGuest, type Witness } from './intake.ts';
 import type { SightingOptions } from './options.ts';
+import { pinEditsOf, type ReportedPins } from './pins.ts';
 import { awaitsReturn, findSpot, isManaged } from './spot.ts';
 
 const SELF: Scope = { actor: 'ippool', requestId: 'sightings' };
@@ -59,6 +61,22 @@ export class SightingReports {
     );
     await this.#take(scope, witness, local, (intake, { network, mac }) => intake.guest(network, mac));
     return [...unsure, ...this.#checksFor(witness)];
+  }
+
+  /** Replaces a host's pins in the reported networks. The caller has checked that the scope may act for the host. */
+  async recordPins(scope: Scope, host: string, reports: readonly ReportedPins[]): Promise<void> {
+    const { observed, changes, now } = this.#options;
+    const edits = () => pinEditsOf(observed.pins, host, reports, now());
+    try {
+      for (let left = edits().length; left > 0; left -= BATCH)
+        await changes.run(scope, (origin) => [
+          ...decideSetProvider(observed, SPEC, origin),
+          ...listingEventsOf(edits().slice(0, BATCH), origin.at),
+        ]);
+    } catch (error) {
+      // A lack of room must not fail the host's report, on which all its starts depend. The next report tries again.
+      if (!(error instanceof PoolError) || !['storage_full', 'provider_conflict'].includes(error.code)) throw error;
+    }
   }
 
   /** Call it every few seconds. @param isLeader whether this node removes the sightings that have lapsed */

@@ -6,9 +6,11 @@ import { isSighted, LAPSE_MS } from '../../../drift/observed/agents.ts';
 import type { Observation, ObservedAddress } from '../../../drift/resource.ts';
 import type { LocatedAllocation } from '../../../pool/allocation/located-allocation.ts';
 import type { Network } from '../../../pool/network/network.ts';
+import { describePin, type Pins, rivalPinAt } from '../../../pool/network/pins.ts';
 import type { Strangers } from '../../../pool/network/strangers.ts';
 import { type Contradiction, findDoubted } from './doubt.ts';
 import type { SightingOptions } from './options.ts';
+import { observedPins } from './pins.ts';
 import type { Sightings } from './sightings.ts';
 import { isManaged, KEPT_FOR_HOST, spotAt, UNOWNED } from './spot.ts';
 
@@ -26,33 +28,43 @@ interface Memo {
   doubted?: ReadonlySet<string>;
 }
 
-/** Finds the devices that agents or providers have seen at unallocated addresses. */
+/** Finds the devices that agents or providers have seen at unallocated addresses. A pin counts as a credible sighting of its MAC. */
 export class ObservedStrangers implements Strangers {
+  readonly pins: Pins;
   readonly #options: SightingOptions;
   readonly #sightings: Sightings;
   /** Keyed by the network's CIDR object, so that a resize, which replaces that object, discards the memo. */
   readonly #memos = new WeakMap<Network['cidr'], Memo>();
 
   constructor(options: SightingOptions, sightings: Sightings) {
+    this.pins = observedPins(options);
     this.#options = options;
     this.#sightings = sightings;
   }
 
   get isEmpty(): boolean {
-    return !this.#options.observed.hasAddresses;
+    const { observed } = this.#options;
+    return !observed.hasAddresses && observed.pins.isEmpty;
   }
 
   findSuspected(network: Network, span: Span): bigint | undefined {
     const { suspected } = this.#memoOf(network);
-    const found = findLast(span, (offset) => suspected.has(offset) || this.#at(network, offset).length > 0);
+    const found = findLast(
+      span,
+      (offset) =>
+        suspected.has(offset) || this.#at(network, offset).length > 0 || this.pins.at(network, offset).length > 0,
+    );
     if (found === undefined) return undefined;
     suspected.add(found, found);
     return suspected.gap(found) - 1n;
   }
 
   findWithheld(network: Network, span: Span, mac: string | undefined): bigint | undefined {
-    return findLast(span, (offset) =>
-      this.#credibleAt(network, offset).some(({ resource }) => mac === undefined || resource.mac !== mac),
+    return findLast(
+      span,
+      (offset) =>
+        rivalPinAt(this.pins, network, offset, mac) !== undefined ||
+        this.#credibleAt(network, offset).some(({ resource }) => mac === undefined || resource.mac !== mac),
     );
   }
 
@@ -67,12 +79,15 @@ export class ObservedStrangers implements Strangers {
     return [...this.#at(network, offset), ...whileHeld].some(({ resource }) => (resource.mac ?? mac) !== mac);
   }
 
-  /** The warning for an allocation whose address another device was using while it was free. */
+  /** The warning for an allocation whose address another device was using while it was free, or is pinned to. */
   warningFor({
     network,
     allocation: { offset, last, attributes, allocated_at },
   }: LocatedAllocation): string | undefined {
     if (this.isEmpty) return undefined;
+    const pin = rivalPinAt(this.pins, network, offset, attributes.mac);
+    if (pin)
+      return `${pin.ip} is ${describePin(pin)}. Unless this allocation is for that client, remove that entry, or choose another address`;
     const { observed, now } = this.#options;
     const isRival = (each: Observation<ObservedAddress>) =>
       (attributes.mac === undefined || each.resource.mac !== attributes.mac) &&

@@ -78,6 +78,7 @@ export class Dnsmasq {
         return !hasFiles();
       },
       expiries: () => new Map([...this.#leases].map(([ip, { expiry }]) => [ip, expiry])),
+      pins: () => undefined,
       repair: () => undefined,
       close: () => Promise.resolve(),
     };

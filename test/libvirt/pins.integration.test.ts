@@ -1,0 +1,97 @@
+// The domains of these tests run no system. A DHCP client with the same MAC stands in for each guest.
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { Hypervisor, missingHypervisor, nicXml } from '../support/programs/hypervisor.ts';
+import { eventually } from '../support/until.ts';
+import { brokenLinks, mac } from './checks.ts';
+import { refusal } from './site.ts';
+
+const ip = (number: number) => `10.77.0.${number}`;
+const pin = (number: number, address: number, verb = 'add-last', flags = '--live --config') =>
+  `virsh net-update ippool ${verb} ip-dhcp-host "<host mac='${mac(number)}' name='vm${number}' ip='${ip(address)}'/>" ${flags}`;
+const start = (number: number) => `virsh start --paused vm${number}`;
+const advisedIn = (text: string) => /virsh net-update .*? --config/.exec(text)![0].replace('NETWORK', 'ippool');
+
+describe('an address that libvirt has pinned', { skip: missingHypervisor() }, () => {
+  let host: Hypervisor;
+  let bridge: string;
+  const leaseOf = (number: number) => host.lease(bridge, mac(number));
+  const serve = async () => {
+    await host.machine.start(`sh -c 'echo $$ > service.pid; exec ippool serve'`, 'ippool.log');
+    await host.machine.until('curl --silent --fail http://127.0.0.1:8080/readyz');
+  };
+  before(async () => {
+    host = await Hypervisor.make();
+    await serve();
+    await host.run(`ippool setup libvirt --cidr ${ip(0)}/29 --domain vm.test`);
+    bridge = /Bridge: +(\S+)/.exec(await host.run('virsh net-info ippool'))![1]!;
+    for (const number of [1, 2, 3, 4])
+      await host.define({ name: `vm${number}`, nics: nicXml('network', 'ippool', mac(number)) });
+  });
+  after(() => host.stop());
+
+  it('goes to the VM with its MAC, and to no other', async () => {
+    await host.run(`${pin(1, 3)}; ${start(1)}; ${pin(9, 2)}; ${start(2)}`);
+    assert.deepEqual([await leaseOf(1), await leaseOf(2)], [ip(3), ip(4)]);
+    assert.deepEqual(await host.resolve(ip(1), 'vm1.vm.test'), [ip(3)]);
+  });
+
+  it("leaves the network's DHCP options as they are", async () => {
+    await host.run(`ippool network update ${ip(0)}/29 --dns-servers 192.0.2.53`);
+    for (const number of [1, 2])
+      await eventually(async () => assert.equal(await host.lease(bridge, mac(number), 20, '$dns'), '192.0.2.53'));
+  });
+
+  it('is skipped by the short call as soon as virsh returns', async () => {
+    const allocate = `curl --silent --json '{"vm_id":"script","network":"${ip(0)}/29"}' http://127.0.0.1:8080/api/v1/ip/allocate`;
+    assert.equal(JSON.parse(await host.run(`${pin(8, 5)} >&2; ${allocate}`)).ip, ip(6));
+  });
+
+  it('is explained by ippool address, and given on demand with a warning', async () => {
+    assert.match((await host.machine.run(`ippool address ${ip(5)}`)).stdout, /pinned to \S+08 .* on hv1/);
+    const demand = `ippool allocate -n ${ip(0)}/29 --vm other --ip ${ip(5)} 2>&1; ippool release ${ip(5)}`;
+    assert.match(await host.run(demand), /Warning: .* is pinned to/);
+  });
+
+  it('is no problem for doctor or setup, and outlasts a repair', async () => {
+    assert.deepEqual(await brokenLinks(host), []);
+    assert.match(await host.run('ippool setup libvirt'), /^Nothing to do\./);
+    await host.run(`virsh net-update ippool add ip-dhcp-range "<range start='${ip(2)}' end='${ip(6)}'/>" --config`);
+    assert.doesNotMatch(await host.run('ippool setup libvirt'), /Reserve|Release/);
+    assert.deepEqual((await host.run('virsh net-dumpxml ippool')).match(/<(host|range) /g), Array(3).fill('<host '));
+  });
+
+  it('is named when it fills the network, and freed by the command that doctor prints', async () => {
+    const refused = await refusal(host, start(3));
+    assert.match(refused, /is full .* pinned .* virsh net-update NETWORK delete ip-dhcp-host/);
+    await host.run(pin(7, 6, 'add-last', '--config'));
+    const { stdout } = await host.machine.run('ippool doctor');
+    assert.match(stdout, /no domain has: 10\.77\.0\.2 \(\S+09\), 10\.77\.0\.5 \(\S+08\)/);
+    assert.match(stdout, /until the network ippool restarts: 10\.77\.0\.6/);
+    await host.run(`${pin(7, 6, 'delete', '--config')}; ${advisedIn(stdout)}; ${start(3)}`);
+    assert.equal(await leaseOf(3), ip(2));
+  });
+
+  it('is not taken from another VM, and passes on when that VM is deleted', async () => {
+    await host.run(`${pin(8, 5, 'delete')}; ${pin(1, 3, 'delete')}; ${pin(4, 3)}`);
+    assert.match(await refusal(host, start(4)), /static host \S+04,10\.77\.0\.3, but/);
+    await host.run('virsh destroy vm1; virsh undefine vm1');
+    await host.run(start(4));
+    assert.equal(await leaseOf(4), ip(3));
+  });
+
+  it('renumbers no NIC, whose VM is refused until the entry is gone', async () => {
+    await host.run(`virsh destroy vm2; ${pin(2, 5)}`);
+    assert.match(await refusal(host, start(2)), /static host .* but ippool gives 10\.77\.0\.4/);
+    assert.match((await brokenLinks(host)).join(), /static host/);
+    await host.run(`${pin(2, 5, 'delete')}; ${start(2)}`);
+    assert.equal(await leaseOf(2), ip(4));
+  });
+
+  it('outlasts a restart of the service while the agent is down', async () => {
+    await host.run(`${pin(8, 5)}; systemctl stop ippool-agent; kill $(cat service.pid)`);
+    await host.machine.until('! kill -0 $(cat service.pid)');
+    await serve();
+    assert.match((await host.machine.run(`ippool allocate -n ${ip(0)}/29 --vm late`)).stderr, /are pinned/);
+  });
+});
