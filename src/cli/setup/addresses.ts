@@ -1,4 +1,4 @@
-import type { Client, Network, NetworkAllocation } from '../../client/client.ts';
+import type { Client, Network, NetworkAllocation, Reservation } from '../../client/client.ts';
 import { isInRanges } from '../../net/range.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { newNicName } from '../../pool/owner/nic-name.ts';
@@ -15,6 +15,8 @@ export type UsedAddress = VmAddress | OtherAddress;
 interface VmAddress {
   readonly ip: string;
   readonly vm: { readonly id: string; readonly name: string; readonly mac: string };
+  /** Whether the guest was seen using the address. */
+  readonly isSeen: boolean;
 }
 
 interface OtherAddress {
@@ -34,13 +36,22 @@ export async function adoptionSteps(
   const releases: SetupStep[] = [];
   const steps: SetupStep[] = [];
   for (const { cidr: network } of networks) {
-    const addresses = used.filter(({ ip }) => isInRanges([network], ip));
+    const found = used.filter(({ ip }) => isInRanges([network], ip));
     const allocations: NetworkAllocation[] = [];
-    const reserved: string[] = [];
-    if (addresses.length > 0 && findNetwork(site.networks, network, vrf)) {
+    const reservations: Reservation[] = [];
+    if (found.length > 0 && findNetwork(site.networks, network, vrf)) {
       for await (const allocation of client.allocations.list({ network, vrf })) allocations.push(allocation);
-      reserved.push(...(await client.networks.reservations(network, { vrf })).map(({ range }) => range));
+      reservations.push(...(await client.networks.reservations(network, { vrf })));
     }
+    const reserved = reservations.map(({ range }) => range);
+    const reservedBySetup = (ip: string) =>
+      reservations.find(({ range, kind }) => range === ip && kind === 'preexisting');
+    // A run that fails may empty the neighbor table. The next run must not go back to the lease that the first has overruled and reserved.
+    const wasOverruled = ({ ip, vm, isSeen }: VmAddress) =>
+      !isSeen &&
+      reservedBySetup(ip) !== undefined &&
+      allocations.some(({ vm_id, mac }) => vm_id === vm.id && mac === vm.mac);
+    const addresses = found.filter((each) => !('vm' in each && wasOverruled(each)));
     // config/vm-hook.sh allocates an address without telling the guest, so the guest may have leased another one. Release such allocations.
     const unused = allocations.filter(({ ip, vm_id, mac }) => {
       return addresses.some((each) => 'vm' in each && each.vm.id === vm_id && each.vm.mac === mac && each.ip !== ip);
@@ -75,7 +86,11 @@ export async function adoptionSteps(
           `${name} uses ${ip} and the MAC ${mac}, but ippool has allocated ${holder.ip} with the MAC ${holder.mac ?? 'none'} to ${holder.vm_id ?? 'no VM'}. If that allocation is out of date, release it with: ippool release ${holder.ip} --vrf ${vrf}`,
         );
       const request = { network, vrf, ip, vm_id: id, mac, hostname: name, host };
-      const run = async () => recordAddress(client, { ...request, nic: await nicName(client, id, mac) });
+      const reservation = reservedBySetup(ip);
+      const run = async () => {
+        if (reservation) await client.networks.unreserve(network, reservation.id, { vrf });
+        await recordAddress(client, { ...request, nic: await nicName(client, id, mac) });
+      };
       steps.push({ text: `Allocate ${ip} to ${name}, which has it`, run });
     }
   }

@@ -88,7 +88,7 @@ export function usedAddresses(
         const ranked = rankEvidence(domain, clues.filter(isOwn));
         const { ip } = ranked;
         notes.push(...overruledNotes(name, ranked));
-        if (ip !== undefined) used.set(ip, { ip, vm: { id, name, mac } });
+        if (ip !== undefined) used.set(ip, { ip, vm: { id, name, mac }, isSeen: ranked.sources.includes('neighbor') });
         else if (isRunning)
           notes.push(
             `${name} has no known address in ${cidr}, and gets a new one by DHCP. If it has a static one, reserve that: ippool reservation add`,
