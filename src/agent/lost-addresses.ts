@@ -3,7 +3,7 @@
  * no longer knows those addresses, so only the agent can tell the operator. No decision depends on this list.
  */
 import { Mutex } from 'async-mutex';
-import { furtherLossesText, lossText } from '../api/lost-address-words.ts';
+import { furtherLossesText, lossText } from '../guest/lost-address-words.ts';
 import type { DhcpEntry } from '../api/schemas/hosts.ts';
 import type { DnsmasqLog } from '../dnsmasq/keeper.ts';
 import { DAY_MS } from '../time-units.ts';

@@ -1,4 +1,4 @@
-import { vmWithLossIn } from '../../api/lost-address-words.ts';
+import { vmWithLossIn } from '../../guest/lost-address-words.ts';
 import { nearestHostName } from '../../net/host-name.ts';
 import { isSameHost, isSameVm } from '../../pool/owner/normalize.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
