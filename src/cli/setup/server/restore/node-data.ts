@@ -143,7 +143,9 @@ async function preview(backup: Backup, { config, binary }: OwnService): Promise<
 }
 
 function save(config: Config, url: string, path: string): Promise<void> {
-  return backUpMember(config, url, async (lines) => void (await writeBackup(path, lines)));
+  return backUpMember(config, url, async (lines) => {
+    await writeBackup(path, lines);
+  });
 }
 
 /** The data is as old as its last change, whenever it was saved. */
