@@ -110,7 +110,7 @@ export class Reclaim {
    * Unless this is a dry run, it also releases the allocations whose grace period has ended.
    *
    * Without `force`, a list is considered unsafe if it is empty, or if more than half of the allocations would be missing. An empty list is
-   * accepted if both `hosts` and `allowsEmpty` are set. Nothing is recorded for an unsafe list, not even in a dry run, so that a broken
+   * accepted if both `hosts` and `allowsEmpty` are set. Nothing is marked for an unsafe list, not even in a dry run, so that a broken
    * list does not start the grace period.
    *
    * @throws PoolError `unsafe_reconcile` for such a list, unless it is a dry run; `forbidden`; as {@link DestructionApprovals.run}
@@ -133,6 +133,8 @@ export class Reclaim {
     const { checked, missing, markedAt, back, withoutHost, doubts } = compared;
     const { unlistedHosts } = doubts;
     const terms = { ...request, markedAt };
+    // Even an incomplete list proves that the VMs in it exist.
+    for (let i = 0; i < back.length; i += this.#batch) await this.#clear(scope, back.slice(i, i + this.#batch));
     const unsafe = force ? undefined : whyUnsafe(request, compared);
     if (unsafe !== undefined && !dryRun) {
       throw new PoolError('unsafe_reconcile', unsafe, {
@@ -165,9 +167,7 @@ export class Reclaim {
       await slicer.pause();
     }
     const result = { checked, missing: found, withoutHost, doubts };
-    if (unsafe !== undefined) return { ...result, unsafe };
-    for (let i = 0; i < back.length; i += this.#batch) await this.#clear(scope, back.slice(i, i + this.#batch));
-    return result;
+    return unsafe === undefined ? result : { ...result, unsafe };
   }
 
   async #compare(scope: Scope, request: ReclaimRequest): Promise<Comparison> {

@@ -323,13 +323,13 @@ describe('the mark of a leak', () => {
     'a move to the same host': ({ post }) => post('/vms/birch/move', { host: 'kvm1' }),
     'a renewal': ({ api, path }) => api.post(`${path}/renew`).send({}).expect(200),
     "another host's list": ({ reconcile }) => reconcile(['birch', 'cedar'], { host: 'kvm2' }),
+    'a list that looks broken': ({ reconcile }) => reconcile(['birch'], { host: 'kvm2' }),
   };
   const OTHERS: Steps = {
     'an edit': ({ api, path }) => api.patch(path).send({ description: 'gone?' }).expect(200),
     'a list with another prefix': ({ reconcile }) =>
       reconcile(['birch', 'cedar'], { host: 'kvm2', scope: { vm_id_prefix: 'c' } }),
     'a list with another tag': ({ reconcile }) => reconcile(['birch'], { host: 'kvm2', scope: { tag: 'web' } }),
-    'a list that looks broken': ({ reconcile }) => reconcile(['birch'], { host: 'kvm2' }),
   };
   for (const [name, step] of Object.entries({ ...SIGNS_OF_LIFE, ...OTHERS })) {
     const stays = name in OTHERS;
