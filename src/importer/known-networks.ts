@@ -107,7 +107,7 @@ export class KnownNetworks {
     for (const { line, ip } of rows.otherAddresses) {
       const address = parseAddress(ip);
       if (!address || !isInNetwork(address) || (await this.roleOf(ip)) !== undefined) continue;
-      const remedy = `to keep it from VMs, run ippool reservation add ${ip} --reason server`;
+      const remedy = `unless it is already allocated or reserved, run ippool reservation add ${ip} --reason server`;
       rows.add('allocations', line, {
         skipped: `${ip} is in an option or a DNS record, not in a static host: ${remedy}`,
       });

@@ -31,7 +31,10 @@ export function readMarkdown(text: string, file: string, count: HeadingCounter):
     function* rows(): Generator<InputRow> {
       for (const row of table.rows) yield plainRow(row);
     }
-    const unread = index === all.length - 1 ? textRows(end).filter(({ cells }) => cells.some(hasAddress)) : [];
+    const next = all[index + 1]?.start;
+    const unread = textRows(end, next).filter(({ cells }) =>
+      cells.some(next === undefined ? hasAddress : hasHostAddress),
+    );
     return {
       isOneOfSeveral: all.length > 1,
       titles: [...textRows(all[index - 1]?.end ?? 0, start), ...table.titles],
@@ -52,12 +55,18 @@ function extentsOf(lines: readonly string[]): Extent[] {
     const last = extents.at(-1);
     if (!last) {
       if (BORDERED_ROW.test(line) || isAboveRule(lines, at)) extents.push({ start: at, end: at + 1 });
-    } else if (last.end < at && isAboveRule(lines, at) && !hasAddress(line)) extents.push({ start: at, end: at + 1 });
+    } else if (last.end < at && isAboveRule(lines, at) && !hasHostAddress(line))
+      extents.push({ start: at, end: at + 1 });
     // After a gap, a line continues the table only if it looks like a row, unlike a command with a pipe.
     else if (last.end === at || BORDERED_ROW.test(line) || line.split('|').some((cell) => addressIn(cell.trim())))
       last.end = at + 1;
   }
   return extents;
+}
+
+/** Whether a text has an address other than in a CIDR, with which a title or a header may name its network. */
+function hasHostAddress(text: string): boolean {
+  return hasAddress(text.slice(0, 1000).replaceAll(/[\da-f.:]+\/\d+/gi, ''));
 }
 
 function isAboveRule(lines: readonly string[], at: number): boolean {

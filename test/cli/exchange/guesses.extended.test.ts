@@ -34,6 +34,11 @@ const IMPORTED: [input: string, held: string[], output?: RegExp][] = [
     /Ignored line 15: it has an address/,
   ],
   [`${'Text\n'.repeat(60)}|VM|IP|\n|-|-|\n|alder|${A}|\n\n|birch|${B}|\n\nThe end`, VMS],
+  [
+    `|VM|IP|\n|-|-|\n|alder|${A}|\n\nThe printer has ${C}.\n\n|IP (10.0.1.0/24)|VM|\n|-|-|\n|${B}|birch|`,
+    VMS,
+    /Ignored line 5: it has an address/,
+  ],
   ['19-second-header.csv', [`${A} alder alder pve1`, B, C], /line 4 for the header/],
   [`VM,IP\nalder,${A}\nService,Port,IP\nweb,80,${B}`, [VMS[0]!, B]],
   [`VM,IP,Node\nalder,${A},pve1\n\nService,Mgmt IP,Port\nweb,${B},80`, [`${A} alder alder pve1`, B]],
