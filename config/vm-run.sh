@@ -247,6 +247,10 @@ vacate_subnet() {
 vacate_address() {
   [ -z "$(ip -oneline address show dev "$bridge" to "$VM_IP" 2>/dev/null)" ] ||
     fail "$VM_IP is this host's address on $bridge: exclude it from the network $network"
+  # A VM that was given this address in advance may be the router itself.
+  if [ -n "$ip" ] && host_addresses 2>/dev/null | grep -qxF "$bridge $VM_IP/32 a next hop"; then
+    fail "$VM_IP is a next hop on $bridge: make it the gateway of the network $network, or exclude it. If $id is that router, allocate its address first"
+  fi
   files=$(grep -lsxF "$VM_IP $bridge" "$locks"/vm-*) || true
   for file in $files; do vacate_tap "${file##*/}" "$VM_IP"; done
 }

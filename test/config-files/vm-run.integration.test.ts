@@ -434,6 +434,12 @@ describe('config/vm-run.sh', { skip }, () => {
       125,
       /172\.16\.5\.10 is this host's address on lan0/,
     );
+    await run('ip route add 192.0.2.0/24 via 172.16.5.11');
+    await assertRefused(
+      'IPPOOL_NETWORK=bridged vm-run.sh run a --bridge lan0 -- true',
+      125,
+      /172\.16\.5\.11 is a next hop on lan0/,
+    );
   });
 
   for (const [script, words] of [
