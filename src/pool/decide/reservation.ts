@@ -52,11 +52,15 @@ export function decideReserve(network: Network, id: string, spec: ReservationSpe
     if (allocation.offset > last) break;
     if (isReservedFor({ kind, owner }, allocation)) continue;
     const ip = formatAddress(cidr.family, network.origin + allocation.offset);
-    throw new PoolError('address_taken', `${ip} is allocated to ${allocation.vm_id}: release it first`, {
-      field: 'range',
-      ip,
-      vm_id: allocation.vm_id,
-    });
+    throw new PoolError(
+      'address_taken',
+      `${ip} is allocated to ${allocation.vm_id || 'an owner without a VM'}: release it first`,
+      {
+        field: 'range',
+        ip,
+        vm_id: allocation.vm_id,
+      },
+    );
   }
   return [
     withKind<ReservationAdded>(kind, {

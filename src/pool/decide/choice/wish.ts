@@ -6,6 +6,7 @@ import type { Network } from '../../network/network.ts';
 import { describePin, rivalPinAt } from '../../network/pins.ts';
 import { isOnRequest } from '../../space/assignable.ts';
 import { fixedMacAt } from '../fixed-macs.ts';
+import { refuseOtherThanSubnet } from '../subnet-length.ts';
 import { addressStateAt } from './address-state.ts';
 import { demandedAddress } from './demand.ts';
 import { demandIn, isInRegion, type Need, regionOf, reservationsOf } from './need.ts';
@@ -28,6 +29,7 @@ export function whyNotWished(network: Network, wish: bigint, need: Need, now: nu
   if (pinned !== undefined) return `${network.ipAt(pinned)} is pinned to the NIC's MAC`;
   const ip = network.ipAt(wish);
   try {
+    if (network.subnets) refuseOtherThanSubnet(network, network.subnets, { ip });
     demandedAddress(network, ip, need);
   } catch (error) {
     if (error instanceof PoolError) return error;
@@ -53,7 +55,7 @@ function whyNotChosen(network: Network, offset: bigint, need: Need, isReserved: 
     return 'may be used by another device';
   const vrf = network.vrf === DEFAULT_VRF ? '' : ` --vrf ${shellWord(network.vrf)}`;
   const replace = `ippool vm set ${shellWord(owner.vm_id)} --ip ${network.ipAt(offset)} --replace${vrf}`;
-  const howToDemand = `to demand it, allocate with POST /api/v1/allocations instead, or run: ${replace}`;
+  const howToDemand = `a new VM can demand it with POST /api/v1/allocations. For this one, run: ${replace}`;
   const state = addressStateAt(network, offset, need);
   if (state.kind === 'closed' && isOnRequest(state.cause))
     return `is or was a router or server of the network; ${howToDemand}`;
