@@ -28,8 +28,8 @@ export async function checkStatus(context: Context): Promise<number> {
   if (unknown !== undefined) throw flagError('ignore', `has no code ${unknown}; the codes are ${kinds.join(', ')}`);
   const service = await client();
   const alarms: Alarm[] = [];
-  for (const { kind, level, about, what, remedy } of await checkUpkeep(service.server, env))
-    if (level !== 'ok' && !ignored.includes(kind))
+  for (const { kind, level, about, what, remedy } of await checkUpkeep(service.server, env, ignored))
+    if (level !== 'ok')
       alarms.push({ kind, severity: level === 'problem' ? 'error' : 'warning', problem: `${about}: ${what}`, remedy });
   try {
     const reading = await readSite(service, env, targetOf(input.flags, env).db === undefined);
@@ -64,6 +64,6 @@ async function print({ out }: Context, alarms: readonly Alarm[]): Promise<void> 
   if (out.isJson && alarms.length > 0) await out.json(alarms);
   for (const { kind, severity, problem, ...advice } of out.isJson ? [] : alarms)
     await out.line(
-      `${wrap(printable(`${severity} ${kind}: ${problem}`), 2, out.columns)}\n  → ${printable(remedyText(advice) ?? '')}`,
+      `${wrap(printable(`${severity} ${kind}: ${problem}`), 2, out.columns)}\n  → ${printable(remedyText(advice) ?? 'ippool doctor')}`,
     );
 }

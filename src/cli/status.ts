@@ -42,7 +42,13 @@ export async function showStatus({ input, out, env, client }: Context): Promise<
     ...health,
     ...(survival && { survives_node_loss: survival.survives }),
     summary: summary ?? null,
-    attention: attention.map(({ kind, severity, problem, command }) => ({ kind, problem, command, severity })),
+    attention: attention.map(({ kind, severity, problem, remedy, command }) => ({
+      kind,
+      problem,
+      command,
+      severity,
+      remedy,
+    })),
     host_differences,
   };
   const state = ready ? 'ready' : `not ready (${health.reason ?? health.status})`;

@@ -118,7 +118,13 @@ export function causesOf(site: SiteState, ignored: readonly string[] = []): Atte
     if (kind !== 'hosts_offline' && kind !== 'hosts_not_in_step') return rest.length === subjects.length ? [item] : [];
     // The list of hosts does not say why one is out of step.
     const command = kind === 'hosts_offline' ? item.command : `ippool host show ${shellWord(rest[0] ?? '')}`;
-    return hostGroupOf(kind, rest).map((group) => ({ ...item, ...group, command }));
+    const members =
+      kind === 'hosts_offline' ? subjectsOf('member_unhealthy').filter((name) => rest.includes(name)) : [];
+    const remedy =
+      members.length > 0
+        ? `Start ${members.join(' and ')} soon, because the cluster is short of a member too`
+        : undefined;
+    return hostGroupOf(kind, rest).map((group) => ({ ...item, ...group, remedy, command }));
   });
   return ['error', 'warning', 'note'].flatMap((level) => causes.filter(({ severity }) => severity === level));
 }

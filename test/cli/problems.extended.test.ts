@@ -70,7 +70,7 @@ async function start(t: TestContext) {
     await hv2.report();
     await admin.drift.summary({});
   };
-  return { ...site, t, cloud, membership, hv1, hv2, run, problems, bystanders, silenceHv1, see };
+  return { ...site, t, env, cloud, membership, hv1, hv2, run, problems, bystanders, silenceHv1, see };
 }
 type Site = Awaited<ReturnType<typeof start>>;
 
@@ -276,10 +276,13 @@ describe('the problems of ippool status', () => {
       (await problems()).map(({ kind }) => kind),
       ['member_unhealthy', 'hosts_offline'],
     );
-    assert.match((await run('status', 200)).stdout, /attention:\n +error: Hosts whose agent is offline: 1\n.*\n$/);
+    assert.match(
+      (await run('status', 200)).stdout,
+      /attention:\n +error: Hosts whose agent is offline: 1\. Start hv3 .*\n.*\n$/,
+    );
     assert.equal(
       (await run('status --check')).stdout,
-      'error hosts_offline: Hosts whose agent is offline: 1 (hv3)\n  → ippool host list\n',
+      'error hosts_offline: Hosts whose agent is offline: 1 (hv3)\n  → Start hv3 soon, because the cluster is short of a member too: ippool host list\n',
     );
     assert.match((await run('status --check --ignore hosts_offline')).stdout, /^error member_unhealthy/);
     assert.equal((await run('status --check --ignore hosts_offline,member_unhealthy')).code, 0);
@@ -342,6 +345,15 @@ describe('ippool status --check', () => {
     assert.equal(code, 3, stderr);
     assert.match(stdout, /^error disk_space: Free space: /);
     assert.equal((await ippool(['status', '--check', '--ignore', 'disk_space'], { env })).stdout, '');
+  });
+
+  it('still reads the list if it cannot check this machine', async (t) => {
+    const { env, silenceHv1 } = await start(t);
+    await silenceHv1();
+    const { stdout } = await ippool(['status', '--check', '--ignore', 'certificate'], {
+      env: { ...env, IPPOOL_CONFIG: '/nonexistent' },
+    });
+    assert.match(stdout, /^warning disk_space: Not checked: .*\n.*\nerror hosts_offline/);
   });
 
   it('lists the codes if it is told to ignore an unknown one', async (t) => {

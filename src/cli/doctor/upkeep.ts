@@ -1,9 +1,10 @@
 // The checks of what runs out on a machine over time. `status --check` runs them unattended, so they are quick and write nothing.
+import type { Config } from '../../config/config.ts';
 import { loadConfig } from '../../config/load.ts';
 import { serveFlags } from '../serve-flags.ts';
 import { checkNightlyBackups } from './backups.ts';
 import { checkCertificates, checkServed, servedCertificate } from './certificates.ts';
-import type { Diagnosis } from './diagnosis.ts';
+import { type Diagnosis, unknown } from './diagnosis.ts';
 import { checkDataSpace } from './disk.ts';
 import { withServiceSettings } from './settings-file.ts';
 
@@ -12,22 +13,36 @@ type UpkeepKind = (typeof UPKEEP_KINDS)[number];
 
 const HANDSHAKE_MS = 5000;
 
-/** @param server the URL whose certificate is checked @throws PoolError `usage` if the settings of this machine's service are invalid */
+/** A check that cannot run has the level `unknown`, and does not stop the others. @param server the URL whose certificate is checked */
 export async function checkUpkeep(
   server: string,
-  ownEnv: NodeJS.ProcessEnv,
+  env: NodeJS.ProcessEnv,
+  ignored: readonly string[],
 ): Promise<(Diagnosis & { readonly kind: UpkeepKind })[]> {
+  const now = Date.now();
+  const checks: Record<UpkeepKind, () => Promise<Diagnosis[]>> = {
+    disk_space: () => checkDataSpace(serviceConfigOf(env)),
+    certificate: async () => {
+      const config = serviceConfigOf(env);
+      return [
+        ...checkCertificates(config, now),
+        ...checkServed(await servedCertificate(server, HANDSHAKE_MS), config, now),
+      ];
+    },
+    backup: () => checkNightlyBackups(now),
+  };
+  const run = async (kind: UpkeepKind) => {
+    try {
+      return (await checks[kind]()).map((each) => ({ ...each, kind }));
+    } catch (error) {
+      return [{ ...unknown('Not checked', (error as Error).message, 'run ippool doctor as root'), kind }];
+    }
+  };
+  return (await Promise.all(UPKEEP_KINDS.filter((kind) => !ignored.includes(kind)).map(run))).flat();
+}
+
+function serviceConfigOf(ownEnv: NodeJS.ProcessEnv): Config {
   const { env } = withServiceSettings(undefined, {}, ownEnv);
   const { config: file, ...settings } = serveFlags({}, env);
-  const config = loadConfig(settings, file, env);
-  const now = Date.now();
-  const found: Record<UpkeepKind, Diagnosis[]> = {
-    disk_space: await checkDataSpace(config),
-    certificate: [
-      ...checkCertificates(config, now),
-      ...checkServed(await servedCertificate(server, HANDSHAKE_MS), config, now),
-    ],
-    backup: await checkNightlyBackups(now),
-  };
-  return UPKEEP_KINDS.flatMap((kind) => found[kind].map((each) => ({ ...each, kind })));
+  return loadConfig(settings, file, env);
 }

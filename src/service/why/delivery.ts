@@ -30,14 +30,16 @@ import type { Sources, WhySubject } from './subject.ts';
 /** Returns who is supposed to serve an address by DHCP, or undefined if nobody is, so that the guest needs a static configuration. */
 export function dhcpServerOf(
   { hosts, localDhcp }: Sources,
-  { network, allocation, host = '' }: WhySubject,
+  { scope, network, allocation, host = '' }: WhySubject,
 ): 'agent' | 'self' | undefined {
   if (dhcpObstacleOf(guestNetworkOf(network)) !== undefined) return undefined;
   if (hosts.all.get(host)?.report.networks.includes(network.id)) return 'agent';
   if (localDhcp?.serves(network.id)) return 'self';
   if (!hosts.isServed(network.id)) return undefined;
-  const serving = [...hosts.all.keys()].filter((name) => hosts.serves(name, network.id));
-  const needsNoAgent = host !== '' && isStartedByScript({ network, allocation }) && !resemblesAgent(host, serving);
+  // A limited token must not learn which other hosts have an agent.
+  const agents = [...hosts.all.keys()].filter((name) => !isLimited(scope) || hosts.serves(name, network.id));
+  if (agents.includes(host) && allocation.attributes.lifetime !== undefined) return undefined;
+  const needsNoAgent = host !== '' && isStartedByScript({ network, allocation }) && !resemblesAgent(host, agents);
   return needsNoAgent ? undefined : 'agent';
 }
 

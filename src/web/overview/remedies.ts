@@ -81,7 +81,7 @@ function rowOf(item: Attention, selection: FacetSelection): ProblemRow | undefin
     },
     hosts_offline: {
       problem: hostsThat('offline'),
-      advice: 'Start the agent. If the machine is gone for good, declare it dead and move its VMs.',
+      advice: `${item.remedy ?? 'Start the agent'}. If the machine is gone for good, declare it dead and move its VMs.`,
       link: hypervisors,
     },
     hosts_not_in_step: {
