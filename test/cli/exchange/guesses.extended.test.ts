@@ -196,7 +196,7 @@ describe('the hypervisors of a sheet', () => {
     const hosts = (await site.held('host')).map((each) => each.split(' ')[1]);
     assert.deepEqual(hosts, ['kvm1', 'kvm1', 'kvm1', 'kvm2.one.test', 'kvm2.two.test', 'kvm3']);
 
-    await site.import(`vm_id,host,ip\nother,rack;9,${C}`);
+    await site.import(`vm_id,host,ip,mac\nother,rack;9,${C},52:54:00:00:00:09`);
     await site.client.hosts.report('KVM3', { bindings: [] });
     const { code, stderr } = await site.run('check');
     assert.deepEqual(stderr.match(/ippool vm .*/g)?.sort(), [

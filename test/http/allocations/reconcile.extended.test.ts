@@ -174,12 +174,12 @@ describe('POST /api/v1/reconcile with a list that looks incomplete', () => {
     assert.deepEqual(await found(WITHOUT_4, WET), [['vm-4', false, false]]);
   });
 
-  it('reports in a dry run what is missing and that applying needs force, and records nothing', async () => {
+  it('reports in a dry run what is missing and that applying needs force, and marks nothing', async () => {
     const { reconcile, found, pass } = await start();
     await found(WITHOUT_4);
     for (const [live, reason] of [
       [[], /^live is empty: .*"force":true/],
-      [['vm-0', 'vm-4'], /^3 of 5 allocations are missing from live: .*"force":true/],
+      [['vm-0', 'vm-3'], /^3 of 5 allocations are missing from live: .*"force":true/],
     ] as const) {
       const { unsafe = '', missing, ...counts } = await reconcile(live);
       assert.match(unsafe, reason);
@@ -195,7 +195,7 @@ describe('POST /api/v1/reconcile with a list that looks incomplete', () => {
     const wet = await found(['vm-0', 'vm-1', 'vm-2'], WET);
     assert.deepEqual(wet, [
       ['vm-3', false, false], // its grace period starts now
-      ['vm-4', true, true], // the broken list with vm-4 did not end its grace period
+      ['vm-4', true, true], // the broken lists did not restart its grace period
     ]);
   });
 
