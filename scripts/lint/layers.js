@@ -59,6 +59,7 @@ export const LAYERS = {
       'pool/',
       'system/',
       'errors.ts',
+      'shell-quote.ts',
       'claim.ts',
       'retry.ts',
       'time-limits.ts',
