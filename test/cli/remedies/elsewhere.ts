@@ -14,9 +14,9 @@ export const TESTED_ELSEWHERE: Readonly<Record<string, readonly string[]>> = {
     'cli/setup/server/join/checks.ts: cluster remove-node',
     'cli/setup/server/join/join.ts: cluster remove-node',
     'cli/setup/server/node/undo.ts: cluster remove-node',
-    'etcd-member/lost-data.ts: cluster remove-node',
     'service/cluster/invitations.ts: cluster remove-node',
   ],
+  'test/etcd-member/outages.integration.test.ts': ['etcd-member/lost-data.ts: cluster remove-node'],
   'test/cli/token.extended.test.ts': [
     'cli/commands/operate/cluster-invite.ts: token revoke',
     'cli/doctor/service.ts: token revoke',
