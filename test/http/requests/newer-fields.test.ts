@@ -73,6 +73,12 @@ describe('a newer field of a lenient call', () => {
     assert.equal(again.body.warnings, undefined);
   });
 
+  it('leaves no warnings in the OpenAPI document, which allows no such field', async () => {
+    const response = await (await start()).get('/api/v1/openapi.json?v=2').expect(200);
+    assert.match(response.get('Warning') ?? '', /ignored: v/);
+    assert.equal(response.body.warnings, undefined);
+  });
+
   it('must be valid for a client that prefers strict handling', async () => {
     const strict = (await start()).post('/api/v1/allocations').set('Prefer', 'wait=5, handling=strict');
     assertError(await strict.send({ network, ptr: true }), 400, 'invalid_request', 'ptr');
