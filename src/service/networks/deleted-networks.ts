@@ -14,6 +14,7 @@ import type { Block } from '../../pool/tree/tree.ts';
 import { asIncomplete } from '../core/incomplete.ts';
 import { ALL } from '../core/inflight.ts';
 import { networkNotFoundError } from '../core/network-errors.ts';
+import { command } from '../core/remedy.ts';
 import { coolingAgain, fitting, type ReleasedEvent, restorableOf } from '../transfer/restore-released.ts';
 import { coolingAtDeletion } from './cooling-history.ts';
 import { releasedBy, requireAllReleased } from './deletion-history.ts';
@@ -226,8 +227,9 @@ function isBack(network: Network, release: IpReleased): boolean {
   );
 }
 
-function lostError({ id, cidrText }: Block, lost: readonly IpReleased[]): unknown {
-  const text = `Find the released addresses with ippool list --all --cidr ${cidrText}, and allocate them again before new VMs start`;
+function lostError({ id, cidrText, vrf }: Block, lost: readonly IpReleased[]): unknown {
+  const list = command('list', '--all', '--cidr', cidrText, '--vrf', vrf);
+  const text = `Find the released addresses with ${list}, and allocate them again before new VMs start`;
   const progress = `Network ${id} changed while it was being restored, so ${plural(lost.length, 'allocation is', 'allocations are')} missing, such as ${lost[0]?.ip}`;
   return asIncomplete(new PoolError('network_in_use', text), progress, { network: id, lost: lost.length });
 }

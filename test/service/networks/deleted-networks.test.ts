@@ -103,8 +103,8 @@ describe('a restore that takes several commits', () => {
       });
       const { status, body } = await site.restore();
       assert.deepEqual([status, body.details.is_incomplete, body.details.lost], [409, true, 1]);
-      assert.match(body.error, /such as 10\.1\.0\.1\. .* ippool list --all --cidr 10\.1\.0\.0\/24/);
-      const listed = (await site.get('/allocations?all=true&cidr=10.1.0.0/24')).body;
+      assert.match(body.error, /such as 10\.1\.0\.1\. .* ippool list --all --cidr 10\.1\.0\.0\/24 --vrf blue,/);
+      const listed = (await site.get('/allocations?all=true&cidr=10.1.0.0/24&vrf=blue')).body;
       assert.equal(listed.find(({ vm_id }) => vm_id === 'a').status, 'released');
     });
   }
