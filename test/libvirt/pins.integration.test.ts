@@ -48,7 +48,7 @@ describe('an address that libvirt has pinned', { skip: missingHypervisor() }, ()
   });
 
   it('is explained by ippool address, and given on demand with a warning', async () => {
-    assert.match((await host.machine.run(`ippool address ${ip(5)}`)).stdout, /pinned to \S+08 .* on hv1/);
+    assert.match((await host.machine.run(`ippool address ${ip(5)}`)).stdout, /pinned to a client .* on hv1/);
     const demand = `ippool allocate -n ${ip(0)}/29 --vm other --ip ${ip(5)} 2>&1; ippool release ${ip(5)}`;
     assert.match(await host.run(demand), /Warning: .* is pinned to/);
   });

@@ -1,6 +1,7 @@
 import { AGENTS, LAPSE_MS } from '../../../drift/observed/agents.ts';
 import { decideSetProvider } from '../../../drift/observed/decide.ts';
 import { PUSH } from '../../../drift/observed/events.ts';
+import { isPin } from '../../../drift/observed/pins.ts';
 import { FORGET_MS, SEEN_MS } from '../../../drift/observed/reading.ts';
 import type { Sighting } from '../../../drift/observed/source.ts';
 import { PoolError } from '../../../errors.ts';
@@ -90,7 +91,7 @@ export class SightingReports {
     for (const { sightings } of observed.sources.get(AGENTS)?.listings.values() ?? []) {
       await new TimeSlicer().each([...sightings.values()], (each) => {
         const isOld = now - each.seen_at >= (each.resource.tags?.expected === 'yes' ? FORGET_MS : LAPSE_MS);
-        if (isOld && !this.#isStillNeeded(each)) old.push(each);
+        if (isOld && (isPin(each) || !this.#isStillNeeded(each))) old.push(each);
       });
     }
     while (old.length > 0) {

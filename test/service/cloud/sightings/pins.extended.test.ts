@@ -44,6 +44,14 @@ describe('a pinned address', () => {
     assert.equal((await allocate({ ip: ip(2) })).ip, ip(2));
   });
 
+  it('does not reveal its MAC, with which another host could take over the VM', async (t) => {
+    const { hv1, hv2 } = await start(t);
+    await hv1.report(pinning([2, 1]));
+    const warnings = String((await hv2.client.ip.allocate({ vm_id: 'other', ip: ip(2) })).warnings);
+    assert.match(warnings, /pinned .* on hv1/);
+    assert.ok(!warnings.includes(macOf(1)), warnings);
+  });
+
   it('no longer returns to its previous owner', async (t) => {
     const { hv1, released, allocate } = await start(t);
     await released(4, { sticky_seconds: 600 });
@@ -97,6 +105,16 @@ describe('a pinned address', () => {
     assert.deepEqual(await fill(), [2]);
     await admin.hosts.declareDead('hv2', { force: true });
     assert.deepEqual(await fill(), [3]);
+  });
+
+  it('also lapses outside the ranges, so that a sticky address returns to its owner', async (t) => {
+    const { app, admin, hv1, allocate } = await start(t);
+    await admin.networks.update('lan', { ranges: [`${ip(2)}-${ip(3)}`], sticky_seconds: 7 * 86_400 });
+    await admin.allocations.release((await allocate({ vm_id: 'former', ip: ip(4), outside_ranges: true })).id);
+    await hv1.report(pinning([4, 1]));
+    app.pass(25 * HOUR_MS);
+    await app.sightingReports.expire(true);
+    assert.equal((await allocate({ vm_id: 'former' })).ip, ip(4));
   });
 
   it('lapses after a day without a report', async (t) => {
