@@ -11,9 +11,9 @@ import type { Progress, Suite } from '../suite.ts';
 import { type Figure, isWithin, lowest, ratioOf } from './figure.ts';
 
 /** By connections: 3% above the ratios of `npm run bench -- instructions`. Lower them when the path gets cheaper. */
-const REQUEST_LIMITS = { 1: 1.1, 64: 1.115 };
+const REQUEST_LIMITS = { 1: 1.2, 64: 1.145 };
 /** What a plain start loads today. Raise these only for code that every server needs; put the rest behind an `import()`. */
-const START = { files: 54, KiB: 2704, packages: 83 };
+const START = { files: 52, KiB: 2916, packages: 83 };
 const BULK = 10_000;
 
 /**
@@ -71,7 +71,7 @@ function steps(progress: Progress): Figure[] {
   return (JSON.parse(output) as Figure[]).map((figure) => ({ ...figure, what: `steps of ${figure.what}` }));
 }
 
-/** Instructions of a durable allocation over HTTP, relative to an earlier release on the same Node. */
+/** Instructions of a durable allocation over HTTP, relative to an earlier release. Both run on Node.js 24. */
 async function request(options: Options, progress: Progress): Promise<Figure[]> {
   const { own, other } = await countRound(['own', 'other'], { ...options, against: undefined, quick: false }, progress);
   return CONNECTIONS.map((connections) => ({

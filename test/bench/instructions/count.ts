@@ -26,9 +26,8 @@ const NODE_ARGS = [
   '--single-threaded',
   '--predictable',
   // An eighth of the defaults, so that the code is optimized after an eighth of the requests.
-  ...(process.version.startsWith('v20.')
-    ? ['--interrupt-budget=16384']
-    : ['--invocation-count-for-maglev=50', '--invocation-count-for-turbofan=375']),
+  '--invocation-count-for-maglev=50',
+  '--invocation-count-for-turbofan=375',
   // Otherwise V8 copies its builtins to memory that valgrind has to watch for changes.
   '--no-short-builtin-calls',
   // Garbage collections are rare, and none spreads over several samples.

@@ -1,4 +1,5 @@
 import { cached } from '../../support/programs/cache.ts';
+import { shippedNode } from '../footprint/programs.ts';
 import type { Options } from '../options.ts';
 import { Servers } from '../servers.ts';
 import { formatSpread, spreadOf } from '../spread.ts';
@@ -53,13 +54,13 @@ export const instructions: Suite<Result> = {
   plots: () => [],
 };
 
-/** Counts the instructions of a new server of each subject, one after the other. */
+/** Counts the instructions of a new server of each subject, one after the other, on the Node.js that ippool ships with. */
 export async function countRound(
   subjects: readonly Subject[],
   { against, folder, quick }: Options,
   progress: Progress,
 ): Promise<Round> {
-  const servers = new Servers(folder);
+  const servers = new Servers(folder, [shippedNode()]);
   try {
     const round: Round = {};
     for (const subject of subjects) {
