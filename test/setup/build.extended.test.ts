@@ -133,6 +133,6 @@ describe('the compiled client', () => {
     const args = ['--input-type=module', '--eval', "import 'ippool/client'"];
     const { packages, sources } = await loadedBy((env) => execFileSync(process.execPath, args, { cwd: ROOT, env }));
     assert.deepEqual(packages, []);
-    assert.deepEqual([...new Set(sources.map((path) => path.split('/')[0]))].sort(), ['client', 'retry.ts']);
+    assert.deepEqual(sources.filter((path) => !path.startsWith('client/')).sort(), ['api/lost-quorum.ts', 'retry.ts']);
   });
 });
