@@ -155,6 +155,8 @@ describe('three hypervisors as a cluster', { skip: missingRealHost() }, () => {
     await hv1.run(`ippool reservation add ${free} --reason printer`);
     content = await hv1.run(CONTENT);
     assert.match(content, / script\n[^]*printer/);
+    // The names come from the agent's list, which may lack a node for a while after that node has booted without a link.
+    await knows(hv1, 'hv1 hv2 hv3');
     for (const host of [hv1, hv2, hv3]) await lan.cutPower(host);
 
     await lan.powerOn(hv1);
