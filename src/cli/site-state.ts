@@ -35,7 +35,7 @@ export async function readSite(service: Client, env: NodeJS.ProcessEnv, hasAgent
     health,
     refusal,
     isLimited: !visible,
-    site: summary && { health, summary, hosts, stranded, now: Date.now() },
+    site: summary && { health, summary, hosts, stranded },
   };
 }
 

@@ -4,7 +4,7 @@ import { survivalOf } from '../api/survival.ts';
 import { hostMeantBy } from '../net/host-name.ts';
 import type { WithRemedy } from '../remedy.ts';
 import { shellWord } from '../shell-quote.ts';
-import { DAY_MS } from '../time-units.ts';
+import { DAY_SECONDS } from '../time-units.ts';
 import type { HealthReport, Host, Summary } from './client.ts';
 
 /** An error puts VMs at risk now, and a warning will do so. A note is not worth telling anyone. */
@@ -67,16 +67,14 @@ export interface SiteState {
   readonly summary: Summary;
   readonly hosts: readonly Host[];
   readonly stranded: readonly StrandedHost[];
-  /** Milliseconds since 1970. */
-  readonly now: number;
 }
 
 const FULLEST = 'ippool stats --sort utilization_percent --reverse';
 
 /** Lists everything that needs attention. */
-export function attentionOf({ health, summary, hosts, stranded, now }: SiteState): Attention[] {
+export function attentionOf({ health, summary, hosts, stranded }: SiteState): Attention[] {
   // A timer normally releases a leak, or a VM's next start clears its mark.
-  const hasOldMark = now - Date.parse(summary.missing_since ?? '') > DAY_MS;
+  const hasOldMark = (summary.missing_seconds ?? 0) > DAY_SECONDS;
   const severityOf = (kind: AttentionKind) =>
     kind === 'vms_missing' && !hasOldMark ? 'note' : ATTENTION_SEVERITIES[kind];
   return [

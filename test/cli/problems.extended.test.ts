@@ -291,7 +291,8 @@ describe('the problems of ippool status', () => {
   it('turn the mark of a leak into a warning after a day, until it is cleared', async (t) => {
     const site = await start(t);
     await markLeak(site);
-    t.mock.timers.enable({ apis: ['Date'], now: site.app.clock.now + DAY_MS + HOUR_MS });
+    site.app.pass(DAY_MS + HOUR_MS);
+    for (const agent of [site.hv1, site.hv2]) await agent.report();
     assert.match((await site.run('status --check')).stdout, /^warning vms_missing/);
     await site.run('allocate -n plain --vm gone');
     assert.equal((await site.run('status --check')).code, 0);

@@ -99,9 +99,7 @@ export const Summary = Type.Object({
   ),
   expiring: Type.Integer({ description: 'allocations that expire within 24 hours; capped at 1000' }),
   missing: Addresses('addresses of VMs that were missing from the last list of live VMs'),
-  missing_since: Type.Optional(
-    Type.String({ format: 'date-time', description: 'since when the first of those VMs has been missing' }),
-  ),
+  missing_seconds: Type.Optional(Type.Integer({ description: 'for how long the first of those VMs has been missing' })),
   errors: Type.Optional(
     Type.Array(Finding, { description: 'up to ten errors of each health check; absent if there is none' }),
   ),

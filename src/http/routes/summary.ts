@@ -97,7 +97,7 @@ export function summaryHandlers(
     'GET /api/v1/summary': async (ctx, { query: { include, vms, ...selection } }) => {
       const scope = scopeOf(ctx);
       const included = include && (await clusterFor(scope));
-      const { fullest, containers, groups, errors, missingSince, ...counts } = await summaries.of(scope, selection);
+      const { fullest, containers, groups, errors, missingSeconds, ...counts } = await summaries.of(scope, selection);
       const vmCount = vms ? await services.vmCounts.of(scope, selection) : undefined;
       const hosts = isLimited(scope) ? undefined : services.hosts.list(scope);
       const refused_hosts = hosts ? refusedAgents.names : [];
@@ -113,7 +113,7 @@ export function summaryHandlers(
         cluster_mode: health.isCluster,
         ...included,
         ...counts,
-        ...(missingSince < Infinity && { missing_since: new Date(missingSince).toISOString() }),
+        ...(counts.missing > 0 && { missing_seconds: missingSeconds }),
         ...(errors.length > 0 && { errors: errors.map(viewFinding) }),
         critical_drift: await drifts.countLastCritical(scope, where),
         ...(address_conflicts.length > 0 && { address_conflicts }),

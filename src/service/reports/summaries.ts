@@ -61,8 +61,8 @@ export interface NetworksSummary {
   readonly containers: readonly ContainerUse[];
   readonly expiring: number;
   readonly missing: number;
-  /** The time of the oldest mark of a leak in milliseconds since 1970, or Infinity. */
-  readonly missingSince: number;
+  /** The age of the oldest mark of a leak, or 0. */
+  readonly missingSeconds: number;
   readonly errors: readonly CheckFinding[];
   readonly groups: Readonly<Record<'vrf' | 'tenant' | 'account' | 'label', readonly NetworkGroup[]>>;
 }
@@ -117,7 +117,7 @@ export class Summaries {
     const { vrf, tenant, account, label } = groups;
     return {
       ...count.result(),
-      missingSince,
+      missingSeconds: Math.max(0, Math.floor((now() - missingSince) / 1000)),
       errors,
       groups: { vrf: vrf.largest(), tenant: tenant.largest(), account: account.largest(), label: label.largest() },
     };
@@ -204,7 +204,7 @@ class Count {
     use.allocated += allocated;
   }
 
-  result(): Omit<NetworksSummary, 'groups' | 'missingSince' | 'errors'> {
+  result(): Omit<NetworksSummary, 'groups' | 'missingSeconds' | 'errors'> {
     const addresses = [...this.#families.values()].sort((a, b) => a.family - b.family);
     return {
       networks: addresses.reduce((sum, { networks }) => sum + networks, 0),

@@ -32,7 +32,7 @@ export function useAttention(
     )
     .map(({ name, status, vms }) => ({ name, isDead: status === 'dead', vms }));
   return {
-    value: causesOf({ health: summary, summary, hosts, stranded, now: Date.now() }),
+    value: causesOf({ health: summary, summary, hosts, stranded }),
     error,
     isPending: error !== undefined || (hasAgents && (hosts.length === 0 || !summary.vms)),
   };
