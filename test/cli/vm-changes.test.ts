@@ -34,6 +34,15 @@ describe('ippool vm set --replace', () => {
   });
 });
 
+describe('ippool vm set without NICs', () => {
+  it('exits with 2 for the host name of an unknown VM, and with 1 for its aliases', async () => {
+    const { code, stderr } = await service.run('vm', 'set', 'unknown', '--hostname', 'www');
+    assert.equal(code, 2);
+    assert.match(stderr, /unknown.*To create the VM, list its NICs/);
+    assert.equal((await service.run('vm', 'set', 'unknown', '--aliases', 'www')).code, 1);
+  });
+});
+
 describe('ippool vm move', () => {
   it('moves one VM by its name, or all VMs of a host', async () => {
     await output('vm set vm-3 -n default --hostname mail');

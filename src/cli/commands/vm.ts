@@ -1,5 +1,7 @@
 import { CONFIG_FORMATS } from '../../api/config-formats.ts';
 import type { DeclaredVm } from '../../client/client.ts';
+import { ApiError } from '../../client/errors.ts';
+import { PoolError } from '../../errors.ts';
 import { type Command, type Context, NETWORK_FLAG } from '../command.ts';
 import { exitCodeOf } from '../exit.ts';
 import { formerVmIdOf, shownVmIdOf, vmIdOf } from '../find-vm.ts';
@@ -105,7 +107,10 @@ async function updateNames({ input, client }: Context): Promise<DeclaredVm> {
   const [hostname, names, options] = [input.text('hostname'), readNameFlags(input), optionsOf(input)];
   const service = await client();
   const id = await vmIdOf(service, input.operand ?? '', options.vrf);
-  const vm = await service.vms.update(id, { ...defined({ hostname }), ...names }, options);
+  const vm = await service.vms.update(id, { ...defined({ hostname }), ...names }, options).catch((error: unknown) => {
+    if (hostname === undefined || !(error instanceof ApiError) || error.code !== 'allocation_not_found') throw error;
+    throw new PoolError('usage', `${error.message}. To create the VM, list its NICs with --network or --nic`);
+  });
   if (hostname !== undefined && (vm.hostname ?? '').toLowerCase() !== hostname.toLowerCase())
     throw flagError('hostname', 'was ignored, because the service is too old to rename a VM: upgrade the service');
   return vm;
