@@ -88,7 +88,7 @@ async function checkData(dir: string, now: number): Promise<Diagnosis[]> {
   try {
     const { allocations, newest, expiring: tokens } = await offline.look(dir);
     const data = ok('Data', `${plural(allocations, 'allocation')}; a start can read them`);
-    const remedy = `set the clock, or see: ippool journal set-time --dry-run ${dir}`;
+    const remedy = `set the clock, or see: ippool journal set-time --dry-run ${shellWord(dir)}`;
     const ahead = warning(
       'Clock',
       `the newest change is from ${new Date(newest).toISOString()}, in the future`,
@@ -96,7 +96,7 @@ async function checkData(dir: string, now: number): Promise<Diagnosis[]> {
     );
     return [data, ...(newest > now + DAY_MS / 24 ? [ahead] : []), ...expiring(tokens, now)];
   } catch (error) {
-    return [problem('Data', (error as Error).message, `ippool journal verify ${dir}`)];
+    return [problem('Data', (error as Error).message, `ippool journal verify ${shellWord(dir)}`)];
   }
 }
 
