@@ -10,7 +10,7 @@ import { COMMANDS } from '../../src/cli/commands.ts';
 import { commandNamed, nounOf } from '../../src/cli/parse/command-names.ts';
 import { canonicalArguments, type ParsedLine, parseLine } from '../../src/cli/parse/line.ts';
 import type { ApiError } from '../../src/client/errors.ts';
-import { TESTED_ELSEWHERE } from './remedies/elsewhere.ts';
+import { NOT_FOLLOWED, TESTED_ELSEWHERE } from './remedies/elsewhere.ts';
 import { SITUATIONS } from './remedies/situations.ts';
 
 const SOURCE = new URL('../../src/', import.meta.url);
@@ -173,14 +173,18 @@ describe('the advice in messages', () => {
     const advised = strings.flatMap(({ file, text }) =>
       NOT_ADVICE.test(file) ? [] : destructiveIn(text).map((words) => `${file}: ${words}`),
     );
-    const listed = [...SITUATIONS.flatMap(({ advice }) => advice), ...Object.values(TESTED_ELSEWHERE).flat()];
+    const listed = [
+      ...SITUATIONS.flatMap(({ advice, confirmation }) => (confirmation ? [] : advice)),
+      ...Object.values(TESTED_ELSEWHERE).flat(),
+      ...NOT_FOLLOWED,
+    ];
     const count = (list: string[], key: string) => list.filter((each) => each === key).length;
     const untested = [...new Set(advised)].filter((key) => count(advised, key) > count(listed, key));
     assert.ok(
       untested.length === 0,
       `No test follows this advice:\n${untested.join('\n')}\n` +
         'For each message, add a situation with that line as its `advice` to test/cli/remedies/situations.ts. If it needs a real host or ' +
-        'a cluster, list the line under its test in elsewhere.ts beside that file. Or advise a command that only shows, such as a --dry-run.',
+        'a cluster, follow it in another test, and list that in elsewhere.ts beside that file. Or advise a command that only shows, such as a --dry-run.',
     );
     const outdated = listed.filter(
       (key) => DESTRUCTIVE.test(`${key.split(': ')[1]} --apply`) && !advised.includes(key),

@@ -5,8 +5,11 @@ import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import type { PoolError } from '../../src/errors.ts';
 import { call } from '../compatibility/data/scenario.ts';
+import type { Finished } from '../support/cli.ts';
 import { ippool, startService } from './in-process.ts';
+import { adviceIn, runAdvice } from './remedies/advice.ts';
 
 type Ask = (method: string, path: string, body?: object) => ReturnType<typeof call>;
 
@@ -52,9 +55,19 @@ describe('ippool journal repair', () => {
   }
 
   async function repair(data: string, ...flags: string[]): Promise<string[]> {
-    const { code, stdout, stderr } = await ippool(['journal', 'repair', ...flags, data]);
+    return lossesOf(await ippool(['journal', 'repair', ...flags, data]));
+  }
+
+  function lossesOf({ code, stdout, stderr }: Finished): string[] {
     assert.equal(code, 0, stderr);
     return stdout.split('\n').filter((line) => line.startsWith('LOST'));
+  }
+
+  /** Runs the repair that a refused start advises. */
+  async function repairAsAdvised(data: string) {
+    const refusal = await serving(data, () => assert.fail('It has started')).catch((error: PoolError) => error);
+    assert.equal(refusal.code, 'data_corrupt');
+    return ippool(adviceIn(refusal.message, 'journal repair').replace(/ DIR$/, ` ${data}`).split(' '));
   }
 
   const vmsOf = async (ask: Ask) => (await ask('GET', '/allocations')).body.map(({ vm_id }) => vm_id).sort();
@@ -85,6 +98,16 @@ describe('ippool journal repair', () => {
       assert.equal((await ask('POST', '/networks/lab/restore')).status, 200);
       assert.deepEqual(await vmsOf(ask), ['a', 'b', 'c', 'edited', 'last']);
     });
+  });
+
+  it('shows the loss before it advises accepting it, and then keeps the other VMs', async () => {
+    const data = damaged(/"vm_id":"lost"/);
+    const journal = readFileSync(join(data, 'journal-0.jsonl'));
+    const { stderr } = await repairAsAdvised(data);
+    assert.match(stderr, /172\.16\.0\.2 for lost/);
+    assert.deepEqual(readFileSync(join(data, 'journal-0.jsonl')), journal);
+    assert.equal((await runAdvice(stderr, 'journal repair')).code, 0);
+    assert.deepEqual(await serving(data, vmsOf), ['edited', 'last']);
   });
 
   it('restores a lost allocation from a later change of it', async () => {
@@ -122,8 +145,10 @@ describe('ippool journal repair', () => {
         syncBuiltinESMExports();
       });
       if (code === 0) return assert.ok(step > 8, `only ${step} renames`);
-      await assert.rejects(startService({ data }), { code: 'data_corrupt' }, `step ${step}`);
-      assert.deepEqual([await repair(data, '--accept-loss'), await serving(data, vmsOf)], expected, `step ${step}`);
+      const first = await repairAsAdvised(data);
+      // Until the plan is stored, the loss must be accepted again.
+      const last = first.code === 0 ? first : await runAdvice(first.stderr, 'journal repair');
+      assert.deepEqual([lossesOf(last), await serving(data, vmsOf)], expected, `step ${step}`);
     }
   });
 });

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import request, { type Response } from 'supertest';
 import type { NetworkAllocation } from '../../src/api/schemas/allocations.ts';
 import type { Network, NetworkStats } from '../../src/api/schemas/networks.ts';
@@ -29,6 +30,7 @@ export async function startSite(options: AppOptions = {}) {
   return {
     ...app,
     api,
+    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
     post,
     patch,
     get,

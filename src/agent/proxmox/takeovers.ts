@@ -177,7 +177,7 @@ export class ProxmoxTakeovers implements Peers {
     const host = this.#hostOf(claim.node, cluster);
     throw new Error(
       `Its addresses stay held until ${host}, which has started it without the service, reports that start. ` +
-        `If that host is off for good, run ippool host declare-dead ${shellWord(host)}`,
+        `Only if that host and its guests are off for good, run ippool host declare-dead ${shellWord(host)}`,
     );
   }
 

@@ -1,9 +1,8 @@
 import { existsSync } from 'node:fs';
 import { type AgentSettings, type Binding, DEFAULT_SETTINGS_FILE } from '../../agent/settings.ts';
-import { ApiError, type Network, Unreachable } from '../../client/client.ts';
+import { type Network, Unreachable } from '../../client/client.ts';
 import { PoolError } from '../../errors.ts';
 import { formatRange, parseRange } from '../../net/range.ts';
-import { shellWord } from '../../shell-quote.ts';
 import { flagError, type Input } from '../parse/input.ts';
 import { adoptionSteps } from './addresses.ts';
 import type { Adoption } from './adoption/adoption.ts';
@@ -15,6 +14,7 @@ import { dnsmasqSteps } from './dnsmasq.ts';
 import { writeSteps } from './files.ts';
 import { filterOf, filterSteps } from './filter.ts';
 import type { Hypervisor } from './hypervisor.ts';
+import { requireUnusedName } from './host-registration.ts';
 import { inherit } from './join/inherit.ts';
 import { keepDhcpNotes, withKeepDhcp } from './keep-dhcp.ts';
 import { isOurService, planServiceStart, planServiceUpkeep } from './local-service.ts';
@@ -200,18 +200,6 @@ function withObserve(binding: Binding, former: readonly Binding[], { input, sele
   const observe =
     !known || (input.on('observe') && bindingLabelOf(selected) === bindingLabelOf(binding)) || known.observe;
   return observe === undefined ? binding : { ...binding, observe };
-}
-
-/** Refuses a host name that is in use. Two agents with the same name, as on cloned hosts, would serve each other's VMs. */
-async function requireUnusedName({ client, settings: { host } }: Service): Promise<void> {
-  const other = await client.hosts.get(host).catch((error: unknown) => {
-    if (error instanceof ApiError && (error.status === 403 || error.status === 404)) return undefined;
-    throw error;
-  });
-  if (!other || other.status === 'dead') return;
-  throw setupRefusal(
-    `The service already has a host named ${host}. Name this one differently with --host. If it replaces that host, first run: ippool host declare-dead ${shellWord(host)}`,
-  );
 }
 
 /** Refuses flags that differ from the recorded segment. Setup cannot apply them to an existing segment, and must not ignore them. */

@@ -4,7 +4,6 @@ import { DEFAULT_SETTINGS_FILE } from '../../agent/settings.ts';
 import { STATE_FILES } from '../../agent/state-folder.ts';
 import { describeLostQuorum } from '../../api/lost-quorum.ts';
 import { type Network, Unreachable } from '../../client/client.ts';
-import { shellWord } from '../../shell-quote.ts';
 import { readAgentStatus } from './agent-status.ts';
 import { agentUnit } from './agent.ts';
 import { checksumRemovalSteps, checksumUnit } from './checksums.ts';
@@ -12,6 +11,7 @@ import { appArmorRemovalSteps } from './confinement.ts';
 import { dnsmasqRemovalSteps, dnsmasqUnit } from './dnsmasq.ts';
 import { removeSteps } from './files.ts';
 import { filterRemovalSteps } from './filter.ts';
+import { planHostRemoval, planRevocation } from './host-registration.ts';
 import { JOIN_KEY_PATH } from './join/flags.ts';
 import { planServiceRemoval } from './local-service.ts';
 import { findNetwork, withCurrentCidrs } from './networks.ts';
@@ -150,24 +150,4 @@ async function planNetworkRemoval(
     }
   }
   return { steps, notes };
-}
-
-/** Removes this host from the service, which would otherwise hold the host's released addresses until its agent returns. */
-async function planHostRemoval({ client, settings: { host } }: Service): Promise<StepPlan> {
-  if (!(await ifPermitted(client.tokens.list())))
-    return { steps: [], notes: [`Retire this host as an admin: ippool host declare-dead ${shellWord(host)}`] };
-  const run = async () => {
-    await client.hosts.declareDead(host, { force: true });
-    await client.hosts.remove(host);
-  };
-  const isListed = (await client.hosts.list()).some(({ name }) => name === host);
-  return planOf(isListed ? [{ text: `Remove the host ${host} from the service`, run }] : []);
-}
-
-async function planRevocation(hasToken: boolean, { client, settings: { host } }: Service): Promise<StepPlan> {
-  const tokens = hasToken ? await ifPermitted(client.tokens.list()) : [];
-  if (!tokens)
-    return { steps: [], notes: [`Revoke this host's token as an admin: ippool token revoke ${shellWord(host)}`] };
-  const step = { text: `Revoke the token ${host}`, run: () => client.tokens.revoke(host) };
-  return planOf(tokens.some(({ name }) => name === host) ? [step] : []);
 }

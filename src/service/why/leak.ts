@@ -19,5 +19,5 @@ function remedyOf(subject: WhySubject): string {
   const { host } = subject.allocation.attributes;
   return host === undefined
     ? `If no guest has this address any more, run ippool release ${new AllocationIds().of(subject)}`
-    : `If the VM is gone, list all VMs of ${host} in a file, and run ippool reconcile --live FILE --host ${shellWord(host)} --apply`;
+    : `If the VM is gone, list all VMs of ${host} in a file, and run ippool reconcile --live FILE --host ${shellWord(host)}. If all VMs that it shows are gone, add --apply`;
 }

@@ -6,6 +6,8 @@ import { describe, it, type TestContext } from 'node:test';
 import { HOOKSCRIPT } from '../../../src/agent/proxmox/config.ts';
 import { ProxmoxHookCalls } from '../../../src/agent/proxmox/hook-calls.ts';
 import { ProxmoxReconciler } from '../../../src/agent/proxmox/reconciler.ts';
+import { HOUR_MS } from '../../../src/time-units.ts';
+import { runAdvice } from '../../cli/remedies/advice.ts';
 import { startSite } from '../../service/hosts/site.ts';
 import { eventually } from '../../support/until.ts';
 import { Hypervisor, macOf, withoutProcess } from '../site.ts';
@@ -61,7 +63,7 @@ class Node {
 
 /** VM 100 runs on pve1 with {@link IP}. */
 async function startCluster(t: TestContext) {
-  const { url, admin, tokenOf, restore } = await startSite(t);
+  const { app, url, admin, tokenOf, restore } = await startSite(t);
   const nodes: Node[] = [];
   for (const name of ['pve1', 'pve2', 'pve3']) {
     const host = new Hypervisor(t, name, url, {
@@ -88,7 +90,7 @@ async function startCluster(t: TestContext) {
     place('pve2');
   };
   const takeAddress = () => admin.allocations.create({ network: 'lan', vm_id: 'other', ip: IP });
-  return { pve1, pve2, pve3, admin, place, fail, takeAddress, restore };
+  return { app, url, pve1, pve2, pve3, admin, place, fail, takeAddress, restore };
 }
 
 describe('a Proxmox node without the service', () => {
@@ -327,6 +329,26 @@ describe('an offered address', () => {
     await pve2.pass();
     await pve1.host.agent.reconciler.reconcile(UUID);
     await takeAddress();
+  });
+
+  it('is freed by the advised command if the node that ran its VM is off for good', async (t) => {
+    const { app, url, pve1, pve2, admin, fail, takeAddress } = await startCluster(t);
+    await fail();
+    await pve2.start();
+    await admin.vms.delete(UUID);
+    await pve1.restart('reconnect');
+    await pve1.host.agent.reconciler.reconcile(UUID);
+    await pve2.host.stop();
+    app.pass(HOUR_MS);
+    const { secret } = await admin.tokens.create({ name: 'operator', role: 'admin' });
+    const problems = pve1.host.agent.status().problems.join('\n');
+    await runAdvice(problems, 'host declare-dead', ['--server', url], { IPPOOL_TOKEN: secret });
+    const dead = (await admin.hosts.list()).flatMap(({ name, status }) => (status === 'dead' ? name : []));
+    assert.deepEqual(dead, ['pve2']);
+    await eventually(async () => {
+      await pve1.host.agent.reconciler.reconcile(UUID);
+      await takeAddress();
+    });
   });
 
   for (const when of ['before', 'after']) {

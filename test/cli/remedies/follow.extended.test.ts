@@ -1,12 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { eventually } from '../../support/until.ts';
+import { adviceIn } from './advice.ts';
 import { type BusySite, startBusySite } from './site.ts';
 import { SITUATIONS } from './situations.ts';
-
-/** Matches an advised command, up to the end of its clause. */
-const patternOf = (advice: string) =>
-  new RegExp(`ippool (${advice.split(': ')[1]} .*?)(?=[,;.] |[)"]| \\(| && |$)`, 'm');
 
 async function follow({ attempt, run, vrf }: BusySite, line: string): Promise<void> {
   const { code, stderr } = await attempt(line);
@@ -20,16 +17,15 @@ for (const [vrf, otherVrf] of [
   ['default', 'red'],
 ] as const) {
   describe(`advice that releases, moves, or deletes, in the VRF ${vrf}`, () => {
-    for (const { title, advice, make, values = {}, changes } of SITUATIONS) {
+    for (const { title, advice, make, values = {}, changes, members, confirmation } of SITUATIONS) {
       it(`helps, and spares all bystanders, if ${title}`, async (t) => {
-        const site = await startBusySite(t, vrf, otherVrf);
+        const site = await startBusySite(t, vrf, otherVrf, members);
         const readMessage = await make(site);
         await site.mirror();
-        const patterns = advice.map(patternOf);
         let lines: string[] = [];
         await eventually(async () => {
           const text = await readMessage();
-          lines = patterns.map((pattern) => pattern.exec(text)?.[1] ?? assert.fail(`No advice in: ${text}`));
+          lines = advice.map((each) => adviceIn(text, each.split(': ')[1]!));
         });
         const before = await site.state();
         for (const line of lines)
@@ -37,6 +33,11 @@ for (const [vrf, otherVrf] of [
             site,
             line.replaceAll(/\b[A-Z]+\b/g, (word) => values[word] ?? word),
           );
+        if (confirmation) {
+          assert.deepEqual(await site.state(), before);
+          assert.ok((await readMessage()).includes(`add ${confirmation}`));
+          await follow(site, `${lines.at(-1)} ${confirmation}`);
+        }
         const after = await site.state();
         const changed = [...before.keys(), ...after.keys()].filter((key) => before.get(key) !== after.get(key));
         assert.deepEqual(new Set(changed), new Set(changes), `${lines.join(' && ')} has changed ${changed.join()}`);

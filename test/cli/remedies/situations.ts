@@ -3,9 +3,19 @@ import { parseJoinSecret } from '../../../src/api/join-secret.ts';
 import { newSecret } from '../../../src/http/secret.ts';
 import { adoptionSteps } from '../../../src/cli/setup/addresses.ts';
 import type { SetupSegment } from '../../../src/cli/setup/record.ts';
+import { checkService } from '../../../src/cli/doctor/service.ts';
+import { revokeOrWarn } from '../../../src/cli/node-tokens.ts';
+import { membersToJoin } from '../../../src/cli/setup/server/join/checks.ts';
+import type { Service } from '../../../src/cli/setup/service.ts';
+import { planHostRemoval, planRevocation, requireUnusedName } from '../../../src/cli/setup/host-registration.ts';
+import type { Client } from '../../../src/client/client.ts';
+import type { MemberSettings } from '../../../src/config/member-settings.ts';
+import { lostDataError } from '../../../src/etcd-member/lost-data.ts';
+import type { Member } from '../../../src/store/membership.ts';
 import { disputeFor } from '../../../src/pool/reservation/disputes.ts';
 import { DAY_MS, HOUR_MS } from '../../../src/time-units.ts';
 import { machineOf, macOf } from '../../service/hosts/site.ts';
+import { member } from '../../support/fake-membership.ts';
 import type { BusySite } from './site.ts';
 
 export interface Situation {
@@ -16,6 +26,10 @@ export interface Situation {
   readonly make: (site: BusySite) => Promise<() => Promise<string>>;
   /** The values that the user puts in for placeholders such as HOST. */
   readonly values?: Readonly<Record<string, string>>;
+  /** The flag that the message says to add, after the command has only shown what it would do. */
+  readonly confirmation?: string;
+  /** The members of the cluster, if the situation needs one. */
+  readonly members?: readonly Member[];
   /** All addresses, networks, and hosts that the advice changes. */
   readonly changes: readonly string[];
 }
@@ -340,6 +354,7 @@ const RELEASES: readonly Situation[] = [
   {
     title: "a host's VM has leaked",
     advice: ['service/why/leak.ts: reconcile'],
+    confirmation: '--apply',
     make: async (site) => {
       const { app, run, write } = site;
       await run(`vm set vm1 ${NICS} --host scripted`);
@@ -558,7 +573,31 @@ const DELETIONS: readonly Situation[] = [
   },
 ];
 
+/** The service as setup sees it on hv1. */
+const serviceOf = (client: Client) => ({ client, settings: { host: 'hv1' } }) as Service;
+
 const HOSTS: readonly Situation[] = [
+  {
+    title: "setup finds its host's name in use",
+    advice: ['cli/setup/host-registration.ts: host declare-dead'],
+    make: async ({ app, admin, hv1 }) => {
+      await hv1.boot();
+      app.pass(HOUR_MS);
+      return refusalOf(() => requireUnusedName(serviceOf(admin)));
+    },
+    changes: ['hv1'],
+  },
+  {
+    title: 'a setup is undone without an admin token',
+    advice: ['cli/setup/host-registration.ts: host declare-dead', 'cli/setup/host-registration.ts: token revoke'],
+    make: async ({ app, hv1 }) => {
+      const service = serviceOf(hv1.client);
+      const plans = [await planHostRemoval(service), await planRevocation(true, service)];
+      app.pass(HOUR_MS);
+      return once(plans.flatMap(({ notes }) => notes).join('\n'));
+    },
+    changes: ['hv1', 'token hv1'],
+  },
   {
     title: 'a new machine joins under a known name',
     advice: ['service/hosts/joins.ts: host replace'],
@@ -604,6 +643,19 @@ const HOSTS: readonly Situation[] = [
     changes: ['hv1'],
   },
   {
+    title: 'an operator has accepted new hardware',
+    advice: ['agent/hooks/start-gate.ts: host replace'],
+    make: async ({ app, startAgent }) => {
+      const former = await startAgent({ machine: ['dmi:0000000a'] });
+      await former.stop();
+      app.pass(HOUR_MS);
+      const { agent } = await startAgent({ machine: ['dmi:0000000b'] }, former);
+      const advice = await agent.gate.acceptHardware();
+      return async () => ((await refusalOf(() => agent.reporter.report())()) ? advice : '');
+    },
+    changes: [],
+  },
+  {
     title: 'a new machine is refused',
     advice: ['service/hosts/identity.ts: host replace'],
     make: async ({ app, hv1, agentOf }) => {
@@ -628,4 +680,72 @@ const HOSTS: readonly Situation[] = [
   },
 ];
 
-export const SITUATIONS: readonly Situation[] = [...MOVES, ...REPLACEMENTS, ...RELEASES, ...DELETIONS, ...HOSTS];
+const TOKENS: readonly Situation[] = [
+  {
+    title: 'doctor finds an expired token',
+    advice: ['cli/doctor/service.ts: token revoke'],
+    make: async ({ app, admin }) => {
+      await admin.tokens.create({
+        name: 'old',
+        role: 'admin',
+        expires_at: new Date(app.clock.now + HOUR_MS).toISOString(),
+      });
+      app.pass(DAY_MS);
+      const installation = { client: admin, now: app.clock.now } as Parameters<typeof checkService>[0];
+      return async () => JSON.stringify(await checkService(installation));
+    },
+    changes: ['token old'],
+  },
+  {
+    title: 'the token of a removed node could not be revoked',
+    advice: ['cli/node-tokens.ts: token revoke'],
+    make: async ({ hv1, run }) => {
+      for (const name of ['backup', 'backup-2']) await run(`token create ${name} --role admin`);
+      const warnings: string[] = [];
+      await revokeOrWarn(hv1.client, 'backup', { warn: (text) => void warnings.push(text) });
+      return once(warnings.join());
+    },
+    changes: ['token backup'],
+  },
+];
+
+const LOST_NODE = {
+  members: [member('n1', { id: 'a1' }), member('n2'), member('n3', { state: undefined })],
+  changes: ['node n3'],
+};
+
+const NODES: readonly Situation[] = [
+  ...['n3', 'n4'].flatMap((name): Situation[] => [
+    {
+      ...LOST_NODE,
+      title: `${name} is invited after n3 was lost`,
+      advice: ['service/cluster/invitations.ts: cluster remove-node'],
+      make: ({ invite }) => Promise.resolve(refusalOf(() => invite(name))),
+    },
+    {
+      ...LOST_NODE,
+      title: `${name} joins after n3 was lost`,
+      advice: ['cli/setup/server/join/checks.ts: cluster remove-node'],
+      make: ({ admin }) => Promise.resolve(refusalOf(async () => membersToJoin(await admin.cluster.status(), name))),
+    },
+  ]),
+  {
+    ...LOST_NODE,
+    title: 'a node has lost its data',
+    advice: ['etcd-member/lost-data.ts: cluster remove-node'],
+    make: () => {
+      const settings = { file: { node_id: 'n3', tls_auto: true, data_dir: 'data' } } as MemberSettings;
+      return Promise.resolve(once(lostDataError(settings).message));
+    },
+  },
+];
+
+export const SITUATIONS: readonly Situation[] = [
+  ...MOVES,
+  ...REPLACEMENTS,
+  ...RELEASES,
+  ...DELETIONS,
+  ...HOSTS,
+  ...TOKENS,
+  ...NODES,
+];

@@ -7,6 +7,7 @@ import type { Proposal } from '../../../../src/api/schemas/proposals.ts';
 import { decideAfterRestore } from '../../../../src/drift/execution/decide-control.ts';
 import { proposalStatusOf } from '../../../../src/drift/proposals/proposal.ts';
 import type { Scope } from '../../../../src/service/core/scope.ts';
+import { runAdvice } from '../../../cli/remedies/advice.ts';
 import { assertError } from '../../../support/error-response.ts';
 import { SCOPE } from '../../../support/service.ts';
 import { startSite } from '../../../support/site.ts';
@@ -163,6 +164,21 @@ describe('a purge', () => {
     assert.match(text, /requires approval/);
     assert.ok((await post('/networks/lab/restore')).ok);
     assert.equal(count(), 3);
+  });
+
+  it('that an import advises waits for approval, and then lets the import pass', async () => {
+    const { remove, get, post, give, ips, approve, lab, url } = await start({ kind: 'purge_network' });
+    const { ip } = await give({ network: 'default', vm_id: 'a' });
+    const exported = (await get<{ networks: { id: string }[] }>('/export')).body;
+    await remove(FORCE).expect(204);
+    const networks = [{ ...exported.networks.find(({ id }) => id === lab.id), name: 'other', cidr: '10.7.0.0/24' }];
+    const runImport = () => post('/import', { ...exported, networks, allocations: [] });
+    const { text } = await runImport();
+    const purge = () => runAdvice(text, 'network delete', ['--server', url]);
+    await approve(/prop-\w+/.exec((await purge()).stderr)![0]);
+    assert.equal((await purge()).code, 0);
+    await runImport();
+    assert.deepEqual([(await get('/networks/other')).status, await ips('')], [200, [ip]]);
   });
 
   it('of a container needs it, too', async () => {

@@ -2,7 +2,9 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { RemedyReport } from '../../../../src/api/schemas/drift.ts';
 import type { Network } from '../../../../src/api/schemas/networks.ts';
+import { observationKey } from '../../../../src/drift/observed/key.ts';
 import { FORGET_MS } from '../../../../src/drift/observed/reading.ts';
+import { runAdvice } from '../../../cli/remedies/advice.ts';
 import { NOW } from '../../../support/app.ts';
 import { LAB, type Lab, REALIZE, refused, startLab } from './site.ts';
 
@@ -41,6 +43,27 @@ describe('the deletion of a realized network', () => {
     await lab.settle();
     assert.deepEqual([(await lab.show('web')).status, lab.subnets().length], ['active', 1]);
   });
+
+  for (const part of ['network', 'subnet']) {
+    it(`is advised for deleting only the ${part}, shows its effect first, and spares other networks`, async () => {
+      const lab = await start();
+      const other = await lab.realized('10.0.2.0/24', 'db');
+      const { text } = await (part === 'network'
+        ? lab.remove('/networks/web')
+        : lab.post('/proposals', {
+            kind: 'delete_subnet',
+            observation: observationKey('lab', LAB, 'subnet', lab.subnet),
+          }));
+      const follow = async (...flags: string[]) => {
+        const { code, stderr } = await runAdvice(text, 'network decommission', ['--server', lab.url, ...flags]);
+        assert.equal(code, 0, stderr);
+        await lab.settle();
+        return [await isGone(lab), await isGone(lab, 'db'), lab.subnets().map(({ id }) => id)];
+      };
+      assert.deepEqual(await follow(), [false, false, [lab.subnet, other.realization?.subnet]]);
+      assert.deepEqual(await follow('--apply'), [true, false, [other.realization?.subnet]]);
+    });
+  }
 
   it('releases nothing if force would take several commits', async () => {
     const lab = await startLab({ atOnce: 2 });
