@@ -214,14 +214,14 @@ describe('a mass release', () => {
     assert.notEqual(proposalOf(await reconcile('e')), id);
   });
 
-  it('takes no other addresses than those that were approved', async () => {
+  it('needs a new approval if the due addresses differ from the approved ones', async () => {
     const { reconcile, approve, show, count } = await reconciling({ kind: 'release_addresses' });
     await reconcile('e', { dry_run: true });
     const id = proposalOf(await reconcile('cde'));
     await approve(id);
-    const { description } = await show(proposalOf(await reconcile('abe')));
+    const { description } = await show(proposalOf(await reconcile('ae')));
     assert.deepEqual([count(), (await show(id)).status], [5, 'withdrawn']);
-    assert.match(description, /: 10.9.0.3, 10.9.0.4$/);
+    assert.match(description, /: 10.9.0.2$/);
   });
 
   it('goes ahead once it is below the size of the policy', async () => {
