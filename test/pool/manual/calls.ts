@@ -176,6 +176,8 @@ function placeNics(model: Model, vm: string, parts: readonly Request[], onPlaced
     const [found, second] = candidatesOf(part).filter(
       ({ ip, nic, mac }) => ip === part.ip || nic === part.nic || (mac && mac === part.mac),
     );
+    // A demand for an address that another NIC of the request keeps is also invalid.
+    if (second && parts.length > 1) throw new Refusal(model.anyOf(['address_mismatch', 'invalid_request']));
     if (second || (found && isMatched(found))) throw new Refusal('address_mismatch');
     if (found) matches.set(part, found);
   }
