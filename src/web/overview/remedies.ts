@@ -61,7 +61,7 @@ function rowOf(item: Attention, selection: FacetSelection): ProblemRow | undefin
     problem,
     advice: `${item.remedy ?? ''}:`,
     command,
-    link: ['View checks', linkTo('health')],
+    link: ['View findings', linkTo('health')],
   };
   const rows: Record<AttentionKind, ProblemRow | undefined> = {
     replaced_service: { problem, command },
