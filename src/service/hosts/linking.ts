@@ -68,7 +68,10 @@ export function allocationsToLink(
   const second = tenants.size > 1 ? matches.at(-1) : matches.find(isOtherVm);
   if (second) throw linkRefusal(match, `but ${describe(second)}: correct the MACs, or enter both addresses for one VM`);
   const hasOtherId = own.length > 0 && !own.some(({ allocation }) => isSameVm(allocation.vm_id, vmId));
-  if (hasOtherId && !domain.past?.wasLinked) throw otherIdError(match, own[0]?.allocation.vm_id ?? domain.id);
+  // After a restore, an agent registers one address at a time, and may have begun with one that the pool lacked.
+  const isRelinked = domain.isRestored && !matches.some(hasDomain);
+  if (hasOtherId && !isRelinked && !domain.past?.wasLinked)
+    throw otherIdError(match, own[0]?.allocation.vm_id ?? domain.id);
 
   const matched = realms.of(matches);
   const others = finder

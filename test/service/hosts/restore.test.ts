@@ -198,3 +198,17 @@ describe('a report with a disputed address', () => {
     assert.equal((await hv2.get(4)).awaited, 'this_host');
   });
 });
+
+describe('a guest that was linked after the backup', () => {
+  it('is linked again, even if its agent first registers an address that the pool lacks', async (t) => {
+    const { admin, register, restore } = await startSite(t);
+    const { hosts } = (await register(1)).client;
+    const uuid = '6f1c2a90-3b7d-4e15-9c48-d2a07be5f301';
+    await admin.allocations.create({ network: 'lan', vm_id: 'web', ip: '10.9.0.2', mac: nicOf(2).mac, host: 'hv1' });
+    restore();
+    for (const n of [3, 2])
+      await hosts.declareVm('hv1', uuid, { reason: 'recover', nics: [{ ...nicOf(n), ips: [`10.9.0.${n}`] }] });
+    const { dhcp } = await hosts.getVm('hv1', uuid);
+    assert.deepEqual(dhcp.map(({ ip }) => ip).sort(), ['10.9.0.2', '10.9.0.3']);
+  });
+});
