@@ -74,6 +74,11 @@ export class LostAddresses {
     }
   }
 
+  /** Notes the guests that have stopped while the list was not saved, as under an older release. Their reports would never end. */
+  catchUp(recordOf: (id: string) => VmRecord): void {
+    for (const { id, isInUse } of this.#all) if (isInUse) this.update(undefined, recordOf(id));
+  }
+
   /** Resolves when no write is under way. */
   idle(): Promise<void> {
     return this.#writing.waitForUnlock();

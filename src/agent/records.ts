@@ -52,6 +52,7 @@ export class Records {
       this.#records.set(record.id, record);
       book.changeVm(undefined, record);
     }
+    this.lost.catchUp((id) => this.#current(id));
   }
 
   get all(): VmRecord[] {

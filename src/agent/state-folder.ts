@@ -157,7 +157,8 @@ export class StateFolder {
   }
 
   readLost(): readonly LostAddress[] | undefined {
-    return this.#read(STATE_FILES.lost, 'lost') as LostAddress[] | undefined;
+    const advice = 'Delete the file; earlier lines of this log name the VMs that have lost addresses';
+    return this.#read(STATE_FILES.lost, 'lost', advice) as LostAddress[] | undefined;
   }
 
   /** Only one call may run at a time. @throws Error with the remedy */
@@ -182,18 +183,21 @@ export class StateFolder {
   }
 
   /**
-   * Reads a file, or returns undefined if it is missing or damaged. Either way, the agent gets its content from the service and the
-   * hypervisor again.
+   * Reads a file, or returns undefined if it is missing or damaged. The agent gets its cache from the service and the hypervisor again.
+   *
+   * @param advice ends the warning about a damaged file
    */
-  #read(name: string, kind: keyof typeof READERS): unknown {
+  #read(
+    name: string,
+    kind: keyof typeof READERS,
+    advice = 'The agent restores its content when it reaches the service',
+  ): unknown {
     const path = join(this.#dir, name);
     try {
       return parseFile(readFileSync(path, 'utf8'), READERS[kind]);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT')
-        this.#log.warn(
-          `Ignoring ${path}: ${(error as Error).message}. The agent restores its content when it reaches the service`,
-        );
+        this.#log.warn(`Ignoring ${path}: ${(error as Error).message}. ${advice}`);
       return undefined;
     }
   }

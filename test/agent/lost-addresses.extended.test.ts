@@ -1,5 +1,7 @@
 // A host returns after it was declared dead, with a VM that the pool lacks, as it does after a recovery from an older backup.
 import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { ServiceReconciler } from '../../src/agent/reconciler.ts';
 import { newRecord } from '../../src/agent/record.ts';
@@ -73,6 +75,33 @@ describe('a VM whose host returns after it was declared dead', () => {
     await hv1.agent.vms.stopped('vm1');
     await hv1.boot(1);
     for (const text of await messages()) assert.match(text, RENUMBERED);
+  });
+
+  it('is no longer called running if it has stopped while the list was not kept, as under an older release', async (t) => {
+    const { hv1, loseAddress, messages } = await start(t);
+    await loseAddress();
+    await hv1.start();
+    await messages();
+    await hv1.stop();
+    const path = join(hv1.settings.state_dir, 'lost.json');
+    const outdated = readFileSync(path);
+    await hv1.start();
+    assert.match((await messages())[0], /may still use it/);
+    await hv1.agent.vms.stopped('vm1');
+    await messages();
+    await hv1.stop();
+    writeFileSync(path, outdated);
+    await hv1.start();
+    assert.match((await messages())[0], /at its next start/);
+  });
+
+  it('starts although the list is damaged, and the log does not promise to restore the list', async (t) => {
+    const { hv1, messages } = await start(t);
+    await hv1.stop();
+    writeFileSync(join(hv1.settings.state_dir, 'lost.json'), '{');
+    await hv1.start();
+    assert.equal(await hv1.boot(1), '10.9.0.2');
+    assert.match((await messages())[2], /Ignoring \S+lost\.json: .* Delete the file/);
   });
 
   it('is named if it starts before the agent has compared it with the pool', async (t) => {
