@@ -34,3 +34,5 @@ export const NOT_SET_UP = unknown(
 
 /** What the pointer to `ippool status` is about. */
 export const SITE = 'Site';
+
+export const AGENT_TO_SERVICE = 'Agent to service';

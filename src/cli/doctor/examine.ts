@@ -36,7 +36,7 @@ import { type Diagnosis, NOT_SET_UP } from './diagnosis.ts';
 import { checkFolder } from './folder.ts';
 import { checkClock, checkVersions } from './machine.ts';
 import { checkSecrets } from './secrets.ts';
-import { checkService, QUORUM } from './service.ts';
+import { checkService, QUORUM, withoutEffectsOfLostQuorum } from './service.ts';
 import { withServiceSettings } from './settings-file.ts';
 import { checkSiteDns } from './site-dns.ts';
 import { checkSite } from './site.ts';
@@ -78,7 +78,7 @@ export async function examine(
   // A node that has stepped down for a successor runs no etcd member, and a member without a quorum has only outdated facts.
   const hasDatabase = isShared && service[0]?.about !== STEPPED_DOWN && service[0]?.about !== QUORUM;
   const isUnused = !isHypervisor && !hasOwnService && !isNamed && service[0]?.level === 'unknown';
-  return [
+  return withoutEffectsOfLostQuorum([
     ...checkVersions(oldestNode(), process.version, release()),
     checkClock(now()),
     ...findings,
@@ -100,7 +100,7 @@ export async function examine(
     ...(isHypervisor ? await (await import('./hypervisor.ts')).checkHypervisor(ownEnv) : []),
     ...(service[0]?.level === 'ok' ? await checkSite(client, env) : []),
     ...(isUnused ? [NOT_SET_UP] : []),
-  ];
+  ]);
 }
 
 /** Returns the flags for the service that this host's agent uses. If the agent has several nodes, a ready one is preferred. */

@@ -14,7 +14,7 @@ import { bindingOf, readRecord, type SetupSegment } from '../setup/record.ts';
 import { ifPermitted } from '../setup/service.ts';
 import { hasSystemd } from '../setup/systemd.ts';
 import { repairOf } from './chain.ts';
-import { type Diagnosis, offer, ok, problem, unknown, warning } from './diagnosis.ts';
+import { AGENT_TO_SERVICE, type Diagnosis, offer, ok, problem, unknown, warning } from './diagnosis.ts';
 import { checkFilter, checkLeftoverFilter } from './filter.ts';
 import { checkFirewallOf } from './firewall/binding.ts';
 import { checkChecksums, checkConfinement, checkOffer, diagnosePorts } from './guests.ts';
@@ -130,7 +130,7 @@ async function checkNodes(settings: AgentSettings): Promise<Diagnosis[]> {
     checkAccess(server === healthy.at(-1) ? settings : { ...settings, bindings: [] }, server),
   );
   return [
-    ...troubles.flatMap((text) => (text === undefined ? [] : finding('Agent to service', text, remedy))),
+    ...troubles.flatMap((text) => (text === undefined ? [] : finding(AGENT_TO_SERVICE, text, remedy))),
     ...(await Promise.all(accesses)).flat(),
     ...(await checkFurtherNodes(settings, healthy[0])),
   ];
@@ -149,7 +149,7 @@ async function checkFurtherNodes(settings: AgentSettings, server: string | undef
     const [trouble] = troubles;
     if (trouble === undefined || troubles.includes(undefined)) return [];
     const remedy = `let this host reach the service's port on ${name}; until then, the agent cannot switch to that node`;
-    return [warning('Agent to service', trouble, remedy)];
+    return [warning(AGENT_TO_SERVICE, trouble, remedy)];
   });
   return (await Promise.all(findings)).flat();
 }
@@ -170,7 +170,7 @@ async function troubleOf(settings: AgentSettings, server: string): Promise<strin
 
 /** Checks that the service accepts the agent's own token, and that the agent's networks can be served. */
 async function checkAccess(settings: AgentSettings, server: string): Promise<Diagnosis[]> {
-  const about = 'Agent to service';
+  const about = AGENT_TO_SERVICE;
   const { token_file, bindings } = settings;
   try {
     const client = clientOfNode(settings, server);

@@ -6,7 +6,7 @@ import { shellWord } from '../../shell-quote.ts';
 import { DAY_MS } from '../../time-units.ts';
 import { isOurHealth } from '../connect/identify.ts';
 import { connectionProblem } from './connection.ts';
-import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
+import { AGENT_TO_SERVICE, type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
 import { processUsing } from './folder.ts';
 import { checkReplaced, steppedDownProblem } from './succession.ts';
 
@@ -56,6 +56,14 @@ export async function checkService({ client, dir, hasHandshake, now, withNames }
     if (holder !== undefined) return [warning(about, text, 'pass its address with --server, or see its log')];
     return [unknown(about, text), ...(dir === undefined ? [] : await checkData(dir, now))];
   }
+}
+
+/** Leaves out that no node serves the agent, if a lost quorum explains that. */
+export function withoutEffectsOfLostQuorum(findings: Diagnosis[]): Diagnosis[] {
+  const ofAgent = findings.filter(({ about }) => about === AGENT_TO_SERVICE);
+  const isExplained =
+    findings.some(({ about }) => about === QUORUM) && ofAgent.every(({ level }) => level === 'problem');
+  return isExplained ? findings.filter((each) => !ofAgent.includes(each)) : findings;
 }
 
 function quorumProblem(lost: LostQuorum): Diagnosis {

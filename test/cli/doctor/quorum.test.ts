@@ -1,0 +1,21 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { AGENT_TO_SERVICE, problem, warning } from '../../../src/cli/doctor/diagnosis.ts';
+import { QUORUM, withoutEffectsOfLostQuorum } from '../../../src/cli/doctor/service.ts';
+
+const [quorum, node, dnsmasq] = [QUORUM, AGENT_TO_SERVICE, 'dnsmasq'].map((about) =>
+  problem(about, 'fails', 'repair it'),
+);
+
+it('does not repeat a lost quorum for each node of the agent', () => {
+  assert.deepEqual(withoutEffectsOfLostQuorum([quorum, node, node, node, dnsmasq]), [quorum, dnsmasq]);
+});
+
+it("keeps the agent's problems if no quorum is lost, or if another node works", () => {
+  const spare = warning(AGENT_TO_SERVICE, 'has no quorum', 'the agent uses the other nodes');
+  for (const findings of [
+    [node, node],
+    [quorum, spare, node],
+  ])
+    assert.deepEqual(withoutEffectsOfLostQuorum(findings), findings);
+});
