@@ -9,10 +9,16 @@ export function apiErrorOf(response: FetchResponse, text: string): ApiError {
   return new ApiError(errorOf(parsed(text), response, text));
 }
 
-/** The texts in the header `Warning` (RFC 7234, section 5.5), such as `299 - "…", 110 - "…"`. */
-export function warningsOf({ headers }: FetchResponse): string[] {
+/**
+ * The texts in the header `Warning` (RFC 7234, section 5.5), such as `299 - "…", 110 - "…"`.
+ *
+ * @param hasData false leaves out warning 110, which says that the data is stale
+ */
+export function warningsOf({ headers }: FetchResponse, hasData = true): string[] {
   const found = (headers.get('warning') ?? '').matchAll(/\b\d{3} \S+ "((?:[^"\\]|\\.)*)"/g);
-  return Array.from(found, ([, text = '']) => text.replaceAll(/\\(.)/g, '$1'));
+  return [...found]
+    .filter(([all]) => hasData || !all.startsWith('110'))
+    .map(([, text = '']) => text.replaceAll(/\\(.)/g, '$1'));
 }
 
 /** The next page, from the header `Link` (RFC 8288). */

@@ -262,7 +262,8 @@ export class Transport {
     } catch (error) {
       throw new Unreachable(this.server, error);
     }
-    if (this.#onWarning) for (const text of warningsOf(response)) this.#onWarning(text);
+    const hasData = response.status !== 503 && path !== '/api/v1/health';
+    if (this.#onWarning) for (const text of warningsOf(response, hasData)) this.#onWarning(text);
     return response;
   }
 }

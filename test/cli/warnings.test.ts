@@ -38,6 +38,20 @@ describe('a warning of the service', () => {
     assert.deepEqual([code, stdout, stderr], [0, '[]\n', '{"warning":"Response is Stale"}\n']);
   });
 
+  it('about stale data is left out if the responses have no data', async (t) => {
+    const server = createServer((request, response) => {
+      const isHealth = request.url === '/api/v1/health';
+      const refusal = { error: 'No quorum', code: 'store_unavailable', status: 503 };
+      response.writeHead(isHealth ? 200 : 503, { Warning: [STALE, '299 - "Other"'] });
+      response.end(JSON.stringify(isHealth ? { status: 'degraded' } : refusal));
+    });
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    t.after(() => server.close());
+    const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    const { code, stderr } = await ippool(['status', '--server', url]);
+    assert.deepEqual([code, stderr.match(/^Warning.*/gm)], [75, ['Warning: Other']]);
+  });
+
   it('is also printed with --db', async (t) => {
     const db = await mkdtemp(join(tmpdir(), 'ippool-warnings-'));
     t.after(() => rm(db, { recursive: true }));
