@@ -164,7 +164,7 @@ describe('ippool reconcile', () => {
     await run('reconcile --live FILE --host h5');
     assert.match(await output('show', '10.59.0.1'), /Missing: +since \S+ on h5/);
     assert.match(await follow((await run('status')).stdout, /ippool (list --missing)/), /\bfir\b/);
-    assert.match(await follow((await run('why fir')).stdout, /ippool (reconcile .*)/), /2 checked, 1 missing/);
+    assert.match(await follow((await run('why fir')).stdout, /ippool (reconcile [^.]*)/), /2 checked, 1 missing/);
 
     const { stderr } = await run('reconcile --live FILE --host h7');
     await follow(stderr.replace('move VM', 'move oak'), /recorded for the host h5.*ippool (vm move .*)/);
