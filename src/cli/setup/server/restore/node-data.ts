@@ -84,7 +84,7 @@ export async function chooseSource(
     };
   if (!hasMember) return onlyBackup;
   const path = join(data, `${timedName('former-node')}.backup.gz`);
-  const note = `This node's data, with ${describeContent(own)}, is not restored, because ${objection}. To use it instead, stop the service afterwards, and run: ippool setup server --restore ${shellWord(path)}`;
+  const note = `This node's data, with ${describeContent(own)}, is not restored, because ${objection}. To use it instead, stop the service before it allocates anything, because that would be lost, and run: ippool setup server --restore ${shellWord(path)}`;
   return { chosen: backup, machines, steps: [saveStep(path, service)], notes: [note] };
 }
 
