@@ -1,10 +1,12 @@
 // A host returns after it was declared dead, with a VM that the pool lacks, as it does after a recovery from an older backup.
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { ServiceReconciler } from '../../src/agent/reconciler.ts';
 import { newRecord } from '../../src/agent/record.ts';
+import { StateFolder } from '../../src/agent/state-folder.ts';
 import { DAY_MS } from '../../src/time-units.ts';
 import { ippool } from '../cli/in-process.ts';
 import { startLan } from './service.ts';
@@ -132,4 +134,17 @@ describe('a VM whose host returns after it was declared dead', () => {
       await hv1.start();
       for (const text of await messages()) assert.doesNotMatch(text, /has lost/);
     });
+});
+
+it('reads the lost.json of format 3', async (t) => {
+  const dir = mkdtempSync(join(tmpdir(), 'ippool-lost-'));
+  t.after(() => rmSync(dir, { recursive: true }));
+  copyFileSync(new URL('fixture-v3-lost/lost.json', import.meta.url), join(dir, 'lost.json'));
+  const folder = await StateFolder.open(dir, { info: assert.fail, warn: assert.fail });
+  const lost = folder.readLost();
+  folder.close();
+  const place = { vrf: 'default', ip: '10.9.0.2', mac: '52:54:00:00:00:01' };
+  assert.deepEqual(lost, [
+    { id: 'vm1', hostname: 'web1', ...place, at: 1798700000000, isInUse: true, replacement: '10.9.0.3' },
+  ]);
 });
