@@ -4,7 +4,8 @@ import type { Network } from '../../pool/network/network.ts';
 import { isSameVm } from '../../pool/owner/normalize.ts';
 import type { StoredKeptHold } from '../../system/hosts/events.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
-import { type HeldAddress, heldOfVm } from '../holds/held-addresses.ts';
+import { hostDisputesIn } from '../holds/disputed-addresses.ts';
+import { type HeldAddress, heldFor, heldOfVm } from '../holds/held-addresses.ts';
 
 /** The last start of a VM, as found in the history when none of the VM's current addresses records it; see last-start.ts. */
 export interface LastStart {
@@ -21,6 +22,27 @@ export interface LastStart {
  */
 export function keptBy(hosts: HostTable, host: string, { id }: HeldAddress): StoredKeptHold['by'] | undefined {
   return hosts.all.get(host)?.report.kept?.find((each) => each.id === id)?.by;
+}
+
+/**
+ * Names the running guests of a host whose holds keep another host from registering an address after a restore. Neither agent knows both
+ * sides. If both VMs are on one host, its agent gives this advice itself.
+ */
+export function disputedHoldProblems(hosts: HostTable, host: string, networks: readonly Network[]): string[] {
+  if (!hosts.hasDisputes) return [];
+  const holds = networks.flatMap((network) => heldFor(host, network));
+  return holds.flatMap((held) => {
+    if (keptBy(hosts, host, held) !== 'running') return [];
+    const { network, offset, owner } = held;
+    const dispute = hostDisputesIn(hosts, network, { addresses: [network.origin + offset] }).find(
+      (each) => each.offset === offset && each.host !== host && !isSameVm(each.vm_id, owner.vm_id),
+    );
+    if (!dispute) return [];
+    return (
+      `Host ${dispute.host} cannot register ${dispute.ip} after the restore, because it is held for VM ${owner.vm_id}, whose guest may use it. ` +
+      `Restart VM ${owner.vm_id} from the hypervisor, without any saved state`
+    );
+  });
 }
 
 /** Whether a host has not yet reported why it keeps one of a VM's holds. */

@@ -9,6 +9,7 @@ import type { Scope } from '../core/scope.ts';
 import { boundNetworksOf, guardedNetworksOf } from './bindings.ts';
 import { explain, type ExplainedFinding } from './filter/findings.ts';
 import { guestProblemsOf } from './guest-problems.ts';
+import { disputedHoldProblems } from './holds.ts';
 import { conflictProblem, refusedMachineOf } from './identity.ts';
 import { type WrongLease, wrongLeasesOn } from './other-leases.ts';
 import { peerProblems } from './peers.ts';
@@ -66,16 +67,17 @@ export function hostStatusOf(
   // After a restore, a network allocates nothing and reserves nothing until its hosts have registered their VMs.
   const active = death || !report.addresses ? [] : networks.filter((network) => !hosts.awaitsAnyIn([network]));
   const guestProblems = scope.host === undefined ? guestProblemsOf(hosts, name, networks) : [];
+  const guarded = guardedNetworksOf(visibility, scope, host);
   const problems = [
     ...(refusedMachineOf(host, now) ? [conflictProblem(name)] : []),
     ...active.flatMap((network) => hostAddressProblems(network, report, scope.host === undefined)),
     ...(death ? [] : networks.flatMap((network) => growthProblems(network, report))),
     ...(death ? [] : peerProblems(hosts, report)),
+    ...disputedHoldProblems(hosts, name, guarded),
     ...report.problems,
     ...guestProblems,
   ];
   const reasons = new Map(kept.map((each) => [each.id, each]));
-  const guarded = guardedNetworksOf(visibility, scope, host);
   const holdsIn = (network: Network) =>
     heldFor(name, network)
       .sort((a, b) => Number(a.offset - b.offset))

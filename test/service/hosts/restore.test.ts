@@ -212,3 +212,28 @@ describe('a guest that was linked after the backup', () => {
     assert.deepEqual(dhcp.map(({ ip }) => ip).sort(), ['10.9.0.2', '10.9.0.3']);
   });
 });
+
+describe('a disputed address that is held for a running guest of another host', () => {
+  it('is a problem of that host, and can be registered after the restart that it advises', async (t) => {
+    const { admin, register, restore } = await startSite(t);
+    const [hv1, hv2] = [await register(1), await register(2)];
+    const problems = async () => (await admin.hosts.get('hv1')).problems.join();
+    await hv1.declare(1);
+    const done = restore();
+    await admin.vms.delete('vm1');
+    await hv1.report({ ...done, kept: (await hv1.held(1)).map((id) => ({ id, by: 'running' })) });
+    assert.equal(await problems(), '');
+
+    const addresses = [{ vrf: 'default', ip: '10.9.0.2', vm_id: 'vm2', mac: macOf(2) }];
+    await hv2.report({ disputed: { restored_at: done.recovered_from, addresses } });
+    const recover = () => hv2.declare(2, { reason: 'recover', nics: [{ ...nicOf(2), ips: ['10.9.0.2'] }] });
+    await assert.rejects(recover(), { code: 'address_reserved' });
+    assert.match(await problems(), /hv2 cannot register 10\.9\.0\.2 .*Restart VM vm1 /);
+
+    await hv1.confirm(1);
+    assert.equal(await problems(), '');
+    assert.equal((await recover()).dhcp[0]?.ip, '10.9.0.2');
+    await hv2.report(done);
+    assert.equal((await hv1.declare(1)).dhcp[0]?.ip, '10.9.0.3');
+  });
+});
