@@ -56,7 +56,10 @@ function belongsElsewhere(id: string, { machine, domain: { vm } }: Start, site: 
     const isOwn = ({ vmId }: { readonly vmId: string }) => vmId === id;
     if ([...grants.values()].some((grant) => isOwn(grant) && [grant.host, grant.migratingTo].includes(other.host)))
       return true;
-    const leftAt = past.lastOn(vm, other.host);
+    // Once the VM is released, a host's last word that the guest runs counts even if the VM has been forced away since.
+    const isClaimed = service.ledger.grantsOf(id).length === 0 && service.ledger.isReportedRunning(other.host, id);
+    const ranAt = isClaimed ? past.lastRunOf(other.libvirt.domains.get(vm.uuid)!) : undefined;
+    const leftAt = past.lastOn(vm, other.host) ?? ranAt;
     const isHeld = holds.some((hold) => isOwn(hold) && hold.hosts.includes(other.host));
     return isHeld && leftAt !== undefined && !contact.hasWritten(other, leftAt);
   });

@@ -20,6 +20,8 @@ export class Past {
   readonly #site: Site;
   /** For each VM, the hosts that have had it since it last started through the service, each with the last moment. */
   readonly #hosts = new Map<Vm, Map<string, number>>();
+  /** When each domain last had a process. */
+  readonly #ranAt = new Map<Domain, number>();
   readonly #admissions = new Map<Domain, Admission>();
   readonly #unserved = new Set<Domain>();
   #ledger: Ledger;
@@ -32,6 +34,11 @@ export class Past {
   /** When a host last ran, expected, or was assigned a VM. Undefined if it never did, or the VM has started elsewhere since. */
   lastOn(vm: Vm, host: string): number | undefined {
     return this.#hosts.get(vm)?.get(host);
+  }
+
+  /** When a domain last ran, even if its VM has started elsewhere since. */
+  lastRunOf(domain: Domain): number | undefined {
+    return this.#ranAt.get(domain);
   }
 
   /** Whether a host knows, without the service, that a VM ran there last and which addresses these NICs have. */
@@ -65,6 +72,7 @@ export class Past {
     const { service, stage, spots } = this.#site;
     if (this.#ledger !== service.ledger) [this.#ledger, this.restoredAt] = [service.ledger, stage.time.now];
     for (const spot of spots) {
+      if (spot.domain.qemu) this.#ranAt.set(spot.domain, stage.time.now);
       this.#noteHost(spot);
       this.#noteUnserved(spot);
       this.#reviewAdmission(spot);

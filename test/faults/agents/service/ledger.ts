@@ -119,6 +119,14 @@ export class Ledger {
     return this.#states.hosts.all.get(host)?.report.missing?.some(({ vm_id }) => vm_id === vmId) ?? false;
   }
 
+  /** Whether the last report of a host says that a running guest keeps one of a VM's holds. */
+  isReportedRunning(host: string, vmId: string): boolean {
+    const kept = this.#states.hosts.all.get(host)?.report.kept ?? [];
+    return [...this.#pool.networks]
+      .flatMap(heldIn)
+      .some(({ id, owner }) => owner.vm_id === vmId && kept.some((each) => each.id === id && each.by === 'running'));
+  }
+
   knowsToken(secret: string): boolean {
     if (!this.#digests.has(secret)) this.#digests.set(secret, secretDigestOf(secret));
     return this.#states.tokens.find(this.#digests.get(secret)!, START) !== undefined;
