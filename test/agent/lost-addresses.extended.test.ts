@@ -136,10 +136,10 @@ describe('a VM whose host returns after it was declared dead', () => {
     });
 });
 
-it('reads the lost.json of format 3', async (t) => {
+it('reads the lost.json of version 2', async (t) => {
   const dir = mkdtempSync(join(tmpdir(), 'ippool-lost-'));
   t.after(() => rmSync(dir, { recursive: true }));
-  copyFileSync(new URL('fixture-v3-lost/lost.json', import.meta.url), join(dir, 'lost.json'));
+  copyFileSync(new URL('fixture-v2-lost/lost.json', import.meta.url), join(dir, 'lost.json'));
   const folder = await StateFolder.open(dir, { info: assert.fail, warn: assert.fail });
   const lost = folder.readLost();
   folder.close();
