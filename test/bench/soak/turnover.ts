@@ -32,7 +32,8 @@ const [waves = 0, vms = 0] = sizes.map(Number);
 const server = new Probed(['serve', '--network', cidr, '--socket', SERVER_SOCKET, '--data', '/var/lib/data']);
 await server.logged(/^ready on/m);
 const admin = new Client({ server: 'http://localhost', fetch: nodeFetch(SERVER_SOCKET) });
-await admin.networks.update('default', { unique_mac: true, domain: 'vm.test' });
+// These VMs are too few to reach the limit of sticky addresses, which the soak of the server does. So time must limit them here.
+await admin.networks.update('default', { unique_mac: true, domain: 'vm.test', sticky_seconds: 60 });
 const agent = await startAgent();
 const dnsmasq = await startDnsmasq();
 const { available_ips: capacity } = await admin.networks.stats('default');
