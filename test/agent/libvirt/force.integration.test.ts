@@ -383,7 +383,7 @@ describe('the report of a forced start', () => {
     assert.equal((await admin.vms.get(uuidOf(2))).nics[0]?.addresses[0]?.ip, IP);
     await hv1.destroy(1);
     assert.equal(await hv1.start(1), '10.9.0.3');
-    await reported('hv1', /^$/);
+    await reported('hv1', /^VM \S+ \(vm1\) has lost the address 10\.9\.0\.2, .* 10\.9\.0\.3 instead\. [^,]*$/);
   });
 });
 
