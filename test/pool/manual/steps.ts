@@ -231,11 +231,16 @@ const netbox: StepMaker = async (dice, state, site) => {
   return {
     route: `POST /netbox/api/ipam/${ip ? 'ip-addresses' : `prefixes/${id}/available-ips`}/`,
     body: ip ? { address: `${ip}/${network === 'micro' ? 30 : prefix.split('/')[1]}` } : requests.map(() => ({})),
-    // NetBox has no error codes. It blames the field `address` for a demand that fails.
+    // NetBox has no error codes. It blames the field `address` for a demand that fails, or `description`, which holds the MAC.
     predict: (model) =>
       attempt(model, () => allocateAll(requests)(model)).map((each) => each.replace(/^address_.*/, 'address')),
     read: (body) => [body].flat().map(withoutLength),
-    codeOf: (body) => (/insufficient/i.test(body.detail) ? 'pool_exhausted' : Object.keys(body).join()),
+    codeOf: (body) =>
+      /insufficient/i.test(body.detail)
+        ? 'pool_exhausted'
+        : Object.keys(body)
+            .join()
+            .replace('description', () => (/fixed MAC/.test(body.description) ? 'address' : 'description')),
   };
 };
 
