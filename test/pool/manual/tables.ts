@@ -45,7 +45,7 @@ export function addressFor(model: Model, network: Network, want: Want): { ip: st
     if (code) throw new Refusal(code);
     return { ip: want.ip, row: 'demanded' };
   }
-  const pool = network.pools.find(({ name }) => name === want.pool)!;
+  const pool = poolOf(network, want.pool);
   const offered = (want.pool ? pool : network).ips.filter((ip) => !want.leftOut?.includes(ip));
   const allowedIn = (state: Network) =>
     offered.filter((ip) => !refusalOf(model, state, { ...want, outside_ranges: false }, ip));
@@ -121,6 +121,13 @@ function refusalOf(model: Model, network: Network, want: Want, ip: string): stri
   const isOwn = network.outsideRanges.includes(ip) ? isSameVm : isSameOwner;
   if (reservation && !isOwn(reservation, want) && !isForAnyNic) return 'address_reserved';
   return fitsMac(model, want, network.fixedMacs[ip]) ? undefined : 'address_reserved';
+}
+
+/** The default pool has the addresses outside all pools. If none of them is usable, it is the first pool. */
+function poolOf({ pools, excluded, outsideRanges, servers }: Network, wanted: string | undefined): Pool {
+  const pool = pools.find(({ name }) => name === wanted)!;
+  const isUsable = pool.ips.some((ip) => ![...excluded, ...outsideRanges, ...servers].includes(ip));
+  return wanted || isUsable ? pool : (pools.find(({ name }) => name) ?? pool);
 }
 
 function isHeldFor(network: Network, ip: string, vm: Owner): boolean {
