@@ -136,7 +136,8 @@ describe('the package on a fresh Debian 13', { skip }, () => {
     assert.deepEqual([await lease(host, 2, 'br0'), await lease(host, 3, 'ippool0')], ['10.1.0.100', '10.20.0.3']);
     assert.equal(await host.run('journalctl --quiet --boot --priority warning --identifier ippool'), '');
     assert.equal(await complaints(host), '');
-    await host.until('ippool status --check');
+    // An earlier step has put another MAC at the address of web1.
+    await host.until('ippool status --check --ignore address_conflict');
   });
 
   it('completes the checksums of the replies on each kind of bridge', async () => {

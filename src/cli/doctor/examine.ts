@@ -96,11 +96,16 @@ export async function examine(
     ...service,
     ...(service[0]?.level === 'ok' ? await checkSiteDns(client, config.siteDns !== undefined) : []),
     ...(typeof backups === 'string' ? [await checkBackups(backups, now())] : []),
-    ...(backups === undefined && findings.length > 0 ? await checkNightlyBackups(now()) : []),
+    ...(backups === undefined && findings.length > 0 ? (await checkNightlyBackups(now())).map(asHint) : []),
     ...(isHypervisor ? await (await import('./hypervisor.ts')).checkHypervisor(ownEnv) : []),
     ...(service[0]?.level === 'ok' ? await checkSite(client, env) : []),
     ...(isUnused ? [NOT_SET_UP] : []),
   ]);
+}
+
+/** Keeps a finding from changing the exit code. Scripts rely on doctor failing over backups only if they pass --backups. */
+function asHint(finding: Diagnosis): Diagnosis {
+  return finding.level === 'ok' ? finding : { ...finding, level: 'unknown' };
 }
 
 /** Returns the flags for the service that this host's agent uses. If the agent has several nodes, a ready one is preferred. */
