@@ -257,7 +257,7 @@ describe('one dialog of the console', () => {
     assert.deepEqual(await client.vms.get('heir'), before);
   });
 
-  it('sends only what was changed, so that a missing VM stays missing', async () => {
+  it('sends only what was changed, so that a missing VM stays missing until it is moved', async () => {
     const { client, open, network, nics } = await siteWith(10);
     await client.vms.set('leaked', { host: 'hv-a', nics });
     await client.reconcile({ network, live: ['another'], force: true });
@@ -269,11 +269,17 @@ describe('one dialog of the console', () => {
     });
     await act('Edit', 'Save');
     await press('Edit');
-    await form.fill({ Description: 'probably leaked', Hypervisor: 'hv-b' });
+    await form.fill({ Description: 'probably leaked' });
+    await form.submit('Save');
+    const isMissing = async () => (await client.vms.page({ network }, { limit: 1 })).rows[0]?.missing;
+    assert.equal(await isMissing(), true);
+    await page.reload();
+    await press('Edit');
+    await form.fill({ Hypervisor: 'hv-b' });
     await form.dialog.getByLabel('no longer runs on hv-a').check();
     await form.submit('Save');
     assert.deepEqual(sent, [{ description: 'probably leaked' }, { host: 'hv-b', from: 'hv-a', force: true }]);
-    assert.equal((await client.vms.page({ network }, { limit: 1 })).rows[0]?.missing, true);
+    assert.equal(await isMissing(), undefined);
   });
 
   it('forces a move only past what the user has confirmed', async () => {
