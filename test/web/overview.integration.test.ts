@@ -74,10 +74,11 @@ describe('the overview', () => {
     await client.hosts.report('hv1', { bindings: [{ networks: [served] }] });
     for (const [network, host] of [
       [served, 'HV1'],
-      [served, 'other'],
+      [served, 'hooked'],
       ['default', 'hook'],
     ] as const)
       await client.allocations.create({ network, vm_id: `on-${host}`, host });
+    await client.vms.set('waiting', { host: 'other', nics: [{ name: 'eth0', networks: [served], mac: 'auto' }] });
     const calls = callsOf(page);
     const { problem, visit } = overviewPage(page);
     await visit('#/');
